@@ -20,6 +20,7 @@ import { Removals } from './removals.ts';
 import { ReplicatedLogs } from './replicated-logs.ts';
 import { SingleEffects } from './single-effects.ts';
 import { StoredMachine } from './stored-machine.ts';
+import { TransactionOutcomes } from './transaction-outcomes.ts';
 
 export class Invariants {
   readonly #machines = new Map<string, StoredMachine>();
@@ -37,6 +38,7 @@ export class Invariants {
   readonly #coverage = new Coverage();
   readonly #removals = new Removals();
   readonly #effects = new SingleEffects();
+  readonly #outcomes = new TransactionOutcomes();
 
   /** Called when a batch becomes durable. */
   written(name: string, operations: readonly WriteOperation[]): void {
@@ -54,6 +56,7 @@ export class Invariants {
     this.#coverage.written(seen);
     this.#removals.written(seen);
     this.#effects.written(seen);
+    this.#outcomes.written(seen);
   }
 
   allowRepeats(entry: Entry): void {

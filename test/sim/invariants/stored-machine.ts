@@ -34,12 +34,19 @@ export interface StoredValueSeen {
   readonly record: Uint8Array;
 }
 
+export interface StoredEntrySeen {
+  readonly shardId: ShardId;
+  readonly record: Uint8Array;
+}
+
 /** The changes of one write, for the checkers. */
 export interface WriteSeen {
   readonly machine: StoredMachine;
   /** The previous state of each shard whose own records changed. */
   readonly before: ReadonlyMap<ShardId, ShardBefore>;
   readonly values: readonly StoredValueSeen[];
+  /** The log entries that this write has added. */
+  readonly entries: readonly StoredEntrySeen[];
 }
 
 export interface ShardBefore extends Pick<StoredShard, 'meta' | 'hardState' | 'applyState'> {
@@ -81,6 +88,7 @@ export class StoredMachine {
   write(operations: readonly WriteOperation[]): WriteSeen {
     const before = new Map<ShardId, ShardBefore & { readonly cut: Map<LogIndex, Seal> }>();
     const values: StoredValueSeen[] = [];
+    const entries: StoredEntrySeen[] = [];
     for (const operation of operations) {
       const { key } = operation;
       const record = operation.type === 'put' ? operation.value : undefined;
@@ -112,11 +120,12 @@ export class StoredMachine {
             const seal = shard.log.get(named.index);
             if (seal !== undefined) before.get(named.shardId)?.cut.set(named.index, seal);
           }
+          if (named.type === 'log' && record) entries.push({ shardId: named.shardId, record });
           changeShard(shard, named, { key, record });
         }
       }
     }
-    return { machine: this, before, values };
+    return { machine: this, before, values, entries };
   }
 
   #shard(shardId: ShardId): StoredShard {

@@ -1,0 +1,103 @@
+// No transaction is resolved both ways, and a commit record exists only while each of its writes is
+// locked or carried out (ADR 0050).
+//
+// Most locks and commit records are deleted before a flush, so the evidence is the commands in the
+// logs. An entry need not be committed: a node sends a command only after those that justify it
+// were applied, and so were on some disk. The rules therefore hold for the order in which commands
+// first reach any disk, whatever the replicas lose later.
+
+import { describeKey } from '../../../src/kernel/batches.ts';
+import { type KeyRange, rangeContains, toMapKey } from '../../../src/kernel/bytes.ts';
+import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
+import { commandsOf } from '../../../src/node/shard/kv/entry-batch.ts';
+import { readTimestamped } from '../../../src/node/shard/kv/shard-clock.ts';
+import { NOT_COMMITTED, nameOf } from '../../../src/node/shard/kv/transaction.ts';
+import {
+  decodeTransactionCommand,
+  isTransactionCommand,
+  type TransactionCommand,
+} from '../../../src/node/shard/kv/transaction-commands.ts';
+import type { WriteSeen } from './stored-machine.ts';
+import { violated } from './violation.ts';
+
+/** In a log record, the data follows the checksum, the version, the term and the kind. */
+const DATA_AT = 4 + 1 + 8 + 1;
+
+interface Progress {
+  /** The keys for which a prepare was seen, and which no resolve has covered. */
+  readonly unresolved: Map<string, Uint8Array>;
+  readonly prepared: Set<string>;
+  /** Of the first resolve. */
+  version?: number;
+  isForgotten?: true;
+}
+
+export class TransactionOutcomes {
+  readonly #byId = new Map<string, Progress>();
+
+  written({ machine, before, entries }: WriteSeen): void {
+    for (const { shardId, record } of entries) {
+      if (shardId === PROPHET_SHARD) continue;
+      for (const bytes of commandsOf({ data: record.subarray(DATA_AT) })) {
+        const command = readTimestamped(bytes)?.command ?? bytes;
+        if (!isTransactionCommand(command)) continue;
+        // Ranges only shrink, so this one includes the range in which the entry will be applied.
+        const range = before.get(shardId)?.meta?.meta;
+        const wrong = this.#follow(decodeTransactionCommand(command), range);
+        if (wrong !== undefined) violated(`${wrong} (shard ${shardId} on ${machine.name})`);
+      }
+    }
+  }
+
+  /** Describes the violation, if there is one. */
+  #follow(command: TransactionCommand, range: KeyRange | undefined): string | undefined {
+    const id = toMapKey(command.transaction.id);
+    const progress: Progress = this.#byId.get(id) ?? { unresolved: new Map(), prepared: new Set() };
+    this.#byId.set(id, progress);
+    // The primary reports a forgotten commit as an abort, which finds no lock to drop.
+    if (progress.isForgotten) return undefined;
+    const wrong = follow(progress, command, range);
+    return wrong && `Transaction ${nameOf(command.transaction)} ${wrong}`;
+  }
+}
+
+function follow(
+  progress: Progress,
+  command: TransactionCommand,
+  range: KeyRange | undefined,
+): string | undefined {
+  const { prepared, unresolved } = progress;
+  switch (command.type) {
+    case 'prepare':
+      for (const { key } of command.writes) {
+        // A lagging replica stores the prepare after others have stored the resolve.
+        if (!prepared.has(toMapKey(key))) unresolved.set(toMapKey(key), key);
+        prepared.add(toMapKey(key));
+      }
+      return undefined;
+    case 'commit': {
+      const free = command.prepared.find(({ key }) => !prepared.has(toMapKey(key)));
+      return free && `commits without a lock on ${describeKey(free.key)}`;
+    }
+    case 'resolve':
+      progress.version ??= command.version;
+      if (progress.version !== command.version) {
+        return `is resolved as ${outcomeOf(progress.version)} and as ${outcomeOf(command.version)}`;
+      }
+      for (const [name, key] of unresolved) {
+        if (range === undefined || rangeContains(range, key)) unresolved.delete(name);
+      }
+      return undefined;
+    case 'forget': {
+      progress.isForgotten = true;
+      const [key] = unresolved.values();
+      return key && `is forgotten before its lock on ${describeKey(key)} is resolved`;
+    }
+    case 'abort':
+      return undefined;
+  }
+}
+
+function outcomeOf(version: number): string {
+  return version === NOT_COMMITTED ? 'aborted' : `committed with version ${version}`;
+}
