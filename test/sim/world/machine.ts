@@ -2,6 +2,7 @@
 // point, and a start builds a new node from the contents of the disk.
 
 import type { PolicyService } from '../../../src/auth/policy-service.ts';
+import type { Metrics } from '../../../src/kernel/observer.ts';
 import { between, fork, type Random } from '../../../src/kernel/random.ts';
 import type { AdminService, KvService } from '../../../src/node/routing/services.ts';
 import type { Engine, WriteOperation } from '../../../src/node/storage/engine.ts';
@@ -33,6 +34,8 @@ export interface NodePorts {
   readonly onSend: (envelope: Envelope) => void;
   /** Called with the destination of every outgoing snapshot. */
   readonly onSnapshot: (address: string) => void;
+  /** Called when the node adds to a counter by its name. */
+  readonly onCount?: Metrics['count'];
   /** Adds a line to the trace, unless the process is dead. */
   readonly record: (line: string) => void;
   /** Reports a bug and fails the run, unless the process is already dead. */
@@ -72,6 +75,7 @@ export interface MachineOptions {
   readonly lossiness: () => Lossiness;
   readonly onSend: (envelope: Envelope) => void;
   readonly onSnapshot: (address: string) => void;
+  readonly onCount: Metrics['count'];
   readonly onWrite: (operations: readonly WriteOperation[]) => void;
   readonly onDurable: (operations: readonly WriteOperation[]) => void;
   /** Called when the process reports a fatal error. It is still running at that point. */
@@ -216,6 +220,7 @@ export class Machine {
       lossiness,
       onSend,
       onSnapshot,
+      onCount: this.#options.onCount,
       record: alive((line: string) => scheduler.record(`${name}: ${line}`)),
       fail: alive((error: unknown) => this.#takeComplaint(error)),
       ended: alive(onEnded),

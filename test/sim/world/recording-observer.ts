@@ -5,6 +5,7 @@
 import {
   type Fields,
   type Logger,
+  type Metrics,
   NOOP_OBSERVER,
   type Observer,
 } from '../../../src/kernel/observer.ts';
@@ -12,6 +13,7 @@ import {
 export interface RecordingOptions {
   readonly record: (line: string) => void;
   readonly fail: (error: unknown) => void;
+  readonly onCount?: Metrics['count'];
 }
 
 const EXPECTED: readonly string[] = [
@@ -29,7 +31,7 @@ const nothing = (): void => {};
 export function recordingObserver(options: RecordingOptions): Observer {
   return {
     log: recordingLogger(options, {}),
-    metrics: NOOP_OBSERVER.metrics,
+    metrics: { ...NOOP_OBSERVER.metrics, count: options.onCount ?? nothing },
   };
 }
 

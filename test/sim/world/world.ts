@@ -2,6 +2,7 @@
 
 import type { Entry } from '../../../src/backup/api/entries.ts';
 import type { Dial } from '../../../src/client/ports.ts';
+import type { Labels } from '../../../src/kernel/observer.ts';
 import { between, fork, type Random } from '../../../src/kernel/random.ts';
 import type { Engine, WriteOperation } from '../../../src/node/storage/engine.ts';
 import { MemoryNetwork } from '../../../src/node/transport/testing/memory-wire.ts';
@@ -39,6 +40,8 @@ export interface WorldOptions {
   readonly mayDamage?: MayDamage | undefined;
 }
 
+type CounterWatcher = (name: string, labels: Labels | undefined) => void;
+
 export class World {
   /** Observes the messages between the machines. */
   readonly lookout: Lookout;
@@ -50,6 +53,7 @@ export class World {
   readonly #invariants = new Invariants();
   readonly #plan: RunPlan;
   readonly #writeWatchers: ((operation: WriteOperation) => void)[] = [];
+  readonly #counterWatchers: CounterWatcher[] = [];
   #lossiness: Lossiness;
 
   constructor(options: WorldOptions) {
@@ -122,6 +126,11 @@ export class World {
   /** Reports everything that a node passes to its engine, durable or not. */
   watchWrites(watcher: (operation: WriteOperation) => void): void {
     this.#writeWatchers.push(watcher);
+  }
+
+  /** Reports each call of `metrics.count` on any node. */
+  watchCounters(watcher: CounterWatcher): void {
+    this.#counterWatchers.push(watcher);
   }
 
   /** Permits the nodes to store this value under several versions. */
@@ -227,6 +236,9 @@ export class World {
         this.#watch(() => this.#invariants.sent(name, envelope));
       },
       onSnapshot: (address) => this.lookout.hearSnapshot(name, address),
+      onCount: (counter, _by, labels) => {
+        for (const watcher of this.#counterWatchers) this.#watch(() => watcher(counter, labels));
+      },
       onWrite: (operations) => {
         for (const watcher of this.#writeWatchers) this.#watch(() => operations.forEach(watcher));
       },
