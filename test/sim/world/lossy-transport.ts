@@ -2,8 +2,10 @@
 // their order and lose nothing unless they break, but Raft must tolerate more, because the
 // `Transport` interface allows lost, late and duplicated messages.
 
+import { EMPTY } from '../../../src/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../src/kernel/clock.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import { decodeShardCommand } from '../../../src/node/shard/kv/shard-command.ts';
 import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
 
 export interface Lossiness {
@@ -17,10 +19,19 @@ export interface Lossiness {
    * times while clients keep writing. Off by default.
    */
   readonly delaysBackupCalls?: boolean;
+  /**
+   * Sends some commands of transactions again after their response, like an earlier attempt that
+   * a retry has overtaken. Off by default.
+   */
+  readonly repeatsTransactionCalls?: boolean;
+  /** Delays some resolves, so that the locks of acknowledged batches remain. Off by default. */
+  readonly delaysResolves?: boolean;
 }
 
-const BACKUP_CALLS_PER_DELAYED = 4;
-const BACKUP_DELAY_MS_MAX = 200;
+const CALLS_PER_DELAYED = { backup: 4, resolve: 2 };
+const CALL_DELAY_MS_MAX = 200;
+const TRANSACTION_CALLS_PER_REPEATED = 4;
+const REPEAT_DELAY_MS_MAX = 100;
 
 export interface LossyOptions {
   readonly clock: Clock;
@@ -39,13 +50,30 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
     }
     inner.send(address, envelope);
   };
+  const repeatLater = (call: () => Promise<unknown>): void => {
+    if (!chance(random, 1, TRANSACTION_CALLS_PER_REPEATED)) return;
+    // Nobody waits for the response to the duplicate.
+    clock.after(between(random, 1, REPEAT_DELAY_MS_MAX), () => void call().catch(() => {}));
+  };
   return {
     start: (handlers) => inner.start(handlers),
     call: (address, request, callOptions) => {
       const call = (): ReturnType<Transport['call']> => inner.call(address, request, callOptions);
-      const mayDelay = request.request?.case === 'backup' && options.lossiness().delaysBackupCalls;
-      if (mayDelay !== true || !chance(random, 1, BACKUP_CALLS_PER_DELAYED)) return call();
-      return sleep(clock, between(random, 1, BACKUP_DELAY_MS_MAX)).then(call);
+      const { repeatsTransactionCalls, delaysBackupCalls, delaysResolves } = options.lossiness();
+      if (repeatsTransactionCalls === true && commandTypeOf(request) !== undefined) {
+        return call().then((response) => {
+          repeatLater(call);
+          return response;
+        });
+      }
+      const isDelayed =
+        request.request?.case === 'backup'
+          ? delaysBackupCalls && chance(random, 1, CALLS_PER_DELAYED.backup)
+          : delaysResolves &&
+            commandTypeOf(request) === 'resolve' &&
+            chance(random, 1, CALLS_PER_DELAYED.resolve);
+      if (isDelayed !== true) return call();
+      return sleep(clock, between(random, 1, CALL_DELAY_MS_MAX)).then(call);
     },
     sendSnapshot: (address, snapshotOptions) => inner.sendSnapshot(address, snapshotOptions),
     identify: (identity) => inner.identify(identity),
@@ -58,4 +86,11 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
       if (chance(random, repeatedPerMille, 1000)) sendOnce(address, envelope);
     },
   };
+}
+
+/** Undefined unless the call carries a command of a transaction, a batch or a lease. */
+function commandTypeOf({ request }: Parameters<Transport['call']>[1]): string | undefined {
+  const operation = request?.case === 'shard' ? request.value.operation : undefined;
+  if (operation?.case !== 'transact') return undefined;
+  return decodeShardCommand(operation.value.command ?? EMPTY).type;
 }
