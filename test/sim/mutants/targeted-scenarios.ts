@@ -8,6 +8,7 @@ import type { PlannedFault } from '../faults/faults.ts';
 import { simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
 import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
+import { forbidLockTimeouts } from './lock-timeouts.ts';
 import { watchSafety } from './safety-watch.ts';
 import { watchSleeper } from './sleeper.ts';
 import { watchSuccessors } from './successors.ts';
@@ -72,6 +73,27 @@ const SCENARIOS = {
     scene: { ...TRANSACTIONS, scanPercent: 70, batchPercent: 100, faultsMs: 2_000 },
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 5_000,
+  },
+  /** Batches lock keys in opposite orders. Nothing fails, but some commands arrive twice. */
+  'transaction-conflicts': {
+    scene: {
+      ...{ ...TRANSACTIONS, clients: 4, batchPercent: 100, faultsMs: 2_000 },
+      lossiness: { ...NOTHING_LOST, repeatsTransactionCalls: true },
+      onBegin: forbidLockTimeouts,
+    },
+    strikes: [[]],
+    gapMsMax: 2_000,
+  },
+  /** Scans meet several locks in one large shard, while the resolves of some are delayed. */
+  'late-resolves': {
+    scene: {
+      ...{ keys: 12, clients: 12, pauseMsMax: 10, scanPercent: 80, batchPercent: 100 },
+      ...{ checkPercent: 0, faultsMs: 3_000 },
+      lossiness: { ...NOTHING_LOST, delaysResolves: true },
+      errands: { splitsAmongKeys: 5, transfers: true, pauseMsMax: 100 },
+    },
+    strikes: [[]],
+    gapMsMax: 3_000,
   },
   /** The library repeats a committed batch at another node, where its conditions now fail. */
   'transaction-retries': {

@@ -56,6 +56,24 @@ export const TRANSACTIONS: readonly Mutant[] = [
     runsMax: 30,
   },
   {
+    name: 'scan-waits-once',
+    text: 'A scan that has waited for one lock reads through all others',
+    edits: [
+      {
+        file: 'node/store/requests/requests.ts',
+        replace: 'return await this.scan(request, deadline, onRead);',
+        by: 'return await this.scan({ ...request, hasWaited: true }, deadline, onRead);',
+      },
+      {
+        file: 'node/store/requests/requests.ts',
+        replace: 'const { lock, ...readable } = unlockedPart(replica, scan);',
+        by: 'const { lock, ...readable } = request.hasWaited ? intersectRanges(replica.meta, scan) : unlockedPart(replica, scan);',
+      },
+    ],
+    scenario: 'late-resolves',
+    runsMax: 15,
+  },
+  {
     name: 'puts-pass-locks',
     text: 'A single write ignores locks',
     edits: [
@@ -158,6 +176,37 @@ export const TRANSACTIONS: readonly Mutant[] = [
     ],
     scenario: 'transaction-splits',
     runsMax: 100,
+  },
+  {
+    name: 'everybody-waits',
+    text: 'An older transaction waits for a younger one, so only a timeout ends a deadlock',
+    edits: [
+      {
+        file: 'node/store/requests/write-requests.ts',
+        replace: 'cleaner.abortNow(replica.shardId, holder);',
+        by: ';',
+      },
+    ],
+    scenario: 'transaction-conflicts',
+    runsMax: 10,
+  },
+  {
+    name: 'prepare-without-session',
+    text: 'A late duplicate of a prepare locks its keys again',
+    edits: [
+      {
+        file: 'node/shard/kv/kv-machine.ts',
+        replace: 'const check = this.#sessions.check(command.session, batch);',
+        by: "const check = command.type === 'prepare' ? { type: 'new' } : this.#sessions.check(command.session, batch);",
+      },
+      {
+        file: 'node/shard/kv/kv-machine.ts',
+        replace: 'this.#sessions.record(command.session, encoded, batch);',
+        by: "if (command.type !== 'prepare') this.#sessions.record(command.session, encoded, batch);",
+      },
+    ],
+    scenario: 'transaction-conflicts',
+    runsMax: 10,
   },
   {
     name: 'backup-drops-locks',
