@@ -3,8 +3,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyAfter, utf8 } from '../../src/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { WatchResult } from '../../src/kernel/watch-types.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
+import { Admission } from '../../src/node/server/admission.ts';
+import { History } from '../../src/node/shard/kv/history.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const HISTORY = 0x13;
@@ -16,7 +19,7 @@ const lines = ({ events }: WatchResult) =>
   );
 
 async function start(replicaLimits: NodeConfig['replicaLimits'] = {}) {
-  const features = await startFeatures({ replicaLimits });
+  const features = await startFeatures({ replicaLimits, shardCapacityBytes: 2 ** 26 });
   const watch = async (range: { start: Uint8Array; end: Uint8Array }, initial = false) => {
     let last = await features.call((kv, context) =>
       kv.watch({ ...range, initial, waitMs: 0 }, context),
@@ -188,4 +191,61 @@ test('a watcher catches up on changes that exceed its share of a read', async ()
     keys.push(...events.map(({ key }) => textOf(key)));
   }
   assert.deepEqual(keys.sort(), ['a', 'b', 'c']);
+});
+
+test('a waiting watcher keeps up with the writes of other keys when its feed is replaced', async () => {
+  const { cluster, watch, put } = await start({ historyBytesMax: 5000 });
+  const waiting = (await watch(only('a1'))).poll(20_000);
+  for (let write = 0; write < 30; write += 1) {
+    await put('a5', 'x');
+    await cluster.run(50);
+  }
+  await watch(only('a2'));
+  await cluster.run(1000);
+  await put('a1', 'x');
+  assert.deepEqual(lines(await cluster.settle(waiting)), ['a1=x']);
+});
+
+test('the watchers of a change share one read, although another feed is full', async (t) => {
+  const { cluster, watch, put } = await start();
+  await watch(only('b'));
+  for (let write = 0; write < 34; write += 1) await put('b', 'x'.repeat(500_000));
+  const { poll } = await watch(only('a'));
+  const polls = Array.from({ length: 20 }, () => poll(10_000));
+  const { mock: reads } = t.mock.method(History.prototype, 'read');
+  await put('a', 'x'.repeat(600_000));
+  await cluster.settle(Promise.all(polls));
+  assert.equal(reads.calls.filter(({ result }) => result?.records.length === 1).length, 1);
+});
+
+test("a read of a local history counts against the budget before the next watcher's", async (t) => {
+  const { cluster, watch, put, lead, begin } = await start();
+  await lead('n1');
+  const { token } = (await watch(only('a'))).first;
+  await put('a', 'x'.repeat(500_000));
+  const admission = new Admission(
+    { requestsInFlightMax: 100, bodyBytesInFlightMax: 2 ** 23 },
+    { clock: cluster.member('n1').clock, observer: NOOP_OBSERVER },
+  );
+  const counted: number[] = [];
+  const { read } = History.prototype;
+  t.mock.method(
+    History.prototype,
+    'read',
+    function (this: History, ...args: Parameters<typeof read>) {
+      counted.push(Math.floor(admission.responseBytes / 500_000));
+      return read.apply(this, args);
+    },
+  );
+  const polls = Array.from({ length: 30 }, () => {
+    const ticket = admission.openClient(() => {}).enter(0);
+    const request = { ...only('a'), token, waitMs: 0 };
+    return begin(
+      (kv, context) => kv.watch(request, { ...context, budget: ticket.reads }),
+      'n1',
+    ).finally(() => ticket.release());
+  });
+  for (const { events } of await cluster.settle(Promise.all(polls))) assert.equal(events.length, 1);
+  assert.deepEqual(counted.slice(0, 4), [0, 1, 2, 3]);
+  assert.equal(admission.responseBytes, 0);
 });

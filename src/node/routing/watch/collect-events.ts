@@ -11,6 +11,7 @@ import type { Changes } from '../../shard/kv/history.ts';
 import { sizeOfEvent } from '../../shard/kv/history-records.ts';
 import type { CallContext } from '../services.ts';
 import { visitAll } from '../visit-all.ts';
+import { CollectionBudget } from './collection-budget.ts';
 import type { Feeds } from './feeds.ts';
 import { listCall } from './history-call.ts';
 import { readHistory, restOf, type Send } from './history-reader.ts';
@@ -61,7 +62,6 @@ export async function collectEvents(
   if (behind.length > 0) await collector.readLeaders(behind);
   const unlisted = unlistedOf(cursor);
   if (unlisted !== undefined && collector.bytes < SOURCE_BYTES / 2) await collector.list(unlisted);
-  context.budget?.claim(collector.bytes);
   return {
     events: collector.events,
     pieces: joinPieces(collector.pieces),
@@ -76,10 +76,12 @@ class Collector {
   failure: MatrixError | undefined;
   readonly #sources: Sources;
   readonly #context: CallContext;
+  readonly #budget: CollectionBudget;
 
   constructor(sources: Sources, context: CallContext) {
     this.#sources = sources;
     this.#context = context;
+    this.#budget = new CollectionBudget(context.budget);
   }
 
   /** Returns the pieces that no feed serves. */
@@ -101,13 +103,14 @@ class Collector {
     const { clock, feeds, send } = this.#sources;
     const deadline = Math.min(this.#context.deadline, clock.now() + READS_MS);
     const context = { ...this.#context, deadline };
+    const budget = this.#budget;
     const bytesEnd = this.bytes + SOURCE_BYTES;
     const bytesMax = Math.ceil(SOURCE_BYTES / Math.min(pieces.length, READS_AT_ONCE));
     const read = async (piece: Piece): Promise<void> => {
       const { position } = piece;
       // Only one read may return a large record, or a poll could fetch one from every shard.
       const isStrict = piece !== pieces[0];
-      const request = { range: piece, after: position, waitMs: 0, bytesMax, isStrict };
+      const request = { range: piece, after: position, waitMs: 0, bytesMax, isStrict, budget };
       const isWanted = this.bytes < bytesEnd && clock.now() < deadline;
       const page = isWanted
         ? await readHistory(send, request, context).catch((error: unknown) => this.#note(error))
@@ -128,7 +131,8 @@ class Collector {
   /** The page becomes a piece at its own position, so that no change is missed or repeated. */
   async list({ start, end }: KeyRange): Promise<void> {
     const scan = { start, end, limit: LISTED_KEYS, reverse: false, keysOnly: false };
-    const { items, next, position } = await this.#sources.send(listCall(scan), this.#context);
+    const call = listCall(scan, this.#budget);
+    const { items, next, position } = await this.#sources.send(call, this.#context);
     const events = items.map(({ key, value, version }): WatchEvent => {
       return { type: 'put', key, value, version, isInitial: true };
     });
@@ -150,5 +154,6 @@ class Collector {
         this.bytes += EVENT_BYTES + sizeOfEvent(event);
       }
     }
+    this.#budget.claimTotal(this.bytes);
   }
 }

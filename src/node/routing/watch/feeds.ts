@@ -41,7 +41,7 @@ const WAIT_MS = 5000;
 const CALL_MS = 2 * WAIT_MS;
 const UNUSED_MS = 15_000;
 const PAGE_BYTES = 512 * 1024;
-/** For the tails of all feeds together. */
+/** For the tails of all feeds together, which exceed it by at most one page. */
 const TAIL_BYTES_MAX = 16 * 1024 * 1024;
 
 export class Feeds {
@@ -130,11 +130,21 @@ export class Feeds {
       feed.wakeAll();
       feed.end = end;
     }
-    const others = this.#bytes - feed.bytes;
+    // Trimming comes first, or every woken watcher would read the new changes from the leader.
+    if (this.#bytes > TAIL_BYTES_MAX) this.#halveTails();
+    this.#bytes -= feed.bytes;
+    // An idle shard leaves the memory to busy ones.
+    if (page.position === feed.position) feed.trim(0);
     feed.append(page);
-    // An idle feed leaves the memory to busy ones.
-    feed.trim(page.records.length === 0 ? 0 : Math.max(0, TAIL_BYTES_MAX - others));
-    this.#bytes = others + feed.bytes;
+    this.#bytes += feed.bytes;
+  }
+
+  #halveTails(): void {
+    this.#bytes = 0;
+    for (const feed of this.#running.keys()) {
+      feed.trim(feed.bytes / 2);
+      this.#bytes += feed.bytes;
+    }
   }
 
   #end(feed: Feed): void {

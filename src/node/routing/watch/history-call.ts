@@ -1,5 +1,6 @@
 // The calls that read a shard for a watch, on both the calling and the serving node.
 
+import type { ReadBudget } from '../../../kernel/budget.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ScanRequest } from '../../../kernel/kv-types.ts';
 import type {
@@ -14,13 +15,14 @@ import type { ShardCall } from '../shard-call.ts';
 /** Higher than any node asks for, so only a faulty peer exceeds it. */
 const BYTES_CEILING = 4 * 1024 * 1024;
 
-export function historyCall(request: HistoryRequest): ShardCall<HistoryPage> {
+export function historyCall(request: HistoryRequest, budget?: ReadBudget): ShardCall<HistoryPage> {
   const { range, ...fields } = request;
   const value = { ...fields, start: range.start, end: range.end };
   return {
     key: request.key,
     isWrite: false,
-    runLocally: (store, address, deadline) => store.history({ ...address, ...request }, deadline),
+    runLocally: (store, address, deadline) =>
+      store.history({ ...address, ...request, budget }, deadline),
     toRequest: (address) => ({
       case: 'shard',
       value: { ...address, operation: { case: 'history', value } },
@@ -57,11 +59,11 @@ export function toHistoryResponse({ shard, records, ...fields }: HistoryPage): H
   return { ...shard, ...fields, records: converted };
 }
 
-export function listCall(scan: ScanRequest): ShardCall<ListedPage> {
+export function listCall(scan: ScanRequest, budget?: ReadBudget): ShardCall<ListedPage> {
   return {
     key: scan.start,
     isWrite: false,
-    runLocally: (store, address, deadline) => store.list({ ...address, scan }, deadline),
+    runLocally: (store, address, deadline) => store.list({ ...address, scan, budget }, deadline),
     toRequest: (address) => ({
       case: 'shard',
       value: { ...address, operation: { case: 'list', value: scan } },

@@ -1,6 +1,7 @@
 // Reads the changes of a range from the leader of the shard that holds its start. A shard that was
 // split off lacks the changes from before the split, and names the shard that has them.
 
+import type { ReadBudget } from '../../../kernel/budget.ts';
 import { endsAfter, intersectRanges, type KeyRange } from '../../../kernel/bytes.ts';
 import type { HistoryPage, HistoryRequest } from '../../store/local-store.ts';
 import { lastKeyBefore } from '../range-requests.ts';
@@ -18,11 +19,11 @@ export type Send = <Result>(
 /** The page covers the part of the range that belongs to `shard`. Throws HISTORY_GONE. */
 export async function readHistory(
   send: Send,
-  request: Omit<HistoryRequest, 'key' | 'upTo'>,
+  { budget, ...request }: Omit<HistoryRequest, 'key' | 'upTo'> & { readonly budget?: ReadBudget },
   context: CallContext,
 ): Promise<HistoryPage> {
   let page = await send(
-    historyCall({ ...request, key: request.range.start }),
+    historyCall({ ...request, key: request.range.start }, budget),
     context,
     request.waitMs,
   );
@@ -30,7 +31,7 @@ export async function readHistory(
   const range = intersectRanges(request.range, shard);
   while (page.originEnd !== undefined) {
     const origin = { key: lastKeyBefore(page.originEnd), range, upTo: page.position, waitMs: 0 };
-    page = await send(historyCall({ ...request, ...origin }), context);
+    page = await send(historyCall({ ...request, ...origin }, budget), context);
   }
   return { shard, records: page.records, position: page.position, isLatest };
 }

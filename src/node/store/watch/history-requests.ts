@@ -32,6 +32,8 @@ export interface HistoryRequestsOptions extends Pick<StoreContext, 'clock'> {
 
 /** A wait ends this long before its deadline, so that the response arrives in time. */
 const RESPONSE_MS = 500;
+/** The caller learns of skipped changes this soon, while its position is still in the history. */
+const PROGRESS_MS = 250;
 
 export class HistoryRequests {
   readonly #options: HistoryRequestsOptions;
@@ -46,7 +48,7 @@ export class HistoryRequests {
     const { clock, requests, keeper } = this.#options;
     const { shardId, generation, key, budget } = request;
     const address = { shardId, generation, range: pointRange(key) };
-    const untilMs = Math.min(clock.now() + request.waitMs, deadline - RESPONSE_MS);
+    let untilMs = Math.min(clock.now() + request.waitMs, deadline - RESPONSE_MS);
     if (request.after === undefined) {
       const replica = await this.#keep(address, { deadline });
       return {
@@ -66,6 +68,7 @@ export class HistoryRequests {
       // After a split, the caller must learn at once that other shards have a part of its range.
       const isPartial = !rangeCovers(page.shard, request.range);
       if (!isEmpty || isPartial || clock.now() >= untilMs || this.#isStopped) return page;
+      if (page.position > after) untilMs = Math.min(untilMs, clock.now() + PROGRESS_MS);
       after = page.position;
       budget?.unreserve();
       await this.#wait(shardId, after < history.position ? 0 : untilMs - clock.now());
