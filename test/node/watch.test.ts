@@ -193,6 +193,44 @@ test('a watcher catches up on changes that exceed its share of a read', async ()
   assert.deepEqual(keys.sort(), ['a', 'b', 'c']);
 });
 
+/** Node n4 has no feeds, and reaches the leader of the second shard but not that of the first. */
+async function startWithUnreachableShard() {
+  const { cluster, call, lead } = await start();
+  await lead('n1', 'a');
+  await lead('n2', 'b');
+  let token: string | undefined;
+  const poll = async (name = 'n4') => {
+    const request = { ...range('a', 'c'), token, waitMs: 10_000 };
+    const result = await call((kv, context) => kv.watch(request, context), name);
+    token = result.token;
+    return lines(result);
+  };
+  await poll('n3');
+  cluster.isCut = ({ from, to }) => [from, to].sort().join() === 'n1,n4';
+  return { cluster, poll };
+}
+
+test('an unreachable shard does not block a neighbour that has the same position', async () => {
+  const { cluster, poll } = await startWithUnreachableShard();
+  await cluster.write('n3', 'b', 'x');
+  assert.deepEqual(await poll(), ['b=x']);
+});
+
+test('the events of other shards do not hide an unreachable shard, and still arrive', async () => {
+  const { cluster, poll } = await startWithUnreachableShard();
+  const outcomes = [];
+  for (const end = cluster.scheduler.now() + 40_000; cluster.scheduler.now() < end; ) {
+    await cluster.write('n3', 'b', 'x');
+    outcomes.push(
+      await poll().then(
+        () => 'events',
+        ({ retry }) => retry,
+      ),
+    );
+  }
+  assert.match(outcomes.join(), /^(events,)+(elsewhere,)+events/);
+});
+
 test('a waiting watcher keeps up with the writes of other keys when its feed is replaced', async () => {
   const { cluster, watch, put } = await start({ historyBytesMax: 5000 });
   const waiting = (await watch(only('a1'))).poll(20_000);

@@ -126,6 +126,7 @@ export class Router implements KvService, PlaceService {
     this.#watches = new Watches({
       ...{ clock, random, observer, clusterId: options.clusterId ?? '' },
       find: (key, deadline) => this.#context.finder.find(key, deadline),
+      known: (key) => this.#context.finder.known(key),
       send: (call, context, waitMs) => this.#attempts(call, context, waitMs).run(),
     });
   }

@@ -22,6 +22,8 @@ export interface Sources {
   readonly random: Random;
   readonly feeds: Feeds;
   readonly send: Send;
+  /** The range of the key's shard, if it is known without an RPC. It may be stale. */
+  readonly known: (key: Uint8Array) => KeyRange | undefined;
 }
 
 export interface Cursor {
@@ -86,17 +88,14 @@ class Collector {
 
   /** Returns the pieces that no feed serves. */
   readFeeds(pieces: readonly Piece[]): readonly Piece[] {
-    const { feeds, random } = this.#sources;
-    const parts = feeds.divide(pieces);
-    // A busy shard must not always come first and fill the result.
-    const first = parts.length > 1 ? random.below(parts.length) : 0;
+    const { feeds, random, known } = this.#sources;
     const behind: Piece[] = [];
-    for (const { piece, feed } of [...parts.slice(first), ...parts.slice(0, first)]) {
-      if (feed === undefined) behind.push(piece);
+    for (const { piece, feed } of rotated(feeds.divide(pieces), random)) {
+      if (feed === undefined) behind.push(...cutAtShards(piece, known));
       else if (this.bytes >= SOURCE_BYTES) this.pieces.push(piece);
       else this.#add(piece, feed.read(piece, SOURCE_BYTES - this.bytes));
     }
-    return behind;
+    return rotated(behind, random);
   }
 
   async readLeaders(pieces: readonly Piece[]): Promise<void> {
@@ -155,5 +154,20 @@ class Collector {
       }
     }
     this.#budget.claimTotal(this.bytes);
+  }
+}
+
+/** A busy or unreachable shard must not always come first, and use up the size or time limit. */
+function rotated<Item>(items: readonly Item[], random: Random): readonly Item[] {
+  const first = items.length > 1 ? random.below(items.length) : 0;
+  return [...items.slice(first), ...items.slice(0, first)];
+}
+
+/** A token joins shards of the same position, but each must be read even if another one fails. */
+function* cutAtShards(piece: Piece, known: Sources['known']): Generator<Piece> {
+  for (let rest: KeyRange | undefined = piece; rest !== undefined; ) {
+    const end: Uint8Array = earlierEnd(rest.end, known(rest.start)?.end ?? rest.end);
+    yield { start: rest.start, end, position: piece.position };
+    rest = restOf(piece, end);
   }
 }

@@ -18,6 +18,7 @@ import {
 } from './collect-events.ts';
 import { Feeds } from './feeds.ts';
 import { readHistory, restOf } from './history-reader.ts';
+import { PartialOutage } from './partial-outage.ts';
 import { RecentTokens } from './recent-tokens.ts';
 import { joinPieces, type Piece, tooWide } from './watch-token.ts';
 
@@ -39,6 +40,7 @@ export class Watches {
   readonly #options: WatchesOptions;
   readonly #sources: Sources;
   readonly #tokens: RecentTokens;
+  readonly #outage = new PartialOutage();
   #isClosed = false;
 
   constructor(options: WatchesOptions) {
@@ -100,7 +102,7 @@ export class Watches {
       ({ pieces } = collected);
       const hasListed = isListing && unlistedOf({ range, pieces }) === undefined;
       const isOver = clock.now() >= untilMs || signal?.aborted === true;
-      if (collected.events.length > 0 || hasListed) return collected;
+      if (collected.events.length > 0 || hasListed) return this.#deliver(collected);
       const { failure } = collected;
       failures = failure === undefined ? 0 : failures + 1;
       if (failure !== undefined && (isOver || failures >= FAILED_ROUNDS_MAX))
@@ -108,6 +110,12 @@ export class Watches {
       if (isOver) return collected;
       budget?.unreserve();
     }
+  }
+
+  #deliver(collected: Collected): Collected {
+    const { failure } = collected;
+    if (failure && this.#outage.shouldFail(this.#options.clock.now())) throw unreachable(failure);
+    return collected;
   }
 
   /**
