@@ -111,8 +111,11 @@ class Waiter {
   readonly #task: Task;
   #lease: Lease | undefined;
   #watch: Watch | undefined;
-  /** The error of the last attempt, unless it found the lock held. */
-  #lastError: MatrixError | undefined;
+  /** Undefined only if the last attempt found the lock held. */
+  #lastError: MatrixError | undefined = new MatrixError(
+    'UNAVAILABLE',
+    'The cluster has not responded',
+  );
 
   constructor(ports: LockPorts, { claim, task }: { readonly claim: Claim; readonly task: Task }) {
     this.#ports = ports;

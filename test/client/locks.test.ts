@@ -179,3 +179,12 @@ test('holders, waiters and observers recover from HISTORY_GONE', async () => {
   await cluster.until(() => kept.signal.aborted, 'the new watch reports the delete');
   await cluster.settle(Promise.all([kv.close(), observing]));
 });
+
+test('a wait that ends before the cluster has responded does not look like a held lock', async () => {
+  const cluster = await startCluster(3);
+  const kv = cluster.client('waiter', ['n1']);
+  cluster.kill('n2');
+  cluster.kill('n3');
+  const error = await cluster.settle(kv.lock('a', { timeoutMs: 1000 })).catch((error) => error);
+  assert.deepEqual([error.code, error.cause?.code], ['TIMEOUT', 'UNAVAILABLE']);
+});
