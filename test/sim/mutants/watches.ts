@@ -36,6 +36,8 @@ export const WATCHES: readonly Mutant[] = [
     name: 'page-past-shard',
     text: "A shard's position is taken for keys beyond the shard",
     edits: [
+      // Cutting at the cached routes would hide the bug unless a route is stale.
+      { file: COLLECTOR, replace: '...cutAtShards(piece, known)', by: 'piece' },
       { file: COLLECTOR, replace: 'earlierEnd(piece.end, page.shard.end)', by: 'piece.end' },
       {
         file: COLLECTOR,
