@@ -12,6 +12,7 @@
 
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import { RangeList } from '../../collections/range-list.ts';
+import { must } from '../../kernel/assert.ts';
 import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
 import { NO_ID, type ReplicaId, type ShardId, type StoreId, type Term } from '../../kernel/ids.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
@@ -95,9 +96,8 @@ export class RouteCache {
   #dropOne(kept: ShardMeta): void {
     const { size } = this.#pieces;
     this.#evictAt = (this.#evictAt + 1) % size;
-    if (this.#pieces.all()[this.#evictAt]?.shard === kept)
-      this.#evictAt = (this.#evictAt + 1) % size;
-    this.#pieces.removeAt(this.#evictAt);
+    if (this.#pieces.nth(this.#evictAt)?.shard === kept) this.#evictAt = (this.#evictAt + 1) % size;
+    this.#pieces.replace(must(this.#pieces.nth(this.#evictAt), 'The cache is not empty'), []);
   }
 }
 
