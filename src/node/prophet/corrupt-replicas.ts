@@ -5,7 +5,7 @@ import { PROPHET_SHARD } from '../../kernel/ids.ts';
 import { replicaById } from '../shard/model/shard-meta.ts';
 import { isServing, mayHold } from './policies/placement.ts';
 import type { CorruptReplicaStatus, DamagedReplica } from './protocol.ts';
-import type { ClusterInfo, StoreInfo } from './view/cluster-view.ts';
+import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';
 import { hasQuorum, votersOf } from './view/quorum.ts';
 
 /** Limits the size of the status response. */

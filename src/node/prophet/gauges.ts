@@ -3,11 +3,10 @@
 
 import type { Metrics } from '../../kernel/observer.ts';
 import { corruptReplicasOn } from './corrupt-replicas.ts';
-import { LIMITS } from './prophet-config.ts';
 import type { MemberHealth } from './protocol.ts';
-import type { ClusterInfo, StoreInfo } from './view/cluster-view.ts';
+import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';
 import type { Heartbeats } from './view/heartbeats.ts';
-import { isFullyReplicated } from './view/quorum.ts';
+import { ShardIndex } from './view/shard-index.ts';
 
 const LIVENESSES = ['up', 'disconnected', 'down'] as const;
 
@@ -33,7 +32,6 @@ export class LeaderGauges {
   /** The first round in which the cluster had shards. */
   #waitingSince: number | undefined;
   #isReady = false;
-  #shardsPublishedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: LeaderGaugesOptions) {
     const { metrics } = options;
@@ -53,8 +51,7 @@ export class LeaderGauges {
     publishWork(metrics, { cluster, operators });
     metrics.gauge('matrixkv_prophet_shards', cluster.shards.size);
     this.#isReady ||= this.#haveShardsReported(cluster) && known.length === stores.length;
-    if (!this.#isReady || cluster.now - this.#shardsPublishedAt < LIMITS.shardGaugesMs) return;
-    this.#shardsPublishedAt = cluster.now;
+    if (!this.#isReady) return;
     publishShardHealth(metrics, cluster);
     metrics.gauge('matrixkv_prophet_view_ready', 1);
   }
@@ -76,7 +73,7 @@ export function publishCircuitBreaker(metrics: Metrics, isTripped: boolean): voi
 }
 
 export function resetGauges(metrics: Metrics): void {
-  const cluster = { now: 0, maxReplicas: 0, stores: new Map(), shards: new Map() };
+  const cluster = { now: 0, maxReplicas: 0, stores: new Map(), shards: new ShardIndex() };
   metrics.gauge('matrixkv_prophet_is_leader', 0);
   metrics.gauge('matrixkv_prophet_view_ready', 0);
   metrics.gauge('matrixkv_prophet_shards', 0);
@@ -108,14 +105,9 @@ function publishMembers(metrics: Metrics, members: readonly MemberHealth[]): voi
   metrics.gauge('matrixkv_prophet_members', voters.length - up, { state: 'down' });
 }
 
-/** Visits every shard, which is too expensive to do in every scheduling round. */
-function publishShardHealth(metrics: Metrics, cluster: ClusterInfo): void {
-  let underReplicated = 0;
-  let leaderless = 0;
-  for (const shard of cluster.shards.values()) {
-    if (!isFullyReplicated(cluster, shard)) underReplicated += 1;
-    if (shard.leader === undefined) leaderless += 1;
-  }
+function publishShardHealth(metrics: Metrics, { shards }: ClusterInfo): void {
+  const underReplicated = shards.inCondition('under-replicated').size;
+  const leaderless = shards.inCondition('leaderless').size;
   metrics.gauge('matrixkv_prophet_shards_under_replicated', underReplicated);
   metrics.gauge('matrixkv_prophet_shards_without_leader', leaderless);
 }

@@ -6,7 +6,6 @@
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
-import { replicaOn } from '../shard/model/shard-meta.ts';
 import type { Leadership } from './leadership.ts';
 import { isServing } from './policies/placement.ts';
 import { farApart } from './policies/siblings.ts';
@@ -18,7 +17,7 @@ import type { Command } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
 import type { StoreRecord } from './state/records.ts';
 import { successorOf } from './state/succession.ts';
-import type { StoreInfo } from './view/cluster-view.ts';
+import type { StoreInfo } from './view/cluster-info.ts';
 
 export interface HousekeepingOptions {
   readonly clock: Clock;
@@ -148,18 +147,14 @@ export class Housekeeping {
     }
   }
 
-  #isEmpty(store: StoreRecord, { heartbeats }: Leadership): boolean {
+  #isEmpty(store: StoreRecord, leadership: Leadership): boolean {
+    const { heartbeats } = leadership;
+    const now = this.#options.clock.now();
     const { state } = this.#options.machine;
-    const liveness = heartbeats.liveness(store.id, this.#options.clock.now());
+    const liveness = heartbeats.liveness(store.id, now);
     const reportsEmpty = liveness === 'up' && heartbeats.hasReportedEmpty(store.id);
     const isGone = liveness === 'down' || successorOf(state, store) !== undefined;
-    if (!reportsEmpty && !isGone) return false;
-    const holds = (id: number): boolean => {
-      const meta = heartbeats.meta(id);
-      return meta !== undefined && replicaOn(meta, store.id) !== undefined;
-    };
-    if ([...state.shards.keys()].some(holds)) return false;
-    return ![...heartbeats.reported()].some((status) => holds(status.meta.id));
+    return (reportsEmpty || isGone) && leadership.cluster(now).shards.heldBy(store.id).size === 0;
   }
 
   #propose(command: Command, whenDone: (value: number) => void = () => {}): void {

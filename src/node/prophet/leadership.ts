@@ -1,6 +1,8 @@
 // The volatile state of Prophet's leader for one term. The whole object is discarded when the term
 // ends, so no state leaks from one term into the next.
 
+import { assert, must } from '../../kernel/assert.ts';
+import type { Clock } from '../../kernel/clock.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -17,12 +19,12 @@ import { CLOSED, isCircuitOpen, watchForMassFailure } from './policies/circuit-b
 import { schedule } from './policies/scheduler.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
-import type { ShardStep, StoreHeartbeatRequest } from './protocol.ts';
+import type { ShardReport, ShardStep, StoreHeartbeatRequest } from './protocol.ts';
 import { describeTooFew, storesLeft } from './state/command-checks.ts';
 import { isInitial } from './state/initial-shards.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
 import { Registrations } from './state/succession.ts';
-import type { ClusterInfo } from './view/cluster-view.ts';
+import type { ClusterInfo } from './view/cluster-info.ts';
 import { ClusterView } from './view/cluster-view.ts';
 import { Heartbeats } from './view/heartbeats.ts';
 import { RouteTable } from './view/route-table.ts';
@@ -41,10 +43,11 @@ export class Leadership {
   readonly heartbeats: Heartbeats;
   readonly registrations = new Registrations();
   readonly members: MemberManager;
+  /** Resolves when the view and the routes include all persisted shards. */
+  readonly loaded: Promise<void>;
+  #isLoaded = false;
   readonly #view: ClusterView;
-  #routes: RouteTable;
-  /** True once the route table was built from a bootstrapped cluster. */
-  #isRouted: boolean;
+  #routes = new RouteTable([]);
   readonly #machine: ProphetMachine;
   readonly #config: ProphetConfig;
   readonly #observer: Observer;
@@ -55,14 +58,20 @@ export class Leadership {
   /** The ids reserved for new replicas: the half-open range [next, end). */
   #pool = { next: 0, end: 0 };
   #isShortOfIds = false;
+  #round = 0;
   #breaker: CircuitBreakerState = CLOSED;
   readonly #gauges: LeaderGauges;
 
   constructor(options: LeadershipOptions) {
     const { term, clock, machine, config, observer } = options;
-    const { shards, cluster } = machine.state;
+    const { shards } = machine.state;
     this.term = term;
-    this.heartbeats = new Heartbeats({ startedAt: clock.now(), shards, config });
+    this.heartbeats = new Heartbeats({
+      startedAt: clock.now(),
+      shards,
+      config,
+      onStatusChanged: (id) => this.#view.invalidate(id),
+    });
     this.members = new MemberManager({ ...options, heartbeats: this.heartbeats });
     this.#view = new ClusterView(machine, this.heartbeats);
     this.#gauges = new LeaderGauges({
@@ -70,8 +79,6 @@ export class Leadership {
       heartbeats: this.heartbeats,
       reportTimeoutMs: config.storeDisconnectedMs,
     });
-    this.#routes = new RouteTable(shards.values());
-    this.#isRouted = cluster.isBootstrapped;
     this.#machine = machine;
     this.#config = config;
     this.#observer = observer;
@@ -79,59 +86,76 @@ export class Leadership {
     this.#events = new EventRecorder({ machine, config, record });
     this.#events.elected(options.local.name, term);
     this.#operators = new Operators(observer, this.#events);
+    this.loaded = this.#load(clock);
   }
 
-  /** The route table. It is rebuilt once if the cluster was bootstrapped during this term. */
-  routes(): RouteTable {
-    const { cluster, shards } = this.#machine.state;
-    if (cluster.isBootstrapped && !this.#isRouted) {
-      this.#routes = new RouteTable(shards.values());
-      this.#isRouted = true;
+  get isLoaded(): boolean {
+    return this.#isLoaded;
+  }
+
+  /** Yields to the event loop between slices, so that a new leader keeps sending heartbeats. */
+  async #load(clock: Clock): Promise<void> {
+    let count = 0;
+    for (const id of this.#machine.state.shards.keys()) {
+      this.notePersisted(id);
+      count += 1;
+      if (count % LIMITS.shardsPerSlice !== 0) continue;
+      this.#view.at(clock.now());
+      await new Promise<void>((resolve) => clock.soon(resolve));
     }
+    this.#view.at(clock.now());
+    this.#isLoaded = true;
+  }
+
+  /** Takes over a shard's record, or its deletion. A newer report takes precedence. */
+  notePersisted(shardId: ShardId): void {
+    const shard = this.#machine.state.shards.get(shardId);
+    if (shard !== undefined) this.#routes.insert(shard);
+    this.#view.invalidate(shardId);
+  }
+
+  routes(): RouteTable {
+    assert(this.#isLoaded, 'The routes are incomplete');
     return this.#routes;
   }
 
   cluster(now: number): ClusterInfo {
+    assert(this.#isLoaded, 'The view is incomplete');
     return this.#view.at(now);
   }
 
   /** Processes a heartbeat. Returns false if a newer incarnation of the store has reported. */
   takeHeartbeat(request: StoreHeartbeatRequest, now: number): boolean {
     if (!this.heartbeats.takeStore(request, now)) return false;
-    let concernsOperators = false;
-    for (const report of request.reports) {
-      const before = this.heartbeats.meta(report.shard.id);
-      if (!this.heartbeats.takeReport(request.storeId, report)) {
-        this.#observer.metrics.count('matrixkv_prophet_reports_dropped_total');
-        continue;
-      }
-      concernsOperators ||= this.#operators.has(report.shard.id);
-      if (this.heartbeats.meta(report.shard.id) === before) continue;
-      if (before !== undefined && isNewerEpoch(before.epoch, report.shard.epoch)) {
-        this.#correctRoutes(now);
-      }
-      if (before === undefined) this.#noteSplit(report.shard);
-      this.routes().insert(report.shard);
-      if (before === undefined || isNewerEpoch(report.shard.epoch, before.epoch)) {
-        this.#unwritten.add(report.shard.id);
-      }
-    }
-    if (concernsOperators) this.#operators.advance(this.cluster(now));
+    for (const report of request.reports) this.#takeReport(request.storeId, report);
+    const store = must(this.#machine.state.stores.get(request.storeId), 'The store is registered');
+    const reported = request.reports.map(({ shard }) => shard.id);
+    this.#operators.advance(this.#view.afterHeartbeat(store, now), reported);
     return true;
+  }
+
+  #takeReport(storeId: StoreId, report: ShardReport): void {
+    const { shard } = report;
+    const before = this.heartbeats.meta(shard.id);
+    if (!this.heartbeats.takeReport(storeId, report)) {
+      this.#observer.metrics.count('matrixkv_prophet_reports_dropped_total');
+      return;
+    }
+    if (this.heartbeats.meta(shard.id) === before) return;
+    if (before === undefined) this.#noteSplit(shard);
+    // A wrong record may have hidden the ranges of other shards.
+    else if (isNewerEpoch(before.epoch, shard.epoch))
+      this.#routes = new RouteTable(this.heartbeats.metas());
+    this.#routes.insert(shard);
+    if (before === undefined || isNewerEpoch(shard.epoch, before.epoch)) {
+      this.#unwritten.add(shard.id);
+    }
   }
 
   /** Until a new shard is inserted, its range is still routed to the shard that it came from. */
   #noteSplit(created: ShardMeta): void {
-    const [parent] = this.routes().find(created, 1);
+    const [parent] = this.#routes.find(created, 1);
     if (parent !== undefined && parent.id !== created.id) this.#events.split(created.id, parent.id);
-  }
-
-  /**
-   * Rebuilds the route table, because a wrong shard record may have hidden other shards' ranges.
-   */
-  #correctRoutes(now: number): void {
-    const shards = [...this.cluster(now).shards.values()];
-    this.#routes = new RouteTable(shards.map(({ meta }) => meta));
   }
 
   /** Why too few live stores would remain without this one, or '' if enough would (lesson 11). */
@@ -167,11 +191,7 @@ export class Leadership {
    * whose leader reports the store's replica as down.
    */
   initialShardsFor(storeId: StoreId): readonly ShardMeta[] {
-    const initial: ShardMeta[] = [];
-    for (const shard of this.#machine.state.shards.values()) {
-      if (isInitial(shard) && this.#isMissed(shard, storeId)) initial.push(shard);
-    }
-    return initial;
+    return [...this.#machine.initialShards()].filter((shard) => this.#isMissed(shard, storeId));
   }
 
   #isMissed(shard: ShardMeta, storeId: StoreId): boolean {
@@ -229,7 +249,9 @@ export class Leadership {
       addBytesPerStore: this.#operators.addBytesPerStore(now),
       addBytesMax: this.#config.copyBytesPerSecond * MINUTE_SECONDS,
     };
-    for (const plan of schedule(cluster, { running, isCircuitOpen: this.isCircuitOpen(now) })) {
+    this.#round += 1;
+    const under = { running, round: this.#round, isCircuitOpen: this.isCircuitOpen(now) };
+    for (const plan of schedule(cluster, under)) {
       const shard = cluster.shards.get(plan.shardId);
       const unusedId = addedTo(plan) === undefined ? NO_ID : this.#unusedIdFor(plan.shardId);
       // Without an id, the plan is recomputed in the next round, after the pool is refilled.

@@ -75,6 +75,10 @@ export const LIMITS = {
   /** The most shards in the cluster, and in one proposal. */
   shardsMax: 100_000,
   shardsPerProposal: 256,
+  /** A new leader indexes this many persisted shards before it yields to the event loop. */
+  shardsPerSlice: 500,
+  /** The most shards that one search of a policy examines. The next round takes the next ones. */
+  shardsPerSearch: 512,
   /** The most stores that can ever register, including removed ones. */
   storesMax: 10_000,
   /** The most ids that one call can allocate. */
@@ -82,8 +86,6 @@ export const LIMITS = {
   /** The pool of replica ids for operators is refilled when fewer than `idPoolLow` remain. */
   idPoolLow: 8,
   idPoolRefill: 64,
-  /** How often the shard gauges are updated. */
-  shardGaugesMs: 5_000,
   /** How often changed shards are persisted. */
   shardFlushMs: 1_000,
   /** The timeout of the proposals that Prophet makes on its own. */

@@ -10,7 +10,6 @@ import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
 import { descendsFrom } from '../../kernel/cluster-lineage.ts';
 import { reportedVersion } from '../../kernel/cluster-version.ts';
-import { rejectsWrites } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
@@ -75,6 +74,7 @@ export class Prophet {
     });
     const leadUpToDate = (deadline: number): Promise<Leadership> => this.#leadUpToDate(deadline);
     this.#policy = new PolicyCalls({ ...options, leadUpToDate, propose });
+    machine.watchShards((id) => this.#leadership?.notePersisted(id));
   }
 
   start(): void {
@@ -99,6 +99,7 @@ export class Prophet {
       return;
     }
     leadership.members.tick();
+    if (!leadership.isLoaded) return;
     this.#housekeeping.run(leadership);
     leadership.runRound(this.#options.clock.now());
   }
@@ -163,9 +164,7 @@ export class Prophet {
       stores: [...stores.values()]
         .filter((other) => other.state !== 'removed' && other.address !== '')
         .map((other) => ({ ...descriptorOf(other), incarnation: other.incarnation })),
-      fullStoreIds: [...stores.keys()].filter((id) =>
-        rejectsWrites(leadership.heartbeats.stats(id).diskLevel),
-      ),
+      fullStoreIds: leadership.heartbeats.fullStoreIds(),
       isDraining: store.state === 'draining',
     };
   }
@@ -183,8 +182,8 @@ export class Prophet {
   }
 
   /**
-   * The shards that cover a range. A new leader responds immediately from the persisted shards
-   * (lesson 21).
+   * The shards that cover a range. A new leader responds from the persisted shards, and does not
+   * wait for reports (lesson 21).
    */
   async routes(
     request: protocol.RoutesRequest,
@@ -354,7 +353,8 @@ export class Prophet {
       const voters = countVoters();
       await group.barrier(deadline);
       const leadership = this.#lead();
-      if (countVoters() === voters) return leadership;
+      if (!leadership.isLoaded) await leadership.loaded;
+      else if (countVoters() === voters) return leadership;
     }
   }
 

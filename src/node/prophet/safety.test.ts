@@ -141,7 +141,7 @@ describe('a yes', () => {
         if (!canRestart && !canForget) continue;
         const after = world.view();
         world.setStore(storeId, { liveness: 'down' });
-        for (const { meta } of after.shards.values()) {
+        for (const meta of world.metas.values()) {
           if (!world.storesOf(meta.id).includes(storeId)) continue;
           const voters = meta.replicas.filter(({ role }) => role === 'voter');
           const live = voters.filter((voter) => world.stores.get(voter.storeId)?.liveness === 'up');

@@ -6,7 +6,7 @@
 import type { StoreId } from '../../kernel/ids.ts';
 import { replicaOn } from '../shard/model/shard-meta.ts';
 import type { MemberHealth, SafetyResponse } from './protocol.ts';
-import type { ClusterInfo, ShardInfo, StoreInfo } from './view/cluster-view.ts';
+import { type ClusterInfo, type ShardInfo, type StoreInfo, shardsOf } from './view/cluster-info.ts';
 import { isCaughtUp, votersOf } from './view/quorum.ts';
 
 export interface SafetyQuery {
@@ -68,15 +68,11 @@ function checkOtherStores(cluster: ClusterInfo, { storeId, alive }: SafetyQuery)
     // Ignore a down store that was replaced or holds no replicas. The per-shard check still
     // applies.
     const isGivenUp =
-      store.liveness === 'down' && (store.isReplaced || !holdsAny(cluster, store.id));
+      store.liveness === 'down' && (store.isReplaced || cluster.shards.heldBy(store.id).size === 0);
     return !isGivenUp && !(alive.has(store.id) && store.isReachable);
   };
   const missed = [...cluster.stores.values()].filter(isMissed);
   return { blockers: listed(missed, ({ id }) => `store ${id} is unavailable`), warnings: [] };
-}
-
-function holdsAny({ shards }: ClusterInfo, storeId: StoreId): boolean {
-  return [...shards.values()].some(({ meta }) => replicaOn(meta, storeId) !== undefined);
 }
 
 /** Counts only current voters, not learners that are about to be promoted. */
@@ -87,7 +83,8 @@ function checkShardQuorums(
 ): Findings {
   const atRisk: string[] = [];
   const alone: string[] = [];
-  for (const shard of cluster.shards.values()) {
+  const held = [...cluster.shards.heldBy(storeId)].sort((a, b) => a - b);
+  for (const shard of shardsOf(cluster, held)) {
     const replica = replicaOn(shard.meta, storeId);
     if (replica === undefined || (replica.role === 'learner' && !isPermanent)) continue;
     const { id } = shard.meta;

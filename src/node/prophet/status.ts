@@ -1,14 +1,13 @@
 // Builds the responses of the status API: the status of each store, and the cluster summary.
 
-import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
+import type { ReplicaId, ShardId } from '../../kernel/ids.ts';
 import { corruptReplicasOn, describeCorruption } from './corrupt-replicas.ts';
 import type { Leadership } from './leadership.ts';
 import { describeBlockedDrain } from './policies/evict.ts';
 import type { ClusterResponse, MemberHealth, StoreDescriptor, StoreStatus } from './protocol.ts';
 import type { ProphetState } from './state/command-checks.ts';
 import type { StoreRecord } from './state/records.ts';
-import type { ClusterInfo, StoreInfo } from './view/cluster-view.ts';
-import { isFullyReplicated } from './view/quorum.ts';
+import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';
 
 /** The summary names only a sample. The shard list has all of them. */
 const UNDER_REPLICATED_NAMED_MAX = 10;
@@ -32,7 +31,6 @@ export function describeStores(
   now: number,
 ): readonly StoreStatus[] {
   const cluster = leadership.cluster(now);
-  const counts = countHeld(cluster);
   const statuses: StoreStatus[] = [];
   for (const store of state.stores.values()) {
     const info = cluster.stores.get(store.id);
@@ -40,8 +38,9 @@ export function describeStores(
     statuses.push({
       ...descriptorOf(store),
       state: info.state === 'serving' ? info.liveness : info.state,
-      shards: counts.get(store.id)?.shards ?? 0,
-      leaders: counts.get(store.id)?.leaders ?? 0,
+      // The store's own counts would be stale if it is down.
+      shards: cluster.shards.heldBy(store.id).size,
+      leaders: cluster.shards.ledBy(store.id).size,
       sizeBytes: info.sizeBytes,
       lastHeartbeatMs: Math.floor(leadership.heartbeats.heartbeatAgeMs(store.id, now)),
       blockedBy: blockedBy(info, cluster, leadership),
@@ -67,8 +66,8 @@ export function describeCluster(
 ): ClusterResponse {
   const cluster = leadership.cluster(at.now);
   const stores = [...cluster.stores.values()].filter((store) => store.state !== 'removed');
-  const shards = [...cluster.shards.values()];
-  const underReplicated = shards.filter((shard) => !isFullyReplicated(cluster, shard));
+  const { shards } = cluster;
+  const underReplicated = shards.inCondition('under-replicated');
   return {
     clusterId: state.cluster.clusterId,
     bootstrapped: state.cluster.isBootstrapped,
@@ -77,12 +76,10 @@ export function describeCluster(
     prophetTerm: leadership.term,
     stores: stores.length,
     storesUp: stores.filter((store) => store.liveness === 'up').length,
-    shards: shards.length,
-    shardsUnderReplicated: underReplicated.length,
-    underReplicatedShardIds: underReplicated
-      .slice(0, UNDER_REPLICATED_NAMED_MAX)
-      .map(({ meta }) => meta.id),
-    shardsWithoutLeader: shards.filter((shard) => shard.leader === undefined).length,
+    shards: shards.size,
+    shardsUnderReplicated: underReplicated.size,
+    underReplicatedShardIds: lowestIds(underReplicated),
+    shardsWithoutLeader: shards.inCondition('leaderless').size,
     damagedReplicas: describeCorruption(cluster, leadership.isCircuitOpen(at.now)),
     clusterVersion: state.clusterVersion,
     clusterVersionBlockedBy: at.versionBlockedBy,
@@ -100,20 +97,6 @@ function blockedBy(store: StoreInfo, cluster: ClusterInfo, leadership: Leadershi
   return blocked === '' ? leadership.drainBlocker(store.id, cluster.now) : blocked;
 }
 
-interface Held {
-  readonly shards: number;
-  readonly leaders: number;
-}
-
-/** Counts from the shards instead of the store heartbeats, because a dead store sends none. */
-function countHeld(cluster: ClusterInfo): ReadonlyMap<StoreId, Held> {
-  const counts = new Map<StoreId, Held>();
-  for (const shard of cluster.shards.values()) {
-    for (const { storeId, replicaId } of shard.meta.replicas) {
-      const { shards, leaders } = counts.get(storeId) ?? { shards: 0, leaders: 0 };
-      const leads = shard.leader?.replicaId === replicaId ? 1 : 0;
-      counts.set(storeId, { shards: shards + 1, leaders: leaders + leads });
-    }
-  }
-  return counts;
+function lowestIds(ids: Iterable<ShardId>): readonly ShardId[] {
+  return [...Float64Array.from(ids).sort().subarray(0, UNDER_REPLICATED_NAMED_MAX)];
 }

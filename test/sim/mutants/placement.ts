@@ -36,8 +36,8 @@ export const PLACEMENT: readonly Mutant[] = [
     edits: [
       {
         file: 'node/prophet/policies/siblings.ts',
-        replace: "zone: zone === '' ? 0 : ",
-        by: 'zone: 0 * ',
+        replace: 'siblings.zone += 1',
+        by: 'siblings.zone = 0',
       },
     ],
     scenario: 'zones',

@@ -8,7 +8,7 @@ import type { OperatorListener } from '../operators/operators.ts';
 import { addedTo, type Plan } from '../operators/plan.ts';
 import type { ProphetConfig } from '../prophet-config.ts';
 import type { ProphetState } from '../state/command-checks.ts';
-import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 import type { NewEvent } from './event-log.ts';
 
 export interface EventRecorderOptions {

@@ -5,7 +5,7 @@
 import type { StoreId } from '../../../kernel/ids.ts';
 import { replicaById } from '../../shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
-import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import type { Operator } from './operator-progress.ts';
 import type { Plan } from './plan.ts';
 import { addedTo, removedReplica } from './plan.ts';
@@ -38,9 +38,9 @@ export class Ledger {
   constructor(cluster: ClusterInfo, running: Running) {
     this.#adds = new Map(running.addBytesPerStore);
     this.#addBytesMax = running.addBytesMax;
-    for (const shard of cluster.shards.values()) {
-      for (const replica of shard.meta.replicas) change(this.#replicas, replica.storeId, 1);
-      if (shard.leader !== undefined) change(this.#leaders, shard.leader.storeId, 1);
+    for (const id of cluster.stores.keys()) {
+      this.#replicas.set(id, cluster.shards.heldBy(id).size);
+      this.#leaders.set(id, cluster.shards.ledBy(id).size);
     }
     for (const { plan, newId } of running.operators) {
       const shard = cluster.shards.get(plan.shardId);

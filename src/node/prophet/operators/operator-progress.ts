@@ -7,7 +7,7 @@ import type { Epoch, ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
 import { isNewerEpoch, replicaById, sameEpoch } from '../../shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { Step } from '../protocol.ts';
-import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import { isCaughtUp, isCorrupt, isDead, isLive, keepsQuorum } from '../view/quorum.ts';
 import type { Plan } from './plan.ts';
 import { addedTo } from './plan.ts';

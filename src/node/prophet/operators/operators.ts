@@ -9,7 +9,7 @@ import { NO_ID } from '../../../kernel/ids.ts';
 import type { Logger, Metrics, Observer } from '../../../kernel/observer.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ShardStep } from '../protocol.ts';
-import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import { copyBytes } from './ledger.ts';
 import type { Operator } from './operator-progress.ts';
 import { evaluate, skipFinishedSteps } from './operator-progress.ts';
@@ -49,10 +49,6 @@ export class Operators {
     return this.#operators.size;
   }
 
-  has(shardId: ShardId): boolean {
-    return this.#operators.has(shardId);
-  }
-
   all(): readonly Operator[] {
     return [...this.#operators.values()];
   }
@@ -88,10 +84,12 @@ export class Operators {
     this.#listener?.operationStarted(plan, at.shard);
   }
 
-  /** Re-evaluates every operator, removes the finished ones and computes the next steps. */
-  advance(cluster: ClusterInfo): void {
-    this.#steps.clear();
-    for (const [shardId, operator] of this.#operators) {
+  /** Re-evaluates the shards' operators, removes the finished ones and computes the next steps. */
+  advance(cluster: ClusterInfo, shardIds: Iterable<ShardId> = this.#operators.keys()): void {
+    for (const shardId of shardIds) {
+      const operator = this.#operators.get(shardId);
+      if (operator === undefined) continue;
+      this.#steps.delete(shardId);
       const shard = cluster.shards.get(shardId);
       if (shard === undefined) this.#operators.delete(shardId);
       else this.#advanceOne(skipFinishedSteps(operator, shard, cluster.now), shard, cluster);

@@ -2,10 +2,13 @@
 // the source store has at least two more than the target. Each move then lowers the sum of squares,
 // so balancing converges and never oscillates.
 
+import type { ReadonlyIdSet } from '../../../collections/id-set.ts';
+import { must } from '../../../kernel/assert.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
 import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
 import type { Plan } from '../operators/plan.ts';
-import type { ShardInfo, StoreInfo } from '../view/cluster-view.ts';
+import { LIMITS } from '../prophet-config.ts';
+import { type ShardInfo, type StoreInfo, shardsOf } from '../view/cluster-info.ts';
 import { isHealthy } from '../view/quorum.ts';
 import { isOpen, isServing } from './placement.ts';
 import type { PolicyContext } from './policy.ts';
@@ -20,92 +23,112 @@ type IsFree = (shard: ShardInfo) => boolean;
 /** The next replica move among shards without an operator, or undefined if there is none. */
 export function balanceReplicas(isFree: IsFree, context: PolicyContext): Plan | undefined {
   const { cluster, ledger } = context;
-  return firstPair(
-    context,
-    (id) => ledger.replicas(id),
-    ({ from, to }) => {
-      if (!ledger.canReceive(to.id)) return undefined;
-      for (const shard of cluster.shards.values()) {
-        const leaving = replicaOn(shard.meta, from.id);
-        if (leaving === undefined || !isFree(shard)) continue;
-        if (!mayMove(shard, context, { leaving, from, to })) continue;
-        return {
-          type: 'move',
-          shardId: shard.meta.id,
-          fromId: leaving.replicaId,
-          storeId: to.id,
-          reason: `Store ${from.id} has ${ledger.replicas(from.id)} replicas, store ${to.id} has ${ledger.replicas(to.id)}`,
-          isBalance: true,
-        };
-      }
-      return undefined;
-    },
-  );
+  const move = findMove(context, {
+    isFree,
+    countOf: (id) => ledger.replicas(id),
+    shardsOn: (id) => cluster.shards.heldBy(id),
+    isTarget: (store) => isOpen(store) && ledger.canReceive(store.id),
+    accepts: (shard, from) => acceptsReplica({ shard, from }, context),
+  });
+  if (move === undefined) return undefined;
+  const { shard, from, to } = move;
+  return {
+    type: 'move',
+    shardId: shard.meta.id,
+    fromId: replicaOf(shard, from).replicaId,
+    storeId: to.id,
+    reason: `Store ${from.id} has ${ledger.replicas(from.id)} replicas, store ${to.id} has ${ledger.replicas(to.id)}`,
+    isBalance: true,
+  };
 }
 
 /** The next leader transfer among shards without an operator, or undefined if there is none. */
 export function balanceLeaders(isFree: IsFree, context: PolicyContext): Plan | undefined {
   const { cluster, ledger } = context;
-  return firstPair(
-    context,
-    (id) => ledger.leaders(id),
-    ({ from, to }) => {
-      for (const shard of cluster.shards.values()) {
-        const next = replicaOn(shard.meta, to.id);
-        if (shard.leader?.storeId !== from.id || next === undefined) continue;
-        if (!isFree(shard) || !isHealthy(cluster, shard)) continue;
-        return {
-          type: 'transfer-leader',
-          shardId: shard.meta.id,
-          replicaId: next.replicaId,
-          reason: `Store ${from.id} leads ${ledger.leaders(from.id)} shards, store ${to.id} leads ${ledger.leaders(to.id)}`,
-          isBalance: true,
-        };
-      }
-      return undefined;
-    },
-  );
+  const move = findMove(context, {
+    isFree,
+    countOf: (id) => ledger.leaders(id),
+    shardsOn: (id) => cluster.shards.ledBy(id),
+    isTarget: isOpen,
+    accepts: (shard) => (to) => replicaOn(shard.meta, to.id) !== undefined,
+  });
+  if (move === undefined) return undefined;
+  const { shard, from, to } = move;
+  return {
+    type: 'transfer-leader',
+    shardId: shard.meta.id,
+    replicaId: replicaOf(shard, to).replicaId,
+    reason: `Store ${from.id} leads ${ledger.leaders(from.id)} shards, store ${to.id} leads ${ledger.leaders(to.id)}`,
+    isBalance: true,
+  };
 }
 
-interface Pair {
+/** What is balanced: replicas or leaders. */
+interface Resource {
+  readonly isFree: IsFree;
+  readonly countOf: (storeId: StoreId) => number;
+  readonly shardsOn: (storeId: StoreId) => ReadonlyIdSet;
+  readonly isTarget: StoreTest;
+  /** Tests the targets for one shard. */
+  readonly accepts: (shard: ShardInfo, from: StoreInfo) => StoreTest;
+}
+
+type StoreTest = (store: StoreInfo) => boolean;
+
+interface Move {
+  readonly shard: ShardInfo;
   readonly from: StoreInfo;
   readonly to: StoreInfo;
 }
 
-/** Tries pairs of stores, starting with the most unbalanced, until one yields a plan. */
-function firstPair(
-  { cluster, ledger }: PolicyContext,
-  countOf: (storeId: StoreId) => number,
-  planFor: (pair: Pair) => Plan | undefined,
-): Plan | undefined {
+/**
+ * Prefers the fullest source, and then the emptiest target. The sources share one search window, so
+ * an imbalance that no move can fix, as between zones of different sizes, costs little.
+ */
+function findMove(context: PolicyContext, resource: Resource): Move | undefined {
+  const { cluster, ledger, round } = context;
   if (!ledger.canBalance()) return undefined;
   const byCount = [...cluster.stores.values()]
     .filter(isServing)
-    .sort((a, b) => countOf(a.id) - countOf(b.id) || a.id - b.id);
-  for (const from of [...byCount].reverse()) {
-    for (const to of byCount.filter(isOpen)) {
-      const difference = countOf(from.id) - countOf(to.id);
-      if (difference < Math.max(DIFFERENCE_MIN, (countOf(from.id) * TOLERANCE_PERCENT) / 100))
-        break;
-      const plan = planFor({ from, to });
-      if (plan !== undefined) return plan;
+    .map((store) => ({ store, count: resource.countOf(store.id) }))
+    .sort((a, b) => a.count - b.count || a.store.id - b.store.id);
+  const targets = byCount.filter(({ store }) => resource.isTarget(store));
+  const lowest = targets[0]?.count ?? Number.POSITIVE_INFINITY;
+  const sources = byCount.filter(({ count }) => lowest <= targetCountMax(count)).reverse();
+  const size = Math.ceil(LIMITS.shardsPerSearch / sources.length);
+  for (const { store: from, count } of sources) {
+    let best: Move | undefined;
+    let countMax = targetCountMax(count);
+    for (const shard of shardsOf(cluster, resource.shardsOn(from.id).window({ round, size }))) {
+      if (countMax < lowest) break;
+      if (!resource.isFree(shard) || !isHealthy(cluster, shard)) continue;
+      const accepts = resource.accepts(shard, from);
+      const target = targets.find((one) => one.count > countMax || accepts(one.store));
+      if (target === undefined || target.count > countMax) continue;
+      best = { shard, from, to: target.store };
+      countMax = target.count - 1;
     }
+    if (best !== undefined) return best;
   }
   return undefined;
 }
 
-/**
- * The shard must be healthy and absent from the target, and the move must not worsen its spread
- * over zones and hosts.
- */
-function mayMove(
-  shard: ShardInfo,
+/** The highest count at which a store still receives from a source with this count. */
+function targetCountMax(sourceCount: number): number {
+  return sourceCount - Math.max(DIFFERENCE_MIN, (sourceCount * TOLERANCE_PERCENT) / 100);
+}
+
+/** The target must not hold the shard, and must not worsen its spread over zones and hosts. */
+function acceptsReplica(
+  { shard, from }: Omit<Move, 'to'>,
   { cluster, ledger }: PolicyContext,
-  { leaving, from, to }: Pair & { readonly leaving: ReplicaDescriptor },
-): boolean {
-  if (replicaOn(shard.meta, to.id) !== undefined) return false;
-  if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return false;
-  if (!isHealthy(cluster, shard)) return false;
-  const others = placesOf(cluster, shard, leaving.replicaId);
-  return compareSiblings(countSiblings(to, others), countSiblings(from, others)) <= 0;
+): StoreTest {
+  if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return () => false;
+  const others = placesOf(cluster, shard, replicaOf(shard, from).replicaId);
+  const before = countSiblings(from, others);
+  return (to) => compareSiblings(countSiblings(to, others), before) <= 0 && !others.includes(to);
+}
+
+function replicaOf({ meta }: ShardInfo, store: StoreInfo): ReplicaDescriptor {
+  return must(replicaOn(meta, store.id), 'The store must hold the shard');
 }

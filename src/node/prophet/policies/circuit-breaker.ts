@@ -3,7 +3,7 @@
 // onto the few remaining stores would overload them too.
 
 import { LIMITS } from '../prophet-config.ts';
-import type { ClusterInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo } from '../view/cluster-info.ts';
 
 export interface CircuitBreakerState {
   /** When the mass failure began, or undefined if there is none. */
@@ -39,10 +39,7 @@ function isMassFailure({ stores, shards }: ClusterInfo): boolean {
   );
   const downStores = present.filter((store) => store.liveness === 'down');
   if (downStores.length < LIMITS.massFailureStoresMin) return false;
-  const holders = new Set(
-    [...shards.values()].flatMap((shard) => shard.meta.replicas.map((replica) => replica.storeId)),
-  );
-  const down = downStores.filter((store) => holders.has(store.id)).length;
+  const down = downStores.filter(({ id }) => shards.heldBy(id).size > 0).length;
   const all = present.length - downStores.length + down;
   return down >= LIMITS.massFailureStoresMin && down * 100 > all * LIMITS.massFailurePercent;
 }

@@ -5,9 +5,14 @@
 
 import { rejectsWrites } from '../../../kernel/disk-level.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
-import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
+import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
 import { describeTooFew } from '../state/command-checks.ts';
-import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
+import {
+  type ClusterInfo,
+  type ShardInfo,
+  type StoreInfo,
+  shardsOf,
+} from '../view/cluster-info.ts';
 import { hasQuorum, isCaughtUp, votersOf } from '../view/quorum.ts';
 import { chooseStore, isOpen, isServing, mayHold } from './placement.ts';
 import type { Policy, PolicyContext, Verdict } from './policy.ts';
@@ -93,9 +98,7 @@ function isOn(
 
 /** A human-readable reason why the drain is blocked, or '' if it is not. */
 export function describeBlockedDrain(cluster: ClusterInfo, storeId: StoreId): string {
-  const held = [...cluster.shards.values()].filter(
-    (shard) => replicaOn(shard.meta, storeId) !== undefined,
-  );
+  const held = shardsOf(cluster, cluster.shards.heldBy(storeId));
   if (held.length === 0) return '';
   const open = [...cluster.stores.values()].filter(
     (store) => store.id !== storeId && isOpen(store),

@@ -4,7 +4,7 @@
 
 import type { ReplicaId } from '../../../kernel/ids.ts';
 import { replicaOn } from '../../shard/model/shard-meta.ts';
-import type { ShardInfo, StoreInfo } from '../view/cluster-view.ts';
+import type { ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 

@@ -3,11 +3,19 @@
 
 import type { Ledger } from '../operators/ledger.ts';
 import type { Plan } from '../operators/plan.ts';
-import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
+import { LIMITS } from '../prophet-config.ts';
+import {
+  type ClusterInfo,
+  type ShardCondition,
+  type ShardInfo,
+  shardsOf,
+} from '../view/cluster-info.ts';
 
 export interface PolicyContext {
   readonly cluster: ClusterInfo;
   readonly ledger: Ledger;
+  /** Counts the scheduling rounds. It selects the window of shards that a search examines. */
+  readonly round: number;
   /** True during a mass failure, when missing replicas are not re-replicated (lesson 13). */
   readonly isCircuitOpen: boolean;
 }
@@ -29,4 +37,13 @@ export function firstPlan(
     if (verdict !== undefined) return verdict;
   }
   return undefined;
+}
+
+/** This round's window of the shards in a condition. */
+export function candidates(
+  condition: ShardCondition,
+  { cluster, round }: PolicyContext,
+): readonly ShardInfo[] {
+  const all = cluster.shards.inCondition(condition);
+  return shardsOf(cluster, all.window({ round, size: LIMITS.shardsPerSearch }));
 }

@@ -4,7 +4,7 @@
 
 import { NO_ID } from '../../../kernel/ids.ts';
 import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
-import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import {
   hasQuorum,
   isCorrupt,
@@ -15,7 +15,7 @@ import {
   votersOf,
 } from '../view/quorum.ts';
 import { chooseStore, isServing, mayHold } from './placement.ts';
-import type { Policy, PolicyContext, Verdict } from './policy.ts';
+import { candidates, type Policy, type PolicyContext, type Verdict } from './policy.ts';
 import { countSiblings, placesOf } from './siblings.ts';
 
 export const REPAIR_CHAIN: readonly Policy[] = [
@@ -30,6 +30,15 @@ export const REPAIR_CHAIN: readonly Policy[] = [
   removeCorruptVoter, // No other store has capacity, so free the corrupt replica's own store.
   adoptOrphanedData, // A store holds corrupt data of a replica whose id is unknown.
 ];
+
+/** Includes the shards with orphaned data, which only the store of that data reports. */
+export function repairCandidates(context: PolicyContext): readonly ShardInfo[] {
+  const { stores, shards } = context.cluster;
+  const orphaned = [...stores.values()]
+    .flatMap(({ corrupt }) => [...corrupt])
+    .flatMap(([shardId, replicaId]) => (replicaId === NO_ID && shards.get(shardId)) || []);
+  return [...candidates('needs-repair', context), ...orphaned];
+}
 
 function skipWithoutQuorum(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
   const lacksQuorum = shard.leader === undefined || !hasQuorum(cluster, shard, votersOf(shard));

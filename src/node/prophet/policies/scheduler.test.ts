@@ -6,8 +6,9 @@ import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { Random } from '../../../kernel/random.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import { Operators } from '../operators/operators.ts';
+import { LIMITS } from '../prophet-config.ts';
 import { CIRCUIT_BREAKER_MS, planned, World, worldOf } from '../testing/scheduler-world.ts';
-import type { StoreInfo } from '../view/cluster-view.ts';
+import type { StoreInfo } from '../view/cluster-info.ts';
 import { CLOSED, watchForMassFailure } from './circuit-breaker.ts';
 import { describeBlockedDrain } from './evict.ts';
 import { schedule } from './scheduler.ts';
@@ -40,9 +41,9 @@ describe('repair', () => {
     const cluster = world.view();
     const shard = cluster.shards.get(1);
     assert.ok(shard);
-    const deaf = { ...cluster, shards: new Map([[1, { ...shard, health: new Map() }]]) };
+    cluster.shards.set({ ...shard, health: new Map() }, cluster);
     const running = { operators: [], addBytesPerStore: new Map(), addBytesMax: 1 };
-    assert.deepEqual(schedule(deaf, { running, isCircuitOpen: false }), []);
+    assert.deepEqual(schedule(cluster, { running, round: 0, isCircuitOpen: false }), []);
   });
 
   test('one of three stores is down: there is nowhere to go', () => {
@@ -443,6 +444,45 @@ describe('placement', () => {
     assert.equal(world.log.filter((entry) => entry === 'add-learner').length, 15);
     for (let round = 0; round < 60; round += 1) world.round();
     assert.equal(world.log.filter((entry) => entry === 'add-learner').length, 30);
+  });
+});
+
+describe('more shards than one search examines', () => {
+  const many = (stores: number[]) =>
+    Array.from({ length: 3 * LIMITS.shardsPerSearch }, () => stores);
+  const plansOfRounds = (world: World, rounds: number) => {
+    const cluster = world.view();
+    const running = { operators: [], addBytesPerStore: new Map(), addBytesMax: 1 };
+    return Array.from({ length: rounds }, (_, round) =>
+      schedule(cluster, { running, round, isCircuitOpen: false }),
+    ).flat();
+  };
+
+  test('shards that cannot be repaired do not starve one that can', () => {
+    const world = worldOf(4, [...many([1, 2, 3]), [2, 1, 3]]);
+    world.setStore(3, { liveness: 'down' });
+    world.setStore(1, { snapshotsSending: 2 });
+    assert.deepEqual(
+      plansOfRounds(world, 4).map(({ type, shardId }) => [type, shardId]),
+      [['replace', world.metas.size]],
+    );
+  });
+
+  test('a repair does not wait behind a drain', () => {
+    const world = worldOf(6, [...many([1, 2, 3]), [1, 2, 4]]);
+    world.setStore(3, { state: 'draining' });
+    world.setStore(4, { liveness: 'down' });
+    assert.equal(planned(world)[0], 'replace to 5');
+  });
+
+  test('balancing finds the only leader that can move', () => {
+    const world = worldOf(4, [...many([1, 2, 3]), [1, 2, 4]]);
+    for (const id of [2, 3]) world.setStore(id, { diskLevel: 'crowded' });
+    world.setStore(4, { snapshotsReceiving: 2 });
+    assert.deepEqual(
+      plansOfRounds(world, 4).map(({ type, shardId }) => [type, shardId]),
+      [['transfer-leader', world.metas.size]],
+    );
   });
 });
 

@@ -7,31 +7,38 @@ import type { Running } from '../operators/ledger.ts';
 import { Ledger } from '../operators/ledger.ts';
 import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';
-import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import { balanceLeaders, balanceReplicas } from './balance.ts';
 import { DRAIN_CHAIN, FULL_DISK_CHAIN } from './evict.ts';
 import type { PolicyContext } from './policy.ts';
-import { firstPlan } from './policy.ts';
-import { REPAIR_CHAIN } from './repair.ts';
+import { candidates, firstPlan } from './policy.ts';
+import { REPAIR_CHAIN, repairCandidates } from './repair.ts';
 import { spreadReplicas } from './spread.ts';
-import { suspectShards } from './suspect-shards.ts';
 
-/** These chains produce no plan for a shard that `suspectShards` leaves out. */
-const SHARD_CHAINS = [REPAIR_CHAIN, DRAIN_CHAIN, FULL_DISK_CHAIN];
 const BALANCERS = [spreadReplicas, balanceReplicas, balanceLeaders];
 
 export function schedule(
   cluster: ClusterInfo,
-  under: { readonly running: Running; readonly isCircuitOpen: boolean },
+  under: Pick<PolicyContext, 'round' | 'isCircuitOpen'> & { readonly running: Running },
 ): readonly Plan[] {
   const { running, isCircuitOpen } = under;
-  const context = { cluster, ledger: new Ledger(cluster, running), isCircuitOpen };
+  const context = {
+    cluster,
+    ledger: new Ledger(cluster, running),
+    round: under.round,
+    isCircuitOpen,
+  };
   const slots = LIMITS.operatorsMax - running.operators.length;
   const busy = new Set(running.operators.map((operator) => operator.plan.shardId));
   const round = new Round(context, { busy, slots });
-  const suspects = suspectShards(cluster);
-  for (const chain of SHARD_CHAINS) {
-    for (const shard of suspects) {
+  const evicted = candidates('needs-eviction', context);
+  const searches = [
+    { chain: REPAIR_CHAIN, shards: repairCandidates(context) },
+    { chain: DRAIN_CHAIN, shards: evicted },
+    { chain: FULL_DISK_CHAIN, shards: evicted },
+  ];
+  for (const { chain, shards } of searches) {
+    for (const shard of shards) {
       if (round.isFull()) return round.plans;
       if (!round.isFree(shard)) continue;
       const plan = firstPlan(chain, shard, context);

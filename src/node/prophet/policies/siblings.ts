@@ -3,7 +3,7 @@
 // domain.
 
 import type { ReplicaId } from '../../../kernel/ids.ts';
-import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 
 export type Place = Pick<StoreInfo, 'zone' | 'host'>;
 
@@ -14,10 +14,12 @@ export interface Siblings {
 }
 
 export function countSiblings({ zone, host }: Place, others: readonly Place[]): Siblings {
-  return {
-    zone: zone === '' ? 0 : others.filter((other) => other.zone === zone).length,
-    host: host === '' ? 0 : others.filter((other) => other.host === host).length,
-  };
+  const siblings = { zone: 0, host: 0 };
+  for (const other of others) {
+    if (zone !== '' && other.zone === zone) siblings.zone += 1;
+    if (host !== '' && other.host === host) siblings.host += 1;
+  }
+  return siblings;
 }
 
 /** Negative if `a` is the better location. */
@@ -31,10 +33,9 @@ export function placesOf(
   shard: ShardInfo,
   leavingId?: ReplicaId,
 ): readonly StoreInfo[] {
-  return shard.meta.replicas.flatMap(({ replicaId, storeId }) => {
-    const store = replicaId === leavingId ? undefined : stores.get(storeId);
-    return store === undefined ? [] : [store];
-  });
+  return shard.meta.replicas
+    .map(({ replicaId, storeId }) => (replicaId === leavingId ? undefined : stores.get(storeId)))
+    .filter((store) => store !== undefined);
 }
 
 /** Picks `count` stores with the best isolation from each other. Ties go to the earlier store. */

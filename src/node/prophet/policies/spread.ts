@@ -4,10 +4,10 @@
 // of co-located pairs. Balancing never creates such a pair, so replicas do not oscillate.
 
 import type { Plan } from '../operators/plan.ts';
-import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import { isHealthy } from '../view/quorum.ts';
 import { chooseStore, isOpen } from './placement.ts';
-import type { PolicyContext } from './policy.ts';
+import { candidates, type PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, type Place, placesOf } from './siblings.ts';
 
 /** The next move that improves the spread of a shard without an operator, if there is one. */
@@ -22,7 +22,7 @@ export function spreadReplicas(
   );
   const free = { zones: namesOf(open, 'zone'), hosts: namesOf(open, 'host') };
   if (free.zones.length + free.hosts.length === 0) return undefined;
-  for (const shard of cluster.shards.values()) {
+  for (const shard of candidates('colocated', context)) {
     const places = placesOf(cluster, shard);
     const mayGain = canSpread(places, 'zone', free.zones) || canSpread(places, 'host', free.hosts);
     if (!mayGain || !isFree(shard) || !isHealthy(cluster, shard)) continue;
@@ -32,10 +32,7 @@ export function spreadReplicas(
   return undefined;
 }
 
-/**
- * True if two replicas share a location and another location has none. Runs for every shard twice a
- * second.
- */
+/** True if two replicas share a location and another location has none. */
 function canSpread(places: readonly Place[], kind: keyof Place, free: readonly string[]): boolean {
   const isIn = (name: string): boolean => places.some((place) => place[kind] === name);
   const hasTwins = places.some(

@@ -30,7 +30,7 @@ import {
 } from './command-checks.ts';
 import type { Command, CommandResult } from './commands.ts';
 import { decodeCommand, encodeResult } from './commands.ts';
-import { initialShards } from './initial-shards.ts';
+import { initialShards, isInitial } from './initial-shards.ts';
 import { isPolicyKey, PolicyState } from './policy-state.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
 import * as records from './records.ts';
@@ -54,6 +54,8 @@ export class ProphetMachine implements StateMachine {
   #clusterVersion = FIRST_CLUSTER_VERSION;
   #membership: Membership | undefined;
   readonly #policy = new PolicyState();
+  readonly #initialShards = new Map<ShardId, ShardMeta>();
+  #onShardChanged: (id: ShardId) => void = () => {};
 
   /** A read-only view of the state. The maps are live, so copy them to keep a snapshot. */
   get state(): ProphetState {
@@ -66,6 +68,16 @@ export class ProphetMachine implements StateMachine {
       membership: this.#membership,
       policy: this.#policy.policy,
     };
+  }
+
+  /** The shards that have not changed since the bootstrap. */
+  initialShards(): Iterable<ShardMeta> {
+    return this.#initialShards.values();
+  }
+
+  /** Sets the one listener that is called when a command has written or deleted a shard. */
+  watchShards(listener: (id: ShardId) => void): void {
+    this.#onShardChanged = listener;
   }
 
   load(reader: StateReader) {
@@ -88,6 +100,7 @@ export class ProphetMachine implements StateMachine {
     this.#cluster = records.FIRST_CLUSTER;
     this.#stores.clear();
     this.#shards.clear();
+    this.#initialShards.clear();
     this.#members.clear();
     this.#clusterVersion = FIRST_CLUSTER_VERSION;
     this.#membership = undefined;
@@ -103,8 +116,7 @@ export class ProphetMachine implements StateMachine {
       const store = records.decodeStore(key, value);
       this.#stores.set(store.id, store);
     } else if (kind === records.RECORD_KINDS.shard) {
-      const shard = records.decodeShard(key, value);
-      this.#shards.set(shard.id, shard);
+      this.#setShard(records.decodeShard(key, value));
     } else if (kind === records.RECORD_KINDS.member) {
       this.#members.set(view(key.subarray(2)).toString('utf8'), records.decodeMember(key, value));
     } else if (kind === records.RECORD_KINDS.version) {
@@ -309,6 +321,8 @@ export class ProphetMachine implements StateMachine {
     if (command.prophetMembers.length > 0) this.#replaceMembers(command.prophetMembers, batch);
     for (const id of command.goneShardIds) {
       if (this.#shards.delete(id)) batch.delete(records.shardKey(id));
+      this.#initialShards.delete(id);
+      this.#onShardChanged(id);
     }
     this.#putCluster(
       {
@@ -346,8 +360,15 @@ export class ProphetMachine implements StateMachine {
     batch.put(records.storeKey(store.id), records.encodeStore(store));
   }
 
-  #putShard(shard: ShardMeta, batch: ApplyBatch): void {
+  #setShard(shard: ShardMeta): void {
     this.#shards.set(shard.id, shard);
+    if (isInitial(shard)) this.#initialShards.set(shard.id, shard);
+    else this.#initialShards.delete(shard.id);
+  }
+
+  #putShard(shard: ShardMeta, batch: ApplyBatch): void {
+    this.#setShard(shard);
+    this.#onShardChanged(shard.id);
     batch.put(records.shardKey(shard.id), records.encodeShard(shard));
     const highest = highestId(shard);
     // Reports can contain ids whose allocation was lost with a Prophet disk. Never reuse them.

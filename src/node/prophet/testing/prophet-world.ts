@@ -54,6 +54,10 @@ class HandClock implements Clock {
     this.after(0, callback);
   }
 
+  get isDue(): boolean {
+    return this.#timers.some((timer) => timer.at <= this.#now);
+  }
+
   pass(ms: number): void {
     this.#now += ms;
     const due = this.#timers.filter((timer) => timer.at <= this.#now);
@@ -176,8 +180,12 @@ export class Setting {
   }
 
   heartbeat(storeId: number, changes: Partial<StoreHeartbeatRequest> = {}) {
+    return this.prophet.storeHeartbeat(this.heartbeatOf(storeId, changes));
+  }
+
+  heartbeatOf(storeId: number, changes: Partial<StoreHeartbeatRequest>): StoreHeartbeatRequest {
     const record = this.machine.state.stores.get(storeId);
-    return this.prophet.storeHeartbeat({
+    return {
       storeId,
       incarnation: 1,
       nonce: record?.nonce ?? EMPTY,
@@ -193,7 +201,7 @@ export class Setting {
       reports: [],
       isComplete: false,
       ...changes,
-    });
+    };
   }
 
   onlyShard(): ShardMeta {

@@ -12,8 +12,9 @@ import { addedTo } from '../operators/plan.ts';
 import { CLOSED, isCircuitOpen, watchForMassFailure } from '../policies/circuit-breaker.ts';
 import { schedule } from '../policies/scheduler.ts';
 import type { ShardStep } from '../protocol.ts';
-import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
+import type { ClusterInfo, StoreInfo } from '../view/cluster-info.ts';
 import { NO_STATS } from '../view/heartbeats.ts';
+import { ShardIndex } from '../view/shard-index.ts';
 
 export const CIRCUIT_BREAKER_MS = 1_800_000;
 /** Fifteen shards of 64 MiB. */
@@ -33,6 +34,7 @@ export class World {
   readonly #usedIds = new Set<number>();
   operators = new Operators(NOOP_OBSERVER);
   #breaker = CLOSED;
+  #rounds = 0;
   #nextId = 100_000;
 
   addStore(id: number, changes: Partial<StoreInfo> = {}): void {
@@ -87,8 +89,9 @@ export class World {
     return this.metas.get(id)?.replicas.find((one) => one.replicaId === leader)?.storeId ?? 0;
   }
 
-  view(): ClusterInfo {
-    const shards = new Map<number, ShardInfo>();
+  view(): ClusterInfo & { readonly shards: ShardIndex } {
+    const shards = new ShardIndex();
+    const cluster = { now: this.now, maxReplicas: this.maxReplicas, stores: this.stores, shards };
     for (const [id, meta] of this.metas) {
       const leader = meta.replicas.find((replica) => replica.replicaId === this.leaders.get(id));
       const isLed = leader !== undefined && this.#isUp(leader);
@@ -105,9 +108,12 @@ export class World {
       );
       const { sizeBytes } = this;
       const healthById = new Map(health);
-      shards.set(id, { meta, leader: isLed ? leader : undefined, health: healthById, sizeBytes });
+      shards.set(
+        { meta, leader: isLed ? leader : undefined, health: healthById, sizeBytes },
+        cluster,
+      );
     }
-    return { now: this.now, maxReplicas: this.maxReplicas, stores: this.stores, shards };
+    return cluster;
   }
 
   plans(): readonly Plan[] {
@@ -122,7 +128,7 @@ export class World {
       now: this.now,
       circuitBreakerMs: CIRCUIT_BREAKER_MS,
     });
-    return schedule(cluster, { running, isCircuitOpen: isPaused });
+    return schedule(cluster, { running, round: this.#rounds, isCircuitOpen: isPaused });
   }
 
   /**
@@ -130,11 +136,13 @@ export class World {
    */
   round(): number {
     this.now += 1_000;
+    this.#rounds += 1;
     this.#destroyRemoved();
     this.operators.advance(this.view());
     const plans = this.plans();
+    const { shards } = this.view();
     for (const plan of plans) {
-      const shard = this.view().shards.get(plan.shardId);
+      const shard = shards.get(plan.shardId);
       assert.ok(shard);
       this.#nextId += 1;
       this.operators.start(plan, { unusedId: this.#nextId, shard, now: this.now });

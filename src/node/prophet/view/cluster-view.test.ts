@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_POLICY } from '../../../auth/policy.ts';
+import { must } from '../../../kernel/assert.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
+import { SeededRandom } from '../../../kernel/random.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { ShardReport } from '../protocol.ts';
 import { FIRST_CLUSTER, type StoreRecord } from '../state/records.ts';
+import { Setting } from '../testing/prophet-world.ts';
+import { type ClusterInfo, shardsOf } from './cluster-info.ts';
 import { ClusterView } from './cluster-view.ts';
 import { Heartbeats } from './heartbeats.ts';
+import { SHARD_CONDITIONS } from './shard-conditions.ts';
 
+const STORES = [1, 2, 3, 4, 5];
 const CONFIG = { storeDisconnectedMs: 10_000, storeDownMs: 300_000, prepareMs: 60_000 };
 
 function shardOf(id: number, confVersion = 1): ShardMeta {
@@ -31,7 +37,7 @@ function storeOf(id: number): StoreRecord {
 
 function settingOf(...ids: readonly number[]) {
   const shards = new Map(ids.map((id) => [id, shardOf(id)]));
-  const stores = new Map([1, 2, 3].map((id) => [id, storeOf(id)]));
+  const stores = new Map(STORES.map((id) => [id, storeOf(id)]));
   const state = {
     cluster: FIRST_CLUSTER,
     stores,
@@ -41,41 +47,104 @@ function settingOf(...ids: readonly number[]) {
     membership: undefined,
     policy: EMPTY_POLICY,
   };
-  const heartbeats = new Heartbeats({ startedAt: 0, shards, config: CONFIG });
-  return { shards, heartbeats, view: new ClusterView({ state }, heartbeats) };
+  const onStatusChanged = (id: number): void => view.invalidate(id);
+  const heartbeats = new Heartbeats({ startedAt: 0, shards, config: CONFIG, onStatusChanged });
+  const view = new ClusterView({ state }, heartbeats);
+  for (const id of ids) view.invalidate(id);
+  return { state, heartbeats, view };
 }
 
-test('as long as nothing changes, all shards are the same objects, whoever repeats them', () => {
+test('a repeated report re-evaluates no shard', () => {
   const { heartbeats, view } = settingOf(1, 2);
   heartbeats.takeReport(1, reportOf(shardOf(1)));
-  const { shards } = view.at(0);
+  const before = view.at(0).shards.get(1);
   heartbeats.takeReport(1, reportOf(shardOf(1)));
-  assert.equal(view.at(1).shards, shards);
+  assert.equal(view.at(1).shards.get(1), before);
 });
 
-test('what was reported anew is seen, and all others stay as they are', () => {
+test('a new report re-evaluates only its shard', () => {
   const { heartbeats, view } = settingOf(1, 2);
   heartbeats.takeReport(1, reportOf(shardOf(1)));
-  const before = view.at(0).shards;
   const health = [{ replicaId: 12, downSeconds: 3, isPending: false }];
   for (const changes of [{ sizeBytes: 2 }, { health }, { shard: shardOf(1, 2) }]) {
-    const { shards } = view.at(0);
+    const [first, second] = shardsOf(view.at(0), [1, 2]);
     heartbeats.takeReport(1, reportOf(shardOf(1), changes));
-    const after = view.at(0).shards;
-    assert.notEqual(after.get(1), shards.get(1));
-    assert.equal(after.get(2), before.get(2));
+    assert.notDeepEqual(view.at(0).shards.get(1), first);
+    assert.equal(view.at(0).shards.get(2), second);
   }
-  assert.equal(before.get(1)?.sizeBytes, 1, 'An earlier view stays as it was');
 });
 
-test('shards come and go in the order of their ids', () => {
-  const { shards, heartbeats, view } = settingOf(2, 5);
+test('the view has the reported and the persisted shards, and drops a deleted one', () => {
+  const { state, heartbeats, view } = settingOf(2, 5);
   heartbeats.takeReport(1, reportOf(shardOf(3)));
-  shards.set(1, shardOf(1));
-  assert.deepEqual([...view.at(0).shards.keys()], [1, 2, 3, 5]);
-  shards.delete(2);
-  assert.deepEqual([...view.at(0).shards.keys()], [1, 3, 5]);
+  assert.deepEqual(sorted(view.at(0).shards.heldBy(1)), [2, 3, 5]);
+  state.shards.delete(2);
+  view.invalidate(2);
+  assert.deepEqual(sorted(view.at(0).shards.heldBy(1)), [3, 5]);
+  assert.deepEqual(sorted(view.at(0).shards.inCondition('leaderless')), [5]);
+  assert.equal(view.at(0).shards.size, 2);
 });
+
+test('after any changes, the view equals one that is built from scratch', () => {
+  const ids = [1, 2, 3, 4, 5, 6];
+  const contentOf = ({ shards }: ClusterInfo) => ({
+    shards: ids.map((id) => shards.get(id)),
+    stores: STORES.map((id) => [sorted(shards.heldBy(id)), sorted(shards.ledBy(id))]),
+    conditions: [...SHARD_CONDITIONS.keys()].map((name) => sorted(shards.inCondition(name))),
+  });
+  const random = new SeededRandom(1);
+  const setting = settingOf(1, 2, 3);
+  let now = 0;
+  for (let step = 1; step <= 3_000; step += 1) {
+    now += random.below(100) === 0 ? CONFIG.storeDownMs : random.below(500);
+    changeSomething(setting, { random, now, step });
+    if (random.below(3) === 0) continue;
+    const fresh = new ClusterView(setting, setting.heartbeats);
+    for (const id of ids) fresh.invalidate(id);
+    assert.deepEqual(contentOf(setting.view.at(now)), contentOf(fresh.at(now)), `Step ${step}`);
+  }
+});
+
+function changeSomething(
+  { state, heartbeats, view }: ReturnType<typeof settingOf>,
+  { random, now, step }: { random: SeededRandom; now: number; step: number },
+): void {
+  const oneOf = <const Value>(...values: Value[]) =>
+    must(values[random.below(values.length)], 'A value');
+  const store = oneOf(...state.stores.values());
+  const shardId = 1 + random.below(6);
+  const replicaIdOn = (storeId: number) => shardId * 10 + storeId;
+  const edit = (changes: Partial<StoreRecord>) =>
+    state.stores.set(store.id, { ...store, ...changes });
+  const heartbeat = () => {
+    const request = new Setting().heartbeatOf(store.id, {
+      diskLevel: oneOf('roomy', 'roomy', 'crowded', 'full'),
+      damagedReplicas: oneOf([], [{ shardId, replicaId: replicaIdOn(store.id) }]),
+      isComplete: random.below(8) === 0,
+    });
+    heartbeats.takeStore(request, now);
+    view.afterHeartbeat(store, now);
+  };
+  const report = () => {
+    const replicas = STORES.filter((id) => id === store.id || random.below(2) === 0).map((id) => ({
+      ...{ replicaId: replicaIdOn(id), storeId: id },
+      role: oneOf('voter', 'voter', 'voter', 'voter', 'learner'),
+    }));
+    const health = [{ replicaId: replicaIdOn(oneOf(...STORES)), downSeconds: 1, isPending: false }];
+    const changes = { health, leaderReplicaId: replicaIdOn(store.id) };
+    heartbeats.takeReport(store.id, reportOf({ ...shardOf(shardId, step), replicas }, changes));
+  };
+  oneOf<() => unknown>(
+    ...[heartbeat, heartbeat, heartbeat, report, report],
+    () => edit({ state: oneOf('serving', 'serving', 'serving', 'draining', 'removed') }),
+    () => edit({ labels: { ...store.labels, [oneOf('zone', 'host')]: oneOf('', '', 'a', 'b') } }),
+    () => Object.assign(state, { cluster: { ...state.cluster, maxReplicas: oneOf(2, 3, 3) } }),
+  )();
+}
+
+function sorted(ids: Iterable<number>): number[] {
+  return [...ids].sort((a, b) => a - b);
+}
 
 test('a silent store leads nothing', () => {
   const { heartbeats, view } = settingOf(1);

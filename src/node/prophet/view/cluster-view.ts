@@ -1,77 +1,61 @@
-// An immutable snapshot of the cluster for scheduling: stores with their liveness, and shards with
-// their leader and replica health. It is the scheduler's only view of the cluster, so every
-// decision can be tested with a table of inputs.
+// Derives the scheduler's view from the replicated state and the heartbeats. It re-evaluates only
+// the shards that have changed, and those of a store whose state has changed.
 
-import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
-import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { ReplicaHealth } from '../protocol.ts';
+import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { ProphetState } from '../state/command-checks.ts';
-import type { StoreLifecycle, StoreRecord } from '../state/records.ts';
+import type { StoreRecord } from '../state/records.ts';
 import { successorOf } from '../state/succession.ts';
-import type { Heartbeats, Liveness, StoreStats } from './heartbeats.ts';
-
-export interface StoreInfo extends StoreStats {
-  readonly id: StoreId;
-  readonly state: StoreLifecycle;
-  /** A store whose node came back with another disk is `down` immediately. */
-  readonly liveness: Liveness;
-  /** True if the store has an address and has contacted the current Prophet leader. */
-  readonly isReachable: boolean;
-  /** True if another disk took over the address, so the store is not expected back (lesson 12). */
-  readonly isReplaced: boolean;
-  /** The `zone` label, or '' if there is none. */
-  readonly zone: string;
-  /** The `host` label, or '' if there is none. */
-  readonly host: string;
-}
-
-export interface ShardInfo {
-  readonly meta: ShardMeta;
-  /** Undefined if no leader has reported, or if the leader's store is not up. */
-  readonly leader: ReplicaDescriptor | undefined;
-  readonly health: ReadonlyMap<ReplicaId, ReplicaHealth>;
-  /** The size in the leader's last report, or 0 before the first one. */
-  readonly sizeBytes: number;
-}
-
-export interface ClusterInfo {
-  readonly now: number;
-  readonly maxReplicas: number;
-  readonly stores: ReadonlyMap<StoreId, StoreInfo>;
-  /** In ascending order of id. */
-  readonly shards: ReadonlyMap<ShardId, ShardInfo>;
-}
+import type { ClusterInfo, ShardInfo, StoreInfo } from './cluster-info.ts';
+import type { Heartbeats } from './heartbeats.ts';
+import { affectsConditions } from './shard-conditions.ts';
+import { ShardIndex } from './shard-index.ts';
 
 const ZONE_LABEL = 'zone';
 const HOST_LABEL = 'host';
-const UNREPORTED: Pick<ShardInfo, 'health' | 'sizeBytes'> = { health: new Map(), sizeBytes: 0 };
+const UNREPORTED: Omit<ShardInfo, 'meta'> = { leader: undefined, health: new Map(), sizeBytes: 0 };
 
-/**
- * Builds the snapshots incrementally, because most of possibly many thousands of shards are idle.
- * An unchanged shard reuses its object, and the shard map is reused if no shard changed.
- */
 export class ClusterView {
   readonly #known: { readonly state: ProphetState };
   readonly #heartbeats: Heartbeats;
-  #shards: ReadonlyMap<ShardId, ShardInfo> = new Map();
+  readonly #stores = new Map<StoreId, StoreInfo>();
+  readonly #shards = new ShardIndex();
+  readonly #stale = new Set<ShardId>();
+  /** The replication factor with which the shards were evaluated. */
+  #maxReplicas = 0;
 
   constructor(known: { readonly state: ProphetState }, heartbeats: Heartbeats) {
     this.#known = known;
     this.#heartbeats = heartbeats;
   }
 
+  /** Must be called whenever a shard's record or status has changed. */
+  invalidate(shardId: ShardId): void {
+    this.#stale.add(shardId);
+  }
+
   at(now: number): ClusterInfo {
-    const { state } = this.#known;
-    const stores = new Map<StoreId, StoreInfo>();
-    for (const store of state.stores.values()) stores.set(store.id, this.#storeInfo(store, now));
-    this.#shards = this.#updateShards(stores, now);
-    return { now, maxReplicas: state.cluster.maxReplicas, stores, shards: this.#shards };
+    for (const store of this.#known.state.stores.values()) this.#updateStore(store, now);
+    return this.#updateShards(now);
+  }
+
+  /** Like `at`, except that the other stores stay as they were, at most one round ago. */
+  afterHeartbeat(store: StoreRecord, now: number): ClusterInfo {
+    this.#updateStore(store, now);
+    return this.#updateShards(now);
+  }
+
+  #updateStore(store: StoreRecord, now: number): void {
+    const before = this.#stores.get(store.id);
+    const after = this.#storeInfo(store, now);
+    this.#stores.set(store.id, after);
+    if (affectsConditions(before, after)) this.#invalidateAll(this.#shards.heldBy(store.id));
+    this.#invalidateAll(before?.corrupt.keys() ?? []);
+    this.#invalidateAll(after.corrupt.keys());
   }
 
   #storeInfo(store: StoreRecord, now: number): StoreInfo {
     const hasSuccessor = successorOf(this.#known.state, store) !== undefined;
     return {
-      ...this.#heartbeats.stats(store.id),
       id: store.id,
       state: store.state,
       liveness: hasSuccessor ? 'down' : this.#heartbeats.liveness(store.id, now),
@@ -79,43 +63,33 @@ export class ClusterView {
       isReplaced: store.address === '',
       zone: store.labels[ZONE_LABEL] ?? '',
       host: store.labels[HOST_LABEL] ?? '',
+      ...this.#heartbeats.stats(store.id),
     };
   }
 
-  #updateShards(stores: ClusterInfo['stores'], now: number): ReadonlyMap<ShardId, ShardInfo> {
-    const shards: ShardInfo[] = [];
-    let hasChanges = false;
-    for (const meta of this.#metas()) {
-      const before = this.#shards.get(meta.id);
-      const reported = this.#heartbeats.leader(meta.id, now);
-      const isUp = reported !== undefined && stores.get(reported.storeId)?.liveness === 'up';
-      const shard = this.#shardInfo(meta, { before, leader: isUp ? reported : undefined });
-      shards.push(shard);
-      hasChanges ||= shard !== before;
+  #updateShards(now: number): ClusterInfo {
+    const { maxReplicas } = this.#known.state.cluster;
+    if (maxReplicas !== this.#maxReplicas) this.#invalidateAll(this.#shards.ids());
+    this.#maxReplicas = maxReplicas;
+    const cluster = { now, maxReplicas, stores: this.#stores, shards: this.#shards };
+    for (const id of this.#stale) {
+      const shard = this.#shardInfo(id);
+      if (shard === undefined) this.#shards.delete(id);
+      else this.#shards.set(shard, cluster);
     }
-    if (!hasChanges && shards.length === this.#shards.size) return this.#shards;
-    shards.sort((a, b) => a.meta.id - b.meta.id);
-    return new Map(shards.map((shard) => [shard.meta.id, shard]));
+    this.#stale.clear();
+    return cluster;
   }
 
-  /** The newest metadata of each shard, whether persisted or only reported. */
-  *#metas(): Generator<ShardMeta> {
-    const { shards } = this.#known.state;
-    for (const [id, written] of shards) yield this.#heartbeats.status(id)?.meta ?? written;
-    for (const { meta } of this.#heartbeats.reported()) if (!shards.has(meta.id)) yield meta;
+  #shardInfo(id: ShardId): ShardInfo | undefined {
+    const meta = this.#heartbeats.meta(id);
+    if (meta === undefined) return undefined;
+    const { leader, health, sizeBytes } = this.#heartbeats.status(id) ?? UNREPORTED;
+    const isUp = leader !== undefined && this.#stores.get(leader.storeId)?.liveness === 'up';
+    return { meta, leader: isUp ? leader : undefined, health, sizeBytes };
   }
 
-  /** Reuses `before` if nothing changed. */
-  #shardInfo(
-    meta: ShardMeta,
-    { before, leader }: Pick<ShardInfo, 'leader'> & { readonly before: ShardInfo | undefined },
-  ): ShardInfo {
-    const { health, sizeBytes } = this.#heartbeats.status(meta.id) ?? UNREPORTED;
-    const isSame =
-      before?.meta === meta &&
-      before.leader === leader &&
-      before.health === health &&
-      before.sizeBytes === sizeBytes;
-    return isSame ? before : { meta, leader, health, sizeBytes };
+  #invalidateAll(ids: Iterable<ShardId>): void {
+    for (const id of ids) this.#stale.add(id);
   }
 }

@@ -51,7 +51,7 @@ function heartbeat(changes: Partial<StoreHeartbeatRequest> = {}): StoreHeartbeat
 
 function heartbeatsOf(...shards: readonly ShardMeta[]): Heartbeats {
   const known = new Map(shards.map((meta) => [meta.id, meta]));
-  return new Heartbeats({ startedAt: 0, shards: known, config: CONFIG });
+  return new Heartbeats({ startedAt: 0, shards: known, config: CONFIG, onStatusChanged: () => {} });
 }
 
 test('a report of an older term or epoch is dropped', () => {

@@ -5,7 +5,8 @@
 // Invariant: a shard's recorded term and epoch never decrease, unless no live leader confirms them
 // (see `Contradictions`).
 
-import type { DiskLevel } from '../../../kernel/disk-level.ts';
+import { IdSets } from '../../../collections/id-set.ts';
+import { type DiskLevel, rejectsWrites } from '../../../kernel/disk-level.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../../kernel/ids.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
 import { isNewerEpoch, replicaById, sameMeta } from '../../shard/model/shard-meta.ts';
@@ -49,6 +50,7 @@ export interface HeartbeatsOptions {
     readonly storeDownMs: number;
     readonly prepareMs: number;
   };
+  readonly onStatusChanged: (shardId: ShardId) => void;
 }
 
 const ALL_HEALTHY: ShardStatus['health'] = new Map();
@@ -71,6 +73,11 @@ export class Heartbeats {
   readonly #stats = new Map<StoreId, StoreStats>();
   readonly #incarnations = new Map<StoreId, number>();
   readonly #statuses = new Map<ShardId, ShardStatus>();
+  /** The shards by the store of the leader in their status. */
+  readonly #led = new IdSets<StoreId>();
+  /** The shards that were not persisted when they first reported, and may still not be. */
+  readonly #unpersisted = new Set<ShardId>();
+  readonly #fullStores = new Set<StoreId>();
   readonly #contradictions = new Contradictions();
   #isPrepared = false;
 
@@ -101,6 +108,8 @@ export class Heartbeats {
         request.damagedReplicas.map(({ shardId, replicaId }) => [shardId, replicaId]),
       ),
     });
+    if (rejectsWrites(request.diskLevel)) this.#fullStores.add(request.storeId);
+    else this.#fullStores.delete(request.storeId);
     if (request.isComplete) this.#forgetLeadership(request);
     return true;
   }
@@ -108,18 +117,22 @@ export class Heartbeats {
   /** Records a report unless it is malformed, stale, or not from the store of the named leader. */
   takeReport(storeId: StoreId, report: ShardReport): boolean {
     const { shard, term } = report;
-    const leader = replicaById(shard, report.leaderReplicaId);
-    if (checkShard(shard) !== undefined || leader?.storeId !== storeId) return false;
     const known = this.meta(shard.id);
+    // Keeping the old object saves memory, and lets readers detect a change by identity.
+    const meta = known !== undefined && sameMeta(known, shard) ? known : shard;
+    const leader = replicaById(meta, report.leaderReplicaId);
+    if (leader?.storeId !== storeId) return false;
+    if (meta !== known && checkShard(shard) !== undefined) return false;
+    const status = this.#statuses.get(shard.id);
     if (known === undefined && this.#statuses.size >= LIMITS.shardsMax) return false;
     const isOld = known !== undefined && isNewerEpoch(known.epoch, shard.epoch);
-    const isStale = isOld || term < (this.#statuses.get(shard.id)?.term ?? 0);
+    const isStale = isOld || term < (status?.term ?? 0);
     if (isStale && !this.#overridesRecord(storeId, shard.id)) return false;
     this.#contradictions.end(shard.id);
-    // Most reports are unchanged. Keeping the old object lets readers detect that by identity.
-    if (repeats(report, this.#statuses.get(shard.id))) return true;
-    this.#statuses.set(shard.id, {
-      meta: shard,
+    if (status?.meta === meta && repeats(report, status)) return true;
+    if (known === undefined) this.#unpersisted.add(shard.id);
+    this.#setStatus({
+      meta,
       term,
       leader,
       health: healthOf(report),
@@ -127,6 +140,14 @@ export class Heartbeats {
       keys: report.keys,
     });
     return true;
+  }
+
+  #setStatus(status: ShardStatus): void {
+    const { id } = status.meta;
+    const from = this.#statuses.get(id)?.leader?.storeId;
+    this.#led.move(id, { from, to: status.leader?.storeId });
+    this.#statuses.set(id, status);
+    this.#options.onStatusChanged(id);
   }
 
   /** For a report that looks stale: true if the recorded state must be wrong instead. */
@@ -145,6 +166,12 @@ export class Heartbeats {
     return this.#statuses.get(shardId)?.meta ?? this.#options.shards.get(shardId);
   }
 
+  /** The newest metadata of every shard. */
+  *metas(): Generator<ShardMeta> {
+    for (const [id, meta] of this.#options.shards) if (!this.#statuses.has(id)) yield meta;
+    for (const { meta } of this.#statuses.values()) yield meta;
+  }
+
   status(shardId: ShardId): ShardStatus | undefined {
     return this.#statuses.get(shardId);
   }
@@ -155,9 +182,9 @@ export class Heartbeats {
     return leader && this.liveness(leader.storeId, now) === 'up' ? leader : undefined;
   }
 
-  /** The shards that have reported in this term. */
-  reported(): IterableIterator<ShardStatus> {
-    return this.#statuses.values();
+  /** The stores that reject new data. */
+  fullStoreIds(): readonly StoreId[] {
+    return [...this.#fullStores];
   }
 
   hasContact(storeId: StoreId): boolean {
@@ -196,18 +223,20 @@ export class Heartbeats {
     return this.#countReported() === this.#options.shards.size;
   }
 
+  /** Only a recovery deletes a persisted shard, and no report is accepted before it. */
   #countReported(): number {
-    let count = 0;
-    for (const id of this.#options.shards.keys()) if (this.#statuses.has(id)) count += 1;
-    return count;
+    for (const id of this.#unpersisted) {
+      if (this.#options.shards.has(id)) this.#unpersisted.delete(id);
+    }
+    return this.#statuses.size - this.#unpersisted.size;
   }
 
   /** A complete heartbeat also reveals which shards the store no longer leads. */
   #forgetLeadership(request: StoreHeartbeatRequest): void {
     const led = new Set(request.reports.map((report) => report.shard.id));
-    for (const [id, status] of this.#statuses) {
-      if (status.leader?.storeId !== request.storeId || led.has(id)) continue;
-      this.#statuses.set(id, { ...status, leader: undefined });
+    for (const id of [...this.#led.get(request.storeId)]) {
+      const status = led.has(id) ? undefined : this.#statuses.get(id);
+      if (status !== undefined) this.#setStatus({ ...status, leader: undefined });
     }
   }
 }
@@ -243,16 +272,14 @@ function healthOf({ health }: ShardReport): ShardStatus['health'] {
   return health.length === 0 ? ALL_HEALTHY : new Map(health.map((one) => [one.replicaId, one]));
 }
 
-function repeats(report: ShardReport, known: ShardStatus | undefined): boolean {
+function repeats(report: ShardReport, known: ShardStatus): boolean {
   return (
-    known !== undefined &&
     known.term === report.term &&
     known.leader?.replicaId === report.leaderReplicaId &&
     known.sizeBytes === report.sizeBytes &&
     known.keys === report.keys &&
     known.health.size === report.health.length &&
-    report.health.every((health) => isSameHealth(health, known.health.get(health.replicaId))) &&
-    sameMeta(known.meta, report.shard)
+    report.health.every((health) => isSameHealth(health, known.health.get(health.replicaId)))
   );
 }
 

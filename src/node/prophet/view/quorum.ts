@@ -6,7 +6,7 @@ import { unreachable } from '../../../kernel/assert.ts';
 import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
 import { replicaById } from '../../shard/model/shard-meta.ts';
 import type { Step } from '../protocol.ts';
-import type { ClusterInfo, ShardInfo } from './cluster-view.ts';
+import type { ClusterInfo, ShardInfo } from './cluster-info.ts';
 
 export function votersOf(shard: ShardInfo): readonly ReplicaDescriptor[] {
   return shard.meta.replicas.filter((replica) => replica.role === 'voter');

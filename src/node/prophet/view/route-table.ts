@@ -40,7 +40,7 @@ export class RouteTable {
       }
     }
     if (cursor !== undefined && endsAfter(shard.end, cursor)) {
-      merged.push({ ...shard, start: cursor });
+      merged.push(cursor === shard.start ? shard : { ...shard, start: cursor });
     }
     if (tail !== undefined) merged.push(tail);
     this.#pieces.replace(shard, merged);

@@ -3,11 +3,10 @@ import { test } from 'node:test';
 import { between, chance, type Random, SeededRandom } from '../../../kernel/random.ts';
 import { Ledger } from '../operators/ledger.ts';
 import { World } from '../testing/scheduler-world.ts';
-import type { StoreInfo } from '../view/cluster-view.ts';
+import { type StoreInfo, shardsOf } from '../view/cluster-info.ts';
 import { DRAIN_CHAIN, FULL_DISK_CHAIN } from './evict.ts';
-import { firstPlan } from './policy.ts';
-import { REPAIR_CHAIN } from './repair.ts';
-import { suspectShards } from './suspect-shards.ts';
+import { candidates, firstPlan } from './policy.ts';
+import { REPAIR_CHAIN, repairCandidates } from './repair.ts';
 
 const STORES = 6;
 const SHARDS = 12;
@@ -18,15 +17,21 @@ test('no policy has a plan for a shard that is passed over', () => {
   for (let seed = 1; seed <= 500; seed += 1) {
     const cluster = randomWorld(new SeededRandom(seed)).view();
     const running = { operators: [], addBytesPerStore: new Map(), addBytesMax: 2 ** 40 };
-    const context = { cluster, ledger: new Ledger(cluster, running), isCircuitOpen: false };
-    const suspects = new Set(suspectShards(cluster));
-    for (const shard of cluster.shards.values()) {
-      const chains = [REPAIR_CHAIN, DRAIN_CHAIN, FULL_DISK_CHAIN];
-      const plans = chains.map((chain) => firstPlan(chain, shard, context));
-      const hasPlan = plans.some((plan) => plan !== undefined);
-      assert.ok(suspects.has(shard) || !hasPlan, `Seed ${seed}, shard ${shard.meta.id}`);
-      if (hasPlan) planned += 1;
-      if (!suspects.has(shard)) passedOver += 1;
+    const context = {
+      cluster,
+      ledger: new Ledger(cluster, running),
+      round: 0,
+      isCircuitOpen: false,
+    };
+    const repaired = repairCandidates(context);
+    const evicted = candidates('needs-eviction', context);
+    for (const shard of shardsOf(cluster, cluster.shards.ids())) {
+      const repair = firstPlan(REPAIR_CHAIN, shard, context);
+      const eviction = firstPlan([...DRAIN_CHAIN, ...FULL_DISK_CHAIN], shard, context);
+      assert.ok(!repair || repaired.includes(shard), `Seed ${seed}: ${repair?.reason}`);
+      assert.ok(!eviction || evicted.includes(shard), `Seed ${seed}: ${eviction?.reason}`);
+      if (repair || eviction) planned += 1;
+      if (![...repaired, ...evicted].includes(shard)) passedOver += 1;
     }
   }
   assert.ok(passedOver > 500 && planned > 500, `${passedOver} passed over, ${planned} planned`);

@@ -1,0 +1,58 @@
+// The conditions under which a shard needs attention. A policy has no plan for a shard outside its
+// condition, so it never has to visit the others.
+
+import { rejectsWrites } from '../../../kernel/disk-level.ts';
+import type { ClusterInfo, ShardCondition, ShardInfo, StoreInfo } from './cluster-info.ts';
+import { isDead, isFullyReplicated } from './quorum.ts';
+
+type Test = (cluster: ClusterInfo, shard: ShardInfo) => boolean;
+
+export const SHARD_CONDITIONS: ReadonlyMap<ShardCondition, Test> = new Map<ShardCondition, Test>([
+  ['leaderless', (_, shard) => shard.leader === undefined],
+  ['under-replicated', (cluster, shard) => !isFullyReplicated(cluster, shard)],
+  ['needs-repair', needsRepair],
+  ['needs-eviction', needsEviction],
+  ['colocated', isColocated],
+]);
+
+/** Compares the fields of a store that the conditions read, except for its corrupt replicas. */
+export function affectsConditions(before: StoreInfo | undefined, after: StoreInfo): boolean {
+  return (
+    before?.state !== after.state ||
+    before.liveness !== after.liveness ||
+    rejectsWrites(before.diskLevel) !== rejectsWrites(after.diskLevel) ||
+    before.zone !== after.zone ||
+    before.host !== after.host
+  );
+}
+
+/** A shard without a leader cannot change, and would only delay the search for those that can. */
+function needsRepair(cluster: ClusterInfo, shard: ShardInfo): boolean {
+  const { replicas } = shard.meta;
+  if (shard.leader === undefined) return false;
+  return (
+    replicas.length !== cluster.maxReplicas ||
+    replicas.some((replica) => replica.role === 'learner' || isDead(cluster, shard, replica))
+  );
+}
+
+function needsEviction({ stores }: ClusterInfo, { meta }: ShardInfo): boolean {
+  return meta.replicas.some(({ storeId }) => {
+    const store = stores.get(storeId);
+    return store !== undefined && (store.state === 'draining' || rejectsWrites(store.diskLevel));
+  });
+}
+
+/** True if two replicas share a zone or a host. */
+function isColocated({ stores }: ClusterInfo, { meta }: ShardInfo): boolean {
+  const seen: StoreInfo[] = [];
+  for (const { storeId } of meta.replicas) {
+    const store = stores.get(storeId);
+    if (store === undefined) continue;
+    for (const { zone, host } of seen) {
+      if ((zone !== '' && zone === store.zone) || (host !== '' && host === store.host)) return true;
+    }
+    seen.push(store);
+  }
+  return false;
+}
