@@ -98,6 +98,8 @@ const HEARTBEAT: protocol.StoreHeartbeatRequest = {
     { shardId: 5, replicaId: 0 },
   ],
   reports: [REPORT],
+  prophetTerm: 2,
+  storesRevision: 8,
   isComplete: true,
 };
 
@@ -114,6 +116,7 @@ const HEARD: protocol.StoreHeartbeatResponse = {
   steps: STEPS.map((step) => ({ shardId: 4, epoch: SHARD.epoch, step })),
   initialShards: [SHARD],
   stores: [1, 2].map((id) => ({ ...descriptorOf(id), incarnation: 7 })),
+  storesRevision: 9,
   fullStoreIds: [1, 5],
   isDraining: true,
 };

@@ -23,7 +23,13 @@ function isInvalid(error: unknown): boolean {
 function throughBytes(step: Step): Step | undefined {
   const epoch = { generation: 1, confVersion: 1 };
   const steps = [{ shardId: 1, epoch, step }];
-  const nothing = { initialShards: [], stores: [], fullStoreIds: [], isDraining: false };
+  const nothing = {
+    initialShards: [],
+    stores: [],
+    storesRevision: 0,
+    fullStoreIds: [],
+    isDraining: false,
+  };
   const plain = { prophetTerm: 1, steps, ...nothing };
   const bytes = StoreHeartbeatResponse.encode(encodeHeartbeatResponse(plain));
   return decodeHeartbeatResponse(StoreHeartbeatResponse.decode(bytes)).steps[0]?.step;

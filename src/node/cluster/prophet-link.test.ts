@@ -73,7 +73,7 @@ class TestLink {
       storeHeartbeat: (request) => {
         this.heartbeats.push(request);
         const nothing = { steps: [], initialShards: [], stores: [], fullStoreIds: [] };
-        const response = { prophetTerm: 3, ...nothing, isDraining: false };
+        const response = { prophetTerm: 3, storesRevision: 0, ...nothing, isDraining: false };
         return this.#reply({ ...response, ...this.answer });
       },
       allocateIds: ({ count }) => this.#reply({ first: 500 + count }),
@@ -142,6 +142,21 @@ describe('ProphetLink', () => {
       (error) => error instanceof MatrixError && error.code === 'STORE_REMOVED',
     );
     assert.equal(world.registrations.length, 1);
+  });
+
+  test('a heartbeat names the list of stores, which stays while responses omit it', async () => {
+    const world = new TestLink();
+    const stores = [{ ...descriptorOf(2), incarnation: 5 }];
+    world.answer = { stores, storesRevision: 7 };
+    world.link.start(world.store);
+    await world.cluster.pass(100);
+    world.answer = { storesRevision: 7 };
+    await world.cluster.pass(1000);
+    assert.deepEqual(
+      world.heartbeats.map(({ prophetTerm, storesRevision }) => `${prophetTerm}/${storesRevision}`),
+      ['0/0', '3/7'],
+    );
+    assert.deepEqual(world.news?.stores, stores);
   });
 
   test('the first heartbeat is complete, the next ones tell only what changed', async () => {

@@ -37,7 +37,7 @@ export interface StoreStats {
   readonly snapshotsReceiving: number;
 }
 
-/** The state of the stores, which Prophet includes in every heartbeat response. */
+/** The state of the stores, as of the last heartbeat response. */
 export type StoreUpdates = Pick<StoreHeartbeatResponse, 'stores' | 'fullStoreIds' | 'isDraining'>;
 
 /** The incarnation and the disk that identify the store. See identity/own-identity.ts. */
@@ -99,6 +99,9 @@ export class ProphetLink {
   #isDisconnected = false;
   #isClosed = false;
   #prophetTerm = 0;
+  /** The last list that Prophet sent, and its revision in `#prophetTerm`. */
+  #stores: StoreUpdates['stores'] = [];
+  #storesRevision = 0;
   /** The incarnation that Prophet has registered. */
   #registered: number | undefined;
 
@@ -231,6 +234,8 @@ export class ProphetLink {
         reports: batch.reports,
         isComplete: batch.isComplete,
         supportedVersion: this.#options.supportedVersion,
+        prophetTerm: this.#prophetTerm,
+        storesRevision: this.#storesRevision,
       },
       clock.now() + CALL_TIMEOUT_MS,
     );
@@ -262,8 +267,10 @@ export class ProphetLink {
         this.onShardChanged();
       }
     }
-    this.#options.addressBook.learn(result.stores);
-    this.#options.onStoreUpdates(result);
+    if (result.stores.length > 0) this.#stores = result.stores;
+    this.#storesRevision = result.storesRevision;
+    this.#options.addressBook.learn(this.#stores);
+    this.#options.onStoreUpdates({ ...result, stores: this.#stores });
     await this.#createInitial(store, result.initialShards);
     for (const step of result.steps) this.#takeStep(store, step);
   }

@@ -30,7 +30,8 @@ import type { Command } from './state/commands.ts';
 import { decodeResult, encodeCommand } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
 import { checkSuccession } from './state/succession.ts';
-import { describeCluster, describeStores, descriptorOf } from './status.ts';
+import { describeCluster, describeStores } from './status.ts';
+import { storeListFor } from './store-list.ts';
 
 /** A store counts as alive for this long after a heartbeat. It sends one every second. */
 const ALIVE_MS = 3_000;
@@ -145,9 +146,9 @@ export class Prophet {
   ): Promise<protocol.StoreHeartbeatResponse> {
     const leadership = this.#lead();
     const { storeId } = request;
-    const { state } = this.#options.machine;
-    const { stores } = state;
-    const store = stores.get(storeId);
+    const { machine } = this.#options;
+    const { state } = machine;
+    const store = state.stores.get(storeId);
     if (store === undefined) throw mismatch(`Store ${storeId} is not registered in this cluster`);
     const rejection = checkIdentity(store, request);
     if (rejection !== undefined)
@@ -161,9 +162,7 @@ export class Prophet {
       prophetTerm: leadership.term,
       steps: leadership.stepsFor(storeId),
       initialShards: leadership.initialShardsFor(storeId),
-      stores: [...stores.values()]
-        .filter((other) => other.state !== 'removed' && other.address !== '')
-        .map((other) => ({ ...descriptorOf(other), incarnation: other.incarnation })),
+      ...storeListFor(request, { machine, term: leadership.term }),
       fullStoreIds: leadership.heartbeats.fullStoreIds(),
       isDraining: store.state === 'draining',
     };

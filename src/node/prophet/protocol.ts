@@ -88,6 +88,9 @@ export interface StoreHeartbeatRequest {
   readonly isComplete: boolean;
   /** The highest cluster version that the node supports. Defaults to the first version. */
   readonly supportedVersion?: number;
+  /** From the last response. Together they identify the list of stores that the caller has. */
+  readonly prophetTerm?: Term;
+  readonly storesRevision?: number;
 }
 
 export type Step =
@@ -108,11 +111,10 @@ export interface StoreHeartbeatResponse {
   readonly prophetTerm: Term;
   readonly steps: readonly ShardStep[];
   readonly initialShards: readonly ShardMeta[];
-  /**
-   * Every store that has an address. The list is small enough for every response, so a lost
-   * response does no harm.
-   */
+  /** Every store that has an address. Empty if the caller has the current list. */
   readonly stores: readonly RegisteredStore[];
+  /** Changes with the list. It is comparable only within one `prophetTerm`. */
+  readonly storesRevision: number;
   /** Stores that reject new data because their disks are full (lesson 16). */
   readonly fullStoreIds: readonly StoreId[];
   /** True if the requesting store is draining. */

@@ -55,6 +55,7 @@ export class ProphetMachine implements StateMachine {
   #membership: Membership | undefined;
   readonly #policy = new PolicyState();
   readonly #initialShards = new Map<ShardId, ShardMeta>();
+  #storesRevision = 0;
   #onShardChanged: (id: ShardId) => void = () => {};
 
   /** A read-only view of the state. The maps are live, so copy them to keep a snapshot. */
@@ -68,6 +69,11 @@ export class ProphetMachine implements StateMachine {
       membership: this.#membership,
       policy: this.#policy.policy,
     };
+  }
+
+  /** Changes whenever the stores do. It is not replicated, so it differs between members. */
+  get storesRevision(): number {
+    return this.#storesRevision;
   }
 
   /** The shards that have not changed since the bootstrap. */
@@ -99,6 +105,7 @@ export class ProphetMachine implements StateMachine {
   #fill(entries: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]): void {
     this.#cluster = records.FIRST_CLUSTER;
     this.#stores.clear();
+    this.#storesRevision += 1;
     this.#shards.clear();
     this.#initialShards.clear();
     this.#members.clear();
@@ -357,6 +364,7 @@ export class ProphetMachine implements StateMachine {
 
   #putStore(store: StoreRecord, batch: ApplyBatch): void {
     this.#stores.set(store.id, store);
+    this.#storesRevision += 1;
     batch.put(records.storeKey(store.id), records.encodeStore(store));
   }
 
