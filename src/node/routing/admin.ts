@@ -252,7 +252,7 @@ function viewOfLocal({ meta, leaderReplicaId, sizeBytes, keys }: LocalShard): Sh
 }
 
 function viewOfRoute({ shard, leader, sizeBytes, keys }: Route): ShardView {
-  return { ...shard, leaderStoreId: leader?.storeId ?? NO_ID, sizeBytes, keys };
+  return { leaderStoreId: leader?.storeId ?? NO_ID, sizeBytes, keys, ...shard };
 }
 
 function viewOfMember(member: Member, replicas: readonly MemberHealth[]): MemberView {

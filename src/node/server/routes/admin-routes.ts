@@ -12,9 +12,9 @@ import { parseInteger, type Query } from './query.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
 import { decodeScanToken, encodeScanToken } from './scan-routes.ts';
+import { allShardsResponse, SHARDS_PER_PAGE_MAX } from './shard-list.ts';
 
 const BODY_BYTES_MAX = 4096;
-const SHARDS_PER_PAGE_MAX = 1000;
 
 export function adminRoutes(admin: AdminService): Route[] {
   return [...storeRoutes(admin), ...shardRoutes(admin)];
@@ -131,10 +131,11 @@ async function shards(
   { query, context }: RouteRequest,
 ): Promise<RouteResponse> {
   const limit = query.limit(SHARDS_PER_PAGE_MAX);
-  const found = await admin.shards(
-    { isLocal: query.flag('local'), start: pageStart(query), limit },
-    context,
-  );
+  const which = { isLocal: query.flag('local'), start: pageStart(query) };
+  if (limit === undefined) {
+    return await allShardsResponse(admin, { ...which, context, fields: {}, toJson: shardToJson });
+  }
+  const found = await admin.shards({ ...which, limit }, context);
   const end = found.length === limit ? found.at(-1)?.end : undefined;
   const hasMore = end !== undefined && end.length > 0;
   return jsonResponse({
@@ -170,8 +171,8 @@ async function transferLeader(admin: AdminService, request: RouteRequest): Promi
 }
 
 function shardToJson(shard: ShardView): unknown {
-  const { start, end, ...rest } = shard;
-  return { ...rest, ...bytesToJson({ start, end }) };
+  const { id, start, end, epoch, replicas, leaderStoreId, sizeBytes, keys } = shard;
+  return { id, epoch, replicas, leaderStoreId, sizeBytes, keys, ...bytesToJson({ start, end }) };
 }
 
 function idOf(request: RouteRequest, what: string): number {

@@ -14,6 +14,7 @@ import { parseJsonObject, stringField } from './json-body.ts';
 import { preconditionIn } from './preconditions.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
+import { allShardsResponse } from './shard-list.ts';
 
 export interface CompatOptions {
   readonly kv: KvService;
@@ -126,8 +127,9 @@ async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse>
 async function shards(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   // The original treats any non-empty text as true, even "false".
   const isLocal = (request.query.text('local') ?? '') !== '';
-  const found = await admin.shards({ isLocal }, request.context);
-  return jsonResponse({ 'store-id': admin.storeId, shards: found.map(compatShard) });
+  const { context } = request;
+  const fields = { 'store-id': admin.storeId };
+  return await allShardsResponse(admin, { isLocal, context, fields, toJson: compatShard });
 }
 
 /** The original fields, followed by the range and the epoch, which are new. */
