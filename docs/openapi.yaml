@@ -2253,6 +2253,10 @@ components:
         clusterVersionBlockedBy:
           type: string
           description: Why the cluster version has not been raised yet. Empty if it is up to date.
+        warnings:
+          type: array
+          description: Human-readable warnings about limits that the cluster is approaching. Older releases omit it.
+          items: { type: string }
         bootstrapped: { type: boolean }
         maxReplicas: { $ref: '#/components/schemas/Count' }
         prophet:

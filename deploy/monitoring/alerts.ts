@@ -1,6 +1,8 @@
 // The alert rules. Each alert has a section in docs/operate/runbook.md, and cases in
 // test/monitoring/alert-cases.yaml. The rules cover every cluster in a Prometheus separately.
 
+import { warningThreshold } from '../../src/node/prophet/cluster-limits.ts';
+import { LIMITS } from '../../src/node/prophet/prophet-config.ts';
 import { ORDINARY_CODES } from '../../src/node/server/request-metrics.ts';
 import {
   ANY_NODE_METRIC,
@@ -43,7 +45,13 @@ const STARTS = 'process_start_time_seconds{matrixkv_cluster!=""}';
 const UNLESS_ROLLING = `unless ${ON_CLUSTER} (changes(${STARTS}[5m]) > 0 and changes(${STARTS}[1h]) == 1)`;
 
 export function ruleFile(): object {
-  const alerts = [...scrapeAlerts(), ...quorumAlerts(), ...resourceAlerts(), ...integrityAlerts()];
+  const alerts = [
+    ...scrapeAlerts(),
+    ...quorumAlerts(),
+    ...resourceAlerts(),
+    shardLimitAlert(),
+    ...integrityAlerts(),
+  ];
   const rules = [...alerts, ...securityAlerts(), backupAlert(), operatorAlert()].map(toRule);
   return { groups: [{ name: 'matrixkv', rules }] };
 }
@@ -199,6 +207,18 @@ function resourceAlerts(): readonly Alert[] {
 }
 
 /** These fire at once and outlast the automatic repair, which may finish between two scrapes. */
+function shardLimitAlert(): Alert {
+  const shards = prophetGauge('matrixkv_prophet_shards', EVERY_CLUSTER);
+  return {
+    name: 'MatrixKVShardLimitNear',
+    severity: 'warning',
+    when: [`${acrossFailover(shards)} >= ${warningThreshold(LIMITS.shardsMax)}`],
+    for: '10m',
+    summary: 'A MatrixKV cluster is approaching its limit of shards.',
+    description: `There are {{ $value }} shards in ${CLUSTER_NAME}. Splits stop at ${LIMITS.shardsMax}.`,
+  };
+}
+
 function integrityAlerts(): readonly Alert[] {
   return [
     {

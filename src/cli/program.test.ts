@@ -234,6 +234,13 @@ function serveMembers(lists: readonly (readonly object[])[], onChange?: Handler)
   };
 }
 
+test('status warns of a limit, and still reports a healthy cluster', async () => {
+  serveCluster({ ...CLUSTER, warnings: ['many shards'] }, STORE);
+  const { code, out } = await mkv(['status']);
+  assert.equal(code, 0);
+  assert.match(out, /^Health: +healthy\n +warning: many shards$/m);
+});
+
 test('status shows the cluster version, and members that do not vote', async () => {
   serveCluster(CLUSTER, STORE);
   assert.match((await mkv(['status'])).out, /^Prophet: +node0; leader node0\nVersion: .* 1$/m);

@@ -394,6 +394,27 @@ tests:
       - {series: 'matrixkv_requests_total{matrixkv_cluster="b",instance="n1",code="OVERLOADED"}', values: 0x40}
     promql_expr_test: *silent
 
+  - name: MatrixKVShardLimitNear fires at four fifths of the limit
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x20}
+      - {series: 'matrixkv_prophet_shards{matrixkv_cluster="a",instance="n0"}', values: 80000x20}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVShardLimitNear",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVShardLimitNear is silent below that
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x20}
+      - {series: 'matrixkv_prophet_shards{matrixkv_cluster="a",instance="n0"}', values: 79999x20}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples: []
+
   - name: MatrixKVCorruptReplica fires while a replica awaits its repair
     interval: 1m
     input_series:

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MatrixError } from '../../src/kernel/errors.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const KIB = 1024;
@@ -85,4 +86,20 @@ test('lesson 21: without Prophet a shard that is too large is served, and split 
   cluster.allocateIds = allocateIds;
   await cluster.until(() => store.shards().length > 1, 'it is split');
   assert.equal(await cluster.get('k7'), 'x'.repeat(KIB));
+});
+
+test('at the limit of shards, a store accepts writes and tries to split once a minute', async () => {
+  const cluster = new StoreCluster({ shardCapacityBytes: 10 * KIB });
+  await cluster.add(1);
+  await cluster.bootstrap([1]);
+  let asked = 0;
+  cluster.allocateIds = () => {
+    asked += 1;
+    return Promise.reject(new MatrixError('PRECONDITION_FAILED', 'Too many shards'));
+  };
+  for (let n = 0; n < 100; n += 1) {
+    await cluster.put(`k${n}`, 'x'.repeat(KIB));
+    await cluster.run(1000);
+  }
+  assert.equal(asked, 2);
 });

@@ -137,6 +137,11 @@ function describeClusterVersion(cluster: JsonObject): string {
   return blockedBy === '' ? text : `${text}; not raised yet: ${blockedBy}`;
 }
 
+/** They do not make the cluster unhealthy. Older releases report none. */
+function warningsOf({ warnings }: JsonObject): readonly string[] {
+  return Array.isArray(warnings) ? warnings.map(String) : [];
+}
+
 /** Undefined for a cluster that serves its clients. */
 function describeRestore({ state, backupId, awaited }: JsonObject): string | undefined {
   if (state === 'empty' && awaited === true) {
@@ -170,6 +175,7 @@ export function formatStatus(status: ClusterStatus): string {
     ['Cluster', `${stringIn(cluster, 'clusterId')}, version ${stringIn(cluster, 'version')}`],
     ['Health', problems.length === 0 ? 'healthy' : 'not healthy'],
     ...problems.map((problem): [string, string] => ['', `- ${problem}`]),
+    ...warningsOf(cluster).map((warning): [string, string] => ['', `warning: ${warning}`]),
     ['Stores', describeStores(cluster, stores)],
     ['Shards', `${numberIn(cluster, 'shards')}, ${replicas} each`],
     ['Prophet', `${members.join(', ')}; leader ${leader === '' ? 'unknown' : leader}`],

@@ -21,6 +21,7 @@ const CASES: readonly (readonly [Parameters<typeof sampleTopology>[0], string, s
     'warning',
     'node1 is down and 1,200 shards have too few replicas',
   ],
+  [{ cluster: { warnings: ['it has many shards'] } }, 'warning', 'it has many shards'],
   [{ stores: [down, down, down, down] }, 'warning', '4 nodes are down'],
   [{ stores: [{ damagedReplicas: 2 }] }, 'warning', '2 replicas are corrupt'],
   [{ stores: [{ diskLevel: 'full' }] }, 'critical', 'node1 is out of disk space for writes'],

@@ -49,6 +49,10 @@ export function healthOf(
   }
   const verdict = 'The cluster is healthy';
   if (drains.length > 0) return { tone: 'info', label: 'Draining', verdict, causes };
+  if (cluster.warnings?.length) {
+    const limits = formatList(cluster.warnings);
+    return { tone: 'warning', label: 'Near a limit', verdict: 'A limit is near', causes: limits };
+  }
   const up = present.filter(({ state }) => state === 'up').length;
   const replicas = countOf(cluster.maxReplicas, 'replica');
   const facts = `${countOf(up, 'node')} ${up === 1 ? 'is' : 'are'} up, and every shard has a leader and ${replicas}`;

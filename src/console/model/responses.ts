@@ -14,6 +14,8 @@ export interface Cluster {
   };
   readonly shards: number;
   readonly shardsUnderReplicated: number;
+  /** Older releases report none. */
+  readonly warnings?: readonly string[];
   readonly shardsWithoutLeader: number;
 }
 

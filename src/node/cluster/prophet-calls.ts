@@ -93,7 +93,12 @@ const WIRE: { readonly [Name in CallName]: WireForm<Name> } = {
     toResponse: ({ stores }) => ({ stores: stores.map(codec.toStatus) }),
     fromResponse: ({ stores }) => ({ stores: stores.map(codec.fromStatus) }),
   },
-  cluster: { ...SAME, fromResponse: codec.fromCluster, termOf: ({ prophetTerm }) => prophetTerm },
+  cluster: {
+    ...SAME,
+    toResponse: codec.toCluster,
+    fromResponse: codec.fromCluster,
+    termOf: ({ prophetTerm }) => prophetTerm,
+  },
   safety: { ...SAME, toResponse: codec.toSafety, fromResponse: codec.fromSafety },
   drain: SAME,
   probeMember: { ...SAME, fromRequest: codec.fromMemberProbe },

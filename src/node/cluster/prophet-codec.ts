@@ -5,6 +5,7 @@ import { reportedVersion } from '../../kernel/cluster-version.ts';
 import type { DiskLevel } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
+  ClusterResponseInit,
   RegisterStoreResponseInit,
   Remark,
   RemarkInit,
@@ -152,12 +153,10 @@ export function fromStatus({ store, ...status }: WireStatus): StoreStatus {
 }
 
 export function toSafety({ blockers, warnings, ...flags }: SafetyResponse): SafetyResponseInit {
-  const toRemark = (text: string): RemarkInit => ({ text });
   return { ...flags, blockers: blockers.map(toRemark), warnings: warnings.map(toRemark) };
 }
 
 export function fromSafety({ blockers, warnings, ...flags }: WireSafety): SafetyResponse {
-  const fromRemark = ({ text }: Remark): string => text;
   return { ...flags, blockers: blockers.map(fromRemark), warnings: warnings.map(fromRemark) };
 }
 
@@ -176,10 +175,15 @@ export function fromMemberChange(request: WireMemberChange): ChangeMemberRequest
   throw new MatrixError('INVALID_ARGUMENT', 'The membership change is malformed');
 }
 
+export function toCluster(response: ClusterResponse): ClusterResponseInit {
+  return { ...response, warnings: response.warnings.map(toRemark) };
+}
+
 export function fromCluster({ membership: wire, ...response }: WireCluster): ClusterResponse {
   const membership = fromMembership(wire);
   const clusterVersion = reportedVersion(response.clusterVersion);
-  return { ...response, clusterVersion, ...(membership && { membership }) };
+  const warnings = response.warnings.map(fromRemark);
+  return { ...response, clusterVersion, warnings, ...(membership && { membership }) };
 }
 
 /** Decodes a shard and copies its keys, because the result outlives the frame's buffer. */
@@ -187,6 +191,14 @@ export function readShard(shard: Shard | undefined): ShardMeta {
   if (shard === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field shard is missing');
   const meta = fromShard(shard);
   return { ...meta, start: meta.start.slice(), end: meta.end.slice() };
+}
+
+function toRemark(text: string): RemarkInit {
+  return { text };
+}
+
+function fromRemark({ text }: Remark): string {
+  return text;
 }
 
 function fromDescriptor(store: WireDescriptor | undefined): StoreDescriptor {

@@ -231,11 +231,14 @@ export class Leadership {
   /** A bounded batch of the shards whose newest epoch is not persisted yet. */
   unwrittenShards(): readonly ShardMeta[] {
     const shards: ShardMeta[] = [];
+    const persisted = this.#machine.state.shards;
+    // The state machine ignores further shards, which would then fill every batch.
+    const hasRoom = persisted.size < LIMITS.shardsMax;
     for (const id of this.#unwritten) {
       const newest = this.heartbeats.meta(id);
-      const written = this.#machine.state.shards.get(id);
+      const written = persisted.get(id);
       const isChanged =
-        newest !== undefined && (!written || isNewerEpoch(newest.epoch, written.epoch));
+        newest !== undefined && (written ? isNewerEpoch(newest.epoch, written.epoch) : hasRoom);
       if (!isChanged) this.#unwritten.delete(id);
       else if (shards.push(newest) >= LIMITS.shardsPerProposal) break;
     }

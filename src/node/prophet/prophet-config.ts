@@ -72,8 +72,12 @@ export const LIMITS = {
   slowStepMs: 600_000,
   /** Prophet accepts an older epoch or term once a shard's leader has reported it for this long. */
   contradictionMs: 60_000,
-  /** The most shards in the cluster, and in one proposal. */
+  /** The most persisted shards. Members must agree on it, so a change needs a cluster version. */
   shardsMax: 100_000,
+  /** The leader also repairs shards that it cannot persist. This only bounds its memory. */
+  reportedShardsMax: 200_000,
+  /** The cluster status warns from this percentage of `shardsMax` or `storesMax`. */
+  warningPercent: 80,
   shardsPerProposal: 256,
   /** A new leader indexes this many persisted shards before it yields to the event loop. */
   shardsPerSlice: 500,

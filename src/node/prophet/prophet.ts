@@ -14,6 +14,7 @@ import { MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
+import { checkSplit } from './cluster-limits.ts';
 import { EventLog } from './events/event-log.ts';
 import { resetGauges } from './gauges.ts';
 import { Housekeeping } from './housekeeping.ts';
@@ -177,6 +178,8 @@ export class Prophet {
     if (!Number.isInteger(count) || count < 1 || count > LIMITS.idsPerCallMax) {
       throw new MatrixError('INVALID_ARGUMENT', `Cannot allocate ${count} ids at once`);
     }
+    // Only a split needs several ids: one for each new shard and replica.
+    if (count > 1) checkSplit(this.#options.machine.state);
     return { first: await this.#propose({ type: 'extend-ids', count }, deadline) };
   }
 

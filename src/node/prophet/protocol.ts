@@ -252,6 +252,8 @@ export interface ClusterStatus {
   readonly clusterVersion: number;
   /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
   readonly clusterVersionBlockedBy: string;
+  /** Human-readable warnings about limits that the cluster is approaching. */
+  readonly warnings: readonly string[];
 }
 
 export interface ClusterResponse extends ClusterStatus {

@@ -1,6 +1,7 @@
 // Builds the responses of the status API: the status of each store, and the cluster summary.
 
 import type { ReplicaId, ShardId } from '../../kernel/ids.ts';
+import { limitWarnings } from './cluster-limits.ts';
 import { corruptReplicasOn, describeCorruption } from './corrupt-replicas.ts';
 import type { Leadership } from './leadership.ts';
 import { describeBlockedDrain } from './policies/evict.ts';
@@ -83,6 +84,7 @@ export function describeCluster(
     damagedReplicas: describeCorruption(cluster, leadership.isCircuitOpen(at.now)),
     clusterVersion: state.clusterVersion,
     clusterVersionBlockedBy: at.versionBlockedBy,
+    warnings: limitWarnings(cluster),
     prophetMembers: at.members,
     ...(state.membership && { membership: state.membership }),
   };

@@ -67,7 +67,7 @@ class TestAdmin {
           { replicaId: 1, isUp: true, isCaughtUp: false, isLearner: true },
           { replicaId: 2, isUp: true, isCaughtUp: true, isLearner: false },
         ],
-        ...{ clusterVersion: 2, clusterVersionBlockedBy: '' },
+        ...{ clusterVersion: 2, clusterVersionBlockedBy: '', warnings: [] },
       }),
       safety: async () => {
         return { canRestart: true, canForget: false, blockers: ['it is needed'], warnings: [] };

@@ -236,7 +236,7 @@ function answerAgain({
         value: { stores: value.stores.map((store) => prophet.toStatus(prophet.fromStatus(store))) },
       };
     case 'cluster':
-      return { case: kind, value: prophet.fromCluster(value) };
+      return { case: kind, value: prophet.toCluster(prophet.fromCluster(value)) };
     case 'safety':
       return { case: kind, value: prophet.toSafety(prophet.fromSafety(value)) };
     case 'shard':

@@ -126,6 +126,15 @@ groups:
           summary: A MatrixKV cluster rejects requests because it is overloaded.
           description: '{{ $value | humanizePercentage }} of the requests to cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} fail with OVERLOADED.'
           runbook: docs/operate/runbook.md#matrixkvoverloaded
+      - alert: MatrixKVShardLimitNear
+        expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) >= 80000
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A MatrixKV cluster is approaching its limit of shards.
+          description: There are {{ $value }} shards in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}. Splits stop at 100000.
+          runbook: docs/operate/runbook.md#matrixkvshardlimitnear
       - alert: MatrixKVCorruptReplica
         expr: |-
           max by (namespace, matrixkv_cluster, instance) (matrixkv_store_quarantined) > 0

@@ -124,7 +124,7 @@ export class Heartbeats {
     if (leader?.storeId !== storeId) return false;
     if (meta !== known && checkShard(shard) !== undefined) return false;
     const status = this.#statuses.get(shard.id);
-    if (known === undefined && this.#statuses.size >= LIMITS.shardsMax) return false;
+    if (known === undefined && this.#statuses.size >= LIMITS.reportedShardsMax) return false;
     const isOld = known !== undefined && isNewerEpoch(known.epoch, shard.epoch);
     const isStale = isOld || term < (status?.term ?? 0);
     if (isStale && !this.#overridesRecord(storeId, shard.id)) return false;

@@ -31,6 +31,8 @@ const PAGE_BYTES = 1024 * 1024;
 const PROPOSAL_TIMEOUT_MS = 10_000;
 /** The delay after a failure, for example while Prophet is unavailable. */
 const RETRY_MS = 1000;
+/** Each attempt scans a shard, which is in vain while the cluster is at its limit of shards. */
+const AT_LIMIT_RETRY_MS = 60_000;
 /** More concurrent splits would compete for disk reads and flood Prophet with id requests. */
 const SPLITS_MAX = 16;
 
@@ -60,6 +62,7 @@ export class Splitter {
   readonly #throttle: GrowthThrottle;
   /** Shards whose last scan found no split key. */
   readonly #unsplittable = new Map<ShardId, Unsplittable>();
+  #pausedUntil = Number.NEGATIVE_INFINITY;
 
   constructor(options: SplitterOptions) {
     this.#options = options;
@@ -74,6 +77,7 @@ export class Splitter {
     const { machine } = replica.machine;
     const { sizeBytes, keys } = machine.counters;
     if (sizeBytes < this.#options.capacityBytes) return;
+    if (this.#options.clock.now() < this.#pausedUntil) return;
     const unsplittable = this.#unsplittable.get(replica.shardId);
     if (unsplittable?.type === 'single-key' && unsplittable.keys === keys) return;
     if (unsplittable?.type === 'overestimated' && sizeBytes < unsplittable.untilBytes) return;
@@ -139,6 +143,9 @@ export class Splitter {
       observer.log.warn({ shard: shardId, reason }, 'Split failed and will be retried');
       this.#busy.set(shardId, 'waiting');
       clock.after(RETRY_MS, end);
+      if (error instanceof MatrixError && error.code === 'PRECONDITION_FAILED') {
+        this.#pausedUntil = clock.now() + AT_LIMIT_RETRY_MS;
+      }
       if (error instanceof MatrixError) return { type: 'failed', error };
       const text = `Cannot split shard ${shardId}: ${reason}`;
       return { type: 'failed', error: new MatrixError('UNAVAILABLE', text, { cause: error }) };
