@@ -134,6 +134,17 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     for (const { residentBytes } of nodes) assert.ok(Number(residentBytes) > 0);
   });
 
+  test('measures Prophet with simulated stores', async () => {
+    const report = await reportOf(
+      startProgram([BENCH, '--prophet', '--quick', '--output', 'json']),
+    );
+    const [load] = objectsIn(report, 'prophetLoads');
+    for (const name of ['steady', 'repair', 'newLeader', 'unevenZones', 'listing']) {
+      const cost = load?.[name];
+      assert.ok(isObject(cost) && Number.isFinite(cost['longestStepMs']), name);
+    }
+  });
+
   test('ends at Ctrl-C, and leaves nothing behind', async () => {
     const directory = await makeDirectory();
     try {

@@ -10,6 +10,8 @@ import { cellsOf } from './compare/workloads.ts';
 import { measureGrowth } from './grow/growth.ts';
 import { formatGrowth } from './grow/growth-table.ts';
 import type { BenchOptions } from './options.ts';
+import { measureProphet } from './prophet/prophet-load.ts';
+import { formatProphetLoads } from './prophet/prophet-table.ts';
 import { measureRecovery } from './recover/recovery.ts';
 import { formatRecovery } from './recover/recovery-table.ts';
 import type { Result } from './report/result-file.ts';
@@ -57,6 +59,13 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
       return {
         text: formatShards(idleShards),
         data: { versions: versionsOf([MATRIXKV]), idleShards },
+      };
+    }
+    case 'prophet': {
+      const prophetLoads = await measureProphet(options.prophet, stop);
+      return {
+        text: formatProphetLoads(prophetLoads),
+        data: { versions: versionsOf([MATRIXKV]), prophetLoads },
       };
     }
     case 'scenarios':

@@ -7,6 +7,7 @@ import type { BackupPlan } from './backup/backup-costs.ts';
 import type { ComparisonPlan } from './compare/comparison.ts';
 import { isWorkload, WORKLOADS, type WorkloadName } from './compare/workloads.ts';
 import type { GrowthPlan } from './grow/growth.ts';
+import { type ClusterSize, PROPHET_SIZES } from './prophet/prophet-load.ts';
 import type { RecoveryPlan } from './recover/recovery.ts';
 import { isScenario, SCENARIOS, type Scenario } from './scenarios/scenario-plan.ts';
 import type { ScenariosPlan } from './scenarios/scenario-run.ts';
@@ -24,6 +25,7 @@ export interface BenchOptions {
   readonly backup: BackupPlan;
   readonly growth: GrowthPlan;
   readonly shards: ShardsPlan;
+  readonly prophet: readonly ClusterSize[];
   readonly scenarios: ScenariosPlan;
 }
 
@@ -32,7 +34,16 @@ const APIS = ['client', 'http', 'grpc'] as const;
 export type Api = (typeof APIS)[number];
 
 /** Each of these modes is selected by its own option. */
-const SPECIAL_MODES = ['etcd', 'http', 'recover', 'backup', 'grow', 'shards', 'scenarios'] as const;
+const SPECIAL_MODES = [
+  'etcd',
+  'http',
+  'recover',
+  'backup',
+  'grow',
+  'shards',
+  'prophet',
+  'scenarios',
+] as const;
 /** The defaults that differ between modes. */
 const DEFAULTS = { seconds: '1.5', data: '1GB', shards: '1' };
 const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULTS>>> = {
@@ -69,6 +80,7 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --grow [options]           throughput, maximum latency, memory, disk usage and shards at 100 MB, 1 GB
                                               and 4 GB of data, with a JavaScript heap of 512 MiB. About 10 minutes
   npm run bench -- --shards N [options]       CPU time and memory of an idle cluster with N shards
+  npm run bench -- --prophet                  CPU time of Prophet's leader with up to 300 simulated stores and 100000 shards
   npm run bench -- --scenarios NAMES          any of these, also with --against etcd:
                                                 txn         64 clients run two-key transactions across 2 shards (10 s)
                                                 watch       the delivery latency from one writer to 1000 watchers (20 s)
@@ -83,7 +95,7 @@ Use an idle machine: check the load average that the benchmark prints first.
   --seconds N         duration of each measurement, excluding warm-up (default 1.5; 5 with --grow, 30 with --shards)
   --data SIZE         data size for --recover (default 1GB) and --backup (500MB); a list for --grow, such as 100MB,1GB
   --rounds N          number of repetitions; the median is reported (default 3)
-  --quick             default to one round, values of 128 B and 100MB of data
+  --quick             default to one round, values of 128 B and 100MB of data; with --prophet, only 1000 shards
   --output KIND       table, or json with every measurement, the machine and the options (default table)
 
 mixed-95 and mixed-50 are 95 % and 50 % reads; the rest are writes, and some keys are hot.
@@ -123,6 +135,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     backup: { rounds, dataBytes: Math.max(...sizes), shards },
     growth: { sizes, seconds },
     shards: { shards, seconds },
+    prophet: values.quick ? PROPHET_SIZES.slice(0, 1) : PROPHET_SIZES,
     scenarios: {
       scenarios: readScenarios(values, { shards, seconds }),
       rounds,
@@ -169,7 +182,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -219,6 +232,7 @@ function parse(argv: readonly string[]) {
       recover: { type: 'boolean', default: false },
       backup: { type: 'boolean', default: false },
       grow: { type: 'boolean', default: false },
+      prophet: { type: 'boolean', default: false },
       shards: { type: 'string' },
       scenarios: { type: 'string' },
       size: { type: 'string' },

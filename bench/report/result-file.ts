@@ -5,6 +5,7 @@ import type { Measurement } from '../compare/comparison.ts';
 import type { GrowthStage } from '../grow/growth.ts';
 import type { Machine } from '../machine.ts';
 import type { BenchOptions } from '../options.ts';
+import type { ProphetLoad } from '../prophet/prophet-load.ts';
 import type { Recovery } from '../recover/recovery.ts';
 import type { ScenarioMeasurement } from '../scenarios/scenario-run.ts';
 import type { IdleShards } from '../shards/many-shards.ts';
@@ -23,6 +24,7 @@ export interface Result {
   readonly backupCosts?: BackupCosts;
   readonly growth?: readonly GrowthStage[];
   readonly idleShards?: IdleShards;
+  readonly prophetLoads?: readonly ProphetLoad[];
   readonly scenarios?: readonly ScenarioMeasurement[];
 }
 
