@@ -154,7 +154,9 @@ export class Housekeeping {
     const liveness = heartbeats.liveness(store.id, now);
     const reportsEmpty = liveness === 'up' && heartbeats.hasReportedEmpty(store.id);
     const isGone = liveness === 'down' || successorOf(state, store) !== undefined;
-    return (reportsEmpty || isGone) && leadership.cluster(now).shards.heldBy(store.id).size === 0;
+    if (!reportsEmpty && !isGone) return false;
+    const held = leadership.cluster(now).shards.heldBy(store.id);
+    return held.size === 0 && !leadership.routes().hasGap();
   }
 
   #propose(command: Command, whenDone: (value: number) => void = () => {}): void {

@@ -95,19 +95,21 @@ export class Leadership {
 
   /** Yields to the event loop between slices, so that a new leader keeps sending heartbeats. */
   async #load(clock: Clock): Promise<void> {
+    const nextSlice = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
     let count = 0;
     for (const id of this.#machine.state.shards.keys()) {
       this.notePersisted(id);
       count += 1;
       if (count % LIMITS.shardsPerSlice !== 0) continue;
       this.#view.at(clock.now());
-      await new Promise<void>((resolve) => clock.soon(resolve));
+      await nextSlice();
     }
+    while (this.#routes.checkSlice()) await nextSlice();
     this.#view.at(clock.now());
     this.#isLoaded = true;
   }
 
-  /** Takes over a shard's record, or its deletion. A newer report takes precedence. */
+  /** Call when a shard's record has changed. A newer report takes precedence. */
   notePersisted(shardId: ShardId): void {
     const shard = this.#machine.state.shards.get(shardId);
     if (shard !== undefined) this.#routes.insert(shard);
@@ -176,7 +178,11 @@ export class Leadership {
   uncertainty(now: number): string {
     const { cluster } = this.#machine.state;
     if (!cluster.isBootstrapped) return 'the cluster has no shards yet';
-    if (!this.heartbeats.isPrepared(now) || !this.heartbeats.isComplete()) {
+    if (
+      !this.heartbeats.isPrepared(now) ||
+      !this.heartbeats.isComplete() ||
+      this.routes().hasGap()
+    ) {
       return 'Prophet has a new leader that is waiting for shard reports';
     }
     return this.isCircuitOpen(now) ? 'too many stores are down' : '';

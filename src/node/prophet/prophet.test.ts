@@ -553,3 +553,20 @@ function withStep(
       : [...rest, { replicaId: step.replicaId, storeId, role } as const];
   return { ...shard, replicas, epoch: { generation, confVersion: confVersion + 1 } };
 }
+
+test('a new leader approves no store while a key range has no known shard', async () => {
+  const setting = await Setting.running(3);
+  const whole = setting.onlyShard();
+  const epoch = { generation: 2, confVersion: 1 };
+  const right = { ...whole, epoch, start: utf8('m') };
+  const canForget = async (...shards: (typeof whole)[]) => {
+    await setting.heartbeat(1, { reports: shards.map((shard) => reportOf(shard)) });
+    for (const storeId of [2, 3]) await setting.heartbeat(storeId);
+    await setting.tick();
+    return (await setting.prophet.safety({ storeId: 3 }, LATER)).canForget;
+  };
+  await canForget(right);
+  setting.group.term += 1;
+  assert.equal(await canForget(right), false);
+  assert.equal(await canForget({ ...whole, id: 90, epoch, end: utf8('m') }), true);
+});

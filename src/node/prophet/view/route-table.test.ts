@@ -46,6 +46,16 @@ test('a middle piece splits an older range, and a late older report fills only w
   assert.equal(shown(table), '1@1[,a) 1@2[a,c) 2@3[c,f) 1@2[f,)');
 });
 
+test('a table has a gap until its pieces cover every key', () => {
+  const all = [shard(1, '-c', 1), shard(2, 'c-f', 1), shard(3, 'f-', 1)];
+  for (const missing of all) {
+    const table = new RouteTable(all.filter((one) => one !== missing));
+    assert.equal(table.hasGap(), true);
+    table.insert(missing);
+    assert.equal(table.hasGap(), false);
+  }
+});
+
 test('a search gives the overlapping pieces only, up to the limit', () => {
   const table = new RouteTable([shard(1, '-c', 1), shard(2, 'c-f', 1), shard(3, 'f-', 1)]);
   assert.equal(shown(table, 'c-d'), '2@1[c,f)');

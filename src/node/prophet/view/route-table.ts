@@ -1,4 +1,4 @@
-// Maps keys to shards, without gaps or overlaps. Shards report independently, so the two halves of
+// Maps keys to shards, without overlaps. Shards report independently, so the two halves of
 // a split briefly disagree. A newer generation overwrites the range that it covers, and the rest of
 // the older range remains until its own successor reports. A request that reaches the old shard is
 // rejected with the current shards (ADR 0003), so it does not wait for Prophet.
@@ -7,12 +7,15 @@
 
 import { RangeList } from '../../../collections/range-list.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
-import { compareBytes, endsAfter, isEmptyRange } from '../../../kernel/bytes.ts';
+import { compareBytes, EMPTY, endsAfter, isEmptyRange } from '../../../kernel/bytes.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { isNewerEpoch } from '../../shard/model/shard-meta.ts';
+import { LIMITS } from '../prophet-config.ts';
 
 export class RouteTable {
   readonly #pieces = new RangeList<ShardMeta>();
+  /** Every key before this one is known to have a piece. Undefined once all keys have one. */
+  #coveredUntil: Uint8Array | undefined = EMPTY;
 
   constructor(shards: Iterable<ShardMeta>) {
     const byAge = [...shards].sort((a, b) => (isNewerEpoch(a.epoch, b.epoch) ? 1 : -1));
@@ -44,6 +47,25 @@ export class RouteTable {
     }
     if (tail !== undefined) merged.push(tail);
     this.#pieces.replace(shard, merged);
+  }
+
+  /** A gap is a shard that is neither persisted nor reported. No insertion opens a new one. */
+  hasGap(): boolean {
+    while (this.checkSlice());
+    return this.#coveredUntil !== undefined;
+  }
+
+  /** Does one slice of the work of `hasGap`. Returns true if more remains. */
+  checkSlice(): boolean {
+    let covered = this.#coveredUntil;
+    if (covered === undefined) return false;
+    const pieces = this.find({ start: covered, end: EMPTY }, LIMITS.shardsPerSlice);
+    for (const { start, end } of pieces) {
+      if (compareBytes(start, covered) > 0) return false;
+      covered = end;
+      this.#coveredUntil = end.length === 0 ? undefined : end;
+    }
+    return pieces.length === LIMITS.shardsPerSlice;
   }
 
   /** The pieces that overlap a range, in key order; `limit` 0 means all. */
