@@ -6,6 +6,7 @@ import { keyAfter, utf8 } from '../../src/kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { WatchResult } from '../../src/kernel/watch-types.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
+import { PartialOutageError } from '../../src/node/routing/watch/partial-outage.ts';
 import { Admission } from '../../src/node/server/admission.ts';
 import { History } from '../../src/node/shard/kv/history.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
@@ -224,7 +225,7 @@ test('the events of other shards do not hide an unreachable shard, and still arr
     outcomes.push(
       await poll().then(
         () => 'events',
-        ({ retry }) => retry,
+        (error) => error instanceof PartialOutageError && error.retry,
       ),
     );
   }

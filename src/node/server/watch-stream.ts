@@ -8,6 +8,7 @@ import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import type { CallContext } from '../routing/services.ts';
+import { PartialOutageError } from '../routing/watch/partial-outage.ts';
 import type { Account, Ticket } from './admission.ts';
 import { Reservation } from './budget/reservation.ts';
 import { toFailure } from './failure.ts';
@@ -112,6 +113,7 @@ export class WatchStream {
         return;
       } catch (error) {
         budget.release();
+        if (error instanceof PartialOutageError) throw error;
         giveUpAt ??= clock.now() + RETRY_MS_MAX;
         if (!(error instanceof MatrixError) || isFinal(error) || clock.now() >= giveUpAt)
           throw error;

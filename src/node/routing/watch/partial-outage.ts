@@ -2,11 +2,16 @@
 // returning the events would leave the watcher stale without an error. Always failing would let one
 // shard without a quorum block all others. So a node alternates while such polls keep occurring.
 
+import { MatrixError } from '../../../kernel/errors.ts';
+
 const DELIVER_MS = 15_000;
 /** Longer than such a poll takes, so that each active watcher fails and tries another node. */
 const FAIL_MS = 5_000;
 /** The outage is over after this time without such a poll. */
 const QUIET_MS = 30_000;
+
+/** Must reach the client. A retry on this node would soon succeed, and hide the outage again. */
+export class PartialOutageError extends MatrixError {}
 
 export class PartialOutage {
   #startedAt = 0;

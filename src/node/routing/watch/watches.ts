@@ -18,7 +18,7 @@ import {
 } from './collect-events.ts';
 import { Feeds } from './feeds.ts';
 import { readHistory, restOf } from './history-reader.ts';
-import { PartialOutage } from './partial-outage.ts';
+import { PartialOutage, PartialOutageError } from './partial-outage.ts';
 import { RecentTokens } from './recent-tokens.ts';
 import { joinPieces, type Piece, tooWide } from './watch-token.ts';
 
@@ -114,8 +114,9 @@ export class Watches {
 
   #deliver(collected: Collected): Collected {
     const { failure } = collected;
-    if (failure && this.#outage.shouldFail(this.#options.clock.now())) throw unreachable(failure);
-    return collected;
+    if (!failure || !this.#outage.shouldFail(this.#options.clock.now())) return collected;
+    const { code, text, retry } = unreachable(failure);
+    throw new PartialOutageError(code, text, { cause: failure, retry });
   }
 
   /**

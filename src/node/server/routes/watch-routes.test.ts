@@ -8,6 +8,7 @@ import { utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { WATCH_TOKEN_LENGTH_MAX } from '../../../kernel/kv-limits.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
+import { PartialOutageError } from '../../routing/watch/partial-outage.ts';
 import { Admission } from '../admission.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
@@ -128,6 +129,17 @@ test('an established watch outlasts a short outage, and reports a long one', asy
   clock.advance(2000);
   assert.equal((await watch.json()).events?.[0]?.['key'], 'a');
   await failFor(15);
+  assert.equal((await watch.json()).code, 'UNAVAILABLE');
+});
+
+test('a watch ends without a retry when its node keeps missing one of its shards', async () => {
+  const { open, kv, clock, waiting } = await start();
+  const watch = await open('');
+  await watch.json();
+  await waiting(1);
+  kv.failure = new PartialOutageError('UNAVAILABLE', 'One shard is unreachable');
+  clock.advance(10_000);
+  await watch.json();
   assert.equal((await watch.json()).code, 'UNAVAILABLE');
 });
 
