@@ -43,6 +43,7 @@ import {
   rejectMisnamedCondition,
   rejectMisnamedLifetime,
   rejectMisnamedLockOptions,
+  rejectMisplacedWatchOptions,
 } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
@@ -329,7 +330,8 @@ export class Client implements AsyncDisposable {
    * Reports the changes of a key, a prefix or a range: `for await (const event of kv.watch(...))`.
    * It covers every write that starts after `watch.ready` has resolved.
    */
-  watch(options: WatchedRange & WatchOptions = {}): Watch {
+  watch(options: WatchedRange & WatchOptions = {}, misplaced?: never): Watch {
+    rejectMisplacedWatchOptions(misplaced);
     return new Watch(this.#forWatches, options);
   }
 

@@ -36,6 +36,13 @@ export function rejectMisnamedKey(range: object): void {
   for (const name in range) rejectInPlaceOf(KEY, { name, given: range });
 }
 
+/** Throws INVALID_ARGUMENT for a second argument, because an ignored token would skip changes. */
+export function rejectMisplacedWatchOptions(second: unknown): void {
+  if (second === undefined) return;
+  const text = 'A watch takes one object with its range and options, such as { key, token }';
+  throw new MatrixError('INVALID_ARGUMENT', text);
+}
+
 /** Throws INVALID_ARGUMENT if a write appears to have a misspelled condition. */
 export function rejectMisnamedCondition(write: object): void {
   for (const name in write) {

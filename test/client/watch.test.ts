@@ -71,6 +71,10 @@ test('watch()', async (t) => {
     await cluster.settle(kv.close());
   });
 
+  await t.test('rejects options in a second argument', () => {
+    assert.throws(() => writer.watch({ key: 'a' }, { token: 'x' } as never), /takes one object/);
+  });
+
   await t.test('polls on demand, and its token is never ahead of the consumer', async () => {
     const { kv, sent } = observedClient(cluster, { name: 'slow' });
     const watch = await established(cluster, kv.watch({ prefix: 'b' }));
