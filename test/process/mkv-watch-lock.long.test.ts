@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
@@ -12,6 +13,7 @@ import { formatToken } from '../../src/node/routing/watch/watch-token.ts';
 import { MKV } from './local-cluster.ts';
 import { MkvNode, untilOutput } from './mkv-node.ts';
 import { isAlive } from './started-processes.ts';
+import { makeDirectory, removeDirectory } from './temporary-directory.ts';
 import { pause } from './until.ts';
 
 let node: MkvNode;
@@ -144,6 +146,16 @@ test('lock runs one command at a time, forwards signals, and returns the exit co
   assert.equal((await second.ended).code, 42);
   assert.ok(Number(/^job (\d+) second\n$/.exec(second.output())?.[1]) > version);
   assert.equal((await node.mkv(['get', 'job'])).code, 1);
+});
+
+test('lock names CRLF as the reason why an existing script does not start', async (t) => {
+  const directory = await makeDirectory();
+  t.after(() => removeDirectory(directory));
+  const script = `${directory}/job.sh`;
+  await writeFile(script, '#!/bin/sh\r\ntrue\r\n', { mode: 0o755 });
+  const { code, notes } = await node.mkv(['lock', 'job', '--', script]);
+  assert.equal(code, 127);
+  assert.match(notes, /interpreter was not found.*CRLF/);
 });
 
 test('lock releases the lock if the command cannot be started', async () => {

@@ -1,5 +1,6 @@
 // `mkv lock`: runs a command while it holds a distributed lock.
 
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { type Command, Option } from 'commander';
 import type { Client, Lock } from '../../client/connect.ts';
@@ -108,7 +109,7 @@ async function runCommand(lock: Lock, { name, commandLine, context }: LockRun): 
     return await runChild(commandLine, { environment, stop: lock.signal });
   } catch (error) {
     const isMissing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
-    const reason = isMissing ? 'command not found' : CliError.from(error).message;
+    const reason = isMissing ? describeMissing(commandLine[0]) : CliError.from(error).message;
     context.terminal.note(`mkv: Cannot run ${JSON.stringify(commandLine[0])}: ${reason}.`);
     return isMissing ? NOT_FOUND : NOT_EXECUTABLE;
   }
@@ -124,4 +125,10 @@ async function release(lock: Lock, { options, context }: LockRun): Promise<void>
       `Warning: cannot release the lock, so ${rest}. ${CliError.from(error).message}`,
     );
   }
+}
+
+/** The kernel reports a missing interpreter in the same way as a missing program. */
+function describeMissing(program = ''): string {
+  if (!program.includes('/') || !existsSync(program)) return 'command not found';
+  return 'its interpreter was not found: check the #! line, which must not end in CRLF';
 }
