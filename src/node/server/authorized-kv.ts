@@ -7,7 +7,7 @@ import type { Caller } from '../../auth/caller.ts';
 import type { Credential } from '../../auth/credential.ts';
 import type { KeyAccess } from '../../auth/grants.ts';
 import { describeKey, describeKeyRange, leaseOf } from '../../kernel/batches.ts';
-import { intersectRanges, type KeyRange } from '../../kernel/bytes.ts';
+import { equalBytes, intersectRanges, type KeyRange, keyAfter } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
@@ -182,8 +182,12 @@ function checkKey(
   throw credential.forbid(action, { lack, flags: `--${access} PREFIX` });
 }
 
-function checkRange({ action, credential, caller }: Call, range: KeyRange): void {
+function checkRange(call: Call, range: KeyRange): void {
+  const { action, credential, caller } = call;
   if (caller.grants.coversRange(range)) return;
+  // The range of a watch of one key has an end that its user never wrote.
+  if (equalBytes(range.end, keyAfter(range.start)))
+    checkKey(call, { access: 'read', key: range.start });
   const lack = `may not read the keys ${describeKeyRange(range)}, because a range must lie within one granted prefix`;
   throw credential.forbid(action, { lack, flags: '--read PREFIX' });
 }
