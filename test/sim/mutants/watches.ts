@@ -4,6 +4,8 @@ import type { Mutant } from './mutant.ts';
 
 const HISTORY = 'node/shard/kv/history.ts';
 const COLLECTOR = 'node/routing/watch/collect-events.ts';
+/** This second safeguard would hide a wrong range, unless a cached route is stale. */
+const NO_CUT_AT_ROUTES = { file: COLLECTOR, replace: '...cutAtShards(piece, known)', by: 'piece' };
 
 export const WATCHES: readonly Mutant[] = [
   {
@@ -36,8 +38,7 @@ export const WATCHES: readonly Mutant[] = [
     name: 'page-past-shard',
     text: "A shard's position is taken for keys beyond the shard",
     edits: [
-      // Cutting at the cached routes would hide the bug unless a route is stale.
-      { file: COLLECTOR, replace: '...cutAtShards(piece, known)', by: 'piece' },
+      NO_CUT_AT_ROUTES,
       { file: COLLECTOR, replace: 'earlierEnd(piece.end, page.shard.end)', by: 'piece.end' },
       {
         file: COLLECTOR,
@@ -72,6 +73,7 @@ export const WATCHES: readonly Mutant[] = [
     name: 'origin-range-uncut',
     text: 'A read of the changes before a split includes the keys of other new shards',
     edits: [
+      NO_CUT_AT_ROUTES,
       {
         file: 'node/routing/watch/history-reader.ts',
         replace: 'intersectRanges(request.range, shard)',
