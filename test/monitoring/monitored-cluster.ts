@@ -19,6 +19,8 @@ const READY_MS_MAX = 90_000;
 /** A minute in the shipped rules is a second here. */
 const SPEEDUP = 60;
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
+/** In the namespace `large`, one real shard stands for many. */
+const SCALED_SHARDS = '(90000 * matrixkv_prophet_shards{namespace="large"})';
 const NODES = [0, 1, 2, 3];
 const FLAGS = ['--shard-capacity=64KiB', '--hash-check-interval=3s'];
 
@@ -31,7 +33,7 @@ export interface MonitoredCluster extends Sources {
   readonly operator: OperatorProcess;
   /** Replaces the nodes of `kv/demo` in service discovery. */
   discover(indexes: readonly number[]): Promise<void>;
-  /** Adds the node of neglected-node.ts to service discovery, or removes it. */
+  /** Adds the node of neglected-node.ts and the large cluster to discovery, or removes them. */
   discoverNeglected(isListed: boolean): Promise<void>;
 }
 
@@ -67,8 +69,12 @@ export async function startMonitoredCluster(
     await writeTargets(discovered, groups);
   };
   const discoveredTls = join(directory, 'tls-targets.json');
+  const neglectedTargets = [
+    target(neglected.url, { namespace: 'tls' }),
+    target(solo.url(0), { namespace: 'large', __scheme__: 'http' }),
+  ];
   const discoverNeglected = (isListed: boolean): Promise<void> =>
-    writeTargets(discoveredTls, isListed ? [target(neglected.url, { namespace: 'tls' })] : []);
+    writeTargets(discoveredTls, isListed ? neglectedTargets : []);
   await Promise.all([discover(NODES), discoverNeglected(false)]);
   const others = [
     // The second cluster appears three times: with the first one's name, as a cluster outside
@@ -110,7 +116,7 @@ function fastRules(): readonly object[] {
     });
   return RULES.map((rule) => ({
     ...rule,
-    expr: shorten(rule.expr),
+    expr: shorten(rule.expr).replace('(matrixkv_prophet_shards and', `(${SCALED_SHARDS} and`),
     for: shorten(rule.for ?? '0s'),
   }));
 }

@@ -239,11 +239,12 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     });
   });
 
-  test('an expiring certificate, a stale access policy and a stale backup fire their alerts', async () => {
+  test('an expiring certificate, a stale policy or backup, and many shards fire their alerts', async () => {
     await untilFiring([
       /^MatrixKVCertificateExpiring critical: The certificate of \S+ of cluster tls\/.* expires in 23h /,
       /^MatrixKVAccessPolicyStale warning: The access policy of \S+ of cluster tls\/.* is [\d. ms]+ old\./,
       /^MatrixKVBackupStale warning: MatrixKVBackup kv\/nightly has missed /,
+      /^MatrixKVShardLimitNear warning: There are 90000 shards in cluster large\//,
     ]);
     await deleteBackup();
     await world.discoverNeglected(false);
