@@ -201,6 +201,17 @@ test('lesson 4: a deposed leader does not know the fate of its writes, and turns
   assert.equal(refusal.error.hint?.leader?.storeId, 3);
 });
 
+test('a leader that steps down without a successor tells the store to end its jobs', async () => {
+  const rig = await ReplicaRig.open(TRIO_SHARD);
+  await rig.lead();
+  rig.effects.length = 0;
+  const term = rig.replica.term + 1;
+  rig.replica.receive({ type: 'append-response', from: 11, to: 10, term, index: 0 });
+  await rig.settle();
+  assert.deepEqual([rig.replica.isLeader, rig.replica.leader], [false, 0]);
+  assert.deepEqual(rig.effects, [{ type: 'changed', shardId: TRIO_SHARD.id }]);
+});
+
 test('lesson 18: writes beyond the limit are refused, those within it are answered', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD, { proposalsMax: 3 });
   await rig.lead();

@@ -349,12 +349,12 @@ export class Replica {
       this.#proposals.abandon(this.#leaderHint());
       this.#reads.abandon(this.notLeader());
     }
-    if (leader === NO_ID) return;
-    this.#hasSeenLeader = true;
-    if (leader === this.replicaId) this.#leaderSince = this.#clock.now();
     if (leader === this.replicaId || seen.leader === this.replicaId) {
       turn.effect({ type: 'changed', shardId: this.shardId } satisfies Effect);
     }
+    if (leader === NO_ID) return;
+    this.#hasSeenLeader = true;
+    if (leader === this.replicaId) this.#leaderSince = this.#clock.now();
     const leaderStore = replicaById(this.meta, leader)?.storeId;
     this.#observer.log.info(
       { shard: this.shardId, leader, leaderStore, term },
