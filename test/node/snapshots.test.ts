@@ -8,8 +8,8 @@ import { SnapshotCluster } from './snapshot-cluster.ts';
 const cluster = await SnapshotCluster.start(['a', 'b', 'c']);
 const { nodes } = cluster;
 
-async function reset(): Promise<void> {
-  await cluster.leadAll(['n2', 'n3', 'n2']);
+async function reset(leaders = ['n2', 'n3', 'n2']): Promise<void> {
+  await cluster.leadAll(leaders);
   for (const key of ['a', 'b', 'c']) assert.equal(await nodes.write('n1', key, '0'), 'done');
 }
 
@@ -57,7 +57,8 @@ test('writes wait during the pause and keep their deadlines, while reads continu
 
 test('a write after the pause has expired voids the attempt, also on a new leader', async () => {
   for (const leader of ['n2', 'n3']) {
-    await reset();
+    // If n1 led nothing, Prophet could give it the shard, and its local calls are not held back.
+    await reset(['n2', 'n3', 'n1']);
     const { proceed } = await cluster.beginUntil('confirm', { pauseMaxMs: 100 });
     await cluster.lead(0, leader);
     assert.equal(await nodes.write('n1', 'a', '1'), 'done');
