@@ -9,6 +9,7 @@ import {
   objectIn,
   objectsIn,
   stringIn,
+  stringsIn,
 } from '../../kernel/json-reader.ts';
 import { counted } from '../../kernel/quantity.ts';
 import { membersOf } from '../http/listed-members.ts';
@@ -138,8 +139,8 @@ function describeClusterVersion(cluster: JsonObject): string {
 }
 
 /** They do not make the cluster unhealthy. Older releases report none. */
-function warningsOf({ warnings }: JsonObject): readonly string[] {
-  return Array.isArray(warnings) ? warnings.map(String) : [];
+function warningsOf(cluster: JsonObject): readonly string[] {
+  return cluster['warnings'] === undefined ? [] : stringsIn(cluster, 'warnings');
 }
 
 /** Undefined for a cluster that serves its clients. */

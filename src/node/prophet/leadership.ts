@@ -2,7 +2,7 @@
 // ends, so no state leaks from one term into the next.
 
 import { assert, must } from '../../kernel/assert.ts';
-import type { Clock } from '../../kernel/clock.ts';
+import { type Clock, yieldToEventLoop } from '../../kernel/clock.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -95,16 +95,15 @@ export class Leadership {
 
   /** Yields to the event loop between slices, so that a new leader keeps sending heartbeats. */
   async #load(clock: Clock): Promise<void> {
-    const nextSlice = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
     let count = 0;
     for (const id of this.#machine.state.shards.keys()) {
       this.notePersisted(id);
       count += 1;
       if (count % LIMITS.shardsPerSlice !== 0) continue;
       this.#view.at(clock.now());
-      await nextSlice();
+      await yieldToEventLoop(clock);
     }
-    while (this.#routes.checkSlice()) await nextSlice();
+    while (this.#routes.checkSlice()) await yieldToEventLoop(clock);
     this.#view.at(clock.now());
     this.#isLoaded = true;
   }
