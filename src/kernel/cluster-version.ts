@@ -19,8 +19,11 @@ export const TRANSACTION_VERSION = 5;
 /** Shards have a clock, timers, leases and a history, for TTLs, leases and watches. */
 export const WATCH_VERSION = 6;
 
+/** Shards correct their counters, and empty ones merge. */
+export const MERGE_VERSION = 7;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 6;
+export const SUPPORTED_CLUSTER_VERSION = 7;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

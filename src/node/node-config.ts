@@ -18,6 +18,8 @@ export interface NodeConfig {
   readonly maxReplicas: number;
   readonly bootstrapExpect: number;
   readonly shardCapacityBytes: number;
+  /** How long a shard stays empty before it merges. Without it, or with 0, no merge begins. */
+  readonly mergeAfterMs?: number;
   /** Overrides the number of idle 50 ms ticks after which a shard hibernates. */
   readonly quietTicks?: number;
   /** Overrides the default limits of the Raft logs. */

@@ -29,9 +29,7 @@ import { Introductions } from './identity/introductions.ts';
 import { MemberDisks, probeOwnGroup } from './identity/member-disks.ts';
 import { OwnIdentity } from './identity/own-identity.ts';
 import { checkProphetMembers } from './identity/recovery-record.ts';
-import { ConsistencyChecker } from './maintenance/consistency-checker.ts';
-import { createHashCaller } from './maintenance/hash-calls.ts';
-import { StaleReplicas } from './maintenance/stale-replicas.ts';
+import { Maintenance } from './maintenance/maintenance.ts';
 import type { NodeConfig } from './node-config.ts';
 import { NodeHealth } from './node-health.ts';
 import { createCallHandler } from './peers/peer-handlers.ts';
@@ -52,6 +50,7 @@ import type { ReplicaDescriptor } from './shard/model/shard-meta.ts';
 import type { Engine } from './storage/engine.ts';
 import { metaKey } from './storage/keys.ts';
 import type { LocalStore } from './store/local-store.ts';
+import { STORE_LIMITS } from './store/space/limits.ts';
 import { Store } from './store/store.ts';
 import type { Envelope, Transport, TransportHandlers } from './transport/transport.ts';
 
@@ -128,8 +127,7 @@ export class Node {
   readonly #client: ProphetService;
   readonly #link: ProphetLink;
   readonly #addresses: AddressRefresh;
-  readonly #stale: StaleReplicas;
-  readonly #hashes: ConsistencyChecker;
+  readonly #maintenance: Maintenance;
   readonly #health: NodeHealth;
   readonly #reports: LocalReports;
   readonly #authReports: AuthReports;
@@ -200,15 +198,7 @@ export class Node {
 
     // Background maintenance of addresses and replicas.
     this.#addresses = new AddressRefresh(shared);
-    this.#stale = new StaleReplicas(shared);
-    this.#hashes = new ConsistencyChecker({
-      ...shared,
-      random: fork(random),
-      hashes: this.#store.hashes,
-      caller: createHashCaller(shared),
-      intervalMs: config.hashCheckIntervalMs,
-      isUrgent: config.isUpgraded,
-    });
+    this.#maintenance = this.#buildMaintenance(shared, router);
   }
 
   /**
@@ -265,7 +255,7 @@ export class Node {
     if (this.#isStopped) return;
     await this.leave();
     this.#isStopped = true;
-    for (const part of [this.kv, this.#disk, this.#link, this.#stale, this.#hashes]) part.close();
+    for (const part of [this.kv, this.#disk, this.#link, this.#maintenance]) part.close();
     this.#addresses.close();
     this.policyCache?.close();
     this.#introductions.close();
@@ -299,8 +289,7 @@ export class Node {
     for (const meta of initialShards) await this.#store.createInitial(meta);
     if (this.#isStopped) return;
     this.#link.start(this.#store);
-    this.#stale.start();
-    this.#hashes.start();
+    this.#maintenance.start();
     // Not before the registration, because a policy change waits only for registered stores.
     this.policyCache?.start();
     this.#health.registered();
@@ -374,8 +363,7 @@ export class Node {
       'Store was removed; the node keeps running because it has the role prophet',
     );
     this.#link.close();
-    this.#stale.close();
-    this.#hashes.close();
+    this.#maintenance.close();
     this.#serveWithoutStore();
     this.#health.removed();
   }
@@ -423,12 +411,13 @@ export class Node {
       shardCapacityBytes: this.#config.shardCapacityBytes,
       limits: this.#config.replicaLimits ?? {},
       awaitsRestore: this.#config.awaitsRestore,
+      clusterVersion: () => this.#identity.facts.clusterVersion,
       space: this.#disk.account,
       ...(prophetMachine && { prophetMachine }),
       listener: {
         onShardChanged: (shardId) => this.#link.onShardChanged(shardId),
         allocateIds: (count) => this.#link.allocateIds(count),
-        onMaybeStale: (shardId) => this.#stale.suspect(shardId),
+        onMaybeStale: (shardId) => this.#maintenance.stale.suspect(shardId),
         onFatal: (error) => this.#fatal(error),
       },
       ...{ resolver: () => this.kv.resolver, sweeper: () => this.kv.leases },
@@ -508,12 +497,25 @@ export class Node {
     });
   }
 
+  #buildMaintenance(shared: RouterOptions, router: Router): Maintenance {
+    const { hashCheckIntervalMs, isUpgraded, mergeAfterMs = 0, replicaLimits } = this.#config;
+    const { hashes, merges } = this.#store;
+    return new Maintenance({
+      ...{ ...shared, merges, mergeAfterMs },
+      checks: { hashes, intervalMs: hashCheckIntervalMs, isUrgent: isUpgraded },
+      historyMs: replicaLimits?.historyMs ?? STORE_LIMITS.historyMs,
+      send: (command, deadline) => router.propose(command, { deadline }),
+      onFatal: (error) => this.#fatal(error),
+    });
+  }
+
   #handlers(): TransportHandlers {
     const onCall = createCallHandler({
       localStore: () => this.#localStore(),
       prophet: () => this.#prophet?.service,
       addressBook: this.#addressBook,
       ...{ hashes: this.#store.hashes, backups: this.#store.backups, priority: this.kv.priority },
+      merges: this.#store.merges,
       reports: this.#reports,
       authReports: this.#authReports,
       onFatal: (error) => this.#fatal(error),

@@ -108,5 +108,5 @@ function beginEmpty({ batch }: Draft, work: Work & { readonly empty: EmptyShard 
   const meta: ShardMeta = { id, start, end, epoch: plan.epoch, replicas };
   writeFirstState(batch, meta, replicaId);
   const counters = { lastVersion: plan.firstVersion, sizeBytes: 0, keys: 0 };
-  new KvMachine(id, () => meta).splitOff(id, counters, batch);
+  new KvMachine(id, () => meta).splitOff(meta, counters, batch);
 }

@@ -6,7 +6,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { checkClusterVersion, readIdent } from '../node/identity/ident.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
-import type { ReplicaMachine } from '../node/shard/applier.ts';
+import type { Applier, ReplicaMachine } from '../node/shard/applier.ts';
 import { readMeta } from '../node/shard/shard-records.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import {
@@ -99,7 +99,15 @@ async function settledReplica(
   const { term, index } = last;
   const { replicaId, meta } = record;
   const report = { replicaId, meta, last: { term, index }, settled: applier.meta, created };
-  return { report: { ...report, ...dataOf(applier.machine) }, replica, draft };
+  return { report: { ...report, ...dataOf(applier.machine), ...mergeOf(applier) }, replica, draft };
+}
+
+function mergeOf({
+  machine: { type, machine },
+  pendingMerge,
+}: Applier): Pick<ReplicaReport, 'merging'> {
+  if (pendingMerge !== undefined) return { merging: 'target' };
+  return type === 'data' && machine.merges.phase === 'frozen' ? { merging: 'source' } : {};
 }
 
 function dataOf({

@@ -86,16 +86,22 @@ function assess(shardId: ShardId, context: PlanContext): Group {
   const voters = votersOf(replica.meta);
   const votersLeft = voters.filter((voter) => votes(voter, replica.last, context));
   const candidate = newestOf(context.members.filter(isVoter))?.replica;
-  // An unapplied configuration change takes effect after the election, so check both voter sets.
-  const canElect =
-    !context.areCopies &&
-    candidate !== undefined &&
-    [candidate.meta, candidate.settled].every((meta) => wins(meta, candidate.last, context));
   const applied = context.members
     .map((member) => member.replica.meta)
     .reduce((best, other) => (isNewerEpoch(other.epoch, best.epoch) ? other : best));
+  // An unapplied configuration change takes effect after the election, so check both voter sets.
+  const canElect =
+    !context.areCopies &&
+    !context.members.some((member) => isMerging(member.replica, applied)) &&
+    candidate !== undefined &&
+    [candidate.meta, candidate.settled].every((meta) => wins(meta, candidate.last, context));
   const counts = { voters: voters.length, votersLeft: votersLeft.length };
   return { shardId, newest, applied, canElect, ...counts };
+}
+
+/** Such a group must restart, because the plan may give the range of the merge to another shard. */
+function isMerging({ merging, settled }: ReplicaReport, applied: ShardMeta): boolean {
+  return merging !== undefined && settled.epoch.generation >= applied.epoch.generation;
 }
 
 /** Ties go to the survivor that was reported first. */

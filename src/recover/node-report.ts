@@ -36,6 +36,8 @@ export interface ReplicaReport {
   readonly restoredFrom?: string;
   /** The step of a restore that the shard lacks: `begin` if it was never written. */
   readonly awaiting?: 'begin' | 'finish';
+  /** Set if the shard is frozen, or if `settled` ends before a merge in the log. */
+  readonly merging?: 'source' | 'target';
 }
 
 /** A corrupt replica. It cannot vote, and the recovery cannot use it. */

@@ -5,7 +5,6 @@ import { must } from '../kernel/assert.ts';
 import { EMPTY } from '../kernel/bytes.ts';
 import type { ReplicaId } from '../kernel/ids.ts';
 import { encodeCommand, type SplitPart } from '../node/shard/kv/commands.ts';
-import { decodeValue } from '../node/shard/kv/record.ts';
 import { encodeRestoreCommand } from '../node/shard/kv/restore-commands.ts';
 import { putEntries } from '../node/shard/log-store.ts';
 import { replicaById, type ShardMeta } from '../node/shard/model/shard-meta.ts';
@@ -18,14 +17,11 @@ import {
 } from '../node/shard/shard-records.ts';
 import { KeyPlanner } from '../node/shard/split.ts';
 import type { Engine } from '../node/storage/engine.ts';
-import { dataRange, userKeyOf } from '../node/storage/keys.ts';
-import { readPages } from '../node/storage/read-pages.ts';
+import { measureKeys } from '../node/store/splits/key-sizes.ts';
 import type { Plan } from './plan.ts';
 import { type Draft, type SettledReplica, settle } from './settle.ts';
 import { firstReplicaOf, type Part, type Restart } from './shard-plan.ts';
 import { aboveLostWrites } from './unused-numbers.ts';
-
-const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024 };
 
 /**
  * Restarts the replica that `record` describes. Writes only to the batch. Throws CorruptionError.
@@ -53,6 +49,8 @@ export async function restartGroup(
     machine.raiseVersion(aboveLostWrites({ lastVersion, floor: firstVersion }));
     // A watcher may have seen changes that are lost.
     machine.history.stop();
+    // Every frozen shard restarts, so no merge is under way after the recovery.
+    machine.merges.state = undefined;
     if (restoredFrom !== undefined) {
       // A survivor that missed the end of the restore would otherwise reject clients forever.
       const finish = {
@@ -96,12 +94,7 @@ async function measure(
   range: { readonly start: Uint8Array; readonly end: Uint8Array },
 ): Promise<{ readonly sizeBytes: number; readonly keys: number }> {
   const planner = new KeyPlanner([range.end]);
-  for await (const page of readPages(engine, { ...dataRange(range), ...PAGE })) {
-    for (const { key, value } of page) {
-      const userKey = userKeyOf(key);
-      planner.add({ key: userKey, bytes: userKey.length + decodeValue(key, value).value.length });
-    }
-  }
+  await measureKeys(engine, range, (size) => planner.add(size));
   const { sizeBytes = 0, keys = 0 } = planner.parts()[0] ?? {};
   return { sizeBytes, keys };
 }

@@ -66,6 +66,8 @@ export async function settle(draft: Draft, record: MetaRecord): Promise<SettledR
   for (const entry of log.entries) {
     const isDue = entry.index > log.applied.index && !removes(entry, record.replicaId);
     if (isDue) applier.apply([entry], turn);
+    // Another replica on this disk may still have keys in the range (ADR 0053).
+    if (applier.pendingMerge !== undefined) break;
   }
   applier.flush(batch);
   return { applier, log, last: log.entries.at(-1) ?? log.truncated, created, turn };

@@ -78,6 +78,8 @@ class Start {
     const nothing = {
       isLeftBehind: false,
       shard: undefined,
+      durableGeneration: 0,
+      isBusy: false,
       supportedVersion: 0,
       clusterVersion: 0,
     };

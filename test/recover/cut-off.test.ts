@@ -72,7 +72,7 @@ async function diskOf(store: {
   writeFirstState(batch, meta, must(replicaOn(meta, storeId), 'It is a member').replicaId);
   const keys = KEYS.filter((key) => storeId === 1 || (key >= 'g' && key < 'm'));
   const counters = { lastVersion: 9, sizeBytes: keys.length * 4, keys: keys.length };
-  new KvMachine(meta.id, () => meta).splitOff(meta.id, counters, batch);
+  new KvMachine(meta.id, () => meta).splitOff(meta, counters, batch);
   for (const text of keys) {
     const key = dataKey(utf8(text));
     batch.put(key, encodeValue(key, { version: 9, value: utf8(value) }));

@@ -1,6 +1,7 @@
-// Chooses, from the reports of all stores, shards that cover all keys without overlaps. Shards only
-// split, so two ranges are either disjoint or nested. The widest report at each key therefore
-// starts exactly where the previous one ends.
+// Chooses, from the reports of all stores, shards that cover all keys without overlaps. Splits and
+// merges give ranges that are disjoint or nested, so the widest report at each key starts exactly
+// where the previous one ends. Only a merge and a split of the same keys during one phase can
+// leave a gap, which fails the attempt.
 
 import { EMPTY, earlierEnd, equalBytes, isEmptyRange, toMapKey } from '../../kernel/bytes.ts';
 import type { StoreId } from '../../kernel/ids.ts';

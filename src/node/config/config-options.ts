@@ -153,6 +153,11 @@ export const OPTIONS = {
     default: '128MiB',
     help: 'rate limit for new replicas per store, in bytes per second, averaged over a minute',
   },
+  'merge-after': {
+    value: 'TIME',
+    default: '10m',
+    help: 'time after which an empty shard merges into the next one; 0s disables merges',
+  },
   'hash-check-interval': {
     value: 'TIME',
     default: '24h',

@@ -58,6 +58,7 @@ test('parseConfig() fills defaults in, sorts the Prophet members and freezes all
     storeDownAfterMs: 300_000,
     prepareAfterMs: 300_000,
     copyBytesPerSecond: 128 * 2 ** 20,
+    mergeAfterMs: 600_000,
     hashCheckIntervalMs: 86_400_000,
     labels: {},
     valueBytesMax: 2 ** 20,

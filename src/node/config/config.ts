@@ -55,6 +55,7 @@ export interface Config extends SecurityConfig {
   readonly prepareAfterMs: number;
   readonly copyBytesPerSecond: number;
   readonly hashCheckIntervalMs: number;
+  readonly mergeAfterMs: number;
   readonly labels: Readonly<Record<string, string>>;
   readonly valueBytesMax: number;
   /** The limit on in-flight requests, above which this node returns OVERLOADED. */
@@ -123,6 +124,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     storeDownAfterMs: source.duration('store-down-after', { min: 1_000 }),
     prepareAfterMs: source.duration('prepare-after', { min: 0 }),
     copyBytesPerSecond: source.size('copy-rate', { min: 2 ** 20, max: 2 ** 40 }),
+    mergeAfterMs: source.duration('merge-after', { min: 0 }),
     hashCheckIntervalMs: source.duration('hash-check-interval', { min: 0 }),
     labels: readLabels(source),
     valueBytesMax: source.size('value-bytes-max', { min: 1, max: 8 * 2 ** 20 }),

@@ -2,35 +2,35 @@
 // removal receives no further messages, and a quarantined replica does not apply its own removal.
 // The store therefore queries the group's members, and destroys the replica only if a member's own
 // configuration proves the removal. Prophet only supplies the stores to query: its view never
-// causes a deletion (lesson 9).
+// causes a deletion (lesson 9). For a merged shard, a replica of its successor gives the proof.
 
-import { type Clock, every, type Timer } from '../../kernel/clock.ts';
+import { every, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { PROPHET_SHARD, type ShardId, type StoreId } from '../../kernel/ids.ts';
+import { PROPHET_SHARD, type ReplicaId, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
-import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
-import type { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
 import { readShard } from '../cluster/prophet-codec.ts';
-import type { ShardMeta } from '../shard/model/shard-meta.ts';
+import { type ShardMeta, supersedes } from '../shard/model/shard-meta.ts';
 import type { LocalStore, QuarantinedShard } from '../store/local-store.ts';
-import type { Transport } from '../transport/transport.ts';
+import { PROBE_TIMEOUT_MS, type ProbeOptions, probeReplica } from './replica-probe.ts';
 
-export interface StaleReplicasOptions {
-  readonly clock: Clock;
+export interface StaleReplicasOptions extends ProbeOptions {
   readonly observer: Observer;
   readonly localStore: () => LocalStore | undefined;
-  readonly transport: Pick<Transport, 'call'>;
-  readonly addressBook: AddressBook;
   readonly prophet: Pick<ProphetService, 'routes'>;
 }
 
 type Suspect = Pick<QuarantinedShard, 'meta' | 'replicaId'>;
 
+interface Proof {
+  readonly meta: ShardMeta;
+  /** It comes from a replica, and not from a tombstone. */
+  readonly isLive: boolean;
+}
+
 /** Longer than any election takes. */
 const LEADERLESS_MS = 5000;
 const SCAN_MS = 5000;
-const CALL_TIMEOUT_MS = 1000;
 /** The most shards that can be queued. A shard that does not fit is found by the next scan. */
 const WAITING_MAX = 1000;
 
@@ -84,48 +84,54 @@ export class StaleReplicas {
     this.#isProbing = false;
   }
 
-  async #probeMembers(store: LocalStore, shard: Suspect): Promise<void> {
-    const stores = await this.#storesToProbe(shard);
-    stores.delete(store.storeId);
-    const proofs = await Promise.all([...stores].map((storeId) => this.#probe(storeId, shard)));
-    for (const proof of proofs) {
-      if (proof?.id !== shard.meta.id) continue;
-      store.acceptProof(proof);
+  async #probeMembers(store: LocalStore, { meta, replicaId }: Suspect): Promise<void> {
+    const routes = await this.#routesIn(meta);
+    const ask = (
+      shardId: ShardId,
+      listed: readonly ShardMeta[],
+    ): Promise<(Proof | undefined)[]> => {
+      const stores = new Set(
+        listed.flatMap(({ replicas }) => replicas.map(({ storeId }) => storeId)),
+      );
+      stores.delete(store.storeId);
+      return Promise.all([...stores].map((id) => this.#probe(id, { shardId, replicaId })));
+    };
+    const successor = routes.find((route) => supersedes(route, meta));
+    if (successor !== undefined) {
+      for (const proof of await ask(successor.id, [successor])) {
+        // A tombstone can combine an old range with a new epoch.
+        if (proof?.isLive === true) store.acceptSuccessor(proof.meta);
+      }
+      return;
+    }
+    for (const proof of await ask(meta.id, [meta, ...routes.filter(({ id }) => id === meta.id)])) {
+      if (proof !== undefined) store.acceptProof(proof.meta);
     }
   }
 
-  async #storesToProbe({ meta }: Suspect): Promise<Set<StoreId>> {
+  /** Fetches all routes, because after a split the original shard is the last in its old range. */
+  async #routesIn({ start, end }: ShardMeta): Promise<readonly ShardMeta[]> {
     const { prophet, clock } = this.#options;
-    const stores = new Set(meta.replicas.map(({ storeId }) => storeId));
     try {
-      // Fetch all routes, because after a split the original shard is the last in its old range.
-      const request = { start: meta.start, end: meta.end, limit: 0 };
-      const { routes } = await prophet.routes(request, clock.now() + CALL_TIMEOUT_MS);
-      for (const { shard } of routes) {
-        if (shard.id !== meta.id) continue;
-        for (const { storeId } of shard.replicas) stores.add(storeId);
-      }
+      const { routes } = await prophet.routes(
+        { start, end, limit: 0 },
+        clock.now() + PROBE_TIMEOUT_MS,
+      );
+      return routes.map(({ shard }) => shard);
     } catch (error) {
       this.#logFailure(error, 'Failed to fetch the replicas of a shard from Prophet');
+      return [];
     }
-    return stores;
   }
 
-  async #probe(storeId: StoreId, shard: Suspect): Promise<ShardMeta | undefined> {
-    const { transport, addressBook, clock } = this.#options;
-    const address = addressBook.addressOf(storeId);
-    if (address === undefined) return undefined;
-    const value = { shardId: shard.meta.id, replicaId: shard.replicaId };
-    const request = { request: { case: 'probeReplica', value } } as const;
+  async #probe(
+    storeId: StoreId,
+    request: { readonly shardId: ShardId; readonly replicaId: ReplicaId },
+  ): Promise<Proof | undefined> {
     try {
-      const deadline = clock.now() + CALL_TIMEOUT_MS;
-      const { response } = await transport.call(address, request, {
-        toStoreId: storeId,
-        deadline,
-      });
-      if (response.case === 'error') throw fromErrorMessage(response.value);
-      const proof = response.case === 'probeReplica' ? response.value.shard : undefined;
-      return proof === undefined ? undefined : readShard(proof);
+      const { shard, durableGeneration } = await probeReplica(this.#options, storeId, request);
+      if (shard?.id !== request.shardId) return undefined;
+      return { meta: readShard(shard), isLive: durableGeneration > 0 };
     } catch (error) {
       this.#logFailure(error, 'Failed to probe a replica of a shard');
       return undefined;

@@ -74,6 +74,10 @@ export const RAFT_METRICS: MetricTable = {
     type: 'counter',
     help: 'Shard splits on this node.',
   },
+  matrixkv_shard_merges_total: {
+    type: 'counter',
+    help: 'Merges of empty shards that this node started.',
+  },
   matrixkv_shard_hash_checks_total: {
     type: 'counter',
     help: 'Consistency checks that compared the replicas of a shard, by result.',

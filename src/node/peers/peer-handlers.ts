@@ -51,6 +51,7 @@ import {
 import type { SnapshotParticipant } from '../store/backup/participant.ts';
 import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
 import type { LocalStore } from '../store/local-store.ts';
+import type { LocalMerges } from '../store/merges/local-merges.ts';
 import type { IncomingCall, TransportHandlers } from '../transport/transport.ts';
 
 export interface PeerHandlersOptions {
@@ -62,6 +63,8 @@ export interface PeerHandlersOptions {
   readonly priority?: PriorityClock;
   /** Absent on a node that runs no consistency checks. */
   readonly hashes?: ReplicaHashes;
+  /** Absent in tests without merges. */
+  readonly merges?: Pick<LocalMerges, 'readiness'>;
   /** Absent in tests that take no cluster snapshots. */
   readonly backups?: SnapshotParticipant;
   /** Absent in tests that need neither events nor request statistics. */
@@ -99,7 +102,7 @@ async function dispatch(
       return { case: 'shard', value };
     }
     case 'probeReplica':
-      return probeReplica(request.value, options.localStore());
+      return probeReplica(request.value, options);
     case 'transferLeader':
       return transferLeader(request.value, requireStore(options));
     case 'replicaHash':
@@ -128,11 +131,12 @@ async function dispatch(
  * response can cause the caller to destroy its replica (lesson 9).
  */
 function probeReplica(
-  request: ProbeReplicaRequest,
-  store: LocalStore | undefined,
+  { shardId }: ProbeReplicaRequest,
+  { localStore, merges }: PeerHandlersOptions,
 ): PeerResponseBody {
-  const members = store?.membersOf(request.shardId);
-  const value = members === undefined ? {} : { shard: toShard(members) };
+  const members = localStore()?.membersOf(shardId);
+  const value =
+    members === undefined ? {} : { shard: toShard(members), ...merges?.readiness(shardId) };
   return { case: 'probeReplica', value };
 }
 

@@ -104,9 +104,12 @@ export class Housekeeping {
     const now = this.#options.clock.now();
     if (now - this.#shardsWrittenAt < LIMITS.shardFlushMs) return;
     const shards = leadership.unwrittenShards();
-    if (shards.length === 0) return;
+    const shardIds = [...leadership.heartbeats.mergedIds].slice(0, LIMITS.shardsPerProposal);
+    if (shards.length + shardIds.length === 0) return;
     this.#shardsWrittenAt = now;
-    this.#propose({ type: 'put-shards', shards });
+    if (shards.length > 0) this.#propose({ type: 'put-shards', shards });
+    // Second, so that the next leader rarely finds a gap in the routes.
+    if (shardIds.length > 0) this.#propose({ type: 'delete-shards', shardIds });
   }
 
   /**

@@ -3,6 +3,7 @@
 
 import { assert, must } from '../../kernel/assert.ts';
 import { type Clock, yieldToEventLoop } from '../../kernel/clock.ts';
+import { MERGE_VERSION } from '../../kernel/cluster-version.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -111,8 +112,24 @@ export class Leadership {
   /** Call when a shard's record has changed. A newer report takes precedence. */
   notePersisted(shardId: ShardId): void {
     const shard = this.#machine.state.shards.get(shardId);
-    if (shard !== undefined) this.#routes.insert(shard);
+    if (shard === undefined || this.#isMerged(shard)) this.heartbeats.forget(shardId);
+    else this.#insert(shard);
     this.#view.invalidate(shardId);
+  }
+
+  /** Updates the routes. Returns the shards that have lost their last keys, and are forgotten. */
+  #insert(shard: ShardMeta): readonly ShardId[] {
+    const overlapped = new Set(this.#routes.find(shard, 0).map(({ id }) => id));
+    overlapped.delete(shard.id);
+    this.#routes.insert(shard);
+    const merged = [...overlapped].filter((id) => this.#isMerged(this.heartbeats.meta(id)));
+    for (const id of merged) this.heartbeats.forget(id);
+    return merged;
+  }
+
+  #isMerged(shard: ShardMeta | undefined): boolean {
+    const canMerge = this.#machine.state.clusterVersion >= MERGE_VERSION;
+    return canMerge && shard !== undefined && this.#routes.isMerged(shard);
   }
 
   routes(): RouteTable {
@@ -138,6 +155,8 @@ export class Leadership {
   #takeReport(storeId: StoreId, report: ShardReport): void {
     const { shard } = report;
     const before = this.heartbeats.meta(shard.id);
+    // A frozen shard reports until its replicas are deleted.
+    if (before === undefined && this.#isMerged(shard)) return;
     if (!this.heartbeats.takeReport(storeId, report)) {
       this.#observer.metrics.count('matrixkv_prophet_reports_dropped_total');
       return;
@@ -147,7 +166,8 @@ export class Leadership {
     // A wrong record may have hidden the ranges of other shards.
     else if (isNewerEpoch(before.epoch, shard.epoch))
       this.#routes = new RouteTable(this.heartbeats.metas());
-    this.#routes.insert(shard);
+    for (const id of this.#insert(shard)) this.#events.merged(id, shard.id);
+    if (this.#isMerged(shard)) this.heartbeats.forget(shard.id);
     if (before === undefined || isNewerEpoch(shard.epoch, before.epoch)) {
       this.#unwritten.add(shard.id);
     }
@@ -201,7 +221,7 @@ export class Leadership {
 
   #isMissed(shard: ShardMeta, storeId: StoreId): boolean {
     const replica = replicaOn(shard, storeId);
-    if (replica === undefined) return false;
+    if (replica === undefined || this.heartbeats.mergedIds.has(shard.id)) return false;
     const status = this.heartbeats.status(shard.id);
     if (status === undefined) return true;
     const { downSeconds = 0 } = status.health.get(replica.replicaId) ?? {};

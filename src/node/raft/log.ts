@@ -29,6 +29,8 @@ export interface LogMarks {
  * - An entry at or below `commit` is never replaced.
  */
 export class Log {
+  /** While set, no committed entry is delivered for applying. */
+  isApplyPaused = false;
   #truncated: EntryId;
   #entries: Entry[];
   #bytes: number;
@@ -188,11 +190,12 @@ export class Log {
   }
 
   hasCommitted(): boolean {
-    return this.#applying < this.#commit;
+    return this.#applying < this.#commit && !this.isApplyPaused;
   }
 
   /** Returns the next committed entries that are stable or being written. Each is returned once. */
   takeCommitted(bytesMax: number): Entry[] {
+    if (this.isApplyPaused) return [];
     const to = Math.min(this.#commit, this.#storing);
     const entries = this.#readWithin({ from: this.#applying + 1, to, bytesMax });
     this.#applying += entries.length;

@@ -299,6 +299,11 @@ export class Raft {
     this.#core.log.redeliver(index);
   }
 
+  /** While paused, a Ready has no committed entries. Replication continues. */
+  pauseApply(isPaused: boolean): void {
+    this.#core.log.isApplyPaused = isPaused;
+  }
+
   unapplied(): Entry[] {
     const { log } = this.#core;
     return log.read(log.applied + 1, Number.POSITIVE_INFINITY);

@@ -57,6 +57,8 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   #hintSource: StoreId = NO_ID;
   /** The number of attempts since the last backoff. */
   #attempts = 0;
+  /** The highest generation that an attempt has addressed. */
+  #generation = 0;
 
   constructor(context: RoutingContext, call: ShardCall<Result>, request: CallContext) {
     this.request = request;
@@ -89,9 +91,13 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
     const isLocal = store?.storeId === storeId;
     if (!isLocal && this.#context.suspects.has(storeId)) this.request.budget?.unreserve();
     const address = { shardId: meta.id, generation: meta.epoch.generation };
-    const result = isLocal
+    this.#generation = Math.max(this.#generation, address.generation);
+    const sent = isLocal
       ? this.#call.runLocally(store, address, attempt.deadline)
       : this.#callPeer({ meta, storeId }, attempt);
+    const result = this.#call.dependsOnRange
+      ? sent.then((one) => this.#checkCurrent(one, meta))
+      : sent;
     const { signal } = this.request;
     if (signal === undefined) return result;
     const code = this.isWrite ? 'OUTCOME_UNKNOWN' : 'UNAVAILABLE';
@@ -147,6 +153,13 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
     const { cause } = options;
     const reason = cause instanceof MatrixError ? `: ${cause.message}` : '';
     return new MatrixError('TIMEOUT', `Timed out waiting for the shard's leader${reason}`, options);
+  }
+
+  /** After a merge, another attempt may still be applied, so the caller must not act on this one. */
+  #checkCurrent(result: Result, { id, epoch }: ShardMeta): Result {
+    if (epoch.generation === this.#generation || !this.#call.dependsOnRange?.(result))
+      return result;
+    throw new MatrixError('EPOCH_NOT_MATCH', `Shard ${id} changed while the write was in flight`);
   }
 
   /**

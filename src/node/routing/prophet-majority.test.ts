@@ -13,6 +13,8 @@ const NOTHING_ELSE = {
   hasOtherDisk: false,
   isLeftBehind: false,
   shard: undefined,
+  durableGeneration: 0,
+  isBusy: false,
 };
 
 /** What node a hears when the answer takes as long as an election, and these members are there. */

@@ -49,7 +49,7 @@ import { batchCall, getCall, type ShardCall, splitCall, writeCall } from './shar
 import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
 import { LockResolver } from './transactions/lock-resolver.ts';
 import { PriorityClock } from './transactions/priority-clock.ts';
-import { transactCall } from './transactions/transact-call.ts';
+import { transactCall, type Unaddressed } from './transactions/transact-call.ts';
 import type { TransactionContext } from './transactions/transaction-context.ts';
 import { VersionGate } from './version-gate.ts';
 import { Watches } from './watch/watches.ts';
@@ -215,6 +215,11 @@ export class Router implements KvService, PlaceService {
 
   split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
     return this.#admit(() => this.#attempts(splitCall(key), context).run());
+  }
+
+  /** For background jobs. It bypasses the limit on requests in flight. */
+  async propose(command: Unaddressed, context: CallContext): Promise<void> {
+    await this.#transactions.send(command, context).run();
   }
 
   /** For operations that span shards. It bypasses the limit on requests in flight. */

@@ -38,6 +38,8 @@ export interface ShardCall<Result> {
   toRequest(address: ShardAddress): PeerQuestion;
   /** Decodes the result. Undefined if it belongs to another operation. */
   read(result: ShardResponse['result']): Result | undefined;
+  /** True for a rejection that an attempt at a newer generation may not get. */
+  dependsOnRange?(result: Result): boolean;
 }
 
 /** A write without its generation, which each attempt fills in. */

@@ -1,7 +1,8 @@
-// Applies committed entries: commands to the state machine, and configuration changes and splits to
-// the shard itself. It runs synchronously inside a turn and is deterministic across replicas.
+// Applies committed entries: commands to the state machine, and configuration changes, splits and
+// merges to the shard itself. It runs synchronously inside a turn and is deterministic.
 
 import { tryDecode } from '../../kernel/byte-codec.ts';
+import { EMPTY } from '../../kernel/bytes.ts';
 import type { EntryId, ReplicaId } from '../../kernel/ids.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
 import { metaAfter } from './conf-change.ts';
@@ -9,6 +10,11 @@ import { decodeCommand, isSplit, type SplitCommand } from './kv/commands.ts';
 import { commandsOf } from './kv/entry-batch.ts';
 import { decodeHashCommand, encodeHashResult, isHashCommand } from './kv/hash-commands.ts';
 import type { KvMachine } from './kv/kv-machine.ts';
+import {
+  decodeMaintenanceCommand,
+  type MergeCommand,
+  maintenanceTypeOf,
+} from './kv/maintenance-commands.ts';
 import { encodeResult } from './kv/results.ts';
 import { confStateOf, replicaById, type ShardMeta } from './model/shard-meta.ts';
 import type { ApplyBatch, StateMachine } from './model/state-machine.ts';
@@ -44,6 +50,8 @@ export class Applier {
   #applied: EntryId;
   #isRemoved = false;
   #wantsFlush = false;
+  /** Set while the next entry is a merge: its result, until the store has admitted it. */
+  #merge: ShardMeta | 'admitted' | undefined;
 
   constructor(options: ApplierOptions) {
     this.#replicaId = options.replicaId;
@@ -68,6 +76,16 @@ export class Applier {
     return this.#isRemoved;
   }
 
+  /** The shard after the committed merge for which `apply` waits. */
+  get pendingMerge(): ShardMeta | undefined {
+    return this.#merge === 'admitted' ? undefined : this.#merge;
+  }
+
+  /** The store holds nothing else in the range of the pending merge, and has reserved it. */
+  admitMerge(): void {
+    this.#merge = 'admitted';
+  }
+
   /** True if the applied state must be flushed in the current turn. */
   get wantsFlush(): boolean {
     return this.#wantsFlush || this.machine.type === 'prophet';
@@ -83,18 +101,21 @@ export class Applier {
   restart(meta: ShardMeta, applied: EntryId): void {
     this.#meta = meta;
     this.#applied = applied;
+    this.#merge = undefined;
   }
 
   /**
    * Applies committed entries in order and settles their proposals.
    *
    * Stops after a hash command, because the turn's batch must hold the state as of that entry and
-   * nothing later. The caller must check `applied` to see how far it got.
+   * nothing later. Stops before a merge that is not admitted yet. The caller must check `applied`
+   * to see how far it got.
    */
   apply(entries: readonly Entry[], turn: Turn): void {
     for (const entry of entries) {
       const id = { term: entry.term, index: entry.index };
       const results = this.#applyEntry(entry, id, turn);
+      if (this.pendingMerge !== undefined) break;
       if (this.machine.type === 'data') this.machine.machine.history.endEntry(turn.batch);
       this.#applied = id;
       this.#proposals.settle(id, results);
@@ -124,6 +145,9 @@ export class Applier {
         if (isHashCommand(entry.data)) return [this.#hash(entry.data, id, turn)];
         if (this.machine.type === 'data' && isSplit(entry.data)) {
           return [this.#split(entry.data, this.machine.machine, turn)];
+        }
+        if (this.machine.type === 'data' && maintenanceTypeOf(entry.data) !== undefined) {
+          return [this.#maintain(entry, this.machine.machine, turn)];
         }
         return commandsOf(entry).map((command) =>
           this.machine.machine.apply(id, command, turn.batch),
@@ -167,7 +191,7 @@ export class Applier {
   #split(data: Uint8Array, machine: KvMachine, turn: Turn): Uint8Array {
     const command = decodeSplitOrUndefined(data);
     const result = command === undefined ? undefined : splitShard(this.#meta, command);
-    if (command === undefined || result === undefined) {
+    if (command === undefined || result === undefined || machine.merges.phase !== 'idle') {
       return encodeResult({ type: 'epoch-not-match' });
     }
     // Flush now: the new shards need this data even if the next entry removes this replica.
@@ -183,7 +207,7 @@ export class Applier {
     const before = machine.counters;
     const sum = (of: (part: SplitCommand['parts'][number]) => number): number =>
       command.parts.reduce((total, part) => total + of(part), 0);
-    machine.shrinkTo({
+    machine.shrinkTo(result.rest, {
       sizeBytes: Math.max(0, before.sizeBytes - sum((part) => part.sizeBytes)),
       keys: Math.max(0, before.keys - sum((part) => part.keys)),
     });
@@ -194,6 +218,35 @@ export class Applier {
     turn.effect({ type: 'split', parent: this.#meta.id, created, wasLeader });
     turn.effect({ type: 'changed', shardId: this.#meta.id });
     return encodeResult({ type: 'split-done' });
+  }
+
+  #maintain(entry: Entry, machine: KvMachine, turn: Turn): Uint8Array {
+    const command = tryDecode(entry.data, decodeMaintenanceCommand);
+    if (command?.type === 'merge') return this.#absorb(command, machine, turn);
+    if (command?.type === 'freeze') {
+      // The range of a frozen replica is not swept when it is deleted, so it must be empty on disk.
+      this.#wantsFlush = true;
+      turn.effect({ type: 'changed', shardId: this.#meta.id });
+    }
+    return machine.apply(entry, entry.data, turn.batch);
+  }
+
+  #absorb(command: MergeCommand, machine: KvMachine, turn: Turn): Uint8Array {
+    const merged = machine.merges.evaluate(command);
+    if (typeof merged === 'string') return encodeResult({ type: merged });
+    const shardId = merged.id;
+    if (this.#merge !== 'admitted') {
+      this.#merge = merged;
+      turn.effect({ type: 'merge-pending', shardId });
+      return EMPTY;
+    }
+    this.#merge = undefined;
+    machine.absorb(command.source, turn.batch);
+    this.#meta = merged;
+    this.#putMeta(turn);
+    turn.effect({ type: 'merged', shardId });
+    turn.effect({ type: 'changed', shardId });
+    return encodeResult({ type: 'done' });
   }
 
   #putMeta(turn: Turn): void {

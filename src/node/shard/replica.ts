@@ -85,6 +85,7 @@ export class Replica {
   #flushed: EntryId;
   /** The value of `#flushed` once the current turn completes. */
   #flushing: EntryId;
+  #durableGeneration: number;
   /** The metadata of the last snapshot received. It becomes `meta` if Raft accepts the snapshot. */
   #incoming: ShardMeta | undefined;
   /** True while Raft is not ready for reads. The next Ready triggers another attempt. */
@@ -113,6 +114,7 @@ export class Replica {
     this.#leaderlessSince = options.clock.now();
     this.#leaderSince = options.clock.now();
     const meta = record?.meta ?? emptyMeta(options.shardId);
+    this.#durableGeneration = meta.epoch.generation;
     this.#raft = new Raft(
       { id: options.replicaId, random: options.random, ...options.timing, limits: options.limits },
       { ...log, conf: confStateOf(meta.replicas), applied: log.applied.index },
@@ -188,6 +190,12 @@ export class Replica {
 
   proposeSplit(command: SplitCommand, waiter: Waiter<Uint8Array>): void {
     this.propose(encodeCommand(command), waiter, true);
+  }
+
+  /** See `Applier.admitMerge`. */
+  admitMerge(): void {
+    this.#applier.admitMerge();
+    this.#raft.pauseApply(false);
   }
 
   proposeConf(change: ConfChange): ProposeResult {
@@ -322,6 +330,9 @@ export class Replica {
     // `Applier.apply` may have stopped early.
     const handedOut = ready?.committed.at(-1)?.index ?? 0;
     if (handedOut > index) this.#raft.redeliver(index);
+    this.#raft.pauseApply(this.pendingMerge !== undefined);
+    // A change of the range forces a checkpoint.
+    this.#durableGeneration = this.meta.epoch.generation;
     for (const message of ready?.messagesAfterPersist ?? []) send(this.shardId, message);
     this.#reads.serve(this.#flushed.index, { isFlushed: true });
   }
@@ -464,6 +475,20 @@ export class Replica {
 
   get isRemoved(): boolean {
     return this.#applier.isRemoved;
+  }
+
+  /** A frozen shard is being merged, and serves no requests (ADR 0053). */
+  get isFrozen(): boolean {
+    return this.machine.type === 'data' && this.machine.machine.merges.phase === 'frozen';
+  }
+
+  get pendingMerge(): ShardMeta | undefined {
+    return this.#applier.pendingMerge;
+  }
+
+  /** The generation that the replica would have after a crash. */
+  get durableGeneration(): number {
+    return this.#durableGeneration;
   }
 
   get isLeader(): boolean {

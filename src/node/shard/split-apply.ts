@@ -43,11 +43,7 @@ export function writeCreated(options: CreatedShards): readonly ShardMeta[] {
     }
     turn.reserve(meta);
     writeFirstState(turn.batch, meta, local.replicaId);
-    machine.splitOff(
-      meta.id,
-      { lastVersion, sizeBytes: part.sizeBytes, keys: part.keys },
-      turn.batch,
-    );
+    machine.splitOff(meta, { lastVersion, sizeBytes: part.sizeBytes, keys: part.keys }, turn.batch);
     machine.transactions.copyTo(meta, turn.batch);
     return true;
   });

@@ -15,6 +15,9 @@ export type Effect =
       readonly created: readonly ShardMeta[];
       readonly wasLeader: boolean;
     }
+  /** The replica applies nothing more until the store calls `admitMerge`. */
+  | { readonly type: 'merge-pending'; readonly shardId: ShardId }
+  | { readonly type: 'merged'; readonly shardId: ShardId }
   /** The replica was removed from its group. Its tombstone is in the batch. */
   | { readonly type: 'removed'; readonly shardId: ShardId; readonly meta: ShardMeta }
   | { readonly type: 'snapshot-wanted'; readonly shardId: ShardId; readonly to: ReplicaId }

@@ -1,13 +1,15 @@
 // What a store does for the shards that it leads: it executes their requests, and runs the jobs
-// that finish transactions, expire keys and leases, and trim histories.
+// that finish transactions, expire keys and leases, trim histories and correct counters.
 
 import type { Timer } from '../../kernel/clock.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { ShardId } from '../../kernel/ids.ts';
 import type { Effect } from '../shard/turn.ts';
 import { Expirer, type ExpirerOptions } from './expiry/expirer.ts';
+import { LocalMerges, type LocalMergesOptions } from './merges/local-merges.ts';
 import { Requests, type RequestsOptions } from './requests/requests.ts';
 import type { StoreLimits } from './space/limits.ts';
+import { Recounter, type RecounterOptions } from './splits/recounter.ts';
 import type { StoreContext } from './store-context.ts';
 import { LockWaits } from './transactions/lock-waits.ts';
 import {
@@ -21,6 +23,8 @@ export interface LeaderServicesOptions
   extends StoreContext,
     Pick<RequestsOptions, 'loop' | 'splitter' | 'admission' | 'awaitsRestore'>,
     Pick<TransactionCleanerOptions, 'resolver'>,
+    Pick<RecounterOptions, 'clusterVersion'>,
+    Pick<LocalMergesOptions, 'isBackingUp'>,
     Pick<ExpirerOptions, 'sweeper'> {
   readonly limits: StoreLimits;
 }
@@ -30,6 +34,8 @@ export type LeaderEffect = Extract<Effect, { readonly type: 'changed' | `${strin
 export class LeaderServices {
   readonly requests: Requests;
   readonly histories: HistoryRequests;
+  readonly merges: LocalMerges;
+  readonly #recounter: Recounter;
   readonly #lockWaits: LockWaits;
   readonly #cleaner: TransactionCleaner;
   readonly #expirer: Expirer;
@@ -47,10 +53,12 @@ export class LeaderServices {
     this.#expirer = new Expirer({ ...options, requests });
     this.#keeper = new HistoryKeeper({ ...options, requests });
     this.histories = new HistoryRequests({ ...options, requests, keeper: this.#keeper });
+    this.#recounter = new Recounter({ ...options, requests });
+    this.merges = new LocalMerges({ ...options, requests });
   }
 
-  start(): Timer {
-    return this.#keeper.start();
+  start(): readonly Timer[] {
+    return [this.#keeper.start(), this.#recounter.start()];
   }
 
   perform(effect: LeaderEffect): void {

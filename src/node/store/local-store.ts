@@ -251,8 +251,9 @@ export interface LocalStore {
   membersOf(shardId: ShardId): ShardMeta | undefined;
   /**
    * Takes a newer configuration from a replica that has applied it, and deletes the local replica
-   * if it is not a member. This is the only way to delete a replica that missed its removal (lesson
-   * 9).
+   * if it is not a member. A replica that missed its removal is deleted only on proof (lesson 9).
    */
   acceptProof(proof: ShardMeta): void;
+  /** Takes a shard from one of its replicas, and deletes the local replicas that it supersedes. */
+  acceptSuccessor(successor: ShardMeta): void;
 }

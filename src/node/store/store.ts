@@ -9,6 +9,7 @@
 // `StoreContext`, which `#connect` creates.
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
+import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
 import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId, type StoreId } from '../../kernel/ids.ts';
@@ -40,6 +41,7 @@ import type {
   StoreStep,
   TransactionResolver,
 } from './local-store.ts';
+import { MergeGate } from './merges/merge-gate.ts';
 import { RaftMessages } from './raft-messages.ts';
 import { establishFence } from './replicas/forgotten-replicas.ts';
 import { GarbageCollector } from './replicas/garbage-collector.ts';
@@ -77,6 +79,8 @@ export interface StoreOptions {
   readonly space?: SpaceAccount;
   /** Rejects clients of shards that were never written. */
   readonly awaitsRestore?: boolean | undefined;
+  /** The highest version that this node has learned. Defaults to the first. */
+  readonly clusterVersion?: () => number;
   readonly prophetMachine?: StateMachine;
   readonly listener: StoreListener;
   /** Functions, because routing is built after the store. */
@@ -104,6 +108,7 @@ export class Store implements LocalStore {
   readonly #quarantine: Quarantine;
   readonly #garbage: GarbageCollector;
   readonly #lifecycle: Lifecycle;
+  readonly #mergeGate: MergeGate;
   readonly #messages: RaftMessages;
   readonly #hibernation: Hibernation;
   readonly #splitter: Splitter;
@@ -152,6 +157,7 @@ export class Store implements LocalStore {
     this.#quarantine = quarantine;
     this.#garbage = garbage;
     this.#lifecycle = lifecycle;
+    this.#mergeGate = new MergeGate({ ...context, lifecycle });
 
     // Sources of work: peers, ticks and requests.
     const messages = new RaftMessages({ ...context, factory, quarantine, transmit: options.send });
@@ -167,6 +173,8 @@ export class Store implements LocalStore {
     this.#leaders = new LeaderServices({
       ...{ ...context, awaitsRestore, limits, admission, splitter, loop },
       ...{ resolver: options.resolver, sweeper: options.sweeper },
+      clusterVersion: options.clusterVersion ?? (() => FIRST_CLUSTER_VERSION),
+      isBackingUp: () => this.backups.isActive,
     });
 
     // Snapshots, consistency checks and space management.
@@ -174,14 +182,19 @@ export class Store implements LocalStore {
     this.#incoming = new SnapshotAdmission({ ...context, admission, space });
     this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission: this.#incoming });
     this.#hashes = new HashChecks(context);
-    const { random, idRandom = random } = options;
-    this.backups = new StoreParticipant({ ...context, pause, awaitsRestore, random: idRandom });
+    const random = options.idRandom ?? options.random;
+    const { merges } = this.#leaders;
+    this.backups = new StoreParticipant({ ...context, pause, awaitsRestore, random, merges });
     this.#reclaimer = new SpaceReclaimer({ ...context, space });
     this.#logs = new LogBudget({ ...context, limits, loop });
   }
 
   get storeId(): StoreId {
     return this.#storeId;
+  }
+
+  get merges(): LeaderServices['merges'] {
+    return this.#leaders.merges;
   }
 
   get hashes(): ReplicaHashes {
@@ -205,7 +218,7 @@ export class Store implements LocalStore {
     const fencing = establishFence(context);
     if (fencing !== undefined) this.#timers.push(fencing);
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
-    this.#timers.push(this.#logs.start(), this.#leaders.start());
+    this.#timers.push(this.#logs.start(), ...this.#leaders.start());
     this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context, this.snapshots)));
     this.#timers.push(
       every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#boundaries())),
@@ -313,6 +326,10 @@ export class Store implements LocalStore {
     this.#lifecycle.acceptProof(proof);
   }
 
+  acceptSuccessor(successor: ShardMeta): void {
+    this.#lifecycle.acceptSuccessor(successor);
+  }
+
   /** Starts a transfer from every local leader to its best follower. Returns those leaders. */
   transferLeaders(): readonly Replica[] {
     const transferring = [...this.#host.all()].filter((replica) => {
@@ -407,6 +424,7 @@ export class Store implements LocalStore {
       }
     }
     this.#hibernation.tick();
+    this.#mergeGate.tick();
   }
 
   /** Executes an effect that a replica requested, once the turn is durable. */
@@ -426,6 +444,12 @@ export class Store implements LocalStore {
       case 'split':
         host.rangesChanged();
         for (const meta of effect.created) this.#lifecycle.openSplit(meta, effect.wasLeader);
+        return;
+      case 'merge-pending':
+        this.#mergeGate.add(effect.shardId);
+        return;
+      case 'merged':
+        host.release(effect.shardId, 'merge');
         return;
       case 'removed':
         this.#lifecycle.removed(effect.meta);

@@ -15,6 +15,7 @@ export type EventType =
   | 'store-drain-cancelled'
   | 'store-removed'
   | 'shard-split'
+  | 'shard-merged'
   | 'operation-started'
   | 'operation-finished'
   | 'operation-failed'

@@ -76,6 +76,16 @@ export class EventRecorder implements OperatorListener {
     this.#options.record({ type: 'shard-split', message, shardId: created });
   }
 
+  merged(source: ShardId, target: ShardId): void {
+    const message = `Shard ${source} was merged into shard ${target}`;
+    this.#options.record({
+      type: 'shard-merged',
+      message,
+      reason: 'It was empty',
+      shardId: target,
+    });
+  }
+
   circuitBreakerChanged(isTripped: boolean): void {
     const { config, record } = this.#options;
     if (isTripped) {

@@ -5,7 +5,7 @@ import { unreachable } from '../../../kernel/assert.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import { isErrorCode, MatrixError } from '../../../kernel/errors.ts';
-import type { StoreId } from '../../../kernel/ids.ts';
+import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { Membership } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
@@ -40,7 +40,9 @@ export type Command =
   | { readonly type: 'raise-version'; readonly version: number }
   | { readonly type: 'put-membership'; readonly membership: Membership }
   // This command requires cluster version 3.
-  | ({ readonly type: 'change-policy' } & ChangePolicyRequest);
+  | ({ readonly type: 'change-policy' } & ChangePolicyRequest)
+  // This command requires cluster version 7.
+  | { readonly type: 'delete-shards'; readonly shardIds: readonly ShardId[] };
 
 /**
  * Depending on the command, `value` is an id, a count, a revision, or a boolean as 0 or 1.
@@ -63,6 +65,7 @@ const TAGS: Readonly<Record<Command['type'], number>> = {
   'raise-version': 9,
   'put-membership': 10,
   'change-policy': 11,
+  'delete-shards': 12,
 };
 
 export function encodeCommand(command: Command): Uint8Array {
@@ -83,6 +86,10 @@ export function encodeCommand(command: Command): Uint8Array {
     case 'put-shards':
       writer.u32(command.shards.length);
       for (const shard of command.shards) encodeShardMeta(writer, shard);
+      return writer.finish();
+    case 'delete-shards':
+      writer.u32(command.shardIds.length);
+      for (const id of command.shardIds) writer.u64(id);
       return writer.finish();
     case 'extend-ids':
       return writer.u32(command.count).finish();
@@ -131,6 +138,8 @@ function readBody(reader: ByteReader): Command {
     }
     case TAGS['put-shards']:
       return { type: 'put-shards', shards: readList(reader, decodeShardMeta) };
+    case TAGS['delete-shards']:
+      return { type: 'delete-shards', shardIds: readList(reader, (item) => item.u64()) };
     case TAGS['extend-ids']:
       return { type: 'extend-ids', count: reader.u32() };
     case TAGS['put-config']:

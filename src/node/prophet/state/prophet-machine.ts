@@ -158,6 +158,8 @@ export class ProphetMachine implements StateMachine {
         return this.#bootstrap(command, batch);
       case 'put-shards':
         return this.#putShards(command, batch);
+      case 'delete-shards':
+        return this.#deleteShards(command.shardIds, batch);
       case 'extend-ids':
         return this.#extendIds(command, batch);
       case 'put-config':
@@ -247,6 +249,15 @@ export class ProphetMachine implements StateMachine {
     return done(accepted);
   }
 
+  #deleteShards(ids: readonly ShardId[], batch: ApplyBatch): CommandResult {
+    for (const id of ids) {
+      if (this.#shards.delete(id)) batch.delete(records.shardKey(id));
+      this.#initialShards.delete(id);
+      this.#onShardChanged(id);
+    }
+    return done(ids.length);
+  }
+
   #extendIds(command: CommandOf<'extend-ids'>, batch: ApplyBatch): CommandResult {
     const { count } = command;
     if (count < 1 || count > LIMITS.idsPerCallMax) {
@@ -326,11 +337,7 @@ export class ProphetMachine implements StateMachine {
       if (!this.#stores.has(store.id)) this.#putStore({ ...UNREGISTERED, ...store }, batch);
     }
     if (command.prophetMembers.length > 0) this.#replaceMembers(command.prophetMembers, batch);
-    for (const id of command.goneShardIds) {
-      if (this.#shards.delete(id)) batch.delete(records.shardKey(id));
-      this.#initialShards.delete(id);
-      this.#onShardChanged(id);
-    }
+    this.#deleteShards(command.goneShardIds, batch);
     this.#putCluster(
       {
         ...this.#cluster,

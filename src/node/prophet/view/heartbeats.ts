@@ -77,6 +77,8 @@ export class Heartbeats {
   readonly #led = new IdSets<StoreId>();
   /** The shards that were not persisted when they first reported, and may still not be. */
   readonly #unpersisted = new Set<ShardId>();
+  /** The merged shards whose records are not deleted yet. */
+  readonly #merged = new Set<ShardId>();
   readonly #fullStores = new Set<StoreId>();
   readonly #contradictions = new Contradictions();
   #isPrepared = false;
@@ -129,6 +131,7 @@ export class Heartbeats {
     const isStale = isOld || term < (status?.term ?? 0);
     if (isStale && !this.#overridesRecord(storeId, shard.id)) return false;
     this.#contradictions.end(shard.id);
+    this.#merged.delete(shard.id);
     if (status?.meta === meta && repeats(report, status)) return true;
     if (known === undefined) this.#unpersisted.add(shard.id);
     this.#setStatus({
@@ -140,6 +143,21 @@ export class Heartbeats {
       keys: report.keys,
     });
     return true;
+  }
+
+  /** Treats a merged shard as unknown, even while it is still persisted. */
+  forget(shardId: ShardId): void {
+    this.#led.move(shardId, { from: this.#statuses.get(shardId)?.leader?.storeId, to: undefined });
+    this.#statuses.delete(shardId);
+    this.#unpersisted.delete(shardId);
+    this.#contradictions.end(shardId);
+    if (this.#options.shards.has(shardId)) this.#merged.add(shardId);
+    else this.#merged.delete(shardId);
+    this.#options.onStatusChanged(shardId);
+  }
+
+  get mergedIds(): ReadonlySet<ShardId> {
+    return this.#merged;
   }
 
   #setStatus(status: ShardStatus): void {
@@ -163,12 +181,15 @@ export class Heartbeats {
 
   /** A shard's newest metadata, whether reported or persisted. */
   meta(shardId: ShardId): ShardMeta | undefined {
+    if (this.#merged.has(shardId)) return undefined;
     return this.#statuses.get(shardId)?.meta ?? this.#options.shards.get(shardId);
   }
 
   /** The newest metadata of every shard. */
   *metas(): Generator<ShardMeta> {
-    for (const [id, meta] of this.#options.shards) if (!this.#statuses.has(id)) yield meta;
+    for (const [id, meta] of this.#options.shards) {
+      if (!this.#statuses.has(id) && !this.#merged.has(id)) yield meta;
+    }
     for (const { meta } of this.#statuses.values()) yield meta;
   }
 
@@ -223,12 +244,12 @@ export class Heartbeats {
     return this.#countReported() === this.#options.shards.size;
   }
 
-  /** Only a recovery deletes a persisted shard, and no report is accepted before it. */
+  /** The persisted shards that have reported, or never will. */
   #countReported(): number {
     for (const id of this.#unpersisted) {
       if (this.#options.shards.has(id)) this.#unpersisted.delete(id);
     }
-    return this.#statuses.size - this.#unpersisted.size;
+    return this.#statuses.size - this.#unpersisted.size + this.#merged.size;
   }
 
   /** A complete heartbeat also reveals which shards the store no longer leads. */

@@ -9,7 +9,7 @@ import { RangeList } from '../../../collections/range-list.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { compareBytes, EMPTY, endsAfter, isEmptyRange } from '../../../kernel/bytes.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import { isNewerEpoch } from '../../shard/model/shard-meta.ts';
+import { isNewerEpoch, supersedes } from '../../shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 
 export class RouteTable {
@@ -47,6 +47,18 @@ export class RouteTable {
     }
     if (tail !== undefined) merged.push(tail);
     this.#pieces.replace(shard, merged);
+  }
+
+  /** True if newer shards hold all its keys. A split always leaves it the last ones. */
+  isMerged(shard: ShardMeta): boolean {
+    let reached = shard.start;
+    for (const piece of this.find(shard, 0)) {
+      const isNewer = piece.id !== shard.id && piece.epoch.generation > shard.epoch.generation;
+      if (!isNewer || compareBytes(piece.start, reached) > 0) return false;
+      if (supersedes(piece, shard)) return true;
+      reached = piece.end;
+    }
+    return false;
   }
 
   /** A gap is a shard that is neither persisted nor reported. No insertion opens a new one. */

@@ -352,6 +352,8 @@ export class TestStore implements LocalStore {
     return this.shard(shardId)?.meta;
   }
 
+  acceptSuccessor(): void {}
+
   acceptProof(proof: ShardMeta): void {
     this.proofs.push(proof);
   }

@@ -33,6 +33,7 @@ export function transactCall(
   return {
     key: routingKeyOf(at(0)),
     isWrite: DECIDING.has(command.type),
+    dependsOnRange: ({ type }) => type === 'keys-apart',
     runLocally: (store, { shardId, generation }, deadline) =>
       store.transact({ shardId, command: at(generation) }, deadline),
     toRequest: (address) => {

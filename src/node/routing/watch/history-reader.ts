@@ -2,7 +2,8 @@
 // split off lacks the changes from before the split, and names the shard that has them.
 
 import type { ReadBudget } from '../../../kernel/budget.ts';
-import { endsAfter, intersectRanges, type KeyRange } from '../../../kernel/bytes.ts';
+import { endsAfter, equalBytes, intersectRanges, type KeyRange } from '../../../kernel/bytes.ts';
+import { historyGone } from '../../shard/kv/history.ts';
 import type { HistoryPage, HistoryRequest } from '../../store/local-store.ts';
 import { lastKeyBefore } from '../range-requests.ts';
 import type { CallContext } from '../services.ts';
@@ -30,8 +31,11 @@ export async function readHistory(
   const { shard, isLatest } = page;
   const range = intersectRanges(request.range, shard);
   while (page.originEnd !== undefined) {
-    const origin = { key: lastKeyBefore(page.originEnd), range, upTo: page.position, waitMs: 0 };
+    const { originEnd, position: upTo } = page;
+    const origin = { key: lastKeyBefore(originEnd), range, upTo, waitMs: 0 };
     page = await send(historyCall({ ...request, ...origin }, budget), context);
+    // The origin was merged. A later split may have created another shard with the same end.
+    if (!equalBytes(page.shard.end, originEnd) || page.position > upTo) throw historyGone(range);
   }
   return { shard, records: page.records, position: page.position, isLatest };
 }

@@ -5,6 +5,7 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import { isSplit } from './commands.ts';
 import { isHashCommand } from './hash-commands.ts';
+import { maintenanceTypeOf } from './maintenance-commands.ts';
 
 const COMMAND_VERSION = 1;
 /** Must differ from the kinds of user commands (commands.ts) and of Prophet's commands. */
@@ -68,7 +69,7 @@ export function splitIntoEntries<Item extends { readonly bytes: Uint8Array }>(
   return groups;
 }
 
-/** Splits and hash commands need their own entry, because they are identified by log index. */
+/** These need their own entry, because the replica itself acts on them. */
 function mustBeAlone(command: Uint8Array): boolean {
-  return isSplit(command) || isHashCommand(command);
+  return isSplit(command) || isHashCommand(command) || maintenanceTypeOf(command) !== undefined;
 }

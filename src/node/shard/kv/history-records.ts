@@ -2,7 +2,7 @@
 // keys. Records are numbered without gaps, so that single reads can find and trim them.
 
 import { type ByteReader, ByteWriter } from '../../../kernel/byte-codec.ts';
-import { EMPTY } from '../../../kernel/bytes.ts';
+import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
 import type { WatchEvent } from '../../../kernel/watch-types.ts';
 import {
   checksummedRecord,
@@ -17,6 +17,14 @@ export interface HistoryRecord {
   readonly events: readonly WatchEvent[];
 }
 
+/** The keys of a merged shard, which have no change after `floor`, up to `position`. */
+export interface MergedRange extends KeyRange {
+  /** The last position of that shard. Its changes are gone. */
+  readonly floor: number;
+  /** Of the merge. */
+  readonly position: number;
+}
+
 export interface HistoryState {
   isKept: boolean;
   /** While the history is kept, it has every change after this position. */
@@ -28,6 +36,8 @@ export interface HistoryState {
   bytesMax: number;
   /** The shard was split off at `floor`. Earlier changes are in the shard that ends at this key. */
   originEnd: Uint8Array | undefined;
+  /** Oldest first. */
+  merged: readonly MergedRange[];
 }
 
 export const NO_HISTORY: Readonly<HistoryState> = {
@@ -38,9 +48,12 @@ export const NO_HISTORY: Readonly<HistoryState> = {
   bytes: 0,
   bytesMax: 0,
   originEnd: undefined,
+  merged: [],
 };
 
 const RECORD_VERSION = 1;
+/** Of a state with merged ranges. */
+const MERGED_VERSION = 2;
 /** A flag, a version and two lengths. */
 const EVENT_BYTES = 17;
 
@@ -86,20 +99,34 @@ function readEvent(reader: ByteReader): WatchEvent {
 }
 
 export function encodeHistoryState(key: Uint8Array, state: HistoryState): Uint8Array {
-  const { isKept, floor, first, next, bytes, bytesMax, originEnd } = state;
+  const { isKept, floor, first, next, bytes, bytesMax, originEnd, merged } = state;
   const writer = new ByteWriter().bool(isKept).u64(floor).u64(first).u64(next).u64(bytes);
-  writer
-    .u64(bytesMax)
-    .bool(originEnd !== undefined)
-    .raw(originEnd ?? EMPTY);
-  return checksummedRecord(RECORD_VERSION, key, writer.finish());
+  writer.u64(bytesMax);
+  if (merged.length > 0) writer.u32(merged.length);
+  for (const one of merged) writer.bytes(one.start).bytes(one.end).u64(one.floor).u64(one.position);
+  writer.bool(originEnd !== undefined).raw(originEnd ?? EMPTY);
+  return checksummedRecord(
+    merged.length > 0 ? MERGED_VERSION : RECORD_VERSION,
+    key,
+    writer.finish(),
+  );
 }
 
 /** Throws CorruptRecordError. */
 export function readHistoryState(key: Uint8Array, record: Uint8Array): HistoryState {
-  return readRecord(key, record, (reader) => ({
+  return readRecord(key, record, (reader, version) => ({
     ...{ isKept: reader.bool(), floor: reader.u64(), first: reader.u64(), next: reader.u64() },
     ...{ bytes: reader.u64(), bytesMax: reader.u64() },
+    merged: version === MERGED_VERSION ? readMerged(reader) : [],
     originEnd: reader.bool() ? Uint8Array.from(reader.rest()) : undefined,
+  }));
+}
+
+function readMerged(reader: ByteReader): readonly MergedRange[] {
+  return Array.from({ length: reader.u32() }, () => ({
+    start: Uint8Array.from(reader.bytes()),
+    end: Uint8Array.from(reader.bytes()),
+    floor: reader.u64(),
+    position: reader.u64(),
   }));
 }

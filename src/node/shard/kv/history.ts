@@ -2,11 +2,14 @@
 // the same. A position is a value of the shard's version counter. A split copies the counter, so a
 // position stays valid for its keys.
 
-import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
+import { describeKeyRange } from '../../../kernel/batches.ts';
+import { type KeyRange, rangeContains, rangesOverlap } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { WatchEvent } from '../../../kernel/watch-types.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import { historyKey, historyStateKey } from '../../storage/keys.ts';
+import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
 import type { HistoryCommand } from './history-commands.ts';
 import {
@@ -14,6 +17,7 @@ import {
   encodeHistoryState,
   type HistoryRecord,
   type HistoryState,
+  type MergedRange,
   NO_HISTORY,
   readHistoryRecord,
   readHistoryState,
@@ -53,6 +57,10 @@ const RECORD_BYTES_MIN = 256;
 /** These bound the time for which one read or one command blocks the event loop. */
 const RECORDS_AT_ONCE = 1000;
 const BYTES_AT_ONCE = 4 * 1024 * 1024;
+/** Every flush writes all merged ranges. */
+const MERGED_BYTES_MAX = 32 * 1024;
+/** Two positions and two lengths. */
+const MERGED_RANGE_BYTES = 24;
 
 export class History {
   readonly #options: HistoryOptions;
@@ -78,6 +86,23 @@ export class History {
   /** Whether `read` can return every change after this position. */
   covers(position: number): boolean {
     return this.#state.isKept && position >= this.#state.floor && position <= this.position;
+  }
+
+  /** The parts of the range that were merged into this shard after the position. */
+  mergedSince(after: number, range: KeyRange): readonly MergedRange[] {
+    return this.#state.merged.filter((one) => after < one.position && rangesOverlap(one, range));
+  }
+
+  addMerged(range: MergedRange): void {
+    const state = this.#state;
+    if (!state.isKept) return;
+    state.merged = [...state.merged, range];
+    this.#isDirty = true;
+    let bytes = 0;
+    for (const { start, end, position } of state.merged.toReversed()) {
+      bytes += MERGED_RANGE_BYTES + start.length + end.length;
+      if (bytes > MERGED_BYTES_MAX) this.#forgetMerged(position);
+    }
   }
 
   /** Whether a record was added, or the history stopped, since the last call. */
@@ -116,25 +141,27 @@ export class History {
   apply(command: HistoryCommand, flushed: FlushedState): void {
     this.#isDirty = true;
     if (command.type === 'keep-history') {
-      if (this.#state.isKept) return;
-      Object.assign(this.#state, {
-        isKept: true,
-        floor: this.position,
-        bytesMax: command.bytesMax,
-      });
+      this.keep(command.bytesMax);
       return;
     }
     if (command.type === 'stop-history') this.stop();
+    this.#forgetMerged(command.position);
     const { first, bytes } = this.#state;
     const isLong = (): boolean =>
       this.#state.first - first >= RECORDS_AT_ONCE || bytes - this.#state.bytes >= BYTES_AT_ONCE;
     while (!isLong() && this.hasRecordsUpTo(command.position, flushed)) this.#dropOldest(flushed);
   }
 
+  keep(bytesMax: number): void {
+    if (this.#state.isKept) return;
+    Object.assign(this.#state, { isKept: true, floor: this.position, bytesMax });
+    this.#isDirty = true;
+  }
+
   /** No token continues past this point, unless nothing changes until the history starts again. */
   stop(): void {
     if (!this.#state.isKept) return;
-    Object.assign(this.#state, { isKept: false, originEnd: undefined });
+    Object.assign(this.#state, { isKept: false, originEnd: undefined, merged: [] });
     this.#events = [];
     this.#eventBytes = 0;
     this.#isDirty = true;
@@ -189,12 +216,23 @@ export class History {
   }
 
   /** The records stay in this shard, which is found by its end, because no split changes that. */
-  splitOff(shardId: ShardId, originEnd: Uint8Array, batch: ApplyBatch): void {
+  splitOff(part: ShardMeta, originEnd: Uint8Array, batch: ApplyBatch): void {
     const { isKept, bytesMax } = this.#state;
     if (!isKept) return;
-    const key = historyStateKey(shardId);
-    const state = { ...NO_HISTORY, isKept, bytesMax, originEnd, floor: this.position };
+    const key = historyStateKey(part.id);
+    const merged = this.mergedSince(0, part);
+    const state = { ...NO_HISTORY, isKept, bytesMax, originEnd, merged, floor: this.position };
     batch.put(key, encodeHistoryState(key, state));
+  }
+
+  /** An older position can no longer be checked against these merges, so the floor rises. */
+  #forgetMerged(upTo: number): void {
+    const state = this.#state;
+    const last = state.merged.findLast(({ position }) => position <= upTo);
+    if (last === undefined) return;
+    state.merged = state.merged.filter(({ position }) => position > upTo);
+    state.floor = Math.max(state.floor, last.position);
+    state.originEnd = undefined;
   }
 
   #dropOldest(flushed: FlushedState): void {
@@ -231,4 +269,9 @@ export class History {
 
 function chargeOf(record: Uint8Array): number {
   return Math.max(RECORD_BYTES_MIN, record.length);
+}
+
+export function historyGone(range: KeyRange): MatrixError {
+  const text = `The changes of the keys ${describeKeyRange(range)} since this token are no longer stored: start a new watch with the initial state`;
+  return new MatrixError('HISTORY_GONE', text);
 }

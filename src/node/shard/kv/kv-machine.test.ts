@@ -13,8 +13,8 @@ import {
 import type { SplitCommand } from './commands.ts';
 import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
+import { SESSIONS_MAX } from './session-records.ts';
 import { SESSION_WINDOW_MAX } from './session-results.ts';
-import { SESSIONS_MAX } from './sessions.ts';
 
 let sequence = 0;
 
@@ -204,8 +204,8 @@ test('splitOff() gives the new shard its counters and the sessions, and shrinkTo
   await rig.turn(call, put('b', '2'), put('c', '33'));
   await rig.write((batch) => {
     const { lastVersion } = rig.machine.counters;
-    rig.machine.splitOff(2, { lastVersion, sizeBytes: 2, keys: 1 }, batch);
-    rig.machine.shrinkTo({ sizeBytes: 5, keys: 2 });
+    rig.machine.splitOff({ ...rig.meta, id: 2 }, { lastVersion, sizeBytes: 2, keys: 1 }, batch);
+    rig.machine.shrinkTo(rig.meta, { sizeBytes: 5, keys: 2 });
     rig.machine.flush(batch);
   });
   assert.deepEqual(rig.machine.counters, { lastVersion: 3, sizeBytes: 5, keys: 2 });
@@ -230,7 +230,7 @@ test('lesson 4: a new shard forgets idle sessions of its parent before those it 
   await parent.turn(...idle);
   await parent.one(putOf('a', '', { session: stampOf(500, 1) }));
   await parent.write((batch) => {
-    parent.machine.splitOff(2, { ...parent.machine.counters }, batch);
+    parent.machine.splitOff({ ...parent.meta, id: 2 }, { ...parent.machine.counters }, batch);
   });
   // The log of a new group starts again at the beginning.
   const meta = { ...parent.meta, id: 2 };

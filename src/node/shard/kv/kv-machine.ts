@@ -8,13 +8,12 @@
 
 import type { Entry } from '../../../backup/api/entries.ts';
 import { onlyResult } from '../../../kernel/batches.ts';
-import { ByteWriter, tryDecode } from '../../../kernel/byte-codec.ts';
+import { tryDecode } from '../../../kernel/byte-codec.ts';
 import { equalBytes, type KeyRange, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
-import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 import { machineRange, machineStateKey, sessionRange } from '../../storage/keys.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../model/state-machine.ts';
@@ -26,15 +25,15 @@ import { expireKeys } from './key-expiry.ts';
 import { LeaseTable } from './lease-table.ts';
 import { decodeLoad } from './loaded-entries.ts';
 import { LoadedRanges } from './loaded-ranges.ts';
-import { decodeRestoreCommand, isRestoreCommand } from './restore-commands.ts';
+import { decodeMachineRecord, encodeMachineRecord, type MachineRecord } from './machine-record.ts';
 import {
-  accepts,
-  isRestoring,
-  type RestoreState,
-  readRestoreState,
-  type ShardPhase,
-  writeRestoreState,
-} from './restore-state.ts';
+  isMaintenanceCommand,
+  type MaintenanceCommand,
+  type MergeSource,
+} from './maintenance-commands.ts';
+import { MergeParticipant } from './merge-participant.ts';
+import { decodeRestoreCommand, isRestoreCommand } from './restore-commands.ts';
+import { accepts, isRestoring, type RestoreState, type ShardPhase } from './restore-state.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
 import { SessionTable } from './sessions.ts';
 import { readTimestamped, ShardClock } from './shard-clock.ts';
@@ -46,6 +45,7 @@ import {
   type ShardCommand,
   type StampedCommand,
 } from './shard-command.ts';
+import type { Accuracy, ShardSize } from './shard-counters.ts';
 import { type KvCounters, resultOfKey, ShardValues } from './shard-values.ts';
 import { Timers } from './timers.ts';
 import { TransactionTable } from './transaction-table.ts';
@@ -54,9 +54,6 @@ import { UnflushedRecords } from './unflushed-records.ts';
 import type { UnflushedValue } from './unflushed-values.ts';
 import { ValueMetadataCache } from './value-metadata-cache.ts';
 
-const RECORD_VERSION = 1;
-/** Adds the restore state. Other shards keep version 1, because older releases hash the record. */
-const RESTORED_RECORD_VERSION = 2;
 const UNWRITTEN: ShardPhase = { phase: 'unwritten' };
 const WRITTEN: ShardPhase = { phase: 'written' };
 const SESSION_REJECTIONS: Readonly<Record<'stale' | 'full', CommandResult>> = {
@@ -77,6 +74,7 @@ export class KvMachine implements StateMachine {
   readonly clock: ShardClock;
   readonly timers: Timers;
   readonly history: History;
+  readonly merges: MergeParticipant;
   readonly #shardId: ShardId;
   readonly #meta: () => ShardMeta;
   readonly #sessions: SessionTable;
@@ -104,10 +102,21 @@ export class KvMachine implements StateMachine {
     this.transactions = new TransactionTable(shardId);
     const parts = { values: this.#values, sessions: this.#sessions, table: this.transactions };
     this.#twoPhase = new TwoPhaseCommit({ ...parts, range: meta });
+    this.merges = new MergeParticipant({ ...parts, history, meta });
   }
 
   get counters(): KvCounters {
     return this.#values.counters;
+  }
+
+  /** Unlike `counters`, it can be negative. */
+  get size(): ShardSize & { readonly accuracy: Accuracy } {
+    return this.#values.size;
+  }
+
+  /** The number of keys, or undefined while it is an estimate. */
+  get exactKeys(): number | undefined {
+    return this.#values.exactKeys;
   }
 
   get phase(): ShardPhase {
@@ -138,8 +147,10 @@ export class KvMachine implements StateMachine {
     this.#loaded.forget();
     const key = machineStateKey(this.#shardId);
     const record = reader.get(key);
-    const state = record === undefined ? undefined : decodeMachineState(key, record);
-    this.#values.reset(state);
+    const state = record === undefined ? undefined : decodeMachineRecord(key, record);
+    this.#values.reset(state?.lastVersion ?? 0);
+    this.#values.size.set(state?.size ?? { sizeBytes: 0, keys: 0 }, state?.accuracy ?? 'estimated');
+    this.merges.state = state?.merge;
     this.#restore = state?.restore;
     this.#isDirty = false;
     // One scan for all kinds of records, because a store may open thousands of shards.
@@ -171,6 +182,7 @@ export class KvMachine implements StateMachine {
   }
 
   #applyCommand(bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
+    if (this.merges.phase === 'frozen') return encodeResult({ type: 'epoch-not-match' });
     if (isRestoreCommand(bytes)) return encodeResult({ type: this.#applyRestore(bytes, batch) });
     if (isRestoring(this.#restore)) return encodeResult({ type: 'restoring' });
     const put = readFastPut(view(bytes));
@@ -223,6 +235,7 @@ export class KvMachine implements StateMachine {
     batch: ApplyBatch,
   ): CommandResult {
     if ('transaction' in command) return this.#twoPhase.cleanUp(command, batch);
+    if (isMaintenanceCommand(command)) return this.#maintain(command);
     if (isHistoryCommand(command)) {
       this.history.apply(command, batch);
       return { type: 'done' };
@@ -231,6 +244,16 @@ export class KvMachine implements StateMachine {
     const { timers, clock, transactions: locks } = this;
     const state = { range: this.#meta(), values: this.#values, timers, clock, locks };
     return { type: 'expired', keys: expireKeys(command.keys, state, batch) };
+  }
+
+  #maintain(command: MaintenanceCommand): CommandResult {
+    // The applier executes a merge, because it changes the shard's range.
+    if (command.type === 'merge') return { type: 'bad-command' };
+    if (command.type === 'start-count') this.#values.size.startCount();
+    if (command.type === 'finish-count') this.#values.size.finishCount(command.correction);
+    if (command.type === 'freeze') this.merges.freeze(command.lastVersion);
+    if (command.type === 'confirm-merge') this.merges.confirm();
+    return { type: 'done' };
   }
 
   #applyRestore(
@@ -289,7 +312,9 @@ export class KvMachine implements StateMachine {
     this.transactions.flush(batch);
     this.history.flush(batch);
     this.#records.flush(batch);
-    this.#writeState(this.#shardId, this.counters, batch);
+    const { lastVersion, size } = this.#values;
+    const state = { lastVersion, size, accuracy: size.accuracy, merge: this.merges.state };
+    this.#writeState(this.#shardId, state, batch);
     this.#isDirty = false;
   }
 
@@ -303,15 +328,24 @@ export class KvMachine implements StateMachine {
   }
 
   /** Writes what a shard that is split off inherits, except for its share of the locks. */
-  splitOff(shardId: ShardId, counters: KvCounters, batch: ApplyBatch): void {
-    this.#sessions.copyTo(shardId, batch);
-    this.history.splitOff(shardId, this.#meta().end, batch);
-    this.#writeState(shardId, counters, batch);
+  splitOff(part: ShardMeta, { lastVersion, ...size }: KvCounters, batch: ApplyBatch): void {
+    this.#sessions.copyTo(part.id, batch);
+    this.history.splitOff(part, this.#meta().end, batch);
+    const accuracy = this.#values.size.accuracyAfterSplit;
+    const merge = this.merges.stateOfPart(part);
+    this.#writeState(part.id, { lastVersion, size, accuracy, merge }, batch);
   }
 
-  /** Sets the counters to what remains after a split. The next `flush` persists them. */
-  shrinkTo(counters: Pick<KvCounters, 'sizeBytes' | 'keys'>): void {
-    this.#values.resize(counters);
+  /** Keeps what remains after a split. Call before the range shrinks. */
+  shrinkTo(rest: ShardMeta, size: ShardSize): void {
+    this.#values.size.set(size, this.#values.size.accuracyAfterSplit);
+    this.merges.state = this.merges.stateOfPart(rest);
+    this.#isDirty = true;
+  }
+
+  /** Takes over the state of a frozen shard. Call before the range grows. */
+  absorb(source: MergeSource, batch: ApplyBatch): void {
+    this.merges.absorb(source, batch);
     this.#isDirty = true;
   }
 
@@ -373,13 +407,14 @@ export class KvMachine implements StateMachine {
     return { applied, results: found.map((one) => resultOfKey(one, version)) };
   }
 
-  #writeState(shardId: ShardId, counters: KvCounters, batch: ApplyBatch): void {
+  #writeState(
+    shardId: ShardId,
+    state: Omit<MachineRecord, 'floor' | 'restore'>,
+    batch: ApplyBatch,
+  ): void {
     const key = machineStateKey(shardId);
-    const writer = new ByteWriter().u64(counters.lastVersion).u64(counters.sizeBytes);
-    writer.u64(counters.keys).bytes(this.#sessions.floor);
-    if (this.#restore !== undefined) writeRestoreState(writer, this.#restore);
-    const version = this.#restore === undefined ? RECORD_VERSION : RESTORED_RECORD_VERSION;
-    batch.put(key, checksummedRecord(version, key, writer.finish()));
+    const shared = { floor: this.#sessions.floor, restore: this.#restore };
+    batch.put(key, encodeMachineRecord(key, { ...state, ...shared }));
     this.clock.writeTo(shardId, batch);
   }
 }
@@ -388,17 +423,4 @@ function resultOfDuplicates(result: CommandResult): CommandResult {
   if (result.type === 'prepared') return { type: 'prepared-before' };
   // The duplicate may belong to another transaction of the same call.
   return result.type === 'committed' ? { ...result, type: 'batch-written' } : result;
-}
-
-function decodeMachineState(
-  key: Uint8Array,
-  record: Uint8Array,
-): KvCounters & { readonly floor: Uint8Array; readonly restore: RestoreState | undefined } {
-  return readRecord(key, record, (reader, version) => ({
-    lastVersion: reader.u64(),
-    sizeBytes: reader.u64(),
-    keys: reader.u64(),
-    floor: reader.bytes(),
-    restore: version === RESTORED_RECORD_VERSION ? readRestoreState(reader) : undefined,
-  }));
 }

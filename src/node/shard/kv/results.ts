@@ -21,7 +21,7 @@ export type CommandResult =
   | { readonly type: 'bad-command' }
   | { readonly type: 'split-done' }
   | ({ readonly type: 'batch-written' } & BatchResult)
-  /** The keys of the batch span shards. This is permanent, because shards never merge. */
+  /** The keys of the batch span shards at this generation. */
   | { readonly type: 'keys-apart' }
   /** A client's write reached a shard that is being restored. */
   | { readonly type: 'restoring' }

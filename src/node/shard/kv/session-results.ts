@@ -68,6 +68,14 @@ export class SessionResults {
     this.#end = at + result.length;
   }
 
+  /** Adds what another shard has stored for the same session. */
+  absorb(other: SessionResults): void {
+    this.acknowledge(other.#acknowledgedBelow);
+    for (const { sequence, result } of other.#itemsFrom(this.#acknowledgedBelow)) {
+      if (!this.#positions.has(sequence)) this.add(sequence, result);
+    }
+  }
+
   acknowledge(below: number): void {
     if (below <= this.#acknowledgedBelow) return;
     this.#acknowledgedBelow = below;

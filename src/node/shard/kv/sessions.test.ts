@@ -7,8 +7,9 @@ import { sessionKey, sessionRange } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { clientId, contentOf, engineReader, stampOf } from '../testing/machine-harness.ts';
+import { SESSIONS_MAX } from './session-records.ts';
 import { SESSION_WINDOW_MAX } from './session-results.ts';
-import { SESSIONS_MAX, SessionTable } from './sessions.ts';
+import { SessionTable } from './sessions.ts';
 
 const NO_FLOOR = clientId(0);
 

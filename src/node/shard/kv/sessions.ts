@@ -8,23 +8,21 @@
 // is evicted first, so that one id from the far future cannot raise the floor (ADR 0005).
 
 import { assert } from '../../../kernel/assert.ts';
-import type { ByteReader } from '../../../kernel/byte-codec.ts';
 import { compareBytes, equalBytes, mapKeyBytes, toMapKey } from '../../../kernel/bytes.ts';
 import { BytesMap } from '../../../kernel/bytes-map.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
-import {
-  CorruptRecordError,
-  finishRecord,
-  readRecord,
-  recordWriter,
-} from '../../storage/checksum.ts';
+import { CorruptRecordError } from '../../storage/checksum.ts';
 import { sessionKey } from '../../storage/keys.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
+import {
+  decodeSession,
+  encodeSession,
+  SESSIONS_MAX,
+  type SessionHandover,
+  type StoredSession,
+} from './session-records.ts';
 import { SessionResults } from './session-results.ts';
-
-/** Maximum number of sessions per shard. The session with the lowest id is evicted first. */
-export const SESSIONS_MAX = 256;
 
 export type SessionCheck =
   | { readonly type: 'new' }
@@ -52,8 +50,8 @@ interface Table {
   readonly evicted: Uint8Array[];
 }
 
-/** Version 1 records have an additional last-used field, which is ignored. */
-const RECORD_VERSION = 2;
+/** The results that a merge carries in its log entry. One full session fits. */
+const HANDOVER_BYTES_MAX = 512 * 1024;
 
 /** Lower than any client id. */
 const NO_FLOOR: Uint8Array = new Uint8Array(CLIENT_ID_BYTES);
@@ -139,6 +137,41 @@ export class SessionTable {
     for (const session of sessions.values()) this.#write(shardId, session, batch);
   }
 
+  /** The table for a merge. Beyond the size limit, the lowest ids count as evicted. */
+  handOver(records: Records): SessionHandover {
+    const all = [...this.#loaded().sessions.values()];
+    const sessions: StoredSession[] = [];
+    let bytes = 0;
+    for (const session of all.sort((a, b) => compareBytes(b.clientId, a.clientId))) {
+      const { clientId } = session;
+      const results = this.#resultsOf(session, records);
+      bytes += results.recordBytes;
+      if (bytes > HANDOVER_BYTES_MAX) return { floor: higher(this.#floor, clientId), sessions };
+      sessions.push({ clientId, results });
+    }
+    return { floor: this.#floor, sessions };
+  }
+
+  /** Adds the table of a merged shard. A session that either one may have evicted is evicted. */
+  absorb(other: SessionHandover, records: Records): void {
+    const { sessions, dirty } = this.#loaded();
+    const theirs = new Set(other.sessions.map(({ clientId }) => toMapKey(clientId)));
+    for (const { clientId, results } of other.sessions) {
+      const known = sessions.get(clientId);
+      if (known === undefined && compareBytes(clientId, this.#floor) <= 0) continue;
+      const session = known ?? { clientId, results: new SessionResults() };
+      this.#resultsOf(session, records).absorb(results);
+      sessions.set(clientId, session);
+      dirty.add(session);
+    }
+    for (const session of [...sessions.values()]) {
+      const isBelowFloor = compareBytes(session.clientId, other.floor) <= 0;
+      if (isBelowFloor && !theirs.has(toMapKey(session.clientId))) this.#evict(session);
+    }
+    this.#floor = higher(this.#floor, other.floor);
+    while (sessions.size > SESSIONS_MAX) this.#evictLowest();
+  }
+
   /** Frees the memory of an idle table. Does nothing if it has unflushed changes. */
   unload(): void {
     if (this.#table === undefined || this.#table.dirty.size + this.#table.evicted.length > 0)
@@ -186,18 +219,22 @@ export class SessionTable {
   }
 
   #evictLowest(): void {
-    const { sessions, dirty, evicted: forgotten } = this.#loaded();
-    const [first, ...others] = sessions.values();
+    const [first, ...others] = this.#loaded().sessions.values();
     assert(first !== undefined, 'A full session table cannot be empty');
     const lowest = others.reduce(
       (low, other) => (compareBytes(other.clientId, low.clientId) < 0 ? other : low),
       first,
     );
+    this.#evict(lowest);
+  }
+
+  #evict(session: Session): void {
+    const { sessions, dirty, evicted } = this.#loaded();
     this.#latest = undefined;
-    sessions.delete(lowest.clientId);
-    dirty.delete(lowest);
-    forgotten.push(lowest.clientId);
-    if (compareBytes(lowest.clientId, this.#floor) > 0) this.#floor = lowest.clientId;
+    sessions.delete(session.clientId);
+    dirty.delete(session);
+    evicted.push(session.clientId);
+    this.#floor = higher(this.#floor, session.clientId);
   }
 
   #resultsOf(session: Session, records: Records): SessionResults {
@@ -214,26 +251,12 @@ export class SessionTable {
     const { clientId } = session;
     const results = this.#resultsOf(session, batch);
     const key = sessionKey(shardId, clientId);
-    const writer = recordWriter(RECORD_VERSION, CLIENT_ID_BYTES + results.recordBytes);
-    results.write(writer.raw(clientId));
-    batch.put(key, finishRecord(key, writer));
+    batch.put(key, encodeSession(key, { clientId, results }));
   }
 }
 
 type Records = Pick<ApplyBatch, 'get'>;
 
-interface StoredSession {
-  readonly clientId: Uint8Array;
-  readonly results: SessionResults;
-}
-
-function decodeSession(key: Uint8Array, record: Uint8Array): StoredSession {
-  return readRecord(key, record, readSession);
-}
-
-function readSession(reader: ByteReader, version: number): StoredSession {
-  const clientId = Uint8Array.from(reader.raw(CLIENT_ID_BYTES));
-  const acknowledgedBelow = reader.u64();
-  if (version === 1) reader.u64();
-  return { clientId, results: SessionResults.read(reader, acknowledgedBelow) };
+function higher(a: Uint8Array, b: Uint8Array): Uint8Array {
+  return compareBytes(a, b) >= 0 ? a : b;
 }

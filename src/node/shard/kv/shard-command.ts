@@ -1,4 +1,4 @@
-// All commands that are routed by a key: writes, transactions, expiry, leases and history.
+// All commands that are routed by a key: writes, transactions, expiry, leases, history and merges.
 
 import { leaseOf } from '../../../kernel/batches.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
@@ -26,6 +26,13 @@ import {
   isHistoryCommand,
 } from './history-commands.ts';
 import {
+  decodeMaintenanceCommand,
+  encodeMaintenanceCommand,
+  isMaintenanceCommand,
+  type MaintenanceCommand,
+  maintenanceTypeOf,
+} from './maintenance-commands.ts';
+import {
   type CleanupCommand,
   type CommitCommand,
   decodeTransactionCommand,
@@ -43,11 +50,17 @@ export interface LeasedKeys {
   readonly keys: readonly Uint8Array[];
 }
 
-export type ShardCommand = StampedCommand | CleanupCommand | ExpiryCommand | HistoryCommand;
+export type ShardCommand =
+  | StampedCommand
+  | CleanupCommand
+  | ExpiryCommand
+  | HistoryCommand
+  | MaintenanceCommand;
 
 export function encodeShardCommand(command: ShardCommand): Uint8Array {
   if ('transaction' in command) return encodeTransactionCommand(command);
   if ('session' in command) return encodeCommand(command);
+  if (isMaintenanceCommand(command)) return encodeMaintenanceCommand(command);
   return isHistoryCommand(command) ? encodeHistoryCommand(command) : encodeExpiryCommand(command);
 }
 
@@ -55,6 +68,7 @@ export function encodeShardCommand(command: ShardCommand): Uint8Array {
 export function decodeShardCommand(bytes: Uint8Array): ShardCommand | SplitCommand {
   if (isEncodedExpiryCommand(bytes)) return decodeExpiryCommand(bytes);
   if (isEncodedHistoryCommand(bytes)) return decodeHistoryCommand(bytes);
+  if (maintenanceTypeOf(bytes) !== undefined) return decodeMaintenanceCommand(bytes);
   return isTransactionCommand(bytes) ? decodeTransactionCommand(bytes) : decodeCommand(bytes);
 }
 

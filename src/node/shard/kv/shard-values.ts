@@ -12,17 +12,15 @@ import type { ApplyBatch } from '../model/state-machine.ts';
 import type { History } from './history.ts';
 import { decodeValue, type StoredValue } from './record.ts';
 import type { ShardClock } from './shard-clock.ts';
+import { ShardCounters, type ShardSize } from './shard-counters.ts';
 import type { Timers } from './timers.ts';
 import { type UnflushedValue, UnflushedValues } from './unflushed-values.ts';
 import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The replicated counters of a shard. All parts of a split inherit the version counter. */
-export interface KvCounters {
+export interface KvCounters extends ShardSize {
   /** At least the version of every key. Each change of the values or the locks raises it. */
   readonly lastVersion: number;
-  /** Total size of keys and values, updated on every apply. */
-  readonly sizeBytes: number;
-  readonly keys: number;
 }
 
 /** An entry of a batch, with the state of its key before the batch. */
@@ -40,13 +38,12 @@ export interface ShardValuesOptions {
 }
 
 export class ShardValues {
+  readonly size = new ShardCounters();
   readonly #metadata: ValueMetadataCache;
   readonly #options: ShardValuesOptions;
   /** Indexed by user key. */
   readonly #unflushed = new UnflushedValues();
   #lastVersion = 0;
-  #sizeBytes = 0;
-  #keys = 0;
   #deletedBytes = 0;
 
   constructor(options: ShardValuesOptions) {
@@ -55,7 +52,16 @@ export class ShardValues {
   }
 
   get counters(): KvCounters {
-    return { lastVersion: this.#lastVersion, sizeBytes: this.#sizeBytes, keys: this.#keys };
+    const { sizeBytes, keys } = this.size;
+    return {
+      lastVersion: this.#lastVersion,
+      sizeBytes: Math.max(0, sizeBytes),
+      keys: Math.max(0, keys),
+    };
+  }
+
+  get exactKeys(): number | undefined {
+    return this.size.accuracy === 'exact' ? this.size.keys : undefined;
   }
 
   get lastVersion(): number {
@@ -77,16 +83,14 @@ export class ShardValues {
   }
 
   /** Drops everything in memory, because the engine has another state. */
-  reset(counters: KvCounters | undefined): void {
-    this.#metadata.clear();
+  reset(lastVersion: number): void {
+    this.clearCache();
     this.#unflushed.clear();
-    this.#lastVersion = counters?.lastVersion ?? 0;
-    this.resize(counters ?? { sizeBytes: 0, keys: 0 });
+    this.#lastVersion = lastVersion;
   }
 
-  resize({ sizeBytes, keys }: Pick<KvCounters, 'sizeBytes' | 'keys'>): void {
-    this.#sizeBytes = sizeBytes;
-    this.#keys = keys;
+  clearCache(): void {
+    this.#metadata.clear();
   }
 
   nextVersion(): number {
@@ -119,8 +123,8 @@ export class ShardValues {
   }
 
   put(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {
-    if (current !== undefined) this.#count(-1, key.length + current.valueBytes);
-    this.#count(1, key.length + stored.value.length);
+    if (current !== undefined) this.size.add(-1, -key.length - current.valueBytes);
+    this.size.add(1, key.length + stored.value.length);
     this.#unflushed.set(key, stored);
     const { timers, history } = this.#options;
     const { version, value, deadline } = stored;
@@ -131,7 +135,7 @@ export class ShardValues {
 
   delete(key: Uint8Array, version: number, current: ValueMetadata): void {
     const freedBytes = key.length + current.valueBytes;
-    this.#count(-1, freedBytes);
+    this.size.add(-1, -freedBytes);
     this.#unflushed.set(key, undefined);
     this.#deletedBytes += freedBytes;
     const { timers, history } = this.#options;
@@ -154,12 +158,6 @@ export class ShardValues {
   #write({ write, current }: FoundKey, version: number): void {
     if (write.type === 'put') this.put(write.key, this.storedValue(write, version), current);
     if (write.type === 'delete' && current !== undefined) this.delete(write.key, version, current);
-  }
-
-  /** Clamps at zero, because a split divides the counters by an estimate. */
-  #count(sign: 1 | -1, bytes: number): void {
-    this.#keys = Math.max(0, this.#keys + sign);
-    this.#sizeBytes = Math.max(0, this.#sizeBytes + sign * bytes);
   }
 }
 

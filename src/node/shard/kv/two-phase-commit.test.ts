@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../../kernel/bytes.ts';
 import type { BatchEntry } from '../../../kernel/kv-types.ts';
 import { contentOf, MachineRig, putOf, stampOf } from '../testing/machine-harness.ts';
-import { SESSIONS_MAX } from './sessions.ts';
+import { SESSIONS_MAX } from './session-records.ts';
 import { transactionIdOf } from './transaction.ts';
 import { TRANSACTIONS_MAX } from './transaction-table.ts';
 

@@ -1,11 +1,17 @@
 // Shard metadata: a key range, its replicas, and an epoch that versions both. ADR 0003 defines how
 // epochs are compared.
 
-import { EMPTY, equalBytes, type KeyRange } from '../../../kernel/bytes.ts';
+import {
+  EMPTY,
+  earlierEnd,
+  equalBytes,
+  type KeyRange,
+  rangesOverlap,
+} from '../../../kernel/bytes.ts';
 import { NO_ID, type ReplicaId, type ShardId, type StoreId } from '../../../kernel/ids.ts';
 import type { ConfState } from '../../raft/messages.ts';
 
-/** A split increases `generation`. A configuration change increases `confVersion`. */
+/** A split or merge increases `generation`. A configuration change increases `confVersion`. */
 export interface Epoch {
   readonly generation: number;
   readonly confVersion: number;
@@ -46,6 +52,14 @@ function sameReplica(a: ReplicaDescriptor, b: ReplicaDescriptor | undefined): bo
 export function isNewerEpoch(a: Epoch, b: Epoch): boolean {
   if (a.generation !== b.generation) return a.generation > b.generation;
   return a.confVersion > b.confVersion;
+}
+
+/** No shard changes its end, so `old` was merged if a newer shard holds its last key (ADR 0053). */
+export function supersedes(shard: ShardMeta, old: ShardMeta): boolean {
+  if (shard.id === old.id || shard.epoch.generation <= old.epoch.generation) return false;
+  // The last shard never merges.
+  if (old.end.length === 0) return false;
+  return rangesOverlap(shard, old) && equalBytes(earlierEnd(shard.end, old.end), old.end);
 }
 
 export function confStateOf(replicas: readonly ReplicaDescriptor[]): ConfState {

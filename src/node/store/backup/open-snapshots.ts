@@ -93,6 +93,10 @@ export class OpenSnapshots {
     this.#options.pause.resume(id);
   }
 
+  get size(): number {
+    return this.#open.size;
+  }
+
   has(id: string): boolean {
     return this.#open.has(id);
   }

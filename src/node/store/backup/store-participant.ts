@@ -9,6 +9,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import { generateBytes, type Random } from '../../../kernel/random.ts';
 import type { Replica } from '../../shard/replica.ts';
+import type { LocalMerges } from '../merges/local-merges.ts';
 import { isClosed } from '../requests/restore-requests.ts';
 import type { StoreContext } from '../store-context.ts';
 import { transactionsOf } from '../transactions/lock-waits.ts';
@@ -32,6 +33,7 @@ export interface StoreParticipantOptions extends StoreContext {
   readonly random: Random;
   readonly pause: WritePause;
   readonly awaitsRestore: boolean;
+  readonly merges: Pick<LocalMerges, 'isLeaving'>;
 }
 
 /** How long a call waits for replicas to apply and flush their entries. */
@@ -58,6 +60,11 @@ export class StoreParticipant implements SnapshotParticipant {
     this.#pages = new PageReader({ ...options, snapshots: this.#snapshots });
   }
 
+  /** True while a snapshot is open. */
+  get isActive(): boolean {
+    return this.#snapshots.size > 0;
+  }
+
   async prepare(id: string): Promise<ShardReports> {
     const { host, enqueue } = this.#options;
     if (this.#isStopped) throw new MatrixError('UNAVAILABLE', 'The node is stopping');
@@ -70,7 +77,8 @@ export class StoreParticipant implements SnapshotParticipant {
     const shards: ShardReport[] = [];
     let isRestoring = false;
     await this.#readEach(this.#leaders(), (leader) => {
-      shards.push(reportOf(leader));
+      // The attempt then waits until the target of the merge reports the range.
+      if (!this.#options.merges.isLeaving(leader)) shards.push(reportOf(leader));
       isRestoring ||= isClosed(leader, this.#options);
     });
     if (isRestoring) {
@@ -118,7 +126,9 @@ export class StoreParticipant implements SnapshotParticipant {
     const changedShardIds: ShardId[] = [];
     await this.#readEach(leaders, (leader) => {
       const state = reported.get(leader.shardId);
-      const isUnchanged = state !== undefined && isSameState(reportOf(leader), state);
+      // Another shard may have written to the range of a frozen one.
+      const isUnchanged =
+        state !== undefined && !leader.isFrozen && isSameState(reportOf(leader), state);
       (isUnchanged ? unchangedShardIds : changedShardIds).push(leader.shardId);
       this.#options.pause.resumeShard(id, leader.shardId);
     });
@@ -173,7 +183,8 @@ export class StoreParticipant implements SnapshotParticipant {
    */
   #pinOrFlush(id: string, replica: Replica): boolean {
     const { host, enqueue } = this.#options;
-    const isInService = host.get(replica.shardId) === replica && !replica.isInstalling;
+    const isInService =
+      host.get(replica.shardId) === replica && !replica.isInstalling && !replica.isFrozen;
     // A restore may have begun since `prepare`.
     if (!isInService || isClosed(replica, this.#options) || !this.#snapshots.has(id)) return true;
     if (replica.isFlushed) {

@@ -1,5 +1,5 @@
 // The lifecycle of local replicas. A replica is created by bootstrap, a split, a message or a
-// snapshot, is refilled by a snapshot, and is dropped when it is corrupt or removed from its group.
+// snapshot, is refilled by a snapshot, and is dropped when it is corrupt, removed or merged.
 // Every disk write goes through the store loop, and ranges are claimed before the first await.
 
 import { assert } from '../../../kernel/assert.ts';
@@ -19,6 +19,7 @@ import {
   replicaById,
   replicaOn,
   type ShardMeta,
+  supersedes,
 } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { type MetaRecord, minReplicaId, putTombstone } from '../../shard/shard-records.ts';
@@ -29,7 +30,7 @@ import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import type { FoundCorruption, StoreContext } from '../store-context.ts';
 import { requireAboveFence } from './forgotten-replicas.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
-import { type Quarantine, type QuarantinedReplica, storedReplica } from './quarantine.ts';
+import { NO_KEYS, type Quarantine, type QuarantinedReplica, storedReplica } from './quarantine.ts';
 import type { ReplicaFactory } from './replica-factory.ts';
 import { installStaged } from './snapshot-install.ts';
 import { clearStaging } from './staging.ts';
@@ -45,6 +46,14 @@ interface Split {
   readonly at: number;
   /** Stores that may never apply the split, because they have since received a snapshot. */
   readonly skippedBy: Set<StoreId>;
+}
+
+interface Removal {
+  /** The configuration that the tombstone stores. */
+  readonly proof: ShardMeta;
+  /** The shard with the range whose keys are deleted. */
+  readonly swept?: ShardMeta;
+  readonly reason?: string;
 }
 
 export class Lifecycle {
@@ -197,7 +206,21 @@ export class Lifecycle {
     if (proof.epoch.confVersion <= known.meta.epoch.confVersion) return;
     const { meta, replicaId } = known;
     if (replicaById(proof, replicaId) !== undefined) host.get(meta.id)?.learnMembers(proof);
-    else this.#destroy({ meta, replicaId }, proof).catch(failed);
+    else this.#destroy(known, { proof }).catch(failed);
+  }
+
+  /** See `LocalStore.acceptSuccessor`. */
+  acceptSuccessor(successor: ShardMeta): void {
+    const { host, quarantine, failed } = this.#options;
+    const corrupt = quarantine.all().map(({ meta }) => meta);
+    for (const old of [...host.overlapping(successor), ...corrupt]) {
+      const known = supersedes(successor, old) ? this.#provable(old.id) : undefined;
+      const replica = host.get(old.id);
+      if (known === undefined || replica?.isRemoved === true) continue;
+      // A sweep would find nothing, and the target would wait while it walks the tombstones.
+      const swept = replica?.isFrozen === true ? { ...old, ...NO_KEYS } : old;
+      this.#destroy(known, { proof: old, swept, reason: 'was merged' }).catch(failed);
+    }
   }
 
   /** Starts an empty replica of Prophet's group, which the leader fills with a snapshot. */
@@ -220,25 +243,22 @@ export class Lifecycle {
     const isBusy = claim !== undefined && claim !== 'quarantine';
     if (isBusy || host.get(PROPHET_SHARD)?.isInstalling === true) return;
     const known = host.get(PROPHET_SHARD) ?? quarantine.get(PROPHET_SHARD);
-    if (known !== undefined) await this.#destroy(known, emptyMeta(PROPHET_SHARD));
+    if (known !== undefined) await this.#destroy(known, { proof: emptyMeta(PROPHET_SHARD) });
   }
 
   async #destroy(
     { meta, replicaId }: Pick<QuarantinedReplica, 'meta' | 'replicaId'>,
-    proof: ShardMeta,
+    { proof, swept = meta, reason = 'was removed from its group' }: Removal,
   ): Promise<void> {
     const { host, engine, observer, submit, garbage } = this.#options;
     const replica = host.get(meta.id);
-    observer.log.info(
-      { shard: meta.id, replica: replicaId },
-      'Replica was removed from its group without applying the removal; deleting it',
-    );
-    if (replica !== undefined) this.#drop(replica, 'was removed from its group');
+    observer.log.info({ shard: meta.id, replica: replicaId }, `Replica ${reason}; deleting it`);
+    if (replica !== undefined) this.#drop(replica, reason);
     host.claim(meta.id, 'garbage', meta);
     const batch = new OverlayBatch(engine);
-    putTombstone(batch, { meta: { ...proof, start: meta.start, end: meta.end }, replicaId });
+    putTombstone(batch, { meta: { ...proof, start: swept.start, end: swept.end }, replicaId });
     await submit(batch.operations());
-    garbage.collect(meta);
+    garbage.collect(swept);
   }
 
   /**

@@ -5,7 +5,7 @@
 // Invariant: every quarantined replica claims its range, and its record is durable or queued.
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
-import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
+import { compareBytes, EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
 import { CorruptionError } from '../../../kernel/corruption.ts';
 import { NO_ID, type ReplicaId, type ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
@@ -130,11 +130,9 @@ export class Quarantine {
   }
 }
 
-/**
- * The range that a replica occupies on disk. During a snapshot installation, that is its old range.
- */
-function heldBy({ meta, replaced }: MetaRecord): ShardMeta {
-  const { start, end } = replaced ?? meta;
+/** The range that a replica occupies on disk. A snapshot that it installs may be wider or not. */
+function heldBy({ meta, replaced = meta }: MetaRecord): ShardMeta {
+  const { start, end } = compareBytes(replaced.start, meta.start) <= 0 ? replaced : meta;
   return { ...meta, start, end };
 }
 

@@ -17,7 +17,7 @@ import type { Replica } from '../../shard/replica.ts';
 import type { LocalRoute } from '../local-store.ts';
 
 /** `opening`: the state is on disk or being written, but the replica is not in memory yet. */
-export type ClaimKind = 'opening' | 'snapshot' | 'garbage' | 'quarantine';
+export type ClaimKind = 'opening' | 'snapshot' | 'merge' | 'garbage' | 'quarantine';
 
 interface Filling {
   readonly range: KeyRange;
@@ -144,6 +144,14 @@ export class ReplicaHost {
   /** Releases a claim of this kind. Does nothing if another kind has replaced it. */
   release(shardId: ShardId, kind: ClaimKind): void {
     if (this.claimOf(shardId) === kind) this.#claims.delete(shardId);
+  }
+
+  /** True while a removed or corrupt replica occupies user keys. */
+  hasRangeToDelete(): boolean {
+    return [...this.#claims].some(([id, { kind, range }]) => {
+      const isDead = kind === 'garbage' || kind === 'quarantine';
+      return isDead && id !== PROPHET_SHARD && !isEmptyRange(range);
+    });
   }
 
   claimOf(shardId: ShardId): ClaimKind | undefined {

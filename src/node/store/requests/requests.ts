@@ -9,6 +9,7 @@ import {
   intersectRanges,
   type KeyRange,
   keyAfter,
+  rangeCovers,
 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
@@ -18,7 +19,7 @@ import type { Lock } from '../../shard/kv/transaction-table.ts';
 import { machineOf } from '../../shard/leader-time.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
-import type { WriteOperation } from '../../storage/engine.ts';
+import type { ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataKey, dataRange } from '../../storage/keys.ts';
 import type {
   RestoreOutcome,
@@ -35,7 +36,7 @@ import type { StoreContext } from '../store-context.ts';
 import { transactionsOf } from '../transactions/lock-waits.ts';
 import type { TurnLoop } from '../turn-loop.ts';
 import { ItemPages } from './item-pages.ts';
-import { countKeys } from './key-count.ts';
+import { countKeys, type KeyCount } from './key-count.ts';
 import { hasLifetime, lifetimeOf, storedItem, withLifetimes } from './lifetimes.ts';
 import { RestoreRequests } from './restore-requests.ts';
 import { pointRange, ShardAccess } from './shard-access.ts';
@@ -53,6 +54,8 @@ export interface RequestsOptions
 interface Unlocked extends KeyRange {
   readonly lock?: Lock;
 }
+
+const NO_ITEMS: ScanPage<never> = { entries: [], hasMore: false };
 
 export class Requests {
   readonly writes: WriteRequests;
@@ -186,7 +189,9 @@ export class Requests {
       const isLate = (): boolean => this.#options.clock.now() >= deadline;
       const wanted = { ...readable, limit, reverse, isLate, budget };
       const decode = this.#decode.bind(this, shardId);
-      const { entries, hasMore } = await this.#pages.read(wanted, decode);
+      // LevelDB would step over the tombstones of this shard, and of all empty ones that follow.
+      const isEmpty = machineOf(replica).exactKeys === 0;
+      const { entries, hasMore } = await (isEmpty ? NO_ITEMS : this.#pages.read(wanted, decode));
       if (entries.length === 0 && lock !== undefined) {
         await this.#waitFor(lock, request, deadline);
         return await this.scan(request, deadline, onRead);
@@ -201,13 +206,10 @@ export class Requests {
 
   /** Takes the snapshot in the turn in which the read is released. Locks end it like a scan. */
   count(request: ShardCount, deadline: number): Promise<CountResult> {
-    const { engine, clock } = this.#options;
     const scan = { ...request.range, reverse: false };
     return this.access.whenReadable(request, { deadline, wantsEngine: true }, async (replica) => {
       const { lock, ...range } = unlockedPart(replica, scan);
-      const snapshot = engine.snapshot([dataRange(replica.meta)]);
-      const counting = countKeys({ engine, clock, snapshot, range });
-      const { count, last } = await counting.finally(() => snapshot.close());
+      const { count, last } = await this.#countIn(replica, { ...request, range });
       if (count === 0 && lock !== undefined) {
         await this.#waitFor(lock, request, deadline);
         return await this.count(request, deadline);
@@ -215,6 +217,15 @@ export class Requests {
       const next = nextStart({ scan, read: range, hasMore: last !== undefined, last });
       return next === undefined ? { count } : { count, next };
     });
+  }
+
+  async #countIn(replica: Replica, { range, backupId }: ShardCount): Promise<KeyCount> {
+    const { engine, clock } = this.#options;
+    // A restore verifies what is on disk.
+    const count = backupId === undefined ? machineOf(replica).exactKeys : undefined;
+    if (count === 0 || (count !== undefined && rangeCovers(range, replica.meta))) return { count };
+    const snapshot = engine.snapshot([dataRange(replica.meta)]);
+    return await countKeys({ engine, clock, snapshot, range }).finally(() => snapshot.close());
   }
 
   #decode(shardId: ShardId, key: Uint8Array, record: Uint8Array): StoredValue {

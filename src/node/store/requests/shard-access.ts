@@ -79,6 +79,9 @@ export class ShardAccess {
         hint: { shards: host.overlapping(address.range) },
       });
     }
+    // No hint, because this store's route is the one that the caller must replace.
+    if (replica.isFrozen)
+      throw new MatrixError('SHARD_NOT_FOUND', `Shard ${address.shardId} is being merged`);
     const { meta } = replica;
     if (meta.epoch.generation !== address.generation || !holdsBeginning(meta, address)) {
       throw this.#epochError(address, meta);
@@ -106,6 +109,10 @@ export function settleInTurn<Result>(
   } catch (error) {
     reject(error);
   }
+}
+
+export function addressOf(meta: ShardMeta): Address {
+  return { shardId: meta.id, generation: meta.epoch.generation, range: meta };
 }
 
 export function pointRange(key: Uint8Array): KeyRange {

@@ -7,6 +7,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { BatchEntry, BatchResult, WriteResult } from '../../../kernel/kv-types.ts';
 import type { Series } from '../../../kernel/observer.ts';
 import type { BatchCommand } from '../../shard/kv/commands.ts';
+import type { MaintenanceStep } from '../../shard/kv/maintenance-commands.ts';
 import { type CommandResult, decodeResult } from '../../shard/kv/results.ts';
 import {
   encodeShardCommand,
@@ -83,6 +84,12 @@ export class WriteRequests {
     );
   }
 
+  /** Fails if the shard no longer has this generation. */
+  async maintain(meta: ShardMeta, step: MaintenanceStep, deadline: number): Promise<void> {
+    const command = { ...step, generation: meta.epoch.generation, key: meta.start };
+    await this.transact({ shardId: meta.id, command }, deadline);
+  }
+
   /** `read` returns undefined for a result that is a rejection. */
   #execute<Result>(
     request: ShardWrite<ShardCommand>,
@@ -133,6 +140,8 @@ export class WriteRequests {
   ): Promise<void> | undefined {
     const { access, restores, lockWaits, cleaner } = this.#options;
     const { command, address, deadline } = call;
+    // A restore visits every shard, and would wait for the frozen one.
+    if (command.type === 'merge') return undefined;
     // Only a read proves it, because a new leader may not have applied the end of the restore.
     if (restores.isClosed(replica)) return access.whenReadable(address, { deadline }, () => {});
     if (!replica.hasAppliedOwnTerm && needsTime(command)) {
@@ -157,7 +166,7 @@ export class WriteRequests {
     const bytes = needsTime(command) ? withTime(replica, encoded) : encoded;
     const isSmall = bytes.length * LARGE_PER_MESSAGE < this.#options.limits.messageBytesMax;
     if (isSmall || !('session' in command) || command.type === 'commit') {
-      replica.propose(bytes, waiter);
+      replica.propose(bytes, waiter, command.type === 'freeze' || command.type === 'merge');
       return;
     }
     const { session, generation } = command;

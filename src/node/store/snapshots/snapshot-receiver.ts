@@ -10,7 +10,7 @@ import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../kernel/ids.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
-import { confStateOf, replicaOn } from '../../shard/model/shard-meta.ts';
+import { confStateOf, replicaOn, supersedes } from '../../shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import { minReplicaId } from '../../shard/shard-records.ts';
 import { decodeHeader, decodePart, type SnapshotHeader } from '../../shard/snapshot-codec.ts';
@@ -26,7 +26,7 @@ import type { StoreContext } from '../store-context.ts';
 
 export interface SnapshotReceiverOptions
   extends SweepOptions,
-    Pick<StoreContext, 'clock' | 'host' | 'storeId' | 'enqueue' | 'nextTurn'> {
+    Pick<StoreContext, 'clock' | 'host' | 'storeId' | 'enqueue' | 'nextTurn' | 'maybeStale'> {
   readonly admission: Pick<SnapshotAdmission, 'admits' | 'admitsChunk'>;
   readonly lifecycle: Pick<Lifecycle, 'forSnapshot' | 'installed'>;
 }
@@ -124,7 +124,11 @@ export class SnapshotReceiver {
   /** Called before the first chunk and after the last, because the state may change in between. */
   #checkWanted(header: SnapshotHeader): void {
     const objection = this.#objection(header);
-    if (objection !== undefined) throw rejection(header, objection);
+    if (objection === undefined) return;
+    const { host, maybeStale } = this.#options;
+    const inTheWay = header.meta.id === PROPHET_SHARD ? [] : host.overlapping(header.meta);
+    for (const old of inTheWay) if (supersedes(header.meta, old)) maybeStale(old.id);
+    throw rejection(header, objection);
   }
 
   #objection(header: SnapshotHeader): string | undefined {

@@ -7,17 +7,15 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { SplitCommand, SplitPart } from '../../shard/kv/commands.ts';
 import type { KvMachine } from '../../shard/kv/kv-machine.ts';
-import { decodeValue } from '../../shard/kv/record.ts';
 import { decodeResult } from '../../shard/kv/results.ts';
 import { machineOf, withTime } from '../../shard/leader-time.ts';
 import { type Epoch, sameEpoch } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { KeyPlanner, type PlannedPart, type Planner, SplitPlanner } from '../../shard/split.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
-import { dataRange, userKeyOf } from '../../storage/keys.ts';
-import { readPages } from '../../storage/read-pages.ts';
 import type { StoreContext } from '../store-context.ts';
 import { GrowthThrottle } from './growth-throttle.ts';
+import { measureKeys } from './key-sizes.ts';
 
 export interface SplitterOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'allocateIds'>,
@@ -26,8 +24,6 @@ export interface SplitterOptions
   readonly capacityBytes: number;
 }
 
-const PAGE_ENTRIES = 1000;
-const PAGE_BYTES = 1024 * 1024;
 const PROPOSAL_TIMEOUT_MS = 10_000;
 /** The delay after a failure, for example while Prophet is unavailable. */
 const RETRY_MS = 1000;
@@ -76,7 +72,7 @@ export class Splitter {
       return;
     const { machine } = replica.machine;
     const { sizeBytes, keys } = machine.counters;
-    if (sizeBytes < this.#options.capacityBytes) return;
+    if (sizeBytes < this.#options.capacityBytes || machine.merges.phase !== 'idle') return;
     if (this.#options.clock.now() < this.#pausedUntil) return;
     const unsplittable = this.#unsplittable.get(replica.shardId);
     if (unsplittable?.type === 'single-key' && unsplittable.keys === keys) return;
@@ -107,6 +103,10 @@ export class Splitter {
     const { shardId, meta } = replica;
     if (this.#busy.has(shardId) || this.#busy.size >= SPLITS_MAX) {
       const text = `Cannot split shard ${shardId} yet: another split is in progress`;
+      return { type: 'failed', error: new MatrixError('OVERLOADED', text) };
+    }
+    if (machineOf(replica).merges.phase !== 'idle') {
+      const text = `Cannot split shard ${shardId} until all its replicas have applied a merge`;
       return { type: 'failed', error: new MatrixError('OVERLOADED', text) };
     }
     return await this.#run(replica, async () => {
@@ -178,23 +178,8 @@ export class Splitter {
     replica.requestFlush();
     enqueue(replica);
     await nextTurn();
-    const range = dataRange(replica.meta);
-    const snapshot = engine.snapshot([range]);
-    try {
-      const options = { ...range, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES, snapshot };
-      for await (const page of readPages(engine, options)) {
-        for (const { key, value } of page) {
-          const userKey = userKeyOf(key);
-          planner.add({
-            key: userKey,
-            bytes: userKey.length + decodeValue(key, value).value.length,
-          });
-        }
-      }
-      return planner.parts();
-    } finally {
-      await snapshot.close();
-    }
+    await measureKeys(engine, replica.meta, (size) => planner.add(size));
+    return planner.parts();
   }
 
   async #propose(

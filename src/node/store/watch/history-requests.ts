@@ -2,10 +2,14 @@
 // the history needs no ReadIndex round, and a waiting one lets the shard hibernate. A leader
 // confirms that it is up to date only before it starts a watch or reports a missing position.
 
-import { describeKeyRange } from '../../../kernel/batches.ts';
-import { intersectRanges, type KeyRange, rangeCovers } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import {
+  intersectRanges,
+  type KeyRange,
+  rangeContains,
+  rangeCovers,
+} from '../../../kernel/bytes.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import { historyGone } from '../../shard/kv/history.ts';
 import { sizeOfEvent } from '../../shard/kv/history-records.ts';
 import { machineOf } from '../../shard/leader-time.ts';
 import type { Replica } from '../../shard/replica.ts';
@@ -128,6 +132,18 @@ export class HistoryRequests {
     // A caller that follows an origin asks for keys that have left the shard.
     const range =
       request.upTo === undefined ? intersectRanges(shard, request.range) : request.range;
+    const merged = history.mergedSince(after, range);
+    if (merged.some((one) => after < one.floor)) throw historyGone(range);
+    // The position stems from the merged shard, so this history need not reach back to it.
+    const quiet = after < floor && merged.find((one) => rangeContains(one, range.start));
+    if (quiet && request.upTo === undefined) {
+      return {
+        shard: intersectRanges(shard, quiet),
+        records: [],
+        position: quiet.position,
+        isLatest: false,
+      };
+    }
     if (originEnd !== undefined && after < floor)
       return { shard, records: [], position: floor, isLatest: false, originEnd };
     if (!history.covers(after)) throw historyGone(range);
@@ -161,9 +177,4 @@ export class HistoryRequests {
 
 function rangeOf({ meta }: Replica): KeyRange {
   return { start: meta.start, end: meta.end };
-}
-
-function historyGone(range: KeyRange): MatrixError {
-  const text = `The changes of the keys ${describeKeyRange(range)} since this token are no longer stored: start a new watch with the initial state`;
-  return new MatrixError('HISTORY_GONE', text);
 }
