@@ -48,7 +48,7 @@ export interface StoreContext {
   replicaCorrupted(replica: Replica, found: FoundCorruption): void;
   /** A read outside the store loop found a record with a checksum mismatch. */
   recordCorrupted(shardId: ShardId, error: CorruptRecordError): void;
-  /** This many bytes of keys and values were deleted from the range. */
+  /** The range was emptied of this many bytes of keys and values. */
   deleted(range: KeyRange, bytes: number): void;
   /** The disk failed or an invariant was violated. The process must exit. */
   failed(error: unknown): void;

@@ -93,6 +93,7 @@ export interface StoreOptions {
 
 const SAMPLE_MS = 5000;
 const SWEEP_MS = 5000;
+const RECLAIM_MS = 1000;
 const UNLIMITED: SpaceAccount = { check: () => 'free', charge: () => {} };
 /** The interval between early election attempts of newly started replicas. */
 const EARLY_ELECTION_TICKS = 6;
@@ -222,6 +223,7 @@ export class Store implements LocalStore {
     this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context, this.snapshots)));
     this.#timers.push(
       every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#boundaries())),
+      every(clock, RECLAIM_MS, () => this.#reclaimer.reclaimDead()),
     );
   }
 
@@ -473,7 +475,8 @@ export class Store implements LocalStore {
       }
       case 'data-deleted': {
         const replica = host.get(effect.shardId);
-        if (replica !== undefined) this.#reclaimer.deleted(dataRange(replica.meta), effect.bytes);
+        if (replica !== undefined)
+          this.#reclaimer.deleted(dataRange(replica.meta), effect.bytes, replica.sizeBytes);
       }
     }
   }
@@ -504,7 +507,7 @@ export class Store implements LocalStore {
       },
       replicaCorrupted: (replica, found) => this.#lifecycle.quarantine(replica, found),
       recordCorrupted: (shardId, error) => this.#lifecycle.recordCorrupted(shardId, error),
-      deleted: (range, bytes) => this.#reclaimer.deleted(range, bytes),
+      deleted: (range, bytes) => this.#reclaimer.deleted(range, bytes, 0),
       failed: (error) => {
         if (!this.#isStopped) listener.onFatal(error);
       },

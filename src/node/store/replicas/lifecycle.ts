@@ -12,6 +12,7 @@ import {
   type ShardId,
   type StoreId,
 } from '../../../kernel/ids.ts';
+import { machineOf } from '../../shard/leader-time.ts';
 import { readLog } from '../../shard/log-store.ts';
 import {
   emptyMeta,
@@ -25,8 +26,9 @@ import type { Replica } from '../../shard/replica.ts';
 import { type MetaRecord, minReplicaId, putTombstone } from '../../shard/shard-records.ts';
 import { writeFirstState } from '../../shard/split-apply.ts';
 import { type CorruptRecordError, openRecord } from '../../storage/checksum.ts';
-import { metaKey, ownerKeyOf } from '../../storage/keys.ts';
+import { dataRange, metaKey, ownerKeyOf, timerRange } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
+import { DEAD_BYTES_MIN } from '../space/space-reclaimer.ts';
 import type { FoundCorruption, StoreContext } from '../store-context.ts';
 import { requireAboveFence } from './forgotten-replicas.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
@@ -211,7 +213,7 @@ export class Lifecycle {
 
   /** See `LocalStore.acceptSuccessor`. */
   acceptSuccessor(successor: ShardMeta): void {
-    const { host, quarantine, failed } = this.#options;
+    const { host, quarantine, deleted, failed } = this.#options;
     const corrupt = quarantine.all().map(({ meta }) => meta);
     for (const old of [...host.overlapping(successor), ...corrupt]) {
       const known = supersedes(successor, old) ? this.#provable(old.id) : undefined;
@@ -220,6 +222,10 @@ export class Lifecycle {
       // A sweep would find nothing, and the target would wait while it walks the tombstones.
       const swept = replica?.isFrozen === true ? { ...old, ...NO_KEYS } : old;
       this.#destroy(known, { proof: old, swept, reason: 'was merged' }).catch(failed);
+      // An earlier process may have deleted the keys, and the target's scans must not pay for it.
+      deleted(dataRange(old), DEAD_BYTES_MIN);
+      if (replica !== undefined && machineOf(replica).clock.isRunning)
+        deleted(timerRange(old), DEAD_BYTES_MIN);
     }
   }
 

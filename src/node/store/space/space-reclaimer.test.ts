@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { logRange } from '../../storage/keys.ts';
-import { SpaceReclaimer } from './space-reclaimer.ts';
+import { DEAD_BYTES_MIN, SpaceReclaimer } from './space-reclaimer.ts';
 
 class SlowCompaction {
   readonly ranges: KeyRange[] = [];
@@ -25,11 +25,12 @@ class SlowCompaction {
   }
 }
 
+const PORTS = { observer: NOOP_OBSERVER, clock: { now: () => 0 } };
 const rangeOf = (shardId: number): KeyRange => logRange(shardId, 0, Number.MAX_SAFE_INTEGER);
 
 test('a range is compacted once enough of it was deleted, one range at a time', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, observer: NOOP_OBSERVER, worthBytes: 100 });
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 100 });
   reclaimer.deleted(rangeOf(1), 60);
   reclaimer.deleted(rangeOf(2), 60);
   assert.deepEqual(engine.ranges, []);
@@ -45,7 +46,7 @@ test('a range is compacted once enough of it was deleted, one range at a time', 
 
 test('where space is short, less is worth a compaction, also what was deleted before', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, observer: NOOP_OBSERVER, worthBytes: 640 });
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 640 });
   reclaimer.deleted(rangeOf(1), 10);
   reclaimer.deleted(rangeOf(2), 9);
   reclaimer.spaceIsShort(true);
@@ -62,7 +63,7 @@ test('where space is short, less is worth a compaction, also what was deleted be
 
 test('a compaction that fails is no reason to stop', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, observer: NOOP_OBSERVER, worthBytes: 1 });
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 1 });
   reclaimer.deleted(rangeOf(1), 1);
   await engine.finish(new Error('Disk is busy'));
   reclaimer.deleted(rangeOf(2), 1);
@@ -71,7 +72,7 @@ test('a compaction that fails is no reason to stop', async () => {
 
 test('a full disk is swept once for uncounted deletes, and counted ones go first', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, observer: NOOP_OBSERVER, worthBytes: 1 });
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 1 });
   const border = Uint8Array.of(7);
   reclaimer.sweep(() => [border]);
   assert.equal(engine.ranges.length, 0);
@@ -85,4 +86,48 @@ test('a full disk is swept once for uncounted deletes, and counted ones go first
     engine.ranges,
     ranges.map((range) => ({ ...range, isSpaceShort: true })),
   );
+});
+
+const between = (start: number, end: number) => ({ start: Buffer.of(start), end: Buffer.of(end) });
+
+test('a range that is mostly deleted is compacted long before the threshold', () => {
+  const engine = new SlowCompaction();
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
+  reclaimer.deleted(between(1, 2), DEAD_BYTES_MIN, DEAD_BYTES_MIN + 2);
+  reclaimer.reclaimDead();
+  assert.equal(engine.ranges.length, 0);
+  reclaimer.deleted(between(1, 2), 1, DEAD_BYTES_MIN + 1);
+  reclaimer.reclaimDead();
+  assert.equal(engine.ranges.length, 1);
+});
+
+test('small emptied shards are compacted together once they are adjacent', () => {
+  const engine = new SlowCompaction();
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
+  for (const start of [1, 3, 5])
+    reclaimer.deleted(between(start, start + 1), DEAD_BYTES_MIN / 2, 0);
+  reclaimer.reclaimDead();
+  assert.equal(engine.ranges.length, 0);
+  reclaimer.deleted(between(2, 3), 1, 0);
+  reclaimer.reclaimDead();
+  assert.deepEqual(
+    engine.ranges.map(({ start, end }) => [start[0], end[0]]),
+    [[1, 4]],
+  );
+});
+
+test('compactions of mostly deleted ranges take a tenth of the time', async () => {
+  const engine = new SlowCompaction();
+  let now = 0;
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, clock: { now: () => now } });
+  for (const start of [1, 3]) reclaimer.deleted(between(start, start + 1), DEAD_BYTES_MIN, 0);
+  reclaimer.reclaimDead();
+  now = 100;
+  await engine.finish();
+  const countAt = (ms: number) => {
+    now = ms;
+    reclaimer.reclaimDead();
+    return engine.ranges.length;
+  };
+  assert.deepEqual([countAt(999), countAt(1000)], [1, 2]);
 });

@@ -1,17 +1,20 @@
 // Reclaims the disk space of deleted keys. LevelDB only writes a deletion marker, and the data
 // stays until a compaction reaches it (google/leveldb#603). Writes drive compactions, so a range
 // with many deletes and few writes may never be compacted. This class triggers a manual compaction
-// once enough of a range is deleted. It runs one at a time, because each flushes LevelDB's memtable
-// and occupies one of the few pool threads.
+// once 64 MiB or half of a range is deleted. It runs one at a time, because each flushes LevelDB's
+// memtable and occupies one of the few pool threads.
 
-import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
+import { EMPTY, type KeyRange, toHex } from '../../../kernel/bytes.ts';
+import type { Clock } from '../../../kernel/clock.ts';
 import type { SpaceAccount } from '../../../kernel/disk-level.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { Engine } from '../../storage/engine.ts';
+import { DeadRanges } from './dead-ranges.ts';
 
 export interface SpaceReclaimerOptions {
   readonly engine: Pick<Engine, 'compact'>;
   readonly observer: Observer;
+  readonly clock: Pick<Clock, 'now'>;
   /** Without it a sweep assumes that a compaction has the space it needs. */
   readonly space?: Pick<SpaceAccount, 'check'>;
   /** The number of deleted bytes in a range that triggers a compaction. */
@@ -26,6 +29,11 @@ interface Deleted {
 const WORTH_BYTES = 64 * 1024 * 1024;
 /** On a full disk, the threshold is divided by this factor. */
 const SHORT_FACTOR = 64;
+/** A range that is mostly deleted needs only this much, because scans step over its tombstones. */
+export const DEAD_BYTES_MIN = 1024 * 1024;
+/** Such a range waits this many times as long as the last compaction took. */
+const PAUSE_FACTOR = 9;
+const PAUSE_MS_MAX = 60_000;
 /** Maximum number of tracked ranges. Beyond it, all counts are reset. */
 const RANGES_MAX = 200_000;
 
@@ -34,6 +42,8 @@ export class SpaceReclaimer {
   /** Keyed by the start of the range, in hexadecimal. */
   readonly #deleted = new Map<string, Deleted>();
   readonly #waiting = new Map<string, KeyRange>();
+  readonly #dead = new DeadRanges();
+  #pausedUntil = Number.NEGATIVE_INFINITY;
   #isSpaceShort = false;
   /** The ranges that `sweep` has yet to compact, in reverse. Undefined before the first sweep. */
   #unswept: KeyRange[] | undefined;
@@ -44,13 +54,26 @@ export class SpaceReclaimer {
     this.#options = options;
   }
 
-  /** Records that this many bytes of keys and values were deleted from the range. */
-  deleted(range: KeyRange, bytes: number): void {
-    const name = Buffer.from(range.start).toString('hex');
+  /** Records that this many bytes of keys and values were deleted, and how many remain. */
+  deleted(range: KeyRange, bytes: number, liveBytes = Number.POSITIVE_INFINITY): void {
+    const name = toHex(range.start);
     if (this.#deleted.size >= RANGES_MAX && !this.#deleted.has(name)) this.#deleted.clear();
     const total = (this.#deleted.get(name)?.bytes ?? 0) + bytes;
     if (total >= this.#worthBytes) this.#compactSoon(name, range);
-    else this.#deleted.set(name, { range, bytes: total });
+    else if (total < liveBytes) this.#deleted.set(name, { range, bytes: total });
+    else {
+      this.#deleted.delete(name);
+      this.#dead.add(range, total);
+    }
+  }
+
+  /** Compacts one range that is mostly deleted. Call it periodically. */
+  reclaimDead(): void {
+    const { clock, space } = this.#options;
+    const isPaused = clock.now() < this.#pausedUntil && !this.#isSpaceShort;
+    if (this.#isRunning || isPaused || space?.check('reclaim') === 'used') return;
+    const range = this.#dead.takeLargest(DEAD_BYTES_MIN);
+    if (range !== undefined) this.#compactSoon(toHex(range.start), range);
   }
 
   /** Sets whether disk space is short, which lowers the compaction threshold. */
@@ -91,19 +114,23 @@ export class SpaceReclaimer {
 
   /** Never rejects, because a later compaction can still reclaim the space. */
   async #run(): Promise<void> {
+    const { clock } = this.#options;
     this.#isRunning = true;
     for (let range = this.#next(); range !== undefined; range = this.#next()) {
+      const startedAt = clock.now();
       try {
         await this.#options.engine.compact(
           this.#isSpaceShort ? { ...range, isSpaceShort: true } : range,
         );
       } catch (error) {
-        const from = Buffer.from(range.start).toString('hex');
+        const from = toHex(range.start);
         this.#options.observer.log.warn(
           { from, error },
           'Failed to reclaim the space of deleted keys',
         );
       }
+      const pauseMs = Math.min(PAUSE_FACTOR * (clock.now() - startedAt), PAUSE_MS_MAX);
+      this.#pausedUntil = clock.now() + pauseMs;
     }
     this.#isRunning = false;
   }
