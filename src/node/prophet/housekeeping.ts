@@ -4,6 +4,7 @@
 // proposal needs no retry logic.
 
 import type { Clock } from '../../kernel/clock.ts';
+import { MERGE_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Leadership } from './leadership.ts';
@@ -104,7 +105,10 @@ export class Housekeeping {
     const now = this.#options.clock.now();
     if (now - this.#shardsWrittenAt < LIMITS.shardFlushMs) return;
     const shards = leadership.unwrittenShards();
-    const shardIds = [...leadership.heartbeats.mergedIds].slice(0, LIMITS.shardsPerProposal);
+    // The stores learn a version before Prophet's group commits it, and may merge meanwhile.
+    const canDelete = this.#options.machine.state.clusterVersion >= MERGE_VERSION;
+    const merged = canDelete ? [...leadership.heartbeats.mergedIds] : [];
+    const shardIds = merged.slice(0, LIMITS.shardsPerProposal);
     if (shards.length + shardIds.length === 0) return;
     this.#shardsWrittenAt = now;
     if (shards.length > 0) this.#propose({ type: 'put-shards', shards });

@@ -3,7 +3,6 @@
 
 import { assert, must } from '../../kernel/assert.ts';
 import { type Clock, yieldToEventLoop } from '../../kernel/clock.ts';
-import { MERGE_VERSION } from '../../kernel/cluster-version.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -128,8 +127,7 @@ export class Leadership {
   }
 
   #isMerged(shard: ShardMeta | undefined): boolean {
-    const canMerge = this.#machine.state.clusterVersion >= MERGE_VERSION;
-    return canMerge && shard !== undefined && this.#routes.isMerged(shard);
+    return shard !== undefined && this.#routes.isMerged(shard);
   }
 
   routes(): RouteTable {
