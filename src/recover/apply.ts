@@ -14,11 +14,12 @@ import { putTombstone, readMeta } from '../node/shard/shard-records.ts';
 import { writeFirstState } from '../node/shard/split-apply.ts';
 import { identKey, metaKey } from '../node/storage/keys.ts';
 import { OverlayBatch } from '../node/storage/overlay-batch.ts';
+import { clearFor } from './clear-range.ts';
 import { describePlan } from './describe-plan.ts';
+import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 import { recreateProphet } from './recreate-prophet.ts';
 import { restartGroup } from './restart-group.ts';
-import type { Draft } from './settle.ts';
 import { type EmptyShard, firstReplicaOf, type Restart } from './shard-plan.ts';
 
 /**
@@ -37,15 +38,13 @@ export async function applyPlan(
   const draft = { engine, batch: new OverlayBatch(engine) };
   const isOnDisk = ({ shardId }: Restart): boolean => engine.get(metaKey(shardId)) !== undefined;
   // A shard that an unapplied split creates exists only after its parent has been restarted.
-  const [stored, pending] = [
-    plan.restarts.filter(isOnDisk),
-    plan.restarts.filter((r) => !isOnDisk(r)),
-  ];
-  for (const restart of [...stored, ...pending])
+  // A merge comes last, because it deletes what the others leave in its range.
+  const rank = (restart: Restart): number => (restart.hasMerge ? 2 : Number(!isOnDisk(restart)));
+  for (const restart of plan.restarts.toSorted((a, b) => rank(a) - rank(b)))
     await applyRestart(draft, { restart, plan, owner });
   await recreateProphet(draft, plan, owner.name);
   for (const empty of plan.empties) {
-    if (empty.node === owner.name) beginEmpty(draft, { empty, plan, owner });
+    if (empty.node === owner.name) await beginEmpty(draft, { empty, plan, owner });
   }
   const operations = [
     // Clear `inLog` to keep the batch atomic: the engine makes such operations durable first.
@@ -100,12 +99,17 @@ async function applyRestart(
   }
 }
 
-function beginEmpty({ batch }: Draft, work: Work & { readonly empty: EmptyShard }): void {
+async function beginEmpty(
+  draft: Draft,
+  work: Work & { readonly empty: EmptyShard },
+): Promise<void> {
+  const { batch } = draft;
   const { empty, plan, owner } = work;
   const { shardId: id, start, end } = empty;
   const replicaId = firstReplicaOf(empty);
   const replicas = [{ replicaId, storeId: owner.storeId, role: 'voter' }] as const;
   const meta: ShardMeta = { id, start, end, epoch: plan.epoch, replicas };
+  await clearFor(draft, meta);
   writeFirstState(batch, meta, replicaId);
   const counters = { lastVersion: plan.firstVersion, sizeBytes: 0, keys: 0 };
   new KvMachine(id, () => meta).splitOff(meta, counters, batch);

@@ -6,7 +6,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { checkClusterVersion, readIdent } from '../node/identity/ident.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
-import type { Applier, ReplicaMachine } from '../node/shard/applier.ts';
+import type { ReplicaMachine } from '../node/shard/applier.ts';
 import { readMeta } from '../node/shard/shard-records.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import {
@@ -18,17 +18,15 @@ import {
 } from '../node/storage/keys.ts';
 import { readLoss } from '../node/storage/loss-record.ts';
 import { OverlayBatch } from '../node/storage/overlay-batch.ts';
-import { readPages } from '../node/storage/read-pages.ts';
 import { installStaged } from '../node/store/replicas/snapshot-install.ts';
+import { type Draft, draftReader, keysIn } from './draft.ts';
 import type {
   CorruptReplicaReport,
   NodeReport,
   ProphetReport,
   ReplicaReport,
 } from './node-report.ts';
-import { type Draft, draftReader, type SettledReplica, settle } from './settle.ts';
-
-const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024, keysOnly: true };
+import { type SettledReplica, settle } from './settle.ts';
 
 /** Throws INVALID_ARGUMENT if no node has used the directory, or UNSUPPORTED if it is too new. */
 export async function collectReport(engine: Engine): Promise<NodeReport> {
@@ -56,18 +54,6 @@ export async function collectReport(engine: Engine): Promise<NodeReport> {
   const { clusterId, name, storeId, nonce, incarnation } = ident;
   const identity = { clusterId, node: name, storeId, nonce, incarnation };
   return { ...identity, replicas, damaged, ...(prophet && { prophet }) };
-}
-
-async function keysIn(
-  engine: Engine,
-  range: ReturnType<typeof metasRange>,
-  idOf: (key: Uint8Array) => ShardId,
-): Promise<ShardId[]> {
-  const ids: ShardId[] = [];
-  for await (const page of readPages(engine, { ...range, ...PAGE })) {
-    ids.push(...page.map(({ key }) => idOf(key)));
-  }
-  return ids;
 }
 
 interface SettledReport {
@@ -99,15 +85,20 @@ async function settledReplica(
   const { term, index } = last;
   const { replicaId, meta } = record;
   const report = { replicaId, meta, last: { term, index }, settled: applier.meta, created };
-  return { report: { ...report, ...dataOf(applier.machine), ...mergeOf(applier) }, replica, draft };
+  return {
+    report: { ...report, ...dataOf(applier.machine), ...mergesOf(replica) },
+    replica,
+    draft,
+  };
 }
 
-function mergeOf({
-  machine: { type, machine },
-  pendingMerge,
-}: Applier): Pick<ReplicaReport, 'merging'> {
-  if (pendingMerge !== undefined) return { merging: 'target' };
-  return type === 'data' && machine.merges.phase === 'frozen' ? { merging: 'source' } : {};
+function mergesOf({
+  applier,
+  absorbed,
+}: SettledReplica): Pick<ReplicaReport, 'isFrozen' | 'absorbed'> {
+  const { type, machine } = applier.machine;
+  const isFrozen = type === 'data' && machine.merges.phase === 'frozen';
+  return { ...(isFrozen && { isFrozen }), ...(absorbed.length > 0 && { absorbed }) };
 }
 
 function dataOf({

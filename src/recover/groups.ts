@@ -99,9 +99,10 @@ function assess(shardId: ShardId, context: PlanContext): Group {
   return { shardId, newest, applied, canElect, ...counts };
 }
 
-/** Such a group must restart, because the plan may give the range of the merge to another shard. */
-function isMerging({ merging, settled }: ReplicaReport, applied: ShardMeta): boolean {
-  return merging !== undefined && settled.epoch.generation >= applied.epoch.generation;
+/** Both groups restart, so that the plan alone decides which one gets the range (ADR 0053). */
+function isMerging({ isFrozen, absorbed, settled }: ReplicaReport, applied: ShardMeta): boolean {
+  if (isFrozen === true) return true;
+  return absorbed !== undefined && settled.epoch.generation > applied.epoch.generation;
 }
 
 /** Ties go to the survivor that was reported first. */

@@ -1,6 +1,7 @@
 // The report of one surviving data directory, which is the input of a plan. It is collected while
 // the node is stopped, so the state cannot change unnoticed.
 
+import type { KeyRange } from '../kernel/bytes.ts';
 import type { EntryId, ReplicaId, ShardId, StoreId } from '../kernel/ids.ts';
 import type { KnownStore } from '../node/prophet/protocol.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
@@ -36,8 +37,15 @@ export interface ReplicaReport {
   readonly restoredFrom?: string;
   /** The step of a restore that the shard lacks: `begin` if it was never written. */
   readonly awaiting?: 'begin' | 'finish';
-  /** Set if the shard is frozen, or if `settled` ends before a merge in the log. */
-  readonly merging?: 'source' | 'target';
+  /** The shard is being merged into another. */
+  readonly isFrozen?: true;
+  /** The ranges that unapplied merges add. Absent if there are none. */
+  readonly absorbed?: readonly AbsorbedRange[];
+}
+
+/** The range and the last generation of a merged shard. */
+export interface AbsorbedRange extends KeyRange {
+  readonly generation: number;
 }
 
 /** A corrupt replica. It cannot vote, and the recovery cannot use it. */

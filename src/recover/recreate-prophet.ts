@@ -14,9 +14,9 @@ import {
   quarantineKey,
 } from '../node/storage/keys.ts';
 import { readPages } from '../node/storage/read-pages.ts';
+import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 import { prophetGroupOf } from './prophet-plan.ts';
-import type { Draft } from './settle.ts';
 
 export async function recreateProphet(draft: Draft, plan: Plan, node: string): Promise<void> {
   const { prophet, epoch } = plan;

@@ -18,8 +18,9 @@ import {
 import { KeyPlanner } from '../node/shard/split.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import { measureKeys } from '../node/store/splits/key-sizes.ts';
+import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
-import { type Draft, type SettledReplica, settle } from './settle.ts';
+import { type SettledReplica, settle } from './settle.ts';
 import { firstReplicaOf, type Part, type Restart } from './shard-plan.ts';
 import { aboveLostWrites } from './unused-numbers.ts';
 

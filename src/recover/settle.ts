@@ -2,8 +2,8 @@
 // and writes. A sole survivor treats its entire log as committed, because the real commit index can
 // no longer be determined.
 
+import { assert } from '../kernel/assert.ts';
 import { DecodeError } from '../kernel/byte-codec.ts';
-import { compareBytes, rangeContains, toMapKey } from '../kernel/bytes.ts';
 import type { EntryId, ReplicaId } from '../kernel/ids.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
@@ -11,16 +11,17 @@ import type { Entry } from '../node/raft/messages.ts';
 import { Applier, type ReplicaMachine } from '../node/shard/applier.ts';
 import { decodeConfChange } from '../node/shard/conf-change.ts';
 import { KvMachine } from '../node/shard/kv/kv-machine.ts';
+import { decodeMaintenanceCommand } from '../node/shard/kv/maintenance-commands.ts';
 import { readLog, type StoredLog } from '../node/shard/log-store.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
-import type { StateReader } from '../node/shard/model/state-machine.ts';
 import { decodeHardState, type MetaRecord } from '../node/shard/shard-records.ts';
 import { FIRST_ENTRY } from '../node/shard/split.ts';
 import type { Turn } from '../node/shard/turn.ts';
-import type { Engine } from '../node/storage/engine.ts';
 import { hardStateKey, metaKey } from '../node/storage/keys.ts';
-import type { OverlayBatch } from '../node/storage/overlay-batch.ts';
 import { stateReader } from '../node/store/replicas/state-reader.ts';
+import { canMerge, clearFor } from './clear-range.ts';
+import { type Draft, draftReader } from './draft.ts';
+import type { AbsorbedRange } from './node-report.ts';
 
 export interface SettledReplica {
   readonly applier: Applier;
@@ -29,13 +30,8 @@ export interface SettledReplica {
   readonly last: EntryId;
   /** The shards that splits created on this store. */
   readonly created: readonly ShardMeta[];
+  readonly absorbed: readonly AbsorbedRange[];
   readonly turn: Turn;
-}
-
-/** A storage engine, and the batch of pending writes to it. */
-export interface Draft {
-  readonly engine: Engine;
-  readonly batch: OverlayBatch;
 }
 
 /** Writes only to the batch and leaves the disk unchanged. Throws CorruptionError. */
@@ -44,6 +40,7 @@ export async function settle(draft: Draft, record: MetaRecord): Promise<SettledR
   const { batch } = draft;
   const log = await logOf(draft, record.meta);
   const created: ShardMeta[] = [];
+  const absorbed: AbsorbedRange[] = [];
   const turn: Turn = {
     batch,
     send: () => {},
@@ -66,11 +63,23 @@ export async function settle(draft: Draft, record: MetaRecord): Promise<SettledR
   for (const entry of log.entries) {
     const isDue = entry.index > log.applied.index && !removes(entry, record.replicaId);
     if (isDue) applier.apply([entry], turn);
-    // Another replica on this disk may still have keys in the range (ADR 0053).
-    if (applier.pendingMerge !== undefined) break;
+    const merged = applier.pendingMerge;
+    if (merged === undefined) continue;
+    if (!(await canMerge(draft, merged))) break;
+    await clearFor(draft, merged);
+    applier.admitMerge();
+    applier.apply([entry], turn);
+    absorbed.push(absorbedBy(entry));
   }
   applier.flush(batch);
-  return { applier, log, last: log.entries.at(-1) ?? log.truncated, created, turn };
+  return { applier, log, last: log.entries.at(-1) ?? log.truncated, created, absorbed, turn };
+}
+
+function absorbedBy({ data }: Entry): AbsorbedRange {
+  const command = decodeMaintenanceCommand(data);
+  assert(command.type === 'merge', 'Only a merge waits for admission');
+  const { start, generation } = command.source;
+  return { start, end: command.key, generation };
 }
 
 function machineOf(shardId: number, meta: () => ShardMeta): ReplicaMachine {
@@ -96,23 +105,4 @@ async function logOf({ engine, batch }: Draft, { id }: ShardMeta): Promise<Store
   const key = hardStateKey(id);
   const hardState = decodeHardState(key, batch.get(key) ?? new Uint8Array(0));
   return { hardState, applied: FIRST_ENTRY, truncated: FIRST_ENTRY, entries: [] };
-}
-
-/** Reads the state as it will be after the batch is written. */
-export function draftReader({ engine, batch }: Draft): StateReader {
-  const disk = stateReader(engine);
-  return {
-    get: (key) => batch.get(key),
-    list: async (range) => {
-      const entries = new Map(
-        (await disk.list(range)).map((entry) => [toMapKey(entry.key), entry]),
-      );
-      for (const operation of batch.operations()) {
-        if (!rangeContains(range, operation.key)) continue;
-        if (operation.type === 'put') entries.set(toMapKey(operation.key), operation);
-        else entries.delete(toMapKey(operation.key));
-      }
-      return [...entries.values()].sort((a, b) => compareBytes(a.key, b.key));
-    },
-  };
 }

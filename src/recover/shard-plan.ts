@@ -30,6 +30,8 @@ export interface Restart {
   readonly parts: readonly Part[];
   readonly voters: number;
   readonly votersLeft: number;
+  /** The replica's log has a merge that it has not applied. */
+  readonly hasMerge?: true;
 }
 
 export interface Part extends KeyRange {
@@ -115,7 +117,8 @@ function restartOf(
     const isLast = position === cuts.length - 1;
     return { ...cut, shardId: isLast ? shardId : context.unused.takeIds(2) };
   });
-  return { shardId, node: newest.report.node, parts, voters, votersLeft };
+  const restart = { shardId, node: newest.report.node, parts, voters, votersLeft };
+  return newest.replica.absorbed === undefined ? restart : { ...restart, hasMerge: true };
 }
 
 /** Splits the range into parts in key order: the ranges of the share, and the gaps between them. */

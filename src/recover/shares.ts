@@ -2,7 +2,7 @@
 // split that any replica applied was committed. A group that can elect a leader has that split in
 // its log and applies it itself. For other groups, the recovery cuts off the outdated ranges.
 
-import { compareBytes, EMPTY, type KeyRange } from '../kernel/bytes.ts';
+import { compareBytes, EMPTY, equalBytes, type KeyRange } from '../kernel/bytes.ts';
 import type { ShardId } from '../kernel/ids.ts';
 import { RouteTable } from '../node/prophet/view/route-table.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
@@ -18,11 +18,14 @@ export interface Shares {
 const ALL: KeyRange = { start: EMPTY, end: EMPTY };
 
 export function shareOut(groups: readonly Group[]): Shares {
-  const pieces = new RouteTable(groups.map(claimOf)).find(ALL, 0);
+  const pieces = new RouteTable(groups.flatMap(claimsOf)).find(ALL, 0);
   const byShard = new Map<ShardId, KeyRange[]>();
   for (const { id, start, end } of pieces) {
     const share = byShard.get(id) ?? [];
-    share.push({ start, end });
+    const last = share.at(-1);
+    if (last !== undefined && equalBytes(last.end, start))
+      share[share.length - 1] = { ...last, end };
+    else share.push({ start, end });
     byShard.set(id, share);
   }
   return { byShard, holes: holesBetween(pieces) };
@@ -32,9 +35,14 @@ export function shareOut(groups: readonly Group[]): Shares {
  * The unapplied log determines the range of a restarted group. It does not raise the epoch of the
  * claim, because it may be uncommitted.
  */
-function claimOf({ newest, applied, canElect }: Group): ShardMeta {
-  if (canElect) return applied;
-  return { ...newest.replica.settled, epoch: newest.replica.meta.epoch };
+function claimsOf({ newest, applied, canElect }: Group): readonly ShardMeta[] {
+  if (canElect) return [applied];
+  const { settled, meta, absorbed = [] } = newest.replica;
+  // A merge is proposed only for a frozen shard, so it beats that shard, but no later one.
+  const gained = absorbed.map(({ start, end, generation }) => {
+    return { ...settled, start, end, epoch: { generation, confVersion: Number.MAX_SAFE_INTEGER } };
+  });
+  return [{ ...settled, start: absorbed[0]?.end ?? settled.start, epoch: meta.epoch }, ...gained];
 }
 
 /** The gaps between the pieces, which must be in key order. */

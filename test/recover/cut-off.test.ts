@@ -12,8 +12,12 @@ import { encodeCommand } from '../../src/node/prophet/state/commands.ts';
 import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
 import { KvMachine } from '../../src/node/shard/kv/kv-machine.ts';
 import { encodeValue } from '../../src/node/shard/kv/record.ts';
+import { encodeShardCommand } from '../../src/node/shard/kv/shard-command.ts';
+import { putEntries } from '../../src/node/shard/log-store.ts';
 import { replicaOn, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
+import { putTombstone } from '../../src/node/shard/shard-records.ts';
 import { writeFirstState } from '../../src/node/shard/split-apply.ts';
+import { clientId, putOf, stampOf } from '../../src/node/shard/testing/machine-harness.ts';
 import { dataKey, identKey } from '../../src/node/storage/keys.ts';
 import { OverlayBatch } from '../../src/node/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
@@ -48,6 +52,51 @@ test('what is newer elsewhere is cut out of the survivor that missed a split', a
     assert.ok((await kv.put({ key, value: key }, context)).version > plan.firstVersion);
   });
 });
+
+for (const state of ['lags', 'is being deleted']) {
+  test(`a merge and the writes after it survive if the local source ${state}`, async () => {
+    const left = shardMeta(20, ['21@1', '22@3', '23@4'], { end: 'm', generation: 7 });
+    const right = shardMeta(30, ['31@1', '32@3', '33@4'], { start: 'm', generation: 2 });
+    const engine = await diskOf({ name: 'one', storeId: 1, meta: right, value: 'old' });
+    const batch = new OverlayBatch(engine);
+    writeFirstState(batch, left, 21);
+    if (state === 'is being deleted') putTombstone(batch, { meta: left, replicaId: 21 });
+    const source = {
+      ...{ shardId: 20, start: left.start, generation: 7, startGeneration: 0 },
+      ...{ lastVersion: 12, historyBytesMax: 0, sessions: { floor: clientId(0), sessions: [] } },
+    };
+    const entries = [
+      { type: 'merge', generation: 2, key: left.end, source } as const,
+      putOf('g', 'new', {
+        session: stampOf(1, 1),
+        generation: 8,
+        precondition: { type: 'absent' },
+      }),
+      putOf('z', 'new', { session: stampOf(1, 2), generation: 8 }),
+    ].map((command, at) => ({
+      term: 5,
+      index: 6 + at,
+      kind: 'normal' as const,
+      data: encodeShardCommand(command),
+    }));
+    putEntries(batch, 30, { entries, lastOnDisk: 5 });
+    await engine.write(batch.operations());
+    const plan = makePlan([await collectReport(engine)], {
+      lost: ['3', '4'],
+      acceptsEmpty: false,
+      now: NOW,
+    });
+    await applyPlan(engine, { plan, now: NOW });
+    await restart(new Map([['one', engine]]), plan, async (kv, context) => {
+      const all = { start: left.start, end: right.end, limit: 9, reverse: false, keysOnly: false };
+      const { items } = await kv.scan(all, context);
+      assert.deepEqual(
+        items.map(({ key, value }) => `${view(key)}=${view(value)}`),
+        ['g=new', 'm=old', 'z=new'],
+      );
+    });
+  });
+}
 
 /** A store with one replica and its keys; the first one also has a third of Prophet. */
 async function diskOf(store: {

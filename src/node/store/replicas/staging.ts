@@ -59,7 +59,7 @@ export async function clearStaging(options: SweepOptions, shardId: ShardId): Pro
  * The shard whose data was written in place, from either intact copy of the record. If both are
  * corrupt, the data remains until a new replica takes the range and clears it.
  */
-function fillingOf(engine: Pick<Engine, 'get'>, shardId: ShardId): ShardMeta | undefined {
+export function fillingOf(engine: Pick<Engine, 'get'>, shardId: ShardId): ShardMeta | undefined {
   for (const key of copiesOf(shardId)) {
     try {
       const staging = read(engine, key);

@@ -1,0 +1,64 @@
+// Empties a range that the recovery gives to another shard on this disk. Keys have no shard prefix,
+// so that shard would serve what others have left, and their cleanup would later delete its keys.
+
+import { type KeyRange, rangesOverlap } from '../kernel/bytes.ts';
+import { PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
+import { type ShardMeta, supersedes } from '../node/shard/model/shard-meta.ts';
+import type { StateReader } from '../node/shard/model/state-machine.ts';
+import { stateRangesOf } from '../node/shard/model/state-ranges.ts';
+import { putTombstone, readTombstone } from '../node/shard/shard-records.ts';
+import {
+  garbageKey,
+  metasRange,
+  quarantineKey,
+  shardIdOfMetaKey,
+  shardIdOfStagingKey,
+  stagingRange,
+  stagingsRange,
+} from '../node/storage/keys.ts';
+import {
+  NO_KEYS,
+  type QuarantinedReplica,
+  storedReplica,
+} from '../node/store/replicas/quarantine.ts';
+import { fillingOf } from '../node/store/replicas/staging.ts';
+import { stateReader } from '../node/store/replicas/state-reader.ts';
+import { type Draft, draftReader, keysIn } from './draft.ts';
+
+/** False if the disk has a newer shard in the range, which needs a removed target. */
+export async function canMerge({ engine }: Draft, merged: ShardMeta): Promise<boolean> {
+  const others = await occupantsOf(stateReader(engine), merged);
+  return others.every(({ meta }) => readTombstone(engine, meta.id) || supersedes(merged, meta));
+}
+
+/** Deletes all other replicas that overlap the shard, with their keys. Writes only to the batch. */
+export async function clearFor(draft: Draft, shard: ShardMeta): Promise<void> {
+  const { engine, batch } = draft;
+  for (const { meta, replicaId } of await occupantsOf(draftReader(draft), shard)) {
+    await deleteRanges(draft, stateRangesOf(meta));
+    putTombstone(batch, { meta: { ...meta, ...NO_KEYS }, replicaId });
+    batch.delete(quarantineKey(meta.id));
+  }
+  for (const id of new Set(await keysIn(engine, stagingsRange(), shardIdOfStagingKey))) {
+    const filling = fillingOf(batch, id);
+    if (filling === undefined || !rangesOverlap(filling, shard)) continue;
+    await deleteRanges(draft, [...stateRangesOf(filling), stagingRange(id)]);
+  }
+}
+
+/** Includes corrupt replicas, and removed ones whose keys are not deleted yet. */
+async function occupantsOf(reader: StateReader, shard: ShardMeta): Promise<QuarantinedReplica[]> {
+  const hasKeys = (id: ShardId): boolean =>
+    readTombstone(reader, id) === undefined || reader.get(garbageKey(id)) !== undefined;
+  return (await reader.list(metasRange()))
+    .map(({ key }) => shardIdOfMetaKey(key))
+    .filter((id) => id !== PROPHET_SHARD && id !== shard.id && hasKeys(id))
+    .map((id) => storedReplica(reader, id, ''))
+    .filter(({ meta }) => rangesOverlap(meta, shard));
+}
+
+async function deleteRanges(draft: Draft, ranges: readonly KeyRange[]): Promise<void> {
+  for (const range of ranges) {
+    for (const { key } of await draftReader(draft).list(range)) draft.batch.delete(key);
+  }
+}
