@@ -40,9 +40,9 @@ export class Grants {
     return this.#ranges[access].at(key) !== undefined;
   }
 
-  /** True if the range lies within one readable prefix, or holds no key. */
-  coversRange(range: KeyRange): boolean {
-    const granted = this.#ranges.read.at(range.start);
+  /** True if the range lies within one granted prefix, or holds no key. */
+  coversRange(range: KeyRange, access: KeyAccess = 'read'): boolean {
+    const granted = this.#ranges[access].at(range.start);
     return granted === undefined ? isEmptyRange(range) : rangeCovers(granted, range);
   }
 

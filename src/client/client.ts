@@ -3,7 +3,6 @@
 // a code, retry advice and the outcome of the write.
 
 import type { KeyRange } from '../kernel/bytes.ts';
-import { deletePages } from '../kernel/delete-pages.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type {
   BatchResult,
@@ -13,6 +12,7 @@ import type {
   WriteResult,
 } from '../kernel/kv-types.ts';
 import { promised } from '../kernel/promised.ts';
+import { RangeDeletion } from '../kernel/range-deletion.ts';
 import { Semaphore } from '../kernel/semaphore.ts';
 import { SharedTimers } from '../retry/shared-timers.ts';
 import { Calls } from './calls.ts';
@@ -50,6 +50,7 @@ import type { ClientPorts } from './ports.ts';
 import {
   batchRequest,
   countRequest,
+  deleteRangeRequest,
   getRequest,
   placesRequest,
   scanRequest,
@@ -294,12 +295,13 @@ export class Client implements AsyncDisposable {
    * applies to each page.
    */
   async deleteRange(options: DeletedRange & CallOptions): Promise<number> {
-    const range = toDeletedRange(options);
-    const keys = { limit: Number.POSITIVE_INFINITY, reverse: false, keysOnly: true };
-    return await deletePages({
-      pages: scanPages(this.#scanOf({ ...range, ...keys }, options)),
-      deleteTogether: (writes) => this.#calls.send(batchRequest(writes), options, true),
+    const deletion = new RangeDeletion(toDeletedRange(options), {
+      deleteRange: (range) => this.#calls.send(deleteRangeRequest(range), options, true),
+      scan: (request) => this.#calls.send(scanRequest(request), options),
+      batch: (writes) => this.#calls.send(batchRequest(writes), options, true),
     });
+    await deletion.run();
+    return deletion.count;
   }
 
   /**

@@ -94,6 +94,15 @@ export function countRequest(range: KeyRange): TypedRequest<CountResult> {
   };
 }
 
+export function deleteRangeRequest(range: KeyRange): TypedRequest<CountResult> {
+  return {
+    ...countRequest(range),
+    request: { case: 'deleteRange', value: range },
+    read: (result) =>
+      result.case === 'deleteRange' ? fromCountResponse(result.value) : unexpected(result),
+  };
+}
+
 export function placesRequest(range: KeyRange, limit: number): TypedRequest<readonly Place[]> {
   return {
     key: range.start,

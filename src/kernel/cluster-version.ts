@@ -19,7 +19,7 @@ export const TRANSACTION_VERSION = 5;
 /** Shards have a clock, timers, leases and a history, for TTLs, leases and watches. */
 export const WATCH_VERSION = 6;
 
-/** Shards correct their counters, and empty ones merge. */
+/** Shards correct their counters and delete ranges, and empty ones merge. */
 export const MERGE_VERSION = 7;
 
 /** The highest version that this release supports. */

@@ -12,6 +12,7 @@ import { HTTP } from './targets/http.ts';
 import { IMPORTS } from './targets/imports.ts';
 import { LOG_ENTRIES } from './targets/log-entries.ts';
 import { LOG_FILES } from './targets/log-files.ts';
+import { MAINTENANCE } from './targets/maintenance.ts';
 import { MESSAGES } from './targets/messages.ts';
 import { NONSENSE } from './targets/nonsense.ts';
 import { PEERS } from './targets/peers.ts';
@@ -21,6 +22,7 @@ import { TEXTS } from './targets/texts.ts';
 export const TARGETS: readonly Target[] = [
   ...LOG_ENTRIES,
   ...EXPIRY_AND_WATCH,
+  ...MAINTENANCE,
   ...LOG_FILES,
   ...DISK_RECORDS,
   ...SNAPSHOTS,

@@ -197,6 +197,7 @@ const OPERATIONS: Readonly<
   put: ['write', { case: 'put', value: put }],
   delete: ['write', { case: 'delete', value: { key } }],
   batch: ['write', { case: 'batch', value: batch }],
+  deleteRange: ['both', { case: 'deleteRange', value: range }],
   expiringPut: ['write', { case: 'expiringPut', value: { ...put, lease } }],
   grant: ['write', { case: 'grant', value: grant }],
   renew: ['write', { case: 'renew', value: { lease } }],
@@ -204,6 +205,8 @@ const OPERATIONS: Readonly<
   poll: ['read', { case: 'poll', value: { watch: range } }],
   places: ['places', { case: 'places', value: range }],
 };
+
+node.kv.deletesRanges = true;
 
 type Caller = (typeof CALLERS)[number];
 

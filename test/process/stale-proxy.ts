@@ -126,6 +126,7 @@ class Liar implements KvService {
   }
 
   readonly count = () => Promise.reject(new MatrixError('UNSUPPORTED', 'Not proxied'));
+  readonly deleteRange = this.count;
   readonly grant = this.count;
   readonly renew = this.count;
   readonly revoke = this.count;

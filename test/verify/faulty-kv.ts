@@ -109,6 +109,8 @@ export class FaultyKv implements KvService {
     return this.#kv.renew(id, context);
   }
 
+  readonly deleteRange: KvService['deleteRange'] = (...call) => this.#kv.deleteRange(...call);
+
   revoke(id: LeaseId, context: CallContext): Promise<void> {
     return this.#kv.revoke(id, context);
   }

@@ -235,6 +235,16 @@ async function executeChange(
       const value = await store.writeBatch({ shardId, command }, deadline);
       return { result: { case: 'batch', value } };
     }
+    case 'deleteRange': {
+      const deletion = {
+        ...address,
+        range: operation.value,
+        session: fromSession(request.session),
+      };
+      return {
+        result: { case: 'deleteRange', value: await store.deleteRange(deletion, deadline) },
+      };
+    }
     case 'restore': {
       const value = await handleRestoreCall(operation.value, { store, address, deadline });
       return { result: { case: 'restore', value } };

@@ -155,7 +155,7 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
     return new MatrixError('TIMEOUT', `Timed out waiting for the shard's leader${reason}`, options);
   }
 
-  /** After a merge, another attempt may still be applied, so the caller must not act on this one. */
+  /** After a merge, another attempt may still be applied, so this rejection is not final. */
   #checkCurrent(result: Result, { id, epoch }: ShardMeta): Result {
     if (epoch.generation === this.#generation || !this.#call.dependsOnRange?.(result))
       return result;

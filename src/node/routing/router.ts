@@ -3,9 +3,13 @@
 // That store never forwards the request again, so forwarding loops are impossible.
 
 import { hasLifetime, onlyResult } from '../../kernel/batches.ts';
-import type { KeyRange } from '../../kernel/bytes.ts';
+import { isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import { FIRST_CLUSTER_VERSION, TRANSACTION_VERSION } from '../../kernel/cluster-version.ts';
+import {
+  FIRST_CLUSTER_VERSION,
+  MERGE_VERSION,
+  TRANSACTION_VERSION,
+} from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type {
@@ -45,7 +49,14 @@ import type {
   PlaceService,
   PutRequest,
 } from './services.ts';
-import { batchCall, getCall, type ShardCall, splitCall, writeCall } from './shard-call.ts';
+import {
+  batchCall,
+  deleteRangeCall,
+  getCall,
+  type ShardCall,
+  splitCall,
+  writeCall,
+} from './shard-call.ts';
 import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
 import { LockResolver } from './transactions/lock-resolver.ts';
 import { PriorityClock } from './transactions/priority-clock.ts';
@@ -211,6 +222,16 @@ export class Router implements KvService, PlaceService {
 
   count(range: KeyRange, context: CallContext): Promise<CountResult> {
     return this.#admit(() => countRange(range, this.rangeContext(context)));
+  }
+
+  async deleteRange(range: KeyRange, context: CallContext): Promise<CountResult> {
+    if (this.#clusterVersion() < MERGE_VERSION) {
+      throw new MatrixError('UNSUPPORTED', `This operation needs cluster version ${MERGE_VERSION}`);
+    }
+    if (isEmptyRange(range)) return { count: 0 };
+    return await this.#admit(() =>
+      this.#write((session) => this.#attempts(deleteRangeCall(range, session), context), context),
+    );
   }
 
   split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {

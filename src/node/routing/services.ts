@@ -53,6 +53,8 @@ export interface KvService {
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult>;
   /** Counts the keys in a range. One call covers about 100,000 keys or one second of work. */
   count(range: KeyRange, context: CallContext): Promise<CountResult>;
+  /** One step of a `RangeDeletion`: deletes up to 10,000 keys of one shard. */
+  deleteRange(range: KeyRange, context: CallContext): Promise<CountResult>;
   /** Creates a lease, which ends unless it is renewed within its TTL. */
   grant(request: GrantRequest, context: CallContext): Promise<Lease>;
   /** Starts the lease's TTL again. Fails with NOT_FOUND if the lease has ended. */

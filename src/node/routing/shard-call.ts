@@ -11,6 +11,7 @@ import type {
   ScanRequest,
   WriteResult,
 } from '../../kernel/kv-types.ts';
+import type { SessionStamp } from '../../kernel/write-session.ts';
 import type { ShardResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import {
   fromCountResponse,
@@ -138,6 +139,21 @@ export function countCall(
       value: { ...address, backupId, operation: { case: 'count', value: range } },
     }),
     read: (result) => (result.case === 'count' ? fromCountResponse(result.value) : undefined),
+  };
+}
+
+/** Goes to the shard that holds the start of the range. */
+export function deleteRangeCall(range: KeyRange, session: SessionStamp): ShardCall<CountResult> {
+  return {
+    key: range.start,
+    isWrite: true,
+    runLocally: (store, address, deadline) =>
+      store.deleteRange({ ...address, range, session }, deadline),
+    toRequest: (address) => ({
+      case: 'shard',
+      value: { ...address, session, operation: { case: 'deleteRange', value: range } },
+    }),
+    read: (result) => (result.case === 'deleteRange' ? fromCountResponse(result.value) : undefined),
   };
 }
 

@@ -87,6 +87,10 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
       check: checkRange,
       run: (range, context) => kv.count(range, context),
     }),
+    deleteRange: guarded('deleteRange', {
+      check: checkDeletedRange,
+      run: (range, context) => kv.deleteRange(range, context),
+    }),
     grant: guarded<GrantRequest, Lease>('grant', {
       check: checkLease,
       run: (grant, context) => kv.grant(grant, context),
@@ -190,6 +194,14 @@ function checkRange(call: Call, range: KeyRange): void {
     checkKey(call, { access: 'read', key: range.start });
   const lack = `may not read the keys ${describeKeyRange(range)}, because a range must lie within one granted prefix`;
   throw credential.forbid(action, { lack, flags: '--read PREFIX' });
+}
+
+/** The caller may still be allowed to write every key that exists, which only batches can show. */
+function checkDeletedRange(call: Call, range: KeyRange): void {
+  checkRange(call, range);
+  if (call.caller.grants.coversRange(range, 'write')) return;
+  call.credential.authorize('write', call.action);
+  throw new MatrixError('UNSUPPORTED', 'This operation needs write access to the whole range');
 }
 
 function withClippedPlaces(context: CallContext, { grants }: Caller): CallContext {

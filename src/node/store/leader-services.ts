@@ -5,11 +5,12 @@ import type { Timer } from '../../kernel/clock.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { ShardId } from '../../kernel/ids.ts';
 import type { Effect } from '../shard/turn.ts';
+import { Recounter, type RecounterOptions } from './counters/recounter.ts';
 import { Expirer, type ExpirerOptions } from './expiry/expirer.ts';
 import { LocalMerges, type LocalMergesOptions } from './merges/local-merges.ts';
+import { RangeDeletes } from './requests/range-deletes.ts';
 import { Requests, type RequestsOptions } from './requests/requests.ts';
 import type { StoreLimits } from './space/limits.ts';
-import { Recounter, type RecounterOptions } from './splits/recounter.ts';
 import type { StoreContext } from './store-context.ts';
 import { LockWaits } from './transactions/lock-waits.ts';
 import {
@@ -34,6 +35,7 @@ export type LeaderEffect = Extract<Effect, { readonly type: 'changed' | `${strin
 export class LeaderServices {
   readonly requests: Requests;
   readonly histories: HistoryRequests;
+  readonly rangeDeletes: RangeDeletes;
   readonly merges: LocalMerges;
   readonly #recounter: Recounter;
   readonly #lockWaits: LockWaits;
@@ -54,6 +56,7 @@ export class LeaderServices {
     this.#keeper = new HistoryKeeper({ ...options, requests });
     this.histories = new HistoryRequests({ ...options, requests, keeper: this.#keeper });
     this.#recounter = new Recounter({ ...options, requests });
+    this.rangeDeletes = new RangeDeletes({ ...options, requests });
     this.merges = new LocalMerges({ ...options, requests });
   }
 

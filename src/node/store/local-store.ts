@@ -15,6 +15,7 @@ import type {
   WriteResult,
 } from '../../kernel/kv-types.ts';
 import type { LeaseId } from '../../kernel/lease-id.ts';
+import type { SessionStamp } from '../../kernel/write-session.ts';
 import type { ConfChange } from '../shard/conf-change.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
 import type { Binding } from '../shard/kv/expiry-commands.ts';
@@ -167,6 +168,10 @@ export interface ShardCount {
   readonly backupId?: string | undefined;
 }
 
+export interface ShardRangeDelete extends Omit<ShardCount, 'backupId'> {
+  readonly session: SessionStamp;
+}
+
 export type RestoreCall =
   | Exclude<RestoreChange, { readonly action: 'finish' }>
   /** If `end` is set, only a shard that ends there finishes. */
@@ -223,6 +228,8 @@ export interface LocalStore {
   scan(request: ShardScan, deadline: number): Promise<ShardPage>;
   /** Counts a bounded number of keys in one shard. `next` has the same meaning as in `scan`. */
   count(request: ShardCount, deadline: number): Promise<CountResult>;
+  /** Like `count`, but deletes the keys that it counts. */
+  deleteRange(request: ShardRangeDelete, deadline: number): Promise<CountResult>;
   /** Reads the changes after a position, or fails with HISTORY_GONE. It calls `budget.run`. */
   history(request: ShardHistory, deadline: number): Promise<HistoryPage>;
   /** Scans forward, for a watch that then continues at the position. It calls `budget.run`. */

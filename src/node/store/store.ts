@@ -254,6 +254,8 @@ export class Store implements LocalStore {
   readonly get: LocalStore['get'] = (...args) => this.#requests.get(...args);
   readonly scan: LocalStore['scan'] = (...args) => this.#requests.scan(...args);
   readonly count: LocalStore['count'] = (...args) => this.#requests.count(...args);
+  readonly deleteRange: LocalStore['deleteRange'] = (...args) =>
+    this.#leaders.rangeDeletes.run(...args);
   readonly split: LocalStore['split'] = (...args) => this.#requests.split(...args);
   readonly restore: LocalStore['restore'] = (...args) => this.#requests.restore(...args);
   readonly write: LocalStore['write'] = (...args) => this.#requests.writes.write(...args);

@@ -15,7 +15,7 @@ export interface Target {
 }
 
 /** The calls of the workload, which the client library and the toy nodes serve too. */
-export type KeyService = Omit<KvService, 'grant' | 'renew' | 'revoke' | 'watch'>;
+export type KeyService = Omit<KvService, 'deleteRange' | 'grant' | 'renew' | 'revoke' | 'watch'>;
 
 export interface Endpoint {
   readonly kv: KeyService;

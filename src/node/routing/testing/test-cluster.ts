@@ -352,6 +352,10 @@ export class TestStore implements LocalStore {
     return this.shard(shardId)?.meta;
   }
 
+  deleteRange(): Promise<CountResult> {
+    return Promise.reject(new MatrixError('UNSUPPORTED', 'The test store deletes no ranges'));
+  }
+
   acceptSuccessor(): void {}
 
   acceptProof(proof: ShardMeta): void {

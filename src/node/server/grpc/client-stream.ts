@@ -304,6 +304,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         return kv.batch(request.value, context);
       case 'count':
         return kv.count(request.value, context);
+      case 'deleteRange':
+        return kv.deleteRange(request.value, context);
       case 'grant':
         return kv.grant(request.value, context);
       case 'renew':
@@ -395,6 +397,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 /** Polls and the library's own requests do not count in the request metrics. */
 function meterNameOf({ case: name }: Request): KvOperation | 'unknown' | undefined {
   if (name === 'places' || name === 'authenticate' || name === 'poll') return undefined;
+  if (name === 'deleteRange') return 'batch';
   return name === 'expiringPut' ? 'put' : (name ?? 'unknown');
 }
 

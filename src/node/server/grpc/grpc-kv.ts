@@ -83,6 +83,12 @@ export class GrpcKv {
     return this.#kv.count({ start, end }, context);
   }
 
+  deleteRange({ start, end }: CountRequest, context: CallContext): Promise<CountResult> {
+    checkBound(start);
+    checkBound(end);
+    return this.#kv.deleteRange({ start, end }, context);
+  }
+
   scan(request: ScanRequest, context: CallContext): Promise<ScanResponseInit> {
     const { start, end, reverse, keysOnly } = request;
     const limit = request.limit === 0 ? SCAN_LIMIT_DEFAULT : request.limit;

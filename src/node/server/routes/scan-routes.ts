@@ -5,9 +5,9 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { EMPTY, intersectRanges, isEmptyRange, prefixEnd, view } from '../../../kernel/bytes.ts';
-import { deletePages } from '../../../kernel/delete-pages.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv-types.ts';
+import { RangeDeletion } from '../../../kernel/range-deletion.ts';
 import type { CallContext, KvService } from '../../routing/services.ts';
 import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '../limits.ts';
 import type { Encoding } from './byte-text.ts';
@@ -15,6 +15,9 @@ import { bytesToJson, encodingIn } from './byte-text.ts';
 import type { Query } from './query.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
+
+/** A step covers at most one shard, and can take a quarter of a second. */
+const DELETE_STEPS_MAX = 16;
 
 const TOKEN_VERSION = 1;
 
@@ -100,18 +103,23 @@ async function deleteRange(
   return jsonResponse({ count: result.count, dryRun, ...nextToJson(result, false) });
 }
 
-/** Deletes the keys of one page. The scan and the batches check the permissions. */
+/** Deletes a bounded number of keys. The calls check the permissions. */
 async function deleteStep(
   kv: KvService,
   { range, context }: { readonly range: KeyRange; readonly context: CallContext },
 ): Promise<CountResult> {
-  const scan = { ...range, limit: SCAN_LIMIT_MAX, reverse: false, keysOnly: true };
-  const { items, next } = await kv.scan(scan, context);
-  const count = await deletePages({
-    pages: items.length === 0 ? [] : [items],
-    deleteTogether: (writes) => kv.batch(writes, context),
+  const deletion = new RangeDeletion(range, {
+    deleteRange: (rest) => kv.deleteRange(rest, context),
+    scan: (request) => kv.scan(request, context),
+    batch: (writes) => kv.batch(writes, context),
   });
-  return next === undefined ? { count } : { count, next };
+  let steps = 0;
+  await deletion.run(() => {
+    steps += 1;
+    return deletion.count >= SCAN_LIMIT_MAX || steps >= DELETE_STEPS_MAX;
+  });
+  const { count, rest } = deletion;
+  return rest === undefined ? { count } : { count, next: rest.start };
 }
 
 /** The rules of the client library's `deleteRange`: an unset variable must not widen the range. */

@@ -82,6 +82,8 @@ export class MemoryKv implements KvService {
   ignoresDeadline = false;
   /** The maximum number of keys that one call counts. */
   countMax = 100_000;
+  /** False in a cluster before version 7. */
+  deletesRanges = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -136,6 +138,14 @@ export class MemoryKv implements KvService {
     const counted = keys.filter((key) => rangeContains(range, key));
     const next = counted[this.countMax];
     return next === undefined ? { count: counted.length } : { count: this.countMax, next };
+  }
+
+  async deleteRange(range: KeyRange, context: CallContext): Promise<CountResult> {
+    if (!this.deletesRanges) throw new MatrixError('UNSUPPORTED', 'Use scans and batches');
+    await this.#enter('deleteRange', context);
+    const found = [...this.#keys.values()].filter(({ key }) => rangeContains(range, key));
+    this.#write(found.map(({ key }) => ({ type: 'delete', key })));
+    return { count: found.length };
   }
 
   async scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {

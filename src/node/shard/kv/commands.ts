@@ -54,7 +54,7 @@ export interface SplitPart {
 export type Command = WriteCommand | BatchCommand | SplitCommand;
 
 export const COMMAND_VERSION = 1;
-/** Other files use the kinds 5, 6 and 10 to 13. Those from 7 occur only inside another command. */
+/** Other files use the kinds 5, 6 and 10 to 14. Those from 7 occur only inside another command. */
 export const KIND = {
   put: 1,
   delete: 2,

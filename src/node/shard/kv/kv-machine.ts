@@ -18,6 +18,7 @@ import { machineRange, machineStateKey, sessionRange } from '../../storage/keys.
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../model/state-machine.ts';
 import { stateRangesOf } from '../model/state-ranges.ts';
+import { deleteKeys } from './delete-keys.ts';
 import { type FastPut, readFastPut } from './fast-put.ts';
 import { History } from './history.ts';
 import { isHistoryCommand } from './history-commands.ts';
@@ -391,6 +392,12 @@ export class KvMachine implements StateMachine {
         return this.#twoPhase.prepare(command, batch);
       case 'commit':
         return this.#twoPhase.commit(command, batch);
+      case 'delete-keys':
+        return {
+          type: 'deleted',
+          keys: deleteKeys(command, this.#values, batch),
+          next: command.next,
+        };
       case 'batch':
         return { type: 'batch-written', ...this.#write(command.writes, batch) };
       default:

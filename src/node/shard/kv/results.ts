@@ -51,6 +51,8 @@ export type CommandResult =
   /** A command that has nothing to report. */
   | { readonly type: 'done' }
   | { readonly type: 'expired'; readonly keys: number }
+  /** One step of a range deletion. `next` is empty after the last. */
+  | { readonly type: 'deleted'; readonly keys: number; readonly next: Uint8Array }
   /** The lease was granted or renewed. */
   | { readonly type: 'lease'; readonly version: number; readonly ttlMs: number }
   /** The lease has ended, or never existed. */
@@ -88,6 +90,7 @@ const KINDS = [
   'lease-not-found',
   'lease-ended',
   'lease-full',
+  'deleted',
 ] as const;
 
 /** The size of `written`, by far the most common result: a kind, two flags and a version. */
@@ -131,6 +134,9 @@ export function encodeResult(result: CommandResult): Uint8Array {
     case 'expired':
       writer.u32(result.keys);
       break;
+    case 'deleted':
+      writer.u32(result.keys).raw(result.next);
+      break;
     case 'lease':
       writer.u64(result.version).u64(result.ttlMs);
       break;
@@ -170,6 +176,8 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
       return { type: kind, start: reader.bytes(), end: reader.bytes() };
     case 'expired':
       return { type: kind, keys: reader.u32() };
+    case 'deleted':
+      return { type: kind, keys: reader.u32(), next: reader.rest() };
     case 'lease':
       return { type: kind, version: reader.u64(), ttlMs: reader.u64() };
     case 'lease-ended':

@@ -12,6 +12,12 @@ import {
   type WriteCommand,
 } from './commands.ts';
 import {
+  type DeleteKeysCommand,
+  decodeDeleteKeys,
+  encodeDeleteKeys,
+  isDeleteKeys,
+} from './delete-keys.ts';
+import {
   decodeExpiryCommand,
   type ExpiryCommand,
   encodeExpiryCommand,
@@ -42,7 +48,12 @@ import {
 } from './transaction-commands.ts';
 
 /** A command that its session stamp makes exactly-once. */
-export type StampedCommand = WriteCommand | BatchCommand | PrepareCommand | CommitCommand;
+export type StampedCommand =
+  | WriteCommand
+  | BatchCommand
+  | DeleteKeysCommand
+  | PrepareCommand
+  | CommitCommand;
 
 /** The keys that one batch puts under a lease. */
 export interface LeasedKeys {
@@ -59,6 +70,7 @@ export type ShardCommand =
 
 export function encodeShardCommand(command: ShardCommand): Uint8Array {
   if ('transaction' in command) return encodeTransactionCommand(command);
+  if (command.type === 'delete-keys') return encodeDeleteKeys(command);
   if ('session' in command) return encodeCommand(command);
   if (isMaintenanceCommand(command)) return encodeMaintenanceCommand(command);
   return isHistoryCommand(command) ? encodeHistoryCommand(command) : encodeExpiryCommand(command);
@@ -68,6 +80,7 @@ export function encodeShardCommand(command: ShardCommand): Uint8Array {
 export function decodeShardCommand(bytes: Uint8Array): ShardCommand | SplitCommand {
   if (isEncodedExpiryCommand(bytes)) return decodeExpiryCommand(bytes);
   if (isEncodedHistoryCommand(bytes)) return decodeHistoryCommand(bytes);
+  if (isDeleteKeys(bytes)) return decodeDeleteKeys(bytes);
   if (maintenanceTypeOf(bytes) !== undefined) return decodeMaintenanceCommand(bytes);
   return isTransactionCommand(bytes) ? decodeTransactionCommand(bytes) : decodeCommand(bytes);
 }

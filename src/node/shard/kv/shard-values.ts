@@ -133,7 +133,7 @@ export class ShardValues {
     if (history.state.isKept) history.add({ type: 'put', key, value, version });
   }
 
-  delete(key: Uint8Array, version: number, current: ValueMetadata): void {
+  delete(key: Uint8Array, version: number, current: Omit<ValueMetadata, 'version'>): void {
     const freedBytes = key.length + current.valueBytes;
     this.size.add(-1, -freedBytes);
     this.#unflushed.set(key, undefined);

@@ -4,9 +4,15 @@
 import { bytesOf, describeKey } from '../../../kernel/batches.ts';
 import { EMPTY, rangeContains, toMapKey } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { BatchEntry, BatchResult, WriteResult } from '../../../kernel/kv-types.ts';
+import type {
+  BatchEntry,
+  BatchResult,
+  CountResult,
+  WriteResult,
+} from '../../../kernel/kv-types.ts';
 import type { Series } from '../../../kernel/observer.ts';
 import type { BatchCommand } from '../../shard/kv/commands.ts';
+import type { DeleteKeysCommand } from '../../shard/kv/delete-keys.ts';
 import type { MaintenanceStep } from '../../shard/kv/maintenance-commands.ts';
 import { type CommandResult, decodeResult } from '../../shard/kv/results.ts';
 import {
@@ -75,6 +81,13 @@ export class WriteRequests {
       if (result.type === 'keys-apart') throw keysApart(request.command.writes, meta);
       if (result.type !== 'batch-written') return undefined;
       return { applied: result.applied, results: result.results };
+    });
+  }
+
+  deleteKeys(request: ShardWrite<DeleteKeysCommand>, deadline: number): Promise<CountResult> {
+    return this.#execute(request, deadline, (result) => {
+      if (result.type !== 'deleted') return undefined;
+      return { count: result.keys, ...(result.next.length > 0 && { next: result.next }) };
     });
   }
 

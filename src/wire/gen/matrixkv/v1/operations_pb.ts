@@ -120,6 +120,8 @@ export interface Operation {
     | { case: 'renew'; value: RenewRequest }
     | { case: 'revoke'; value: RevokeRequest }
     | { case: 'poll'; value: PollRequest }
+    /** Deletes and counts the first keys of the range. After UNSUPPORTED, use scans and batches. */
+    | { case: 'deleteRange'; value: CountRequest }
     | { case: undefined; value?: undefined };
   /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
@@ -142,6 +144,7 @@ export interface OperationInit {
     | { readonly case: 'renew'; readonly value: RenewRequestInit }
     | { readonly case: 'revoke'; readonly value: RevokeRequestInit }
     | { readonly case: 'poll'; readonly value: PollRequestInit }
+    | { readonly case: 'deleteRange'; readonly value: CountRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -193,6 +196,9 @@ export function writeOperation(writer: MessageWriter, message: OperationInit): v
       break;
     case 'poll':
       writer.message(16, message.request.value, writePollRequest);
+      break;
+    case 'deleteRange':
+      writer.message(17, message.request.value, writeCountRequest);
       break;
   }
   writer.uint32(2, message.timeoutMs);
@@ -342,6 +348,16 @@ export function readOperation(
           ),
         };
         break;
+      case 17:
+        message.request = {
+          case: 'deleteRange',
+          value: readCountRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'deleteRange' ? message.request.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -367,6 +383,7 @@ export interface OperationAnswer {
     | { case: 'renew'; value: RenewResponse }
     | { case: 'revoke'; value: RevokeResponse }
     | { case: 'poll'; value: WatchResponse }
+    | { case: 'deleteRange'; value: CountResponse }
     | { case: 'error'; value: Error }
     | { case: undefined; value?: undefined };
 }
@@ -386,6 +403,7 @@ export interface OperationAnswerInit {
     | { readonly case: 'renew'; readonly value: RenewResponseInit }
     | { readonly case: 'revoke'; readonly value: RevokeResponseInit }
     | { readonly case: 'poll'; readonly value: WatchResponseInit }
+    | { readonly case: 'deleteRange'; readonly value: CountResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
@@ -433,6 +451,9 @@ export function writeOperationAnswer(writer: MessageWriter, message: OperationAn
       break;
     case 'poll':
       writer.message(16, message.result.value, writeWatchResponse);
+      break;
+    case 'deleteRange':
+      writer.message(17, message.result.value, writeCountResponse);
       break;
     case 'error':
       writer.message(15, message.result.value, writeError);
@@ -568,6 +589,16 @@ export function readOperationAnswer(
             reader,
             reader.end(),
             message.result.case === 'poll' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 17:
+        message.result = {
+          case: 'deleteRange',
+          value: readCountResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'deleteRange' ? message.result.value : undefined,
           ),
         };
         break;
@@ -938,7 +969,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIrQGCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEjMKB3Nlc3Npb24YDyABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uSAFSB3Nlc3Npb26IAQFCCQoHcmVxdWVzdEIKCghfc2Vzc2lvbiLUBQoPT3BlcmF0aW9uQW5zd2VyEg4KAmlkGAEgASgEUgJpZBIsCgNnZXQYAyABKAsyGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZUgAUgNnZXQSLAoDcHV0GAQgASgLMhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2VIAFIDcHV0EjUKBmRlbGV0ZRgFIAEoCzIbLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlSABSBmRlbGV0ZRIvCgRzY2FuGAYgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlSABSBHNjYW4SMgoFYmF0Y2gYByABKAsyGi5tYXRyaXhrdi52MS5CYXRjaFJlc3BvbnNlSABSBWJhdGNoEjIKBWNvdW50GAggASgLMhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZUgAUgVjb3VudBI1CgZwbGFjZXMYCSABKAsyGy5tYXRyaXhrdi52MS5QbGFjZXNSZXNwb25zZUgAUgZwbGFjZXMSRwoMYXV0aGVudGljYXRlGAogASgLMiEubWF0cml4a3YudjEuQXV0aGVudGljYXRlUmVzcG9uc2VIAFIMYXV0aGVudGljYXRlEjIKBWdyYW50GAwgASgLMhoubWF0cml4a3YudjEuR3JhbnRSZXNwb25zZUgAUgVncmFudBIyCgVyZW5ldxgNIAEoCzIaLm1hdHJpeGt2LnYxLlJlbmV3UmVzcG9uc2VIAFIFcmVuZXcSNQoGcmV2b2tlGA4gASgLMhsubWF0cml4a3YudjEuUmV2b2tlUmVzcG9uc2VIAFIGcmV2b2tlEjAKBHBvbGwYECABKAsyGi5tYXRyaXhrdi52MS5XYXRjaFJlc3BvbnNlSABSBHBvbGwSKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvckIICgZyZXN1bHQiVwoLUG9sbFJlcXVlc3QSLwoFd2F0Y2gYASABKAsyGS5tYXRyaXhrdi52MS5XYXRjaFJlcXVlc3RSBXdhdGNoEhcKB3dhaXRfbXMYAiABKA1SBndhaXRNcyJJCgVQbGFjZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcyJNCg1QbGFjZXNSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQiPAoOUGxhY2VzUmVzcG9uc2USKgoGcGxhY2VzGAEgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcyIrChNBdXRoZW50aWNhdGVSZXF1ZXN0EhQKBXRva2VuGAEgASgJUgV0b2tlbiIWChRBdXRoZW50aWNhdGVSZXNwb25zZSJnCg5PcGVyYXRlUmVxdWVzdBIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSNgoKb3BlcmF0aW9ucxgCIAMoCzIWLm1hdHJpeGt2LnYxLk9wZXJhdGlvblIKb3BlcmF0aW9ucyLWAQoPT3BlcmF0ZVJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgdhbnN3ZXJzGAIgAygLMhwubWF0cml4a3YudjEuT3BlcmF0aW9uQW5zd2VyUgdhbnN3ZXJzEioKBnBsYWNlcxgDIAMoCzISLm1hdHJpeGt2LnYxLlBsYWNlUgZwbGFjZXMSLAoPcmVjZWl2aW5nX2FmdGVyGAQgASgESABSDnJlY2VpdmluZ0FmdGVyiAEBQhIKEF9yZWNlaXZpbmdfYWZ0ZXIyVgoKT3BlcmF0aW9ucxJICgdPcGVyYXRlEhsubWF0cml4a3YudjEuT3BlcmF0ZVJlcXVlc3QaHC5tYXRyaXhrdi52MS5PcGVyYXRlUmVzcG9uc2UoATABYgZwcm90bzM=',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIvQGCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRIzCgdzZXNzaW9uGA8gASgLMhQubWF0cml4a3YudjEuU2Vzc2lvbkgBUgdzZXNzaW9uiAEBQgkKB3JlcXVlc3RCCgoIX3Nlc3Npb24ilQYKD09wZXJhdGlvbkFuc3dlchIOCgJpZBgBIAEoBFICaWQSLAoDZ2V0GAMgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgEIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYBSABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgGIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAcgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgIIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSNQoGcGxhY2VzGAkgASgLMhsubWF0cml4a3YudjEuUGxhY2VzUmVzcG9uc2VIAFIGcGxhY2VzEkcKDGF1dGhlbnRpY2F0ZRgKIAEoCzIhLm1hdHJpeGt2LnYxLkF1dGhlbnRpY2F0ZVJlc3BvbnNlSABSDGF1dGhlbnRpY2F0ZRIyCgVncmFudBgMIAEoCzIaLm1hdHJpeGt2LnYxLkdyYW50UmVzcG9uc2VIAFIFZ3JhbnQSMgoFcmVuZXcYDSABKAsyGi5tYXRyaXhrdi52MS5SZW5ld1Jlc3BvbnNlSABSBXJlbmV3EjUKBnJldm9rZRgOIAEoCzIbLm1hdHJpeGt2LnYxLlJldm9rZVJlc3BvbnNlSABSBnJldm9rZRIwCgRwb2xsGBAgASgLMhoubWF0cml4a3YudjEuV2F0Y2hSZXNwb25zZUgAUgRwb2xsEj8KDGRlbGV0ZV9yYW5nZRgRIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFILZGVsZXRlUmFuZ2USKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvckIICgZyZXN1bHQiVwoLUG9sbFJlcXVlc3QSLwoFd2F0Y2gYASABKAsyGS5tYXRyaXhrdi52MS5XYXRjaFJlcXVlc3RSBXdhdGNoEhcKB3dhaXRfbXMYAiABKA1SBndhaXRNcyJJCgVQbGFjZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcyJNCg1QbGFjZXNSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQiPAoOUGxhY2VzUmVzcG9uc2USKgoGcGxhY2VzGAEgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcyIrChNBdXRoZW50aWNhdGVSZXF1ZXN0EhQKBXRva2VuGAEgASgJUgV0b2tlbiIWChRBdXRoZW50aWNhdGVSZXNwb25zZSJnCg5PcGVyYXRlUmVxdWVzdBIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSNgoKb3BlcmF0aW9ucxgCIAMoCzIWLm1hdHJpeGt2LnYxLk9wZXJhdGlvblIKb3BlcmF0aW9ucyLWAQoPT3BlcmF0ZVJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgdhbnN3ZXJzGAIgAygLMhwubWF0cml4a3YudjEuT3BlcmF0aW9uQW5zd2VyUgdhbnN3ZXJzEioKBnBsYWNlcxgDIAMoCzISLm1hdHJpeGt2LnYxLlBsYWNlUgZwbGFjZXMSLAoPcmVjZWl2aW5nX2FmdGVyGAQgASgESABSDnJlY2VpdmluZ0FmdGVyiAEBQhIKEF9yZWNlaXZpbmdfYWZ0ZXIyVgoKT3BlcmF0aW9ucxJICgdPcGVyYXRlEhsubWF0cml4a3YudjEuT3BlcmF0ZVJlcXVlc3QaHC5tYXRyaXhrdi52MS5PcGVyYXRlUmVzcG9uc2UoATABYgZwcm90bzM=',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 

@@ -11,8 +11,8 @@ import type { Replica } from '../../shard/replica.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { Requests } from '../requests/requests.ts';
 import { addressOf } from '../requests/shard-access.ts';
+import { measureKeys } from '../splits/key-sizes.ts';
 import type { StoreContext } from '../store-context.ts';
-import { measureKeys } from './key-sizes.ts';
 
 export interface RecounterOptions
   extends Pick<StoreContext, 'host' | 'engine' | 'clock' | 'recordCorrupted' | 'failed'> {
