@@ -13,6 +13,7 @@ import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import type { NodeReport } from '../../src/recover/node-report.ts';
 import { makePlan, type Plan } from '../../src/recover/plan.ts';
+import { STEADY } from '../sim/clients/load.ts';
 import { EVERY_RUN } from '../sim/cluster-run.ts';
 import { simulate } from '../sim/simulation.ts';
 import { drawSettings, makeRealNode } from '../sim/world/real-node.ts';
@@ -22,13 +23,18 @@ import { AppliedKeys } from './applied-keys.ts';
 import { restart } from './restarted-cluster.ts';
 
 const NOW = Date.UTC(2026, 11, 1);
-const SEEDS = 6;
+const SEEDS = 8;
 const LOOKS_EVERY_MS = 400;
 const FAULTS_MS = 12_000;
 /** Of so many recovered clusters one is started, and must serve every key. */
 const SERVED_OF = 8;
 /** Of so many survivors one is wished to be a member of Prophet; often nobody is. */
 const PROPHETS_OF = 6;
+const MERGING = {
+  clients: 3,
+  load: { ...STEADY, deletePercent: 30 },
+  errands: { transfers: false, drains: false, splitsAmongKeys: 12, pauseMsMax: 100 },
+};
 
 interface Loss {
   readonly seed: number;
@@ -62,12 +68,14 @@ test('lesson 17: whatever disks are lost at whatever moment, the rest is recover
 
 async function drawLosses(seed: number): Promise<readonly Loss[]> {
   const random = new SeededRandom(seed);
-  const settings = { ...drawSettings(random), drains: false, shardCapacityBytes: 60 };
+  const mergeAfterMs = seed % 2 === 0 ? 20 : 0;
+  const settings = { ...drawSettings(random), drains: false, shardCapacityBytes: 60, mergeAfterMs };
   const losses: Loss[] = [];
   await simulate({
     ...{ prophets: EVERY_RUN.prophets, calmMsMax: EVERY_RUN.calmMsMax },
     ...{ seed, nodes: FIVE, makeNode: makeRealNode(settings) },
     ...{ faultsMs: FAULTS_MS, clients: 8, keys: 12 },
+    ...(mergeAfterMs > 0 && MERGING),
     onBegin: ({ scheduler, world }) => {
       const clock = new SimulatedClock({ scheduler });
       every(clock, LOOKS_EVERY_MS, () => {

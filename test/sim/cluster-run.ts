@@ -67,11 +67,13 @@ const AUTH_CLIENTS = 2;
 const RESTORE_FAULTS_MS = 10_000;
 const RESTORE_CLIENTS = 4;
 const TRANSACTION_KEYS_MIN = 5;
-/** One in this many runs without additions has watches, TTLs and leases. */
-const RUNS_PER_WATCHES = 5;
+/** Some runs without flags have these. The salt gives each a random generator of its own. */
+const DRAWN_ADDITIONS = [
+  { name: 'watches', salt: 0x5a7c4e5, oneIn: 5, add: withWatches },
+  { name: 'merges', salt: 0x3e26e5, oneIn: 3, add: withMerges },
+] as const;
 const WATCHES_CLIENTS = 4;
-/** Distinguishes the random generator of the watches from the others of a seed. */
-const WATCHES_SALT = 0x5a7c4e5;
+const MERGES_KEYS_MIN = 5;
 
 /** What a run with `--auth` adds to the nodes' settings, and to its participants. */
 export const AUTH = {
@@ -123,10 +125,12 @@ export function runCluster(seed: number, reduction: Reduction = {}): Promise<Sim
   if (reduction.backups === true) drawn = withBackups(drawn);
   if (reduction.restores === true) drawn = withRestore(drawn);
   if (reduction.transactions === true) drawn = withTransactions(drawn, reduction);
-  const random = new SeededRandom(seed ^ WATCHES_SALT);
-  const isDrawn = chance(random, 1, RUNS_PER_WATCHES) && flagsOf(reduction).length === 0;
-  const isLeftOut = reduction.without?.includes('watches') === true;
-  if ((isDrawn || reduction.watches === true) && !isLeftOut) drawn = withWatches(drawn, random);
+  for (const { name, salt, oneIn, add } of DRAWN_ADDITIONS) {
+    const random = new SeededRandom(seed ^ salt);
+    const isDrawn = chance(random, 1, oneIn) && flagsOf(reduction).length === 0;
+    const isLeftOut = reduction.without?.includes(name) === true;
+    if ((isDrawn || reduction[name] === true) && !isLeftOut) drawn = add(drawn, random);
+  }
   return runDrawn(seed, drawn, reduction);
 }
 
@@ -255,6 +259,22 @@ function withWatches(run: DrawnRun, random: Random): DrawnRun {
   const splitsAmongKeys = run.keys + EXTRA_KEYS;
   const errands = chance(random, 3, 4) ? { ...run.errands, splitsAmongKeys } : run.errands;
   return { ...run, watches, errands, clients: Math.min(run.clients, WATCHES_CLIENTS) };
+}
+
+/** Few clients, because only a shard without recent writes merges. */
+function withMerges(run: DrawnRun, random: Random): DrawnRun {
+  const keys = Math.max(run.keys, MERGES_KEYS_MIN);
+  const splitsAmongKeys = keys + (run.watches === undefined ? 0 : EXTRA_KEYS);
+  const limits = { ...run.watches?.limits, historyMs: between(random, 300, 2_000) };
+  return {
+    ...run,
+    keys,
+    clients: Math.min(run.clients, between(random, 1, 4)),
+    settings: { ...run.settings, mergeAfterMs: between(random, 20, 200) },
+    errands: { ...run.errands, splitsAmongKeys, pauseMsMax: between(random, 200, 1_000) },
+    load: { ...run.load, deletePercent: 25 },
+    watches: run.watches && { ...run.watches, limits },
+  };
 }
 
 /** A restore needs the current cluster version. */

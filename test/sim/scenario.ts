@@ -17,12 +17,16 @@ import type { Lossiness } from './world/lossy-transport.ts';
 import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
 import { THREE } from './world/topologies.ts';
 
-export interface Scene extends Omit<Additions, 'wipes' | 'watches'> {
+export interface Scene extends Omit<Additions, 'wipes' | 'watches' | 'merges'> {
   /** The seed for all delays. Defaults to 1. */
   readonly seed?: number;
   readonly nodes?: readonly string[];
   /** Makes shards small enough that the keys split them. */
   readonly splits?: boolean;
+  /** See ClusterSettings. */
+  readonly mergeAfterMs?: number;
+  /** See Load. */
+  readonly deletePercent?: number;
   /** The number of entries that the log retains. */
   readonly logEntriesMax?: number;
   /** The interval of consistency checks. They are off by default. */
@@ -125,6 +129,7 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
       ...(scene.splits === true && { shardCapacityBytes: SPLITTING_BYTES }),
       ...(scene.logEntriesMax !== undefined && { logEntriesMax: scene.logEntriesMax }),
       hashCheckIntervalMs: scene.hashCheckIntervalMs ?? 0,
+      mergeAfterMs: scene.mergeAfterMs ?? 0,
       drains,
       rolesApart: scene.rolesApart ?? false,
       zones: scene.zones ?? 0,
@@ -138,7 +143,12 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
     hasLaterKeys: watches !== undefined,
     keys,
     scanPercent: scene.scanPercent ?? 0,
-    load: { ...STEADY, batchPercent: scene.batchPercent ?? 0, checkPercent: scene.checkPercent },
+    load: {
+      ...STEADY,
+      batchPercent: scene.batchPercent ?? 0,
+      checkPercent: scene.checkPercent,
+      deletePercent: scene.deletePercent,
+    },
     ...(scene.onBegin !== undefined && { onBegin: scene.onBegin }),
     plan: () => ({
       faults: scene.faults ?? [],

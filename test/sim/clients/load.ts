@@ -16,6 +16,8 @@ export interface Load {
   readonly batchPercent: number;
   /** The percentage of its keys that a batch only checks. If set, they need not be adjacent. */
   readonly checkPercent?: number | undefined;
+  /** The percentage of calls that are additional deletes, so that shards become empty. */
+  readonly deletePercent?: number | undefined;
 }
 
 export const STEADY: Load = {

@@ -111,7 +111,12 @@ export class SimulatedClient {
     }
     const key = keyNamed(this.#random.below(this.#options.keys));
     const version = this.#versions.get(key);
-    this.#last = { key, action: randomAction(this.#random, { value, version }) };
+    const { deletePercent } = this.#options.load;
+    const isDelete = deletePercent !== undefined && chance(this.#random, deletePercent, 100);
+    this.#last = {
+      key,
+      action: isDelete ? { type: 'delete' } : randomAction(this.#random, { value, version }),
+    };
     return this.#last;
   }
 

@@ -119,6 +119,7 @@ function command(): Command {
       .default(false)
       .conflicts(['auth', 'backups']),
   );
+  program.option('--merges', 'merge empty shards and split them again in every run', false);
   program.addOption(
     new Option('--watches', 'use watches, TTLs, leases and locks in every run')
       .default(false)

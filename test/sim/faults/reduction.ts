@@ -16,6 +16,7 @@ import type { Fault } from './faults.ts';
  * - `restores`: the cluster is restored from a backup of another one.
  * - `transactions`: clients send many batches with checks, while shards split between their keys.
  * - `watches`: further clients watch, write keys with TTLs and leases, and take locks.
+ * - `merges`: clients delete often, and empty shards merge while an administrator splits them.
  */
 export const ADDITIONS = [
   'wipes',
@@ -24,6 +25,7 @@ export const ADDITIONS = [
   'restores',
   'transactions',
   'watches',
+  'merges',
 ] as const;
 export type Additions = { readonly [Name in (typeof ADDITIONS)[number]]?: boolean };
 
@@ -71,6 +73,7 @@ const MOVES = {
   transfers: (run) => ({ ...run, errands: { ...run.errands, transfers: false } }),
   drains: (run) => withSetting({ ...run, errands: { ...run.errands, drains: false } }, 'drains'),
   splits: (run) => withSetting(run, 'shardCapacityBytes'),
+  merges: (run) => withSetting(run, 'mergeAfterMs'),
   'short-logs': (run) => withSetting(run, 'logEntriesMax'),
   'uneven-load': (run) => ({ ...run, load: STEADY }),
   programs: (run) => ({ ...run, programs: false }),

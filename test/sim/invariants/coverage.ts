@@ -1,9 +1,15 @@
 // The shards at their newest generation cover the key space without gaps or overlaps (lesson 8).
-// This is checked after every write that changes a range.
+// Merged shards do not count. This is checked after every write that changes a range.
 
-import { compareBytes, describeBytes, EMPTY, equalBytes } from '../../../src/kernel/bytes.ts';
+import {
+  compareBytes,
+  describeBytes,
+  EMPTY,
+  equalBytes,
+  isEmptyRange,
+} from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
-import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
+import { type ShardMeta, supersedes } from '../../../src/node/shard/model/shard-meta.ts';
 import type { MetaRecord } from '../../../src/node/shard/shard-records.ts';
 import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
@@ -22,7 +28,9 @@ export class Coverage {
       this.#newest.set(shardId, record.meta);
       isChanged = true;
     }
-    if (isChanged) checkCover([...this.#newest.values()]);
+    if (!isChanged) return;
+    const all = [...this.#newest.values()];
+    checkCover(all.filter((old) => !all.some((newer) => supersedes(newer, old))));
   }
 }
 
@@ -32,7 +40,10 @@ export class Coverage {
  */
 function isSplitAndRemoved({ state, meta }: MetaRecord, old: MetaRecord | undefined): boolean {
   return (
-    state === 'tombstone' && old?.state === 'normal' && !equalBytes(old.meta.start, meta.start)
+    state === 'tombstone' &&
+    !isEmptyRange(meta) &&
+    old?.state === 'normal' &&
+    !equalBytes(old.meta.start, meta.start)
   );
 }
 

@@ -42,6 +42,7 @@ import { type Damages, findAllDamage, isMemberOut } from '../faults/disk-corrupt
 import { kindOfRecord } from '../faults/record-kinds.ts';
 import type { Inspect, Inspection } from '../simulation.ts';
 import { findLeftover, readAll, readKeys } from './disk-leftovers.ts';
+import { inspectMachineRecord } from './machine-records.ts';
 
 /** One replica as stored on its disk. */
 interface StoredReplica {
@@ -145,6 +146,10 @@ async function readMachine(
     const record = `${describeBytes(userKey)} (${kindOfRecord(key)})`;
     const reason = `${machine} holds ${record}, which is in none of its shards`;
     return { replicas: [], problem: { type: 'wrong', reason } };
+  }
+  for (const { meta } of owned) {
+    const problem = await inspectMachineRecord(machine, disk, meta);
+    if (problem !== undefined) return { replicas: [], problem };
   }
   const replicas = await Promise.all(records.map((record) => readReplica(machine, disk, record)));
   return { replicas };

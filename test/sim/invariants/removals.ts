@@ -1,16 +1,23 @@
 // A replica is removed only with proof (lesson 9): some disk holds a member list that is newer than
-// the replica's own and no longer includes it. Its tombstone prevents the id from returning.
+// the replica's own and no longer includes it, or some log holds the merge of its shard. Its
+// tombstone prevents the id from returning.
 
 import type { ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
+import {
+  decodeMaintenanceCommand,
+  maintenanceTypeOf,
+} from '../../../src/node/shard/kv/maintenance-commands.ts';
 import { replicaById, type ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
-import type { WriteSeen } from './stored-machine.ts';
+import { dataOf, type WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
 export class Removals {
   /** The newest member list on any disk, by shard. */
   readonly #newest = new Map<ShardId, ShardMeta>();
+  readonly #merged = new Set<ShardId>();
 
-  written({ machine, before }: WriteSeen): void {
+  written({ machine, before, entries }: WriteSeen): void {
+    for (const entry of entries) this.#noteMerge(dataOf(entry));
     for (const [shardId, old] of before) {
       const now = machine.shards.get(shardId)?.meta;
       if (now === old.meta) continue;
@@ -30,12 +37,19 @@ export class Removals {
     }
   }
 
+  #noteMerge(data: Uint8Array): void {
+    if (maintenanceTypeOf(data) !== 'merge') return;
+    const command = decodeMaintenanceCommand(data);
+    if (command.type === 'merge') this.#merged.add(command.source.shardId);
+  }
+
   #remember(meta: ShardMeta): void {
     const known = this.#newest.get(meta.id)?.epoch.confVersion ?? -1;
     if (meta.epoch.confVersion > known) this.#newest.set(meta.id, meta);
   }
 
   #check(shardId: ShardId, replicaId: ReplicaId, machine: string): void {
+    if (this.#merged.has(shardId)) return;
     const newest = this.#newest.get(shardId);
     if (newest === undefined || replicaById(newest, replicaId) === undefined) return;
     violated(

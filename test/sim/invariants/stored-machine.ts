@@ -172,3 +172,8 @@ function changeShard(
 function sealOf(key: Uint8Array, record: Uint8Array): Seal {
   return crc32(record, crc32(key));
 }
+
+/** In a log record, the data follows the checksum, the version, the term and the kind. */
+export function dataOf({ record }: StoredEntrySeen): Uint8Array {
+  return record.subarray(4 + 1 + 8 + 1);
+}

@@ -7,7 +7,7 @@
 // first reach any disk, whatever the replicas lose later.
 
 import { describeKey } from '../../../src/kernel/batches.ts';
-import { type KeyRange, rangeContains, toMapKey } from '../../../src/kernel/bytes.ts';
+import { EMPTY, type KeyRange, rangeContains, toMapKey } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
 import { commandsOf } from '../../../src/node/shard/kv/entry-batch.ts';
 import { readTimestamped } from '../../../src/node/shard/kv/shard-clock.ts';
@@ -17,11 +17,9 @@ import {
   isTransactionCommand,
   type TransactionCommand,
 } from '../../../src/node/shard/kv/transaction-commands.ts';
-import type { WriteSeen } from './stored-machine.ts';
+import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
+import { dataOf, type WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
-
-/** In a log record, the data follows the checksum, the version, the term and the kind. */
-const DATA_AT = 4 + 1 + 8 + 1;
 
 interface Progress {
   /** The keys for which a prepare was seen, and which no resolve has covered. */
@@ -38,12 +36,11 @@ export class TransactionOutcomes {
   written({ machine, before, entries }: WriteSeen): void {
     for (const { shardId, record } of entries) {
       if (shardId === PROPHET_SHARD) continue;
-      for (const bytes of commandsOf({ data: record.subarray(DATA_AT) })) {
+      for (const bytes of commandsOf({ data: dataOf({ shardId, record }) })) {
         const command = readTimestamped(bytes)?.command ?? bytes;
         if (!isTransactionCommand(command)) continue;
-        // Ranges only shrink, so this one includes the range in which the entry will be applied.
-        const range = before.get(shardId)?.meta?.meta;
-        const wrong = this.#follow(decodeTransactionCommand(command), range);
+        const decoded = decodeTransactionCommand(command);
+        const wrong = this.#follow(decoded, rangeAt(decoded, before.get(shardId)?.meta?.meta));
         if (wrong !== undefined) violated(`${wrong} (shard ${shardId} on ${machine.name})`);
       }
     }
@@ -59,6 +56,16 @@ export class TransactionOutcomes {
     const wrong = follow(progress, command, range);
     return wrong && `Transaction ${nameOf(command.transaction)} ${wrong}`;
   }
+}
+
+/** Includes the range in which the command is applied. A merge may move the start before that. */
+function rangeAt(
+  { generation }: TransactionCommand,
+  stored: ShardMeta | undefined,
+): KeyRange | undefined {
+  return stored && stored.epoch.generation < generation
+    ? { start: EMPTY, end: stored.end }
+    : stored;
 }
 
 function follow(

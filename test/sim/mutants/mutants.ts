@@ -7,6 +7,7 @@ import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
 import { LIFETIMES } from './lifetimes.ts';
 import { MEMBERS } from './members.ts';
+import { MERGES } from './merges.ts';
 import type { Mutant } from './mutant.ts';
 import { PLACEMENT } from './placement.ts';
 import { SHARDS } from './shards.ts';
@@ -27,6 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRANSACTIONS,
   ...LIFETIMES,
   ...WATCHES,
+  ...MERGES,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

@@ -44,8 +44,8 @@ export const STORES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/maintenance/stale-replicas.ts',
-        replace: 'if (shard.id !== meta.id) continue;',
-        by: 'if (shard.id !== meta.id) continue;\nthis.#options.localStore()?.acceptProof(shard);',
+        replace: 'const successor =',
+        by: 'for (const one of routes) if (one.id === meta.id) store.acceptProof(one); const successor =',
       },
       {
         file: 'node/maintenance/stale-replicas.ts',

@@ -9,6 +9,7 @@ import { simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
 import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
 import { forbidLockTimeouts } from './lock-timeouts.ts';
+import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { watchSafety } from './safety-watch.ts';
 import { watchSleeper } from './sleeper.ts';
 import { watchSuccessors } from './successors.ts';
@@ -366,6 +367,7 @@ const SCENARIOS = {
     gapMsMax: 2_000,
   },
   ...WATCH_SCENARIOS,
+  ...MERGE_SCENARIOS,
 } satisfies Readonly<Record<string, TargetedScenario>>;
 
 export type ScenarioName = keyof typeof SCENARIOS | 'member-changes';
@@ -380,8 +382,8 @@ export function runTargetedScenario(
   name: ScenarioName | undefined,
   seed: number,
 ): Promise<SimulationReport> {
-  // No such mutant needs watches, which would take the place of other clients.
-  if (name === undefined) return runCluster(seed, { without: ['watches'] });
+  // No such mutant needs watches or merges, which would take the place of other clients.
+  if (name === undefined) return runCluster(seed, { without: ['watches', 'merges'] });
   if (name === 'member-changes') return runMemberChanges(seed);
   const scenario: TargetedScenario = SCENARIOS[name];
   return simulateScene({

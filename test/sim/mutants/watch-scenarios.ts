@@ -8,7 +8,7 @@ import type { TargetedScenario } from './targeted-scenario.ts';
 
 const BUSIEST = { role: 'busiest-leader' } as const;
 const DISCONNECT: readonly Fault[] = [{ type: 'disconnect', node: BUSIEST }];
-const NOBODY: WatchSettings = {
+export const NOBODY: WatchSettings = {
   watchers: 0,
   ttlWriters: 0,
   leaseHolders: 0,

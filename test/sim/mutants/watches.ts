@@ -27,8 +27,8 @@ export const WATCHES: readonly Mutant[] = [
     edits: [
       {
         file: HISTORY,
-        replace: 'isKept, bytesMax, originEnd, floor: this.position',
-        by: 'isKept, bytesMax, floor: this.position',
+        replace: 'isKept, bytesMax, originEnd, merged',
+        by: 'isKept, bytesMax, merged',
       },
     ],
     scenario: 'slow-watches',

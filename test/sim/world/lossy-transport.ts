@@ -4,6 +4,7 @@
 
 import { EMPTY } from '../../../src/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../src/kernel/clock.ts';
+import { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import { decodeShardCommand } from '../../../src/node/shard/kv/shard-command.ts';
 import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
@@ -26,12 +27,16 @@ export interface Lossiness {
   readonly repeatsTransactionCalls?: boolean;
   /** Delays some resolves, so that the locks of acknowledged batches remain. Off by default. */
   readonly delaysResolves?: boolean;
+  /** Turns some responses of shards into late timeouts. Off by default. */
+  readonly losesResponses?: boolean;
 }
 
 const CALLS_PER_DELAYED = { backup: 4, resolve: 2 };
 const CALL_DELAY_MS_MAX = 200;
 const TRANSACTION_CALLS_PER_REPEATED = 4;
 const REPEAT_DELAY_MS_MAX = 100;
+const CALLS_PER_LOST = 4;
+const LOSS_MS_MAX = 900;
 
 export interface LossyOptions {
   readonly clock: Clock;
@@ -55,6 +60,11 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
     // Nobody waits for the response to the duplicate.
     clock.after(between(random, 1, REPEAT_DELAY_MS_MAX), () => void call().catch(() => {}));
   };
+  const loseSome = async <Response>(response: Response): Promise<Response> => {
+    if (!chance(random, 1, CALLS_PER_LOST)) return response;
+    await sleep(clock, between(random, 1, LOSS_MS_MAX));
+    throw new MatrixError('TIMEOUT', 'The response was lost');
+  };
   return {
     start: (handlers) => inner.start(handlers),
     call: (address, request, callOptions) => {
@@ -66,6 +76,8 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
           return response;
         });
       }
+      if (options.lossiness().losesResponses && request.request?.case === 'shard')
+        return call().then(loseSome);
       const isDelayed =
         request.request?.case === 'backup'
           ? delaysBackupCalls && chance(random, 1, CALLS_PER_DELAYED.backup)

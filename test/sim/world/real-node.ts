@@ -25,6 +25,8 @@ import { watchedTransport } from './watched-transport.ts';
 /** The node settings that a seed chooses. */
 export interface ClusterSettings {
   readonly shardCapacityBytes: number;
+  /** How long a shard stays empty before it merges. 0 disables merges. */
+  readonly mergeAfterMs: number;
   /** A follower that lags further behind needs a snapshot. */
   readonly logEntriesMax: number;
   /** Whether stores are drained. A fully drained store is removed, and its process must exit. */
@@ -74,6 +76,7 @@ const ZONES = [2, MAX_REPLICAS];
 /** No splits, snapshots, drains or consistency checks. */
 export const USUAL_SETTINGS: ClusterSettings = {
   shardCapacityBytes: 2 ** 20,
+  mergeAfterMs: 0,
   logEntriesMax: 10_000,
   drains: false,
   rolesApart: false,
@@ -93,6 +96,7 @@ export function drawSettings(random: Random): ClusterSettings {
     shardCapacityBytes: drawOne(random, SPLITTING_BYTES, shardCapacityBytes),
     logEntriesMax: drawOne(random, SHORT_LOGS, logEntriesMax),
     drains: chance(random, 1, 4),
+    mergeAfterMs: USUAL_SETTINGS.mergeAfterMs,
     rolesApart: false,
     oneByOne: chance(random, 1, 4),
     hashCheckIntervalMs: drawOne(random, HASH_CHECKS_MS, hashCheckIntervalMs),
@@ -136,6 +140,7 @@ class RealNode implements SimulatedNode {
       batch: (writes, context) => this.#take((kv) => kv.batch(writes, context)),
       count: (range, context) => this.#take((kv) => kv.count(range, context)),
       scan: (request, context) => this.#take((kv) => kv.scan(request, context)),
+      deleteRange: (range, context) => this.#take((kv) => kv.deleteRange(range, context)),
       grant: (request, context) => this.#take((kv) => kv.grant(request, context)),
       renew: (id, context) => this.#take((kv) => kv.renew(id, context)),
       revoke: (id, context) => this.#take((kv) => kv.revoke(id, context)),
@@ -263,6 +268,7 @@ function configOf(
     maxReplicas: MAX_REPLICAS,
     bootstrapExpect: MAX_REPLICAS,
     shardCapacityBytes: settings.shardCapacityBytes,
+    mergeAfterMs: settings.mergeAfterMs,
     replicaLimits: {
       logEntriesMax: settings.logEntriesMax,
       // About the size of three full logs, so that runs with short logs also have little memory.

@@ -1,0 +1,181 @@
+// Planted bugs in merges and counters.
+
+import type { Mutant } from './mutant.ts';
+
+const PARTICIPANT = 'node/shard/kv/merge-participant.ts';
+
+export const MERGES: readonly Mutant[] = [
+  {
+    name: 'freeze-unchecked',
+    text: 'A shard freezes although it was written since the leader found it empty',
+    edits: [
+      {
+        file: PARTICIPANT,
+        replace: 'this.canFreeze && lastVersion === this.#options.values.lastVersion',
+        by: "this.phase === 'idle'",
+      },
+    ],
+    scenario: 'merges',
+    runsMax: 15,
+  },
+  {
+    name: 'freeze-with-transaction',
+    text: 'A shard freezes with a lock or commit record',
+    edits: [
+      {
+        file: PARTICIPANT,
+        replace: 'table.allLocks().length + table.allCommits().length === 0',
+        by: 'true',
+      },
+    ],
+    scenario: 'locked-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'freeze-with-lease',
+    text: 'A shard freezes with a lease',
+    edits: [
+      {
+        file: 'node/store/merges/local-merges.ts',
+        replace: 'leases.entries.length > 0 || ',
+        by: '',
+      },
+    ],
+    scenario: 'leased-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'frozen-shard-writes',
+    text: 'A write that follows the freeze in the log is applied',
+    edits: [
+      {
+        file: 'node/shard/kv/kv-machine.ts',
+        replace: "this.merges.phase === 'frozen'",
+        by: 'false',
+      },
+    ],
+    scenario: 'merges',
+    runsMax: 15,
+  },
+  {
+    name: 'frozen-shard-reads',
+    text: 'A frozen shard serves reads',
+    edits: [
+      {
+        file: 'node/store/requests/shard-access.ts',
+        replace: 'if (replica.isFrozen)',
+        by: 'if (false)',
+      },
+    ],
+    scenario: 'distant-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-repeated',
+    text: 'A merge is applied again after a split at the same key',
+    edits: [
+      { file: PARTICIPANT, replace: ' || this.#startGeneration > source.generation', by: '' },
+    ],
+    scenario: 'distant-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-keeps-generation',
+    text: "The target's generation does not exceed that of the source",
+    edits: [
+      {
+        file: PARTICIPANT,
+        replace: 'Math.max(generation, source.generation) + 1',
+        by: 'generation + 1',
+      },
+    ],
+    scenario: 'merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-keeps-version',
+    text: "The target's version counter stays below that of the source",
+    edits: [{ file: PARTICIPANT, replace: 'values.raiseVersion(lastVersion);', by: '' }],
+    scenario: 'merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-drops-sessions',
+    text: "The target does not take over the source's sessions",
+    edits: [{ file: PARTICIPANT, replace: 'sessions.absorb(source.sessions, flushed);', by: '' }],
+    scenario: 'retried-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-without-waiting',
+    text: 'A merge is applied while the store still has keys of a lagging source',
+    edits: [
+      {
+        file: 'node/store/merges/merge-gate.ts',
+        replace: 'host.conflict(shardId, merged) !== undefined',
+        by: 'false',
+      },
+    ],
+    scenario: 'lagging-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-keeps-cache',
+    text: 'The target uses cached versions of the keys of a lagging source',
+    edits: [{ file: PARTICIPANT, replace: 'values.clearCache();', by: '' }],
+    scenario: 'lagging-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'lagging-source-unswept',
+    text: 'A replica of the source is deleted without the keys that it still has',
+    edits: [
+      {
+        file: 'node/store/replicas/lifecycle.ts',
+        replace: 'replica?.isFrozen === true',
+        by: 'true',
+      },
+    ],
+    scenario: 'lagging-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-hides-changes',
+    text: 'A watch continues past the changes of a merged shard',
+    edits: [
+      {
+        file: 'node/store/watch/history-requests.ts',
+        replace: 'merged.some((one) => after < one.floor)',
+        by: 'false',
+      },
+    ],
+    scenario: 'watched-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merged-replica-stays',
+    text: 'A replica of a merged shard stays on a store without the target',
+    edits: [
+      {
+        file: 'node/maintenance/stale-replicas.ts',
+        replace: 'proof?.isLive === true',
+        by: 'false',
+      },
+    ],
+    scenario: 'distant-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'split-stays-exact',
+    text: 'The estimated counters of a split count as exact',
+    edits: [
+      {
+        file: 'node/shard/kv/shard-counters.ts',
+        replace: "=== 'exact' ? 'counting' : this.accuracy",
+        by: '',
+      },
+    ],
+    scenario: 'merges',
+    runsMax: 15,
+  },
+];
