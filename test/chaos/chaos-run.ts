@@ -71,6 +71,7 @@ const FLAGS = [
   ...['--log-entries-max', '50'],
   ...['--store-down-after', '10s'],
   ...['--prepare-after', '1s'],
+  ...['--merge-after', '1s'],
   // Detect diverged replicas within seconds instead of a day.
   ...['--hash-check-interval', '10s'],
 ];

@@ -39,7 +39,7 @@ export function describeReport(report: ChaosReport, repeat: string): string {
 
 function describeBulk({ bulk }: ChaosReport): string {
   const written = `${Math.round(bulk.bytesWritten / 1e6)} MB written`;
-  return `Bulk load: ${written}, ${bulk.readsChecked} reads checked, LevelDB level ${bulk.deepestLevel} reached.`;
+  return `Bulk load: ${written}, ${bulk.readsChecked} reads checked, LevelDB level ${bulk.deepestLevel} reached. ${bulk.merges} shards merged.`;
 }
 
 function invariantTable({ invariants }: ChaosReport): string {

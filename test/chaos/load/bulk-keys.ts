@@ -118,7 +118,10 @@ export class BulkKeys {
 export async function tryCall(url: string, options: Call = {}): Promise<Reply | undefined> {
   try {
     const timeoutMs = TIMEOUT_MS + PATIENCE_MS;
-    return await call(`${url}?timeout=${TIMEOUT_MS}`, { ...options, timeoutMs });
+    return await call(`${url}${url.includes('?') ? '&' : '?'}timeout=${TIMEOUT_MS}`, {
+      ...options,
+      timeoutMs,
+    });
   } catch (error) {
     if (error instanceof CallFailure) return undefined;
     throw error;

@@ -7,6 +7,7 @@ import type { PlainNodes } from '../../process/plain-nodes.ts';
 import { pause } from '../../process/until.ts';
 import { BulkKeys, tryCall } from './bulk-keys.ts';
 import type { LiveKeys } from './live-keys.ts';
+import { QueueLoad } from './queue-load.ts';
 import { readBorders } from './table-borders.ts';
 
 export interface BulkLoadOptions {
@@ -21,6 +22,7 @@ export interface BulkFigures {
   readonly readsChecked: number;
   /** The deepest LevelDB level on any node. */
   readonly deepestLevel: number;
+  readonly merges: number;
 }
 
 export const SHARD_BYTES = 512 * 1024;
@@ -36,6 +38,7 @@ const SPACER_MS = 1_000;
 export class BulkLoad {
   readonly #options: BulkLoadOptions;
   readonly #keys: BulkKeys;
+  readonly #queue: QueueLoad;
   #deepestLevel = 0;
   #isStopped = false;
   #done: Promise<unknown> = Promise.resolve();
@@ -43,17 +46,24 @@ export class BulkLoad {
   constructor(options: BulkLoadOptions) {
     this.#options = options;
     this.#keys = new BulkKeys({ ...options, keys: KEYS, groupKeys: GROUP_KEYS });
+    const random = fork(options.random);
+    this.#queue = new QueueLoad({
+      valueBytes: SHARD_BYTES / 5,
+      anyNode: () => this.#anyNode(random),
+      isStopped: () => this.#isStopped,
+      onFinding: options.onFinding,
+    });
   }
 
   figures(): BulkFigures {
-    return { ...this.#keys.totals, deepestLevel: this.#deepestLevel };
+    return { ...this.#keys.totals, deepestLevel: this.#deepestLevel, merges: this.#queue.merges };
   }
 
   start(): void {
     const { random } = this.#options;
     const writers = Array.from({ length: WRITERS }, () => this.#write(fork(random)));
     const others = [this.#checkBorders(fork(random)), this.#forceSplits(fork(random))];
-    this.#done = Promise.all([...writers, ...others]);
+    this.#done = Promise.all([...writers, ...others, this.#queue.run()]);
     this.#done.catch(() => {}); // `stop` rethrows it.
   }
 
