@@ -12,6 +12,8 @@ import { formatGrowth } from './grow/growth-table.ts';
 import type { BenchOptions } from './options.ts';
 import { measureProphet } from './prophet/prophet-load.ts';
 import { formatProphetLoads } from './prophet/prophet-table.ts';
+import { measureQueue } from './queue/queue-run.ts';
+import { formatQueue } from './queue/queue-table.ts';
 import { measureRecovery } from './recover/recovery.ts';
 import { formatRecovery } from './recover/recovery-table.ts';
 import type { Result } from './report/result-file.ts';
@@ -67,6 +69,10 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
         text: formatProphetLoads(prophetLoads),
         data: { versions: versionsOf([MATRIXKV]), prophetLoads },
       };
+    }
+    case 'queue': {
+      const queue = await measureQueue(options.queue, stop);
+      return { text: formatQueue(queue), data: { versions: versionsOf([MATRIXKV]), queue } };
     }
     case 'scenarios':
       return await findScenarios(options.scenarios, stop);

@@ -33,9 +33,9 @@ export function slowestWriteMs(before: Metrics, after: Metrics): number {
   return Math.min(...buckets.filter(({ added }) => added === all).map(({ ms }) => ms));
 }
 
-export async function directoryBytes(directory: string): Promise<number> {
+export async function directoryBytes(directory: string, namePrefix = ''): Promise<number> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true });
-  const files = entries.filter((entry) => entry.isFile());
+  const files = entries.filter((entry) => entry.isFile() && entry.name.startsWith(namePrefix));
   const sizes = await Promise.all(
     files.map(({ parentPath, name }) =>
       stat(join(parentPath, name)).then(

@@ -8,6 +8,7 @@ import type { ComparisonPlan } from './compare/comparison.ts';
 import { isWorkload, WORKLOADS, type WorkloadName } from './compare/workloads.ts';
 import type { GrowthPlan } from './grow/growth.ts';
 import { type ClusterSize, PROPHET_SIZES } from './prophet/prophet-load.ts';
+import type { QueuePlan } from './queue/queue-run.ts';
 import type { RecoveryPlan } from './recover/recovery.ts';
 import { isScenario, SCENARIOS, type Scenario } from './scenarios/scenario-plan.ts';
 import type { ScenariosPlan } from './scenarios/scenario-run.ts';
@@ -26,6 +27,7 @@ export interface BenchOptions {
   readonly growth: GrowthPlan;
   readonly shards: ShardsPlan;
   readonly prophet: readonly ClusterSize[];
+  readonly queue: QueuePlan;
   readonly scenarios: ScenariosPlan;
 }
 
@@ -42,6 +44,7 @@ const SPECIAL_MODES = [
   'grow',
   'shards',
   'prophet',
+  'queue',
   'scenarios',
 ] as const;
 /** The defaults that differ between modes. */
@@ -50,6 +53,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   backup: { data: '500MB', shards: '1000' },
   grow: { seconds: '5', data: '100MB,1GB,4GB' },
   shards: { seconds: '30' },
+  queue: { data: '32MB' },
 };
 const ALL_WORKLOADS = Object.keys(WORKLOADS).filter(isWorkload);
 const CLIENTS_MAX = 4_096;
@@ -81,6 +85,7 @@ Use an idle machine: check the load average that the benchmark prints first.
                                               and 4 GB of data, with a JavaScript heap of 512 MiB. About 10 minutes
   npm run bench -- --shards N [options]       CPU time and memory of an idle cluster with N shards
   npm run bench -- --prophet                  CPU time of Prophet's leader with up to 300 simulated stores and 100000 shards
+  npm run bench -- --queue [--data SIZE]      shards, disk and read time of a queue of 32MB that is replaced 100 times (--quick: 5)
   npm run bench -- --scenarios NAMES          any of these, also with --against etcd:
                                                 txn         64 clients run two-key transactions across 2 shards (10 s)
                                                 watch       the delivery latency from one writer to 1000 watchers (20 s)
@@ -136,6 +141,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     growth: { sizes, seconds },
     shards: { shards, seconds },
     prophet: values.quick ? PROPHET_SIZES.slice(0, 1) : PROPHET_SIZES,
+    queue: { liveBytes: Math.max(...sizes), passes: values.quick ? 5 : 100 },
     scenarios: {
       scenarios: readScenarios(values, { shards, seconds }),
       rounds,
@@ -182,7 +188,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -208,7 +214,9 @@ function readAsk(text: string | undefined, api: Api): Asked | undefined {
 /** Returns the sizes in ascending order. Only `--grow` accepts more than one. */
 function readData(values: Values, mode: BenchOptions['mode']): readonly number[] {
   const usual = defaultsOf(mode).data;
-  const sizes = listOf(values.data ?? (values.quick ? '100MB' : usual)).map(readDataSize);
+  const sizes = listOf(values.data ?? (values.quick && mode !== 'queue' ? '100MB' : usual)).map(
+    readDataSize,
+  );
   if (mode === 'grow' || sizes.length === 1) return sizes.sort((a, b) => a - b);
   throw new UsageError(`--data ${values.data} lists several sizes: only --grow accepts a list`);
 }
@@ -233,6 +241,7 @@ function parse(argv: readonly string[]) {
       backup: { type: 'boolean', default: false },
       grow: { type: 'boolean', default: false },
       prophet: { type: 'boolean', default: false },
+      queue: { type: 'boolean', default: false },
       shards: { type: 'string' },
       scenarios: { type: 'string' },
       size: { type: 'string' },

@@ -6,6 +6,7 @@ import type { GrowthStage } from '../grow/growth.ts';
 import type { Machine } from '../machine.ts';
 import type { BenchOptions } from '../options.ts';
 import type { ProphetLoad } from '../prophet/prophet-load.ts';
+import type { QueueStage } from '../queue/queue-run.ts';
 import type { Recovery } from '../recover/recovery.ts';
 import type { ScenarioMeasurement } from '../scenarios/scenario-run.ts';
 import type { IdleShards } from '../shards/many-shards.ts';
@@ -24,6 +25,7 @@ export interface Result {
   readonly backupCosts?: BackupCosts;
   readonly growth?: readonly GrowthStage[];
   readonly idleShards?: IdleShards;
+  readonly queue?: readonly QueueStage[];
   readonly prophetLoads?: readonly ProphetLoad[];
   readonly scenarios?: readonly ScenarioMeasurement[];
 }
