@@ -18,7 +18,7 @@ const MAX_REPLICAS = 3;
 const STORE_DOWN_AFTER = '10s';
 const PREPARE_AFTER = '10s';
 /** Node variables that are passed on, because `mkv local` has no option for them. */
-const SHARED_VARIABLES: readonly string[] = ['MATRIXKV_HTTP_NAMES'];
+const SHARED_VARIABLES: readonly string[] = ['MATRIXKV_HTTP_NAMES', 'MATRIXKV_MERGE_AFTER'];
 /**
  * All nodes share a developer's disk, which may well be 90% full. They therefore get high
  * thresholds and no ballast.
