@@ -1,6 +1,7 @@
 // The volatile state of Prophet's leader for one term. The whole object is discarded when the term
 // ends, so no state leaks from one term into the next.
 
+import { forgetOldest } from '../../collections/forget-oldest.ts';
 import { assert, must } from '../../kernel/assert.ts';
 import { type Clock, yieldToEventLoop } from '../../kernel/clock.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
@@ -31,6 +32,7 @@ import { RouteTable } from './view/route-table.ts';
 
 /** The window of the rate limit for new replicas. */
 const MINUTE_SECONDS = 60;
+const IGNORED_MAX = 1000;
 
 export interface LeadershipOptions extends Omit<MemberManagerOptions, 'heartbeats'> {
   readonly term: Term;
@@ -55,6 +57,8 @@ export class Leadership {
   readonly #operators: Operators;
   /** Shards whose reported epoch is not persisted yet. */
   readonly #unwritten = new Set<ShardId>();
+  /** The last reports of merged shards, in case a wrong report only made them look merged. */
+  readonly #ignored = new Map<ShardId, readonly [StoreId, ShardReport]>();
   /** The ids reserved for new replicas: the half-open range [next, end). */
   #pool = { next: 0, end: 0 };
   #isShortOfIds = false;
@@ -154,21 +158,31 @@ export class Leadership {
     const { shard } = report;
     const before = this.heartbeats.meta(shard.id);
     // A frozen shard reports until its replicas are deleted.
-    if (before === undefined && this.#isMerged(shard)) return;
+    if (before === undefined && this.#isMerged(shard)) {
+      this.#ignored.set(shard.id, [storeId, report]);
+      forgetOldest(this.#ignored, IGNORED_MAX);
+      return;
+    }
     if (!this.heartbeats.takeReport(storeId, report)) {
       this.#observer.metrics.count('matrixkv_prophet_reports_dropped_total');
       return;
     }
     if (this.heartbeats.meta(shard.id) === before) return;
     if (before === undefined) this.#noteSplit(shard);
-    // A wrong record may have hidden the ranges of other shards.
-    else if (isNewerEpoch(before.epoch, shard.epoch))
-      this.#routes = new RouteTable(this.heartbeats.metas());
+    else if (isNewerEpoch(before.epoch, shard.epoch)) this.#rebuildRoutes();
     for (const id of this.#insert(shard)) this.#events.merged(id, shard.id);
     if (this.#isMerged(shard)) this.heartbeats.forget(shard.id);
     if (before === undefined || isNewerEpoch(shard.epoch, before.epoch)) {
       this.#unwritten.add(shard.id);
     }
+  }
+
+  /** A wrong record may have hidden the ranges of other shards. */
+  #rebuildRoutes(): void {
+    this.#routes = new RouteTable(this.heartbeats.metas());
+    const ignored = [...this.#ignored.values()];
+    this.#ignored.clear();
+    for (const [storeId, report] of ignored) this.#takeReport(storeId, report);
   }
 
   /** Until a new shard is inserted, its range is still routed to the shard that it came from. */
