@@ -53,7 +53,9 @@ async function assertPolicy(cluster: LocalCluster, format: number): Promise<void
   const init = { method: 'POST', body: '{"roles":[]}' };
   await until({ what: 'the policy accepts a change', withinMs: 60_000 }, async () => {
     const text = await (await fetch(`${cluster.url(0)}/v1/auth/users/new/grant`, init)).text();
-    return JSON.parse(text).revision === ({ 5: 16, 6: 17, 7: 17, 8: 17 }[format] ?? 1) ? '' : text;
+    return JSON.parse(text).revision === ({ 5: 16, 6: 17, 7: 17, 8: 17, 9: 17 }[format] ?? 1)
+      ? ''
+      : text;
   });
 }
 
@@ -78,7 +80,7 @@ async function assertLeaseAndHistory(cluster: LocalCluster): Promise<void> {
   assert.deepEqual(changed.sort(), wanted);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {

@@ -37,6 +37,7 @@ const NAMES = must(
     6: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     7: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     8: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
+    9: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
   }[format],
   'The format has a number',
 );
@@ -159,6 +160,21 @@ async function writeLifetimes(url: string, directory: string): Promise<void> {
   writeFileSync(join(directory, HANDLES_FILE), `${JSON.stringify({ lease, token })}\n`);
 }
 
+/** A range delete empties a shard, which merges into a watched one. */
+async function merge(url: string): Promise<void> {
+  for (const key of ['merged', 'more']) {
+    await ask(`${url}/v1/kv/${key}`, { method: 'PUT', body: key });
+    const { code, output } = await mkv('--endpoint', url, 'shards', 'split', key);
+    if (code !== 0) throw new Error(output);
+  }
+  await (await ask(`${url}/v1/watch?prefix=more`)).body?.cancel();
+  await ask(`${url}/v1/range?prefix=merged`, { method: 'DELETE' });
+  await until({ what: 'the shard is merged', withinMs: 60_000 }, async () => {
+    const text = await (await ask(`${url}/v1/shards`)).text();
+    return text.includes('"merged"') && !text.includes('"more"') ? '' : text;
+  });
+}
+
 /** The ids in key order, once no shard has split for a while. */
 async function settledShardIds(url: string): Promise<readonly number[]> {
   for (let before = ''; ; await pause(3000)) {
@@ -246,6 +262,7 @@ async function leave(release: Record<string, any>, directory: string): Promise<v
 }
 
 const cluster = await LocalCluster.prepare(4, join(resolve(checkout), 'bin', 'mkv.js'));
+if (Number(format) >= 9) cluster.environment['MATRIXKV_MERGE_AFTER'] = '2s';
 try {
   await cluster.start('--shard-capacity', '1KiB');
   if (Number(format) >= 6) await restore(cluster.url(0));
@@ -277,6 +294,7 @@ try {
   }
   await write(cluster, 4);
   if (Number(format) >= 7) await writeAcrossShards(cluster.url(0));
+  if (Number(format) >= 9) await merge(cluster.url(0));
   if (Number(format) >= 8) await writeLifetimes(cluster.url(0), cluster.directory);
   const expected = [...(await contentOf(cluster.url(0)))];
   const shardIds = await settledShardIds(cluster.url(0));

@@ -30,6 +30,8 @@ async function runToEnd(command: readonly string[]): Promise<CommandResult> {
 }
 
 export class LocalCluster {
+  /** Variables for the next start. */
+  readonly environment: NodeJS.ProcessEnv = {};
   /** Contains only the cluster's directory. */
   readonly #parent: string;
   readonly directory: string;
@@ -70,7 +72,9 @@ export class LocalCluster {
   async start(...options: readonly string[]): Promise<string> {
     const size = this.nodes === 4 ? [] : [`--nodes=${this.nodes}`];
     const args = ['local', '--dir', this.directory, '--port', String(this.port), ...size];
-    const supervisor = startProgram([this.#mkv, ...args, ...options]);
+    const supervisor = startProgram([this.#mkv, ...args, ...options], {
+      environment: this.environment,
+    });
     this.#supervisor = supervisor;
     const isReady = (): boolean => supervisor.output().includes('Ctrl-C stops the cluster');
     await until({ what: 'the cluster is ready', withinMs: START_MS_MAX, pollMs: 20 }, () =>
