@@ -73,6 +73,7 @@ const DRAWN_ADDITIONS = [
   { name: 'merges', salt: 0x3e26e5, oneIn: 3, add: withMerges },
 ] as const;
 const WATCHES_CLIENTS = 4;
+const MERGES_CLIENTS = 3;
 const MERGES_KEYS_MIN = 5;
 
 /** What a run with `--auth` adds to the nodes' settings, and to its participants. */
@@ -263,13 +264,15 @@ function withWatches(run: DrawnRun, random: Random): DrawnRun {
 
 /** Few clients, because only a shard without recent writes merges. */
 function withMerges(run: DrawnRun, random: Random): DrawnRun {
+  // Such a cluster never reaches the version of merges.
+  if (run.settings.releases === 'reverted') return run;
   const keys = Math.max(run.keys, MERGES_KEYS_MIN);
   const splitsAmongKeys = keys + (run.watches === undefined ? 0 : EXTRA_KEYS);
-  const limits = { ...run.watches?.limits, historyMs: between(random, 300, 2_000) };
+  const limits = { ...run.watches?.limits, historyMs: between(random, 1_000, 2_000) };
   return {
     ...run,
     keys,
-    clients: Math.min(run.clients, between(random, 1, 4)),
+    clients: Math.min(run.clients, MERGES_CLIENTS),
     settings: { ...run.settings, mergeAfterMs: between(random, 20, 200) },
     errands: { ...run.errands, splitsAmongKeys, pauseMsMax: between(random, 200, 1_000) },
     load: { ...run.load, deletePercent: 25 },

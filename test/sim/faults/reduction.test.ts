@@ -10,6 +10,7 @@ const drawn: DrawnRun = {
   settings: {
     ...USUAL_SETTINGS,
     shardCapacityBytes: 30,
+    mergeAfterMs: 20,
     logEntriesMax: 4,
     drains: true,
     oneByOne: true,

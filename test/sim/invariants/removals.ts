@@ -2,6 +2,7 @@
 // the replica's own and no longer includes it, or some log holds the merge of its shard. Its
 // tombstone prevents the id from returning.
 
+import { describeBytes, isEmptyRange, rangeContains } from '../../../src/kernel/bytes.ts';
 import type { ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
 import {
   decodeMaintenanceCommand,
@@ -32,8 +33,9 @@ export class Removals {
       if (now.minReplicaId <= now.replicaId) {
         violated(`${machine.name} lets replica ${now.replicaId} of shard ${shardId} come back`);
       }
-      if (old.meta === undefined) continue;
-      if (old.meta.state !== 'tombstone') this.#check(shardId, old.meta.replicaId, machine.name);
+      if (old.meta === undefined || old.meta.state === 'tombstone') continue;
+      if (!this.#merged.has(shardId)) this.#check(shardId, old.meta.replicaId, machine.name);
+      else if (isEmptyRange(now.meta)) checkEmpty(machine, old.meta.meta);
     }
   }
 
@@ -49,7 +51,6 @@ export class Removals {
   }
 
   #check(shardId: ShardId, replicaId: ReplicaId, machine: string): void {
-    if (this.#merged.has(shardId)) return;
     const newest = this.#newest.get(shardId);
     if (newest === undefined || replicaById(newest, replicaId) === undefined) return;
     violated(
@@ -57,4 +58,11 @@ export class Removals {
         `the newest list on any disk: ${JSON.stringify(newest.replicas)}`,
     );
   }
+}
+
+/** For a merged replica whose range is not swept. */
+function checkEmpty({ name, data }: WriteSeen['machine'], meta: ShardMeta): void {
+  const left = [...data.values()].find(({ userKey }) => rangeContains(meta, userKey));
+  if (left === undefined) return;
+  violated(`${name} keeps a record of ${describeBytes(left.userKey)} from merged shard ${meta.id}`);
 }

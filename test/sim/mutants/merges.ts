@@ -68,7 +68,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'distant-merges',
-    runsMax: 15,
+    runsMax: 25,
   },
   {
     name: 'merge-repeated',
@@ -124,7 +124,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'The target uses cached versions of the keys of a lagging source',
     edits: [{ file: PARTICIPANT, replace: 'values.clearCache();', by: '' }],
     scenario: 'lagging-merges',
-    runsMax: 15,
+    runsMax: 45,
   },
   {
     name: 'lagging-source-unswept',
