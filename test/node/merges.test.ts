@@ -73,8 +73,8 @@ for (const [reason, config] of Object.entries({
 
 test('no merge begins while a replica is down', async () => {
   const { cluster, remove, starts } = await start();
-  const { state } = cluster.member('n3');
-  cluster.kill('n3');
+  const { node, state } = cluster.member('n3');
+  await cluster.settle(node.stop());
   await remove('b');
   await cluster.run(MERGED_MS);
   assert.deepEqual(await starts(), ['', 'b', 'c']);

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, toHex, utf8 } from '../../src/kernel/bytes.ts';
+import { decodeMachineRecord } from '../../src/node/shard/kv/machine-record.ts';
 import { machineStateKey } from '../../src/node/storage/keys.ts';
 import { BACKUP, entriesOf, FLOOR, RestoreCluster } from './restore-cluster.ts';
 
@@ -153,7 +154,8 @@ test('a replica that catches up by snapshot gets the restore state', async () =>
   const recordOn = (name: string): string =>
     toHex(nodes.member(name).disk.engine.get(key) ?? EMPTY);
   await nodes.until(() => recordOn('n3') === recordOn('n1'), 'n3 has the same state record');
-  assert.ok(recordOn('n3').endsWith(toHex(utf8(BACKUP))));
+  const { restore } = decodeMachineRecord(key, Buffer.from(recordOn('n3'), 'hex'));
+  assert.deepEqual(restore, { phase: 'finished', backupId: BACKUP });
 });
 
 test('full disks reject loads, and the restore resumes once there is space', async () => {

@@ -10,7 +10,13 @@ import { decodeIdent, encodeIdent } from '../../../src/node/identity/ident.ts';
 import { decodeMemberDisk, encodeMemberDisk } from '../../../src/node/identity/member-disks.ts';
 import * as policy from '../../../src/node/prophet/state/policy-records.ts';
 import * as prophet from '../../../src/node/prophet/state/records.ts';
+import {
+  decodeMachineRecord,
+  encodeMachineRecord,
+} from '../../../src/node/shard/kv/machine-record.ts';
 import { decodeValue, encodeValue } from '../../../src/node/shard/kv/record.ts';
+import { decodeSession, encodeSession } from '../../../src/node/shard/kv/session-records.ts';
+import { SessionResults } from '../../../src/node/shard/kv/session-results.ts';
 import { SessionTable } from '../../../src/node/shard/kv/sessions.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import {
@@ -71,6 +77,9 @@ function written(key: Uint8Array, write: (batch: MapBatch) => void): Uint8Array 
 
 const metaKey = keys.metaKey(META.id);
 const hardStateKey = keys.hardStateKey(META.id);
+const clientId = new Uint8Array(16).fill(1);
+const clientKey = keys.sessionKey(META.id, clientId);
+const machineKey = keys.machineStateKey(META.id);
 const applyStateKey = keys.applyStateKey(META.id);
 const garbageKey = keys.garbageKey(META.id);
 const dataKey = keys.dataKey(utf8('key'));
@@ -116,6 +125,22 @@ export const DISK_RECORDS: readonly Target[] = [
     ],
     decode: decodeHardState,
     encode: (state) => written(hardStateKey, (batch) => putHardState(batch, META.id, state)),
+  }),
+  sealed('machine-record', {
+    key: machineKey,
+    samples: (['estimated', 'counting'] as const).map((accuracy) =>
+      encodeMachineRecord(machineKey, {
+        ...{ lastVersion: 9, size: { keys: 2, sizeBytes: 30 }, accuracy, floor: clientId },
+        restore: { phase: 'finished', backupId: 'backup' },
+        merge: accuracy === 'counting' ? { phase: 'unconfirmed', startGeneration: 3 } : undefined,
+      }),
+    ),
+    decode: decodeMachineRecord,
+  }),
+  sealed('session-record', {
+    key: clientKey,
+    samples: [encodeSession(clientKey, { clientId, results: new SessionResults() })],
+    decode: decodeSession,
   }),
   sealed('apply-state', {
     key: applyStateKey,
