@@ -2319,7 +2319,7 @@ components:
           type: string
           description: |
             One of `prophet-elected`, `store-joined`, `store-up`, `store-disconnected`, `store-down`, `store-draining`,
-            `store-drain-cancelled`, `store-removed`, `shard-split`, `operation-started`, `operation-finished`,
+            `store-drain-cancelled`, `store-removed`, `shard-split`, `shard-merged`, `operation-started`, `operation-finished`,
             `operation-failed`, `repair-paused` and `repair-resumed`. Later releases may add types.
         severity: { type: string, enum: [info, warning] }
         message: { type: string, description: What happened. The wording can change. }

@@ -111,7 +111,7 @@ export function SplitAction({ shard }: { shard?: Shard }) {
         <ActionDialog title={title} confirm="Split" run={run} onClose={() => setText(undefined)}>
           <p>
             The keys before this one go to a new shard. No data moves, but{' '}
-            <strong>shards cannot be merged again</strong>.
+            <strong>only empty shards merge again</strong>.
           </p>
           {shard && <ShardRange shard={shard} />}
           <label htmlFor="split-key">Key</label>
