@@ -77,8 +77,6 @@ function written(key: Uint8Array, write: (batch: MapBatch) => void): Uint8Array 
 
 const metaKey = keys.metaKey(META.id);
 const hardStateKey = keys.hardStateKey(META.id);
-const clientId = new Uint8Array(16).fill(1);
-const clientKey = keys.sessionKey(META.id, clientId);
 const machineKey = keys.machineStateKey(META.id);
 const applyStateKey = keys.applyStateKey(META.id);
 const garbageKey = keys.garbageKey(META.id);
@@ -128,9 +126,9 @@ export const DISK_RECORDS: readonly Target[] = [
   }),
   sealed('machine-record', {
     key: machineKey,
-    samples: (['estimated', 'counting'] as const).map((accuracy) =>
+    samples: (['exact', 'counting'] as const).map((accuracy) =>
       encodeMachineRecord(machineKey, {
-        ...{ lastVersion: 9, size: { keys: 2, sizeBytes: 30 }, accuracy, floor: clientId },
+        ...{ lastVersion: 9, size: { keys: 2, sizeBytes: 30 }, accuracy, floor: CLIENT_ID },
         restore: { phase: 'finished', backupId: 'backup' },
         merge: accuracy === 'counting' ? { phase: 'unconfirmed', startGeneration: 3 } : undefined,
       }),
@@ -138,8 +136,8 @@ export const DISK_RECORDS: readonly Target[] = [
     decode: decodeMachineRecord,
   }),
   sealed('session-record', {
-    key: clientKey,
-    samples: [encodeSession(clientKey, { clientId, results: new SessionResults() })],
+    key: sessionKey,
+    samples: [encodeSession(sessionKey, { clientId: CLIENT_ID, results: new SessionResults() })],
     decode: decodeSession,
   }),
   sealed('apply-state', {
