@@ -8,13 +8,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, test } from 'node:test';
+import { findFreePorts } from '../../../test/process/free-ports.ts';
 import { isObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { planCluster, readCluster, writeCluster } from './cluster-file.ts';
 import { askControl } from './control-channel.ts';
 import { runLocal } from './local-run.ts';
-import { checkPorts } from './ports.ts';
 import { isAlive, readRunState } from './run-file.ts';
 import { stopCluster } from './shutdown.ts';
 
@@ -59,34 +59,6 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/**
- * Where three nodes have room. Others may take the ports in the next moment: then a test fails
- * loudly.
- */
-async function freePort(): Promise<number> {
-  for (;;) {
-    const port = await anyPort();
-    try {
-      await checkPorts(planCluster({ nodes: 3, port }, undefined));
-      return port;
-    } catch (error) {
-      if (!(error instanceof CliError)) throw error;
-    }
-  }
-}
-
-async function anyPort(): Promise<number> {
-  const server = createServer();
-  const port = await new Promise<number>((resolve) => {
-    server.listen({ host: '127.0.0.1', port: 0 }, () => {
-      const address = server.address();
-      resolve(typeof address === 'object' && address !== null ? address.port : 0);
-    });
-  });
-  await new Promise((resolve) => server.close(resolve));
-  return Math.min(port, 60_000);
-}
-
 interface Running {
   readonly path: string;
   readonly notes: string[];
@@ -119,7 +91,9 @@ async function run(options: RunOptions = {}): Promise<Running> {
     strong: (text) => text,
   };
   const { isReset = false, nodes = 2, port, capacity: shardCapacityBytes } = options;
-  const named = isReset ? {} : { nodes, port: port ?? (await freePort()), shardCapacityBytes };
+  const named = isReset
+    ? {}
+    : { nodes, port: port ?? (await findFreePorts(3)), shardCapacityBytes };
   const ended = runLocal(
     { directory: path, isReset, ...named },
     {
