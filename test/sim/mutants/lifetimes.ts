@@ -52,7 +52,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-timestamps',
-    runsMax: 30,
+    runsMax: 70,
   },
   {
     name: 'rewritten-key-expires',

@@ -52,8 +52,8 @@ export const MERGE_SCENARIOS = {
   /** A shard changes and merges between two polls. */
   'watched-merges': {
     scene: {
-      ...{ ...MERGING, clients: 1, pauseMsMax: 150 },
-      watches: { ...NOBODY, watchers: 8, pauseMs: 1_500, limits: { historyMs: 400 } },
+      ...{ ...MERGING, clients: 1, pauseMsMax: 250 },
+      watches: { ...NOBODY, watchers: 8, pauseMs: 2_500, limits: { historyMs: 1_000 } },
     },
     strikes: DISCONNECTS,
     gapMsMax: 5_000,

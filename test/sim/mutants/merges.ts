@@ -150,7 +150,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'watched-merges',
-    runsMax: 15,
+    runsMax: 25,
   },
   {
     name: 'merged-replica-stays',

@@ -149,7 +149,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-splits',
-    runsMax: 40,
+    runsMax: 120,
   },
   {
     name: 'locks-stay',

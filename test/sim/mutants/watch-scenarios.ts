@@ -119,7 +119,7 @@ export const WATCH_SCENARIOS = {
   'slow-timestamps': {
     scene: {
       ...clientsOf({ ttlWriters: 2, leaseHolders: 10, readers: 4, lateMsMax: 400 }),
-      faultsMs: 6_000,
+      faultsMs: 10_000,
     },
     strikes: [slowDisks(10)],
     gapMsMax: 20_000,
