@@ -94,7 +94,9 @@ async function applyRestart(
   if (record === undefined || record.state !== 'normal') return;
   if (restart.node === owner.name) {
     await restartGroup(draft, record, { ...plan, parts: restart.parts });
-  } else {
+  } else if (
+    !plan.restarts.some((own) => own.shardId === restart.shardId && own.node === owner.name)
+  ) {
     putTombstone(draft.batch, record);
   }
 }

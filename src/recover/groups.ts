@@ -25,6 +25,7 @@ export interface Group {
    * The survivor with the most up-to-date log. It has every committed entry that any survivor has.
    */
   readonly newest: Survivor;
+  readonly others: readonly Survivor[];
   /** The newest applied metadata among the survivors. It reflects only committed entries. */
   readonly applied: ShardMeta;
   readonly voters: number;
@@ -96,7 +97,8 @@ function assess(shardId: ShardId, context: PlanContext): Group {
     candidate !== undefined &&
     [candidate.meta, candidate.settled].every((meta) => wins(meta, candidate.last, context));
   const counts = { voters: voters.length, votersLeft: votersLeft.length };
-  return { shardId, newest, applied, canElect, ...counts };
+  const others = context.members.filter((member) => member !== newest);
+  return { shardId, newest, others, applied, canElect, ...counts };
 }
 
 /** Both groups restart, so that the plan alone decides which one gets the range (ADR 0053). */
@@ -172,6 +174,7 @@ function pendingChildrenOf({ newest, canElect, voters, votersLeft }: Group): rea
       shardId: meta.id,
       canElect,
       newest: survivor,
+      others: [],
       applied: child.meta,
       voters,
       votersLeft,

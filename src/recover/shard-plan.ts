@@ -1,7 +1,13 @@
 // Plans the outcome for each shard: unchanged, restarted from one replica, or recreated empty. The
 // resulting shards cover every key exactly once.
 
-import { compareBytes, describeBytes, type KeyRange, rangesOverlap } from '../kernel/bytes.ts';
+import {
+  compareBytes,
+  describeBytes,
+  intersectRanges,
+  type KeyRange,
+  rangesOverlap,
+} from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../kernel/ids.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
@@ -21,7 +27,7 @@ export interface ShardPlan {
 
 export interface Restart {
   readonly shardId: ShardId;
-  /** The node whose replica is kept. All other survivors of the group are removed. */
+  /** The node whose replica is kept. Survivors without a restart of their own are removed. */
   readonly node: string;
   /**
    * The replica's entire range, split at the boundaries of its share. The last part keeps the
@@ -45,6 +51,12 @@ export interface EmptyShard extends KeyRange {
   readonly node: string;
 }
 
+/** The ranges that continue from the group's `newest` replica. */
+interface Kept {
+  readonly group: Group;
+  readonly share: readonly KeyRange[];
+}
+
 interface PlanContext {
   readonly reports: readonly NodeReport[];
   readonly unused: UnusedNumbers;
@@ -59,12 +71,18 @@ export function planShards(
   context: PlanContext,
 ): { readonly plan: ShardPlan; readonly living: readonly ShardMeta[] } {
   const shards = [...groups].filter(({ shardId }) => shardId !== PROPHET_SHARD);
-  const { byShard, holes } = shareOut(shards);
+  const shares = shareOut(shards);
+  const restarted = shards.filter(({ canElect }) => !canElect);
+  const { salvaged, holes } = salvage(restarted, shares.holes);
+  const kept = restarted.map((group) => ({
+    group,
+    share: shares.byShard.get(group.shardId) ?? [],
+  }));
   const living = shards.filter(({ canElect }) => canElect).map(({ applied }) => applied);
   const untouched = living.length;
   const restarts: Restart[] = [];
-  for (const group of shards.filter(({ canElect }) => !canElect)) {
-    const restart = restartOf(group, { share: byShard.get(group.shardId) ?? [], context });
+  for (const { group, share } of [...kept, ...salvaged]) {
+    const restart = restartOf(group, { share, context });
     restarts.push(restart);
     const { report, replica } = group.newest;
     for (const part of restart.parts) {
@@ -80,6 +98,31 @@ export function planShards(
   });
   restarts.sort((a, b) => compareBytes(startOf(a), startOf(b)));
   return { plan: { untouched, restarts, empties }, living };
+}
+
+/** A survivor that missed a split may have the only copy of the keys that were split off. */
+function salvage(
+  groups: readonly Group[],
+  unclaimed: readonly KeyRange[],
+): { readonly salvaged: readonly Kept[]; readonly holes: readonly KeyRange[] } {
+  const older = groups
+    .flatMap((group) => group.others.map((newest) => ({ ...group, newest })))
+    .filter(({ newest: { replica } }) => replica.created.length === 0 && !replica.absorbed)
+    .sort((a, b) => (b.newest.replica.lastVersion ?? 0) - (a.newest.replica.lastVersion ?? 0));
+  const salvaged: Kept[] = [];
+  let holes = unclaimed;
+  for (const group of older) {
+    const { settled } = group.newest.replica;
+    const heldOf = (hole: KeyRange): KeyRange[] =>
+      rangesOverlap(hole, settled) ? [intersectRanges(hole, settled)] : [];
+    const share = holes.flatMap(heldOf);
+    if (share.length === 0) continue;
+    salvaged.push({ group, share });
+    holes = holes
+      .flatMap((hole) => cutOut(hole, heldOf(hole)))
+      .flatMap(({ isKept, ...range }) => (isKept ? [] : [range]));
+  }
+  return { salvaged, holes };
 }
 
 /** A new shard and its first replica get consecutive ids. */

@@ -53,6 +53,25 @@ test('what is newer elsewhere is cut out of the survivor that missed a split', a
   });
 });
 
+test('a survivor that missed a split keeps the keys that no other survivor has', async () => {
+  const members = ['21@1', '22@2', '23@3', '24@4'];
+  const rest = shardMeta(20, members, { start: 'g', generation: 3 });
+  const disks = new Map([
+    ['two', await diskOf({ name: 'two', storeId: 2, meta: rest, value: 'new' })],
+    ['one', await diskOf({ name: 'one', storeId: 1, meta: shardMeta(20, members), value: 'old' })],
+  ]);
+  const reports = await Promise.all([...disks.values()].map((engine) => collectReport(engine)));
+  const plan = makePlan(reports, { lost: ['3', '4'], acceptsEmpty: false, now: NOW });
+  for (const engine of disks.values()) await applyPlan(engine, { plan, now: NOW });
+  await restart(disks, plan, async (kv, context) => {
+    const found = await Promise.all(['a', 'g'].map((key) => kv.get(utf8(key), context)));
+    assert.deepEqual(
+      found.map((one) => one.found && view(one.value).toString()),
+      ['old', 'new'],
+    );
+  });
+});
+
 for (const state of ['lags', 'is being deleted']) {
   test(`a merge and the writes after it survive if the local source ${state}`, async () => {
     const left = shardMeta(20, ['21@1', '22@3', '23@4'], { end: 'm', generation: 7 });
