@@ -501,7 +501,7 @@ export class Node {
     const { hashCheckIntervalMs, isUpgraded, mergeAfterMs = 0, replicaLimits } = this.#config;
     const { hashes, merges } = this.#store;
     return new Maintenance({
-      ...{ ...shared, merges, mergeAfterMs },
+      ...{ ...shared, merges, mergeAfterMs, prophet: this.#client },
       checks: { hashes, intervalMs: hashCheckIntervalMs, isUrgent: isUpgraded },
       historyMs: replicaLimits?.historyMs ?? STORE_LIMITS.historyMs,
       send: (command, deadline) => router.propose(command, { deadline }),

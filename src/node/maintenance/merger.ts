@@ -3,6 +3,7 @@
 
 import { EMPTY, equalBytes } from '../../kernel/bytes.ts';
 import { every, type Timer } from '../../kernel/clock.ts';
+import { MERGE_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -21,7 +22,7 @@ export interface MergerOptions extends ProbeOptions, EmptyShardsOptions {
   readonly observer: Observer;
   readonly localStore: () => LocalStore | undefined;
   readonly merges: LocalMerges;
-  readonly prophet: Pick<ProphetService, 'routes'>;
+  readonly prophet: Pick<ProphetService, 'routes' | 'cluster'>;
   readonly stale: Pick<StaleReplicas, 'suspect'>;
   /** Delivers the command to the leader of the shard that holds its key. */
   readonly send: (command: Omit<MergeCommand, 'generation'>, deadline: number) => Promise<unknown>;
@@ -41,6 +42,7 @@ export class Merger {
   /** The shards that were due at the start of the current round and were not tried yet. */
   #queue: Replica[] = [];
   #isMerging = false;
+  #committedVersion = 0;
   #timer: Timer | undefined;
 
   constructor(options: MergerOptions) {
@@ -106,6 +108,7 @@ export class Merger {
     const { clock, observer, prophet, merges } = this.#options;
     const { meta } = replica;
     const { lastVersion } = machineOf(replica).counters;
+    if (!(await this.#isEnabled())) return;
     const next = { start: meta.end, end: EMPTY, limit: 1 };
     const target = (await prophet.routes(next, clock.now() + PROBE_TIMEOUT_MS)).routes[0]?.shard;
     if (target === undefined || !equalBytes(target.start, meta.end)) return;
@@ -119,6 +122,15 @@ export class Merger {
     observer.log.info({ shard: meta.id, target: target.id }, 'Merging an empty shard');
     observer.metrics.count('matrixkv_shard_merges_total');
     await this.#handOver(replica);
+  }
+
+  /** Stores learn a version before Prophet commits it, and only then can it delete a shard. */
+  async #isEnabled(): Promise<boolean> {
+    if (this.#committedVersion >= MERGE_VERSION) return true;
+    const { clock, prophet } = this.#options;
+    const { clusterVersion } = await prophet.cluster({}, clock.now() + PROBE_TIMEOUT_MS);
+    this.#committedVersion = clusterVersion;
+    return clusterVersion >= MERGE_VERSION;
   }
 
   async #handOver({ meta }: Replica): Promise<void> {

@@ -105,7 +105,7 @@ export class Housekeeping {
     const now = this.#options.clock.now();
     if (now - this.#shardsWrittenAt < LIMITS.shardFlushMs) return;
     const shards = leadership.unwrittenShards();
-    // The stores learn a version before Prophet's group commits it, and may merge meanwhile.
+    // At an older version, only a wrong report can make a shard look merged.
     const canDelete = this.#options.machine.state.clusterVersion >= MERGE_VERSION;
     const merged = canDelete ? [...leadership.heartbeats.mergedIds] : [];
     const shardIds = merged.slice(0, LIMITS.shardsPerProposal);
