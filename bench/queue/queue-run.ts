@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../src/client/connect.ts';
 import { readShards } from '../../test/process/cluster-views.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
+import { median } from '../compare/figures.ts';
 import { directoryBytes } from '../node-figures.ts';
 import { Progress } from '../progress.ts';
 import { MEMBERS } from '../systems/bench-system.ts';
@@ -128,7 +129,7 @@ async function medianMs(read: () => Promise<void>): Promise<number> {
     await read();
     times.push(performance.now() - startedAt);
   }
-  return times.sort((a, b) => a - b)[Math.floor(READS / 2)] ?? 0;
+  return median(times);
 }
 
 async function sizesOf(
