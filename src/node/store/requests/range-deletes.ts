@@ -17,7 +17,7 @@ export interface RangeDeletesOptions {
 
 type KeyList = Pick<DeleteKeysCommand, 'writes' | 'next' | 'lastVersion'>;
 
-/** Every replica applies the entry without yielding, which takes about 30 ms. */
+/** Every replica applies the entry without yielding. */
 const KEYS_MAX = 10_000;
 const KEY_BYTES_MAX = 512 * 1024;
 /** Large values are slow to list. A router considers an attempt overdue after one second. */
