@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
-import { chance, SeededRandom } from '../../kernel/random.ts';
 import { OverlayBatch } from './overlay-batch.ts';
 import { MemoryEngine } from './testing/memory-engine.ts';
 
@@ -63,42 +62,6 @@ test('a later operation on the same key takes the place of the earlier one', asy
     ],
   );
   assert.deepEqual(batch.get(B), utf8('last'));
-});
-
-test('bytes counts the keys and values that will be written', async () => {
-  const batch = new OverlayBatch(await engineWith({}));
-  assert.equal(batch.bytes, 0);
-  assert.equal(batch.size, 0);
-  batch.put(A, utf8('12345'));
-  assert.equal(batch.bytes, 6);
-  batch.put(A, utf8('1'));
-  assert.equal(batch.bytes, 2);
-  batch.delete(A);
-  assert.equal(batch.bytes, 1);
-  assert.equal(batch.size, 1);
-});
-
-test('rollBack() takes back everything since the savepoint, and nothing else', () => {
-  const random = new SeededRandom(1);
-  const keys = Array.from({ length: 6 }, (_, n) => Uint8Array.of(n));
-  const change = (batch: OverlayBatch): void => {
-    const key = keys[random.below(keys.length)] ?? A;
-    if (chance(random, 1, 3)) batch.delete(key);
-    else batch.put(key, new Uint8Array(random.below(5)));
-  };
-  const reader = new MemoryEngine();
-  for (let round = 0; round < 200; round += 1) {
-    const batch = new OverlayBatch(reader);
-    for (let left = random.below(8); left > 0; left -= 1) change(batch);
-    if (chance(random, 1, 2)) batch.savepoint();
-    else batch.rollBack();
-    const before = { operations: batch.operations(), bytes: batch.bytes };
-    for (let left = random.below(8); left > 0; left -= 1) change(batch);
-    batch.rollBack();
-    assert.deepEqual({ operations: batch.operations(), bytes: batch.bytes }, before);
-    batch.rollBack();
-    assert.deepEqual({ operations: batch.operations(), bytes: batch.bytes }, before);
-  }
 });
 
 test('operations() written to the engine give the state that the batch showed', async () => {

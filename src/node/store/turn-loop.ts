@@ -12,7 +12,8 @@ import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { Effect, Turn } from '../shard/turn.ts';
 import type { Survives, WriteOperation } from '../storage/engine.ts';
-import { OverlayBatch, type OverlayReader } from '../storage/overlay-batch.ts';
+import { OverlayBatch } from '../storage/overlay-batch.ts';
+import { type RecordReader, sizeOf } from '../storage/write-buffer.ts';
 import type { StoreLimits } from './space/limits.ts';
 import type { StoreContext } from './store-context.ts';
 
@@ -21,7 +22,7 @@ export interface TurnLoopOptions
     Pick<StoreContext, 'replicaCorrupted' | 'failed'> {
   readonly limits: Pick<StoreLimits, 'turnBytesMax'>;
   /** The uncached engine, for applying entries. State machines have their own caches. */
-  readonly stored: OverlayReader;
+  readonly stored: RecordReader;
   /** Claims the range of a new shard whose initial state is in the batch. */
   readonly reserve: (meta: ShardMeta) => void;
   /** Executes an effect once its turn is durable. */
@@ -81,7 +82,7 @@ export class TurnLoop {
   }
 
   /** Reads the flushed state, including the batch that is still being written. */
-  read(key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     const { engine } = this.#options;
     return this.#collected === undefined ? engine.get(key) : this.#collected.batch.get(key, engine);
   }
@@ -253,7 +254,7 @@ export class TurnLoop {
       },
     };
     const before = replica.meta;
-    batch.savepoint();
+    const savepoint = batch.size;
     try {
       const takesPart = replica.collect(turn);
       for (const meta of reserved) reserve(meta);
@@ -261,7 +262,7 @@ export class TurnLoop {
       return takesPart;
     } catch (error) {
       if (!(error instanceof CorruptionError)) throw error;
-      batch.rollBack();
+      batch.truncate(savepoint);
       replicaCorrupted(replica, { before, error });
       return false;
     }
@@ -283,7 +284,7 @@ export class TurnLoop {
   }
 }
 
-function begin(stored: OverlayReader): Collected {
+function begin(stored: RecordReader): Collected {
   const batch = new OverlayBatch(stored);
   return { batch, effects: [], taken: [], finishing: [], survives: 'log' };
 }
@@ -298,8 +299,4 @@ function isForLog({ operations }: Submission): boolean {
 
 function isSubmission(entry: Replica | Submission): entry is Submission {
   return 'operations' in entry;
-}
-
-function sizeOf(operation: WriteOperation): number {
-  return operation.key.length + (operation.type === 'put' ? operation.value.length : 0);
 }

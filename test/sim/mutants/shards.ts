@@ -81,8 +81,8 @@ export const SHARDS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/store/requests/requests.ts',
-        replace: 'const unflushed = machine.unflushed(request.key);',
-        by: 'const unflushed = undefined;',
+        replace: 'machine.read(key, this.#options.loop)',
+        by: 'this.#options.loop.get(key)',
       },
     ],
     scenario: 'restarts',

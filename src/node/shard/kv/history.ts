@@ -9,6 +9,7 @@ import type { ShardId } from '../../../kernel/ids.ts';
 import type { WatchEvent } from '../../../kernel/watch-types.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import { historyKey, historyStateKey } from '../../storage/keys.ts';
+import type { RecordReader, WriteBuffer } from '../../storage/write-buffer.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
 import type { HistoryCommand } from './history-commands.ts';
@@ -24,11 +25,10 @@ import {
   readPosition,
   sizeOfEvent,
 } from './history-records.ts';
-import type { FlushedState, UnflushedRecords } from './unflushed-records.ts';
 
 export interface HistoryOptions {
   readonly shardId: ShardId;
-  readonly records: UnflushedRecords;
+  readonly records: WriteBuffer;
   /** The shard's version counter. */
   readonly position: () => number;
 }
@@ -118,17 +118,17 @@ export class History {
     this.#eventBytes += sizeOfEvent(event);
   }
 
-  endCommand(flushed: FlushedState): void {
+  endCommand(flushed: RecordReader): void {
     if (this.#eventBytes >= RECORD_BYTES) this.endEntry(flushed);
   }
 
   /** Stores the events that were added, and deletes the oldest records beyond the size limit. */
-  endEntry(flushed: FlushedState): void {
+  endEntry(flushed: RecordReader): void {
     if (this.#events.length === 0) return;
     const state = this.#state;
     const key = historyKey(this.#options.shardId, state.next);
     const record = encodeHistoryRecord(key, { position: this.position, events: this.#events });
-    this.#options.records.set(key, record);
+    this.#options.records.put(key, record);
     state.next += 1;
     state.bytes += chargeOf(record);
     this.#events = [];
@@ -138,7 +138,7 @@ export class History {
     while (state.bytes > state.bytesMax && state.next - state.first > 1) this.#dropOldest(flushed);
   }
 
-  apply(command: HistoryCommand, flushed: FlushedState): void {
+  apply(command: HistoryCommand, flushed: RecordReader): void {
     this.#isDirty = true;
     if (command.type === 'keep-history') {
       this.keep(command.bytesMax);
@@ -169,13 +169,13 @@ export class History {
   }
 
   /** Whether a trim to this position would delete a record. Throws CorruptRecordError. */
-  hasRecordsUpTo(position: number, flushed: FlushedState): boolean {
+  hasRecordsUpTo(position: number, flushed: RecordReader): boolean {
     const { first, next } = this.#state;
     return first < next && readPosition(...this.#record(first, flushed)) <= position;
   }
 
   /** The history must cover `after`. Throws CorruptRecordError. */
-  read(query: HistoryQuery, flushed: FlushedState): Changes {
+  read(query: HistoryQuery, flushed: RecordReader): Changes {
     const { range, after, upTo, bytesMax, isStrict = false } = query;
     const records: HistoryRecord[] = [];
     const first = this.#firstAfter(after, flushed);
@@ -197,7 +197,7 @@ export class History {
   }
 
   /** Throws CorruptRecordError. */
-  load(flushed: FlushedState): void {
+  load(flushed: RecordReader): void {
     const key = historyStateKey(this.#options.shardId);
     const record = flushed.get(key);
     this.#state = record === undefined ? { ...NO_HISTORY } : readHistoryState(key, record);
@@ -235,10 +235,10 @@ export class History {
     state.originEnd = undefined;
   }
 
-  #dropOldest(flushed: FlushedState): void {
+  #dropOldest(flushed: RecordReader): void {
     const state = this.#state;
     const [key, record] = this.#record(state.first, flushed);
-    this.#options.records.set(key, undefined);
+    this.#options.records.delete(key);
     state.floor = Math.max(state.floor, readPosition(key, record));
     state.originEnd = undefined;
     state.first += 1;
@@ -246,7 +246,7 @@ export class History {
   }
 
   /** Searches from the end in growing steps, because most readers are nearly up to date. */
-  #firstAfter(position: number, flushed: FlushedState): number {
+  #firstAfter(position: number, flushed: RecordReader): number {
     const isAfter = (number: number): boolean =>
       readPosition(...this.#record(number, flushed)) > position;
     let { first: low, next: high } = this.#state;
@@ -259,7 +259,7 @@ export class History {
     return low;
   }
 
-  #record(number: number, flushed: FlushedState): [key: Uint8Array, record: Uint8Array] {
+  #record(number: number, flushed: RecordReader): [key: Uint8Array, record: Uint8Array] {
     const key = historyKey(this.#options.shardId, number);
     const record = this.#options.records.get(key, flushed);
     if (record === undefined) throw new CorruptRecordError(key, 'it is missing');

@@ -15,6 +15,7 @@ import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
 import { machineRange, machineStateKey, sessionRange } from '../../storage/keys.ts';
+import { type RecordReader, WriteBuffer } from '../../storage/write-buffer.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../model/state-machine.ts';
 import { stateRangesOf } from '../model/state-ranges.ts';
@@ -51,10 +52,10 @@ import { type KvCounters, resultOfKey, ShardValues } from './shard-values.ts';
 import { Timers } from './timers.ts';
 import { TransactionTable } from './transaction-table.ts';
 import { TwoPhaseCommit } from './two-phase-commit.ts';
-import { UnflushedRecords } from './unflushed-records.ts';
-import type { UnflushedValue } from './unflushed-values.ts';
 import { ValueMetadataCache } from './value-metadata-cache.ts';
 
+/** The approximate memory of a buffered write, without its key and record. */
+const WRITE_OVERHEAD_BYTES = 135;
 const UNWRITTEN: ShardPhase = { phase: 'unwritten' };
 const WRITTEN: ShardPhase = { phase: 'written' };
 const SESSION_REJECTIONS: Readonly<Record<'stale' | 'full', CommandResult>> = {
@@ -82,7 +83,8 @@ export class KvMachine implements StateMachine {
   readonly #values: ShardValues;
   readonly #twoPhase: TwoPhaseCommit;
   readonly #leases: LeaseTable;
-  readonly #records = new UnflushedRecords();
+  /** The values, timers, leases and history records that were written since the last flush. */
+  readonly #records = new WriteBuffer();
   readonly #loaded = new LoadedRanges();
   #restore: RestoreState | undefined;
   #isDirty = false;
@@ -98,7 +100,7 @@ export class KvMachine implements StateMachine {
     this.timers = new Timers(records);
     this.history = new History({ shardId, records, position: () => this.#values.lastVersion });
     const { clock, timers, history } = this;
-    this.#values = new ShardValues({ metadata, clock, timers, history });
+    this.#values = new ShardValues({ records, metadata, clock, timers, history });
     this.#leases = new LeaseTable({ values: this.#values, records, timers, clock });
     this.transactions = new TransactionTable(shardId);
     const parts = { values: this.#values, sessions: this.#sessions, table: this.transactions };
@@ -126,12 +128,12 @@ export class KvMachine implements StateMachine {
 
   /** An upper bound on the key and value bytes that a flush would write. */
   get unflushedBytes(): number {
-    return this.#values.unflushedBytes + this.#records.bytes;
+    return this.#records.bytes + this.#records.size * WRITE_OVERHEAD_BYTES;
   }
 
-  /** The latest write to this key, if it has not been flushed to the engine yet. */
-  unflushed(key: Uint8Array): UnflushedValue | undefined {
-    return this.#values.unflushed(key);
+  /** The record under an engine key, as of the last applied entry. */
+  read(key: Uint8Array, flushed: RecordReader): Uint8Array | undefined {
+    return this.#records.get(key, flushed);
   }
 
   /** The result of an applied call, if its session is in memory. */
@@ -162,7 +164,7 @@ export class KvMachine implements StateMachine {
       state?.floor ?? this.#sessions.floor,
     );
     this.transactions.load(records);
-    this.#records.clear();
+    this.#records.truncate(0);
     const listed = {
       get: (wanted: Uint8Array) => records.findLast((one) => equalBytes(one.key, wanted))?.value,
     };
@@ -308,11 +310,13 @@ export class KvMachine implements StateMachine {
 
   flush(batch: ApplyBatch): void {
     if (!this.#isDirty) return;
-    this.#values.flush(batch);
     this.#sessions.flush(batch);
     this.transactions.flush(batch);
     this.history.flush(batch);
-    this.#records.flush(batch);
+    for (const write of this.#records.truncate(0)) {
+      if (write.type === 'put') batch.put(write.key, write.value);
+      else batch.delete(write.key);
+    }
     const { lastVersion, size } = this.#values;
     const state = { lastVersion, size, accuracy: size.accuracy, merge: this.merges.state };
     this.#writeState(this.#shardId, state, batch);

@@ -9,17 +9,17 @@ import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../kernel/kv-limits.t
 import type { LeaseId } from '../../../kernel/lease-id.ts';
 import { readRecord } from '../../storage/checksum.ts';
 import { leaseKey } from '../../storage/keys.ts';
+import type { RecordReader, WriteBuffer } from '../../storage/write-buffer.ts';
 import { type Binding, type LeaseCommand, readBindings, writeBindings } from './expiry-commands.ts';
 import type { CommandResult } from './results.ts';
 import type { ShardClock } from './shard-clock.ts';
 import type { LeasedKeys } from './shard-command.ts';
 import type { ShardValues } from './shard-values.ts';
 import type { Timers } from './timers.ts';
-import type { FlushedState, UnflushedRecords } from './unflushed-records.ts';
 
 export interface LeaseTableOptions {
   readonly values: Pick<ShardValues, 'nextVersion'>;
-  readonly records: UnflushedRecords;
+  readonly records: WriteBuffer;
   readonly timers: Timers;
   readonly clock: ShardClock;
 }
@@ -43,7 +43,7 @@ export class LeaseTable {
     this.#options = options;
   }
 
-  apply(command: LeaseCommand, flushed: FlushedState): CommandResult {
+  apply(command: LeaseCommand, flushed: RecordReader): CommandResult {
     if (command.type === 'grant') {
       const id = { name: command.key, version: this.#options.values.nextVersion() };
       return this.#start(id, { ttlMs: command.ttlMs, bindings: [] });
@@ -70,12 +70,12 @@ export class LeaseTable {
     }
   }
 
-  isLive(id: LeaseId, flushed: FlushedState): boolean {
+  isLive(id: LeaseId, flushed: RecordReader): boolean {
     return this.#read(id, flushed)?.isEnded === false;
   }
 
   /** If a live lease cannot take the keys, the result lists its bindings for pruning. */
-  rejectionOf({ lease, keys }: LeasedKeys, flushed: FlushedState): CommandResult | undefined {
+  rejectionOf({ lease, keys }: LeasedKeys, flushed: RecordReader): CommandResult | undefined {
     const state = this.#read(lease, flushed);
     if (state?.isEnded !== false) return undefined;
     const wanted = withKeys(state.bindings, keys, 0);
@@ -84,7 +84,7 @@ export class LeaseTable {
     return fits ? undefined : { type: 'lease-full', bindings: state.bindings };
   }
 
-  bind({ lease, keys }: LeasedKeys, version: number, flushed: FlushedState): void {
+  bind({ lease, keys }: LeasedKeys, version: number, flushed: RecordReader): void {
     const state = this.#read(lease, flushed);
     if (state === undefined) return;
     this.#write(lease, { ...state, bindings: withKeys(state.bindings, keys, version) });
@@ -105,7 +105,7 @@ export class LeaseTable {
     return { type: 'lease-ended', bindings: state.bindings };
   }
 
-  #read(id: LeaseId, flushed: FlushedState): LeaseState | undefined {
+  #read(id: LeaseId, flushed: RecordReader): LeaseState | undefined {
     const key = leaseKey(id);
     const record = this.#options.records.get(key, flushed);
     return record && readLease(key, record);

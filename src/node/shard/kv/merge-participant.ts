@@ -4,13 +4,13 @@
 //   target:  idle ─merge─► unconfirmed ─confirm-merge─► idle
 
 import { equalBytes, rangeContains } from '../../../kernel/bytes.ts';
+import type { RecordReader } from '../../storage/write-buffer.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { History } from './history.ts';
 import type { MergeCommand, MergeSource } from './maintenance-commands.ts';
 import type { SessionTable } from './sessions.ts';
 import type { ShardValues } from './shard-values.ts';
 import type { TransactionTable } from './transaction-table.ts';
-import type { FlushedState } from './unflushed-records.ts';
 
 export interface MergeState {
   readonly phase: 'idle' | 'frozen' | 'unconfirmed';
@@ -56,7 +56,7 @@ export class MergeParticipant {
   }
 
   /** The shard must be frozen. Throws CorruptRecordError. */
-  toSource(flushed: FlushedState): MergeSource {
+  toSource(flushed: RecordReader): MergeSource {
     const { values, sessions, history, meta } = this.#options;
     const { id, start, epoch } = meta();
     return {
@@ -82,7 +82,7 @@ export class MergeParticipant {
   }
 
   /** Call before the range grows. */
-  absorb(source: MergeSource, flushed: FlushedState): void {
+  absorb(source: MergeSource, flushed: RecordReader): void {
     const { values, sessions, history, meta } = this.#options;
     const { start, lastVersion, historyBytesMax, startGeneration } = source;
     if (historyBytesMax > 0) history.keep(historyBytesMax);

@@ -10,9 +10,9 @@ import type { Clock } from '../../../kernel/clock.ts';
 import type { ShardId, Term } from '../../../kernel/ids.ts';
 import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 import { clockKey } from '../../storage/keys.ts';
+import type { RecordReader } from '../../storage/write-buffer.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
 import { COMMAND_VERSION } from './commands.ts';
-import type { FlushedState } from './unflushed-records.ts';
 
 /** Must differ from the kinds of the other commands of a shard. */
 const KIND = 12;
@@ -74,7 +74,7 @@ export class ShardClock {
   }
 
   /** Throws CorruptRecordError. */
-  load(shardId: ShardId, flushed: FlushedState): void {
+  load(shardId: ShardId, flushed: RecordReader): void {
     const key = clockKey(shardId);
     const record = flushed.get(key);
     this.#timestamp = record && readRecord(key, record, (reader: ByteReader) => reader.u64());

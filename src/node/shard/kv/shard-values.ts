@@ -8,13 +8,13 @@ import type {
   Precondition,
 } from '../../../kernel/kv-types.ts';
 import { dataKey, timerKey } from '../../storage/keys.ts';
+import type { WriteBuffer } from '../../storage/write-buffer.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
 import type { History } from './history.ts';
-import { decodeValue, type StoredValue } from './record.ts';
+import { decodeValue, encodeValue, type StoredValue } from './record.ts';
 import type { ShardClock } from './shard-clock.ts';
 import { ShardCounters, type ShardSize } from './shard-counters.ts';
 import type { Timers } from './timers.ts';
-import { type UnflushedValue, UnflushedValues } from './unflushed-values.ts';
 import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The replicated counters of a shard. All parts of a split inherit the version counter. */
@@ -31,6 +31,7 @@ export interface FoundKey {
 }
 
 export interface ShardValuesOptions {
+  readonly records: WriteBuffer;
   readonly metadata: ValueMetadataCache;
   readonly clock: Pick<ShardClock, 'timestamp'>;
   readonly timers: Timers;
@@ -41,8 +42,6 @@ export class ShardValues {
   readonly size = new ShardCounters();
   readonly #metadata: ValueMetadataCache;
   readonly #options: ShardValuesOptions;
-  /** Indexed by user key. */
-  readonly #unflushed = new UnflushedValues();
   #lastVersion = 0;
   #deletedBytes = 0;
 
@@ -68,14 +67,6 @@ export class ShardValues {
     return this.#lastVersion;
   }
 
-  get unflushedBytes(): number {
-    return this.#unflushed.bytes;
-  }
-
-  unflushed(key: Uint8Array): UnflushedValue | undefined {
-    return this.#unflushed.get(key);
-  }
-
   takeDeletedBytes(): number {
     const bytes = this.#deletedBytes;
     this.#deletedBytes = 0;
@@ -85,7 +76,6 @@ export class ShardValues {
   /** Drops everything in memory, because the engine has another state. */
   reset(lastVersion: number): void {
     this.clearCache();
-    this.#unflushed.clear();
     this.#lastVersion = lastVersion;
   }
 
@@ -103,10 +93,7 @@ export class ShardValues {
   }
 
   metadataOf(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
-    const unflushed = this.#unflushed.get(key);
-    if (unflushed === undefined)
-      return this.#metadata.get(key) ?? readMetadata(dataKey(key), batch);
-    return unflushed.stored && metadataOf(unflushed.stored);
+    return this.#metadata.get(key) ?? this.#readMetadata(dataKey(key), batch);
   }
 
   /** Evaluates the preconditions, and writes nothing. */
@@ -125,8 +112,10 @@ export class ShardValues {
   put(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {
     if (current !== undefined) this.size.add(-1, -key.length - current.valueBytes);
     this.size.add(1, key.length + stored.value.length);
-    this.#unflushed.set(key, stored);
-    const { timers, history } = this.#options;
+    const { records, timers, history } = this.#options;
+    const engineKey = dataKey(key);
+    records.put(engineKey, encodeValue(engineKey, stored));
+    this.#metadata.put(key, metadataOf(stored));
     const { version, value, deadline } = stored;
     if (deadline !== undefined) timers.set(timerKey(key), deadline);
     else if (current?.deadline !== undefined) timers.delete(timerKey(key));
@@ -136,9 +125,10 @@ export class ShardValues {
   delete(key: Uint8Array, version: number, current: Omit<ValueMetadata, 'version'>): void {
     const freedBytes = key.length + current.valueBytes;
     this.size.add(-1, -freedBytes);
-    this.#unflushed.set(key, undefined);
     this.#deletedBytes += freedBytes;
-    const { timers, history } = this.#options;
+    const { records, timers, history } = this.#options;
+    records.delete(dataKey(key));
+    this.#metadata.delete(key);
     if (current.deadline !== undefined) timers.delete(timerKey(key));
     if (history.state.isKept) history.add({ type: 'delete', key, value: EMPTY, version });
   }
@@ -151,8 +141,9 @@ export class ShardValues {
     return lease === undefined ? { version, value } : { version, value, isLeased: true };
   }
 
-  flush(batch: ApplyBatch): void {
-    this.#unflushed.flush(batch, this.#metadata);
+  #readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
+    const record = this.#options.records.get(key, batch);
+    return record && metadataOf(decodeValue(key, record));
   }
 
   #write({ write, current }: FoundKey, version: number): void {
@@ -187,9 +178,4 @@ function holds(
     case 'version':
       return current?.version === precondition.version;
   }
-}
-
-function readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
-  const record = batch.get(key);
-  return record && metadataOf(decodeValue(key, record));
 }

@@ -3,7 +3,7 @@
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
-import type { UnflushedRecords } from './unflushed-records.ts';
+import type { WriteBuffer } from '../../storage/write-buffer.ts';
 
 export interface TimerChange {
   /** The engine key of the timer or lease. */
@@ -15,10 +15,10 @@ export interface TimerChange {
 const RECORD_VERSION = 1;
 
 export class Timers {
-  readonly #records: UnflushedRecords;
+  readonly #records: WriteBuffer;
   #changes: TimerChange[] = [];
 
-  constructor(records: UnflushedRecords) {
+  constructor(records: WriteBuffer) {
     this.#records = records;
   }
 
@@ -26,12 +26,12 @@ export class Timers {
   set(key: Uint8Array, deadline: number, rest?: (writer: ByteWriter) => void): void {
     const writer = new ByteWriter().u64(deadline);
     rest?.(writer);
-    this.#records.set(key, checksummedRecord(RECORD_VERSION, key, writer.finish()));
+    this.#records.put(key, checksummedRecord(RECORD_VERSION, key, writer.finish()));
     this.report(key, deadline);
   }
 
   delete(key: Uint8Array): void {
-    this.#records.set(key, undefined);
+    this.#records.delete(key);
     this.report(key, Number.POSITIVE_INFINITY);
   }
 

@@ -2,7 +2,7 @@
 // without the cache every replica would read the full record to get them.
 //
 // All shards of a store share one cache, because their keys are disjoint. Only state machines
-// update it, when they flush. Any other change of state, such as a snapshot, ends by reloading a
+// update it, with each write. Any other change of state, such as a snapshot, ends by reloading a
 // state machine, which clears the cache.
 
 import { TwoGenerationLru } from '../../../collections/two-generation-lru.ts';

@@ -8,7 +8,7 @@
 //   are durable, and no older snapshot is open.
 
 import { assert, must } from '../../../kernel/assert.ts';
-import { EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
+import { compareBytes, EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
 import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { type Clock, yieldToEventLoop } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
@@ -16,6 +16,7 @@ import { CloseGuard } from '../close-guard.ts';
 import type {
   Compaction,
   Engine,
+  EngineEntry,
   EngineSnapshot,
   EngineStats,
   ScanOptions,
@@ -233,12 +234,15 @@ export class BlobEngine implements Engine {
       return { type: 'put', key, value: must(values[at], 'Each pointer must have a value') };
     });
     const batch = new BlobBatch(this.#table, limits.fileBytes);
+    const blobs: EngineEntry[] = [];
     for (const [at, operation] of lastOfEachKey([...moved, ...given]).entries()) {
       if (at > 0 && at % PIECE_OPERATIONS === 0) await yieldToEventLoop(clock);
       this.#release(operation.key);
-      if (this.#isBlob(operation)) batch.addBlob(operation);
+      if (this.#isBlob(operation)) blobs.push(operation);
       else batch.add(operation);
     }
+    // A scan reads values that are adjacent in a file with one call.
+    for (const blob of blobs.sort((a, b) => compareBytes(a.key, b.key))) batch.addBlob(blob);
     for (const key of emptied.flatMap(({ listKeys }) => listKeys))
       batch.add({ type: 'delete', key });
     await batch.appendTo(files);

@@ -34,7 +34,8 @@ import { DELETED, scanMerged } from '../merged-scan.ts';
 import { scanAt } from '../scan-at.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
 import { SnapshotGuard } from '../snapshot-guard.ts';
-import { SortedMap } from '../sorted-map.ts';
+import type { SortedMap } from '../sorted-map.ts';
+import { WriteBuffer } from '../write-buffer.ts';
 import { type LogPosition, putPosition } from './log-position.ts';
 import { isSpaceShort, type Outgrown, type RaftLayers, SEGMENTS_MAX } from './raft-layers.ts';
 import { operationsOf, type Recovered, type RecoveryOptions, recover } from './recovery.ts';
@@ -68,11 +69,9 @@ export class LoggedEngine implements Engine {
   readonly #raft: RaftLayers;
   readonly #timer: Timer;
   /** The state that was written since the last checkpoint began. */
-  #memtable = new SortedMap();
-  /** Bytes written to the memtable, including values that have since been overwritten. */
-  #memtableBytes = 0;
+  #memtable = new WriteBuffer();
   /** The previous memtable, while a checkpoint writes it to the database. */
-  #immutable: SortedMap | undefined;
+  #immutable: WriteBuffer | undefined;
   #checkpoint: Promise<void> | undefined;
   #failure: MatrixError | undefined;
   #position: LogPosition;
@@ -110,7 +109,7 @@ export class LoggedEngine implements Engine {
   get(key: Uint8Array): Uint8Array | undefined {
     this.#guard.requireOpen();
     const inLog = isRaftKey(key) ? this.#raft.get(key) : undefined;
-    const value = inLog ?? this.#memtable.get(key) ?? this.#immutable?.get(key);
+    const value = inLog ?? this.#memtable.find(key) ?? this.#immutable?.find(key);
     if (value === undefined) return this.#database.get(key);
     return value === DELETED ? undefined : Buffer.from(value);
   }
@@ -167,7 +166,7 @@ export class LoggedEngine implements Engine {
     this.#timer.cancel();
     return this.#guard.close(async () => {
       await this.#checkpoint;
-      if (this.#failure === undefined && this.#memtableBytes > 0) await this.#beginCheckpoint();
+      if (this.#failure === undefined && this.#memtable.bytes > 0) await this.#beginCheckpoint();
       await this.#log.close();
       await this.#database.close();
       await this.#options.writeCounter?.close();
@@ -176,14 +175,14 @@ export class LoggedEngine implements Engine {
 
   /** Newest first. */
   #state(): SortedMap[] {
-    return this.#immutable === undefined ? [this.#memtable] : [this.#memtable, this.#immutable];
+    return [this.#memtable, this.#immutable].flatMap((buffer) => buffer?.sorted() ?? []);
   }
 
   async #append(operations: readonly WriteOperation[]): Promise<void> {
     this.#throwIfFailed();
     // Backpressure: when both memtables are full, the writer waits for the checkpoint.
     const { checkpointBytes = CHECKPOINT_BYTES, clock, writeCounter, onLogged } = this.#options;
-    if (this.#memtableBytes > checkpointBytes) await this.#stall(this.#checkpoint);
+    if (this.#memtable.bytes > checkpointBytes) await this.#stall(this.#checkpoint);
     const logged = loggedOperations(operations);
     const loggedBytes = logged.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#stall(this.#checkpoint);
@@ -203,9 +202,9 @@ export class LoggedEngine implements Engine {
       onLogged?.(recordBytes);
     }
     this.#number = number;
-    for (const operation of operations) if (operation.inLog !== true) this.#keep(operation);
+    for (const operation of operations) if (operation.inLog !== true) this.#memtable.add(operation);
     if (this.#checkpoint !== undefined) return;
-    if (this.#memtableBytes > checkpointBytes || this.#mustRelease(SEGMENTS_MAX)) {
+    if (this.#memtable.bytes > checkpointBytes || this.#mustRelease(SEGMENTS_MAX)) {
       void this.#beginCheckpoint();
     }
   }
@@ -245,12 +244,6 @@ export class LoggedEngine implements Engine {
     }
   }
 
-  #keep(operation: WriteOperation): void {
-    const value = operation.type === 'put' ? operation.value : DELETED;
-    this.#memtable.set(operation.key, value);
-    this.#memtableBytes += operation.key.length + value.length;
-  }
-
   /** Fails every write after a failed checkpoint, whose state never reached the database. */
   #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
@@ -258,7 +251,7 @@ export class LoggedEngine implements Engine {
 
   /** An idle store writes no state, but its disk probes still fill the WAL. */
   #isCheckpointDue(): boolean {
-    return this.#memtableBytes > 0 || this.#outgrown() !== undefined;
+    return this.#memtable.bytes > 0 || this.#outgrown() !== undefined;
   }
 
   /** Resolves when the database has all writes made so far. */
@@ -274,8 +267,7 @@ export class LoggedEngine implements Engine {
   #beginCheckpoint(): Promise<void> {
     const immutable = this.#memtable;
     this.#immutable = immutable;
-    this.#memtable = new SortedMap();
-    this.#memtableBytes = 0;
+    this.#memtable = new WriteBuffer();
     const startedAt = this.#options.clock.now();
     this.#checkpoint = this.#writeCheckpoint(immutable).then(
       () => {
@@ -291,13 +283,13 @@ export class LoggedEngine implements Engine {
     return this.#checkpoint;
   }
 
-  async #writeCheckpoint(immutable: SortedMap): Promise<void> {
+  async #writeCheckpoint(immutable: WriteBuffer): Promise<void> {
     const outgrown = this.#outgrown();
     const { last } = this.#log;
     const { from, lost } = this.#position;
     const position = { writes: this.#number, from: outgrown?.next ?? from, last, lost };
     const entries = outgrown === undefined ? [] : operationsOf(outgrown.records);
-    await this.#database.write([...operationsOf(immutable), ...entries, putPosition(position)]);
+    await this.#database.write([...immutable.operations(), ...entries, putPosition(position)]);
     this.#position = position;
     this.#options.writeCounter?.note(position.writes);
     if (outgrown === undefined) return;

@@ -14,7 +14,7 @@ import type { TurnLoop } from '../turn-loop.ts';
 
 export interface LocalMergesOptions extends Pick<StoreContext, 'host' | 'engine'> {
   readonly requests: Pick<Requests, 'access' | 'writes' | 'checked'>;
-  readonly loop: Pick<TurnLoop, 'read'>;
+  readonly loop: Pick<TurnLoop, 'get'>;
   readonly awaitsRestore: boolean;
   /** True while the store takes part in a cluster snapshot. */
   readonly isBackingUp: () => boolean;
@@ -77,8 +77,7 @@ export class LocalMerges {
     const { host, requests, loop } = this.#options;
     const replica = host.userShard(shardId);
     if (replica?.isFrozen !== true || replica.isInstalling) return undefined;
-    const flushed = { get: (key: Uint8Array) => loop.read(key) };
-    return requests.checked(shardId, () => machineOf(replica).merges.toSource(flushed));
+    return requests.checked(shardId, () => machineOf(replica).merges.toSource(loop));
   }
 
   confirm(meta: ShardMeta, deadline: number): Promise<void> {

@@ -45,7 +45,7 @@ import { WriteRequests, type WriteRequestsOptions } from './write-requests.ts';
 export interface RequestsOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'recordCorrupted'>,
     Omit<WriteRequestsOptions, 'access' | 'restores'> {
-  readonly loop: Pick<TurnLoop, 'read'>;
+  readonly loop: Pick<TurnLoop, 'get'>;
   readonly splitter: Pick<Splitter, 'splitAt'>;
   readonly awaitsRestore: boolean;
 }
@@ -157,17 +157,12 @@ export class Requests {
 
   #readValue(replica: Replica, request: ShardGet): GetResult {
     const machine = machineOf(replica);
-    const unflushed = machine.unflushed(request.key);
-    const stored = unflushed === undefined ? this.#readFlushed(request) : unflushed.stored;
-    if (stored === undefined) return { found: false };
+    const key = dataKey(request.key);
+    const record = machine.read(key, this.#options.loop);
+    if (record === undefined) return { found: false };
+    const stored = this.#decode(request.shardId, key, record);
     const found = { found: true, value: stored.value, version: stored.version } as const;
     return hasLifetime(stored) ? { ...found, ...lifetimeOf(stored, machine.clock) } : found;
-  }
-
-  #readFlushed({ shardId, key: userKey }: ShardGet): StoredValue | undefined {
-    const key = dataKey(userKey);
-    const record = this.#options.loop.read(key);
-    return record && this.#decode(shardId, key, record);
   }
 
   /**

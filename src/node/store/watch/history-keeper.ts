@@ -14,7 +14,7 @@ import type { TurnLoop } from '../turn-loop.ts';
 
 export interface HistoryKeeperOptions extends Pick<StoreContext, 'host' | 'clock' | 'failed'> {
   readonly requests: Pick<Requests, 'writes' | 'checked'>;
-  readonly loop: Pick<TurnLoop, 'read'>;
+  readonly loop: Pick<TurnLoop, 'get'>;
   readonly limits: Pick<StoreLimits, 'historyMs'>;
 }
 
@@ -82,11 +82,10 @@ export class HistoryKeeper {
       return requests.writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
     };
     if (isStopping) await propose('stop-history');
-    const flushed = { get: (key: Uint8Array) => loop.read(key) };
     const hasOld = (): boolean =>
       this.#options.host.get(shardId) === replica &&
       replica.isLeader &&
-      history.hasRecordsUpTo(position, flushed);
+      history.hasRecordsUpTo(position, loop);
     while (requests.checked(shardId, hasOld)) await propose('trim-history');
   }
 

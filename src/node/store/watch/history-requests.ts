@@ -29,7 +29,7 @@ import type { HistoryKeeper } from './history-keeper.ts';
 
 export interface HistoryRequestsOptions extends Pick<StoreContext, 'clock'> {
   readonly requests: Pick<Requests, 'access' | 'writes' | 'scan' | 'checked'>;
-  readonly loop: Pick<TurnLoop, 'read'>;
+  readonly loop: Pick<TurnLoop, 'get'>;
   readonly keeper: Pick<HistoryKeeper, 'wasRead'>;
   readonly limits: Pick<StoreLimits, 'historyBytesMax'>;
 }
@@ -148,9 +148,8 @@ export class HistoryRequests {
       return { shard, records: [], position: floor, isLatest: false, originEnd };
     if (!history.covers(after)) throw historyGone(range);
     budget?.check();
-    const flushed = { get: (key: Uint8Array) => loop.read(key) };
     const query = { range, after, upTo, bytesMax, isStrict };
-    const changes = requests.checked(address.shardId, () => history.read(query, flushed));
+    const changes = requests.checked(address.shardId, () => history.read(query, loop));
     budget?.claim(
       changes.records
         .flatMap(({ events }) => events)
