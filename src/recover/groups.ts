@@ -155,7 +155,12 @@ function awaitsSplit(voter: ReplicaDescriptor, context: PlanContext): boolean {
  * The shards that splits in the unapplied log create, when the recovery applies that entire log. If
  * the group can elect a leader, it is not known yet whether those entries will be committed.
  */
-function pendingChildrenOf({ newest, canElect, voters, votersLeft }: Group): readonly Group[] {
+export function pendingChildrenOf({
+  newest,
+  canElect,
+  voters,
+  votersLeft,
+}: Group): readonly Group[] {
   const { report, replica } = newest;
   if (canElect) return [];
   return replica.created.map((meta) => {

@@ -11,7 +11,7 @@ import {
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../kernel/ids.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
-import type { Group } from './groups.ts';
+import { type Group, pendingChildrenOf } from './groups.ts';
 import type { NodeReport } from './node-report.ts';
 import { shareOut } from './shares.ts';
 import type { UnusedNumbers } from './unused-numbers.ts';
@@ -73,7 +73,7 @@ export function planShards(
   const shards = [...groups].filter(({ shardId }) => shardId !== PROPHET_SHARD);
   const shares = shareOut(shards);
   const restarted = shards.filter(({ canElect }) => !canElect);
-  const { salvaged, holes } = salvage(restarted, shares.holes);
+  const { salvaged, holes } = salvage(shards, shares.holes);
   const kept = restarted.map((group) => ({
     group,
     share: shares.byShard.get(group.shardId) ?? [],
@@ -105,22 +105,31 @@ function salvage(
   groups: readonly Group[],
   unclaimed: readonly KeyRange[],
 ): { readonly salvaged: readonly Kept[]; readonly holes: readonly KeyRange[] } {
+  const electable = new Set(
+    groups.filter(({ canElect }) => canElect).map(({ shardId }) => shardId),
+  );
   const older = groups
+    .filter(({ canElect }) => !canElect)
     .flatMap((group) => group.others.map((newest) => ({ ...group, newest })))
-    .filter(({ newest: { replica } }) => replica.created.length === 0 && !replica.absorbed)
+    .filter(({ newest }) => newest.replica.absorbed === undefined)
     .sort((a, b) => (b.newest.replica.lastVersion ?? 0) - (a.newest.replica.lastVersion ?? 0));
   const salvaged: Kept[] = [];
   let holes = unclaimed;
-  for (const group of older) {
+  const take = (group: Group): Kept => {
     const { settled } = group.newest.replica;
     const heldOf = (hole: KeyRange): KeyRange[] =>
       rangesOverlap(hole, settled) ? [intersectRanges(hole, settled)] : [];
     const share = holes.flatMap(heldOf);
-    if (share.length === 0) continue;
-    salvaged.push({ group, share });
     holes = holes
       .flatMap((hole) => cutOut(hole, heldOf(hole)))
       .flatMap(({ isKept, ...range }) => (isKept ? [] : [range]));
+    return { group, share };
+  };
+  for (const parent of older) {
+    // A restart would remove the other replicas of a child that has a quorum.
+    const children = pendingChildrenOf(parent).filter(({ shardId }) => !electable.has(shardId));
+    const family = [parent, ...children].map(take);
+    if (family.some(({ share }) => share.length > 0)) salvaged.push(...family);
   }
   return { salvaged, holes };
 }

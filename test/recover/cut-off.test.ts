@@ -10,6 +10,7 @@ import { NO_FACTS } from '../../src/kernel/membership.ts';
 import { encodeIdent } from '../../src/node/identity/ident.ts';
 import { encodeCommand } from '../../src/node/prophet/state/commands.ts';
 import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
+import { encodeCommand as encodeKvCommand } from '../../src/node/shard/kv/commands.ts';
 import { KvMachine } from '../../src/node/shard/kv/kv-machine.ts';
 import { encodeValue } from '../../src/node/shard/kv/record.ts';
 import { encodeShardCommand } from '../../src/node/shard/kv/shard-command.ts';
@@ -53,24 +54,44 @@ test('what is newer elsewhere is cut out of the survivor that missed a split', a
   });
 });
 
-test('a survivor that missed a split keeps the keys that no other survivor has', async () => {
-  const members = ['21@1', '22@2', '23@3', '24@4'];
-  const rest = shardMeta(20, members, { start: 'g', generation: 3 });
-  const disks = new Map([
-    ['two', await diskOf({ name: 'two', storeId: 2, meta: rest, value: 'new' })],
-    ['one', await diskOf({ name: 'one', storeId: 1, meta: shardMeta(20, members), value: 'old' })],
-  ]);
-  const reports = await Promise.all([...disks.values()].map((engine) => collectReport(engine)));
-  const plan = makePlan(reports, { lost: ['3', '4'], acceptsEmpty: false, now: NOW });
-  for (const engine of disks.values()) await applyPlan(engine, { plan, now: NOW });
-  await restart(disks, plan, async (kv, context) => {
-    const found = await Promise.all(['a', 'g'].map((key) => kv.get(utf8(key), context)));
-    assert.deepEqual(
-      found.map((one) => one.found && view(one.value).toString()),
-      ['old', 'new'],
-    );
+for (const state of ['missed', 'has not applied']) {
+  test(`a survivor that ${state} a split keeps the keys that no other survivor has`, async () => {
+    const members = ['21@1', '22@2', '23@3', '24@4'];
+    const rest = shardMeta(20, members, { start: 'g', generation: 3 });
+    const disks = new Map([
+      ['two', await diskOf({ name: 'two', storeId: 2, meta: rest, value: 'new' })],
+      [
+        'one',
+        await diskOf({ name: 'one', storeId: 1, meta: shardMeta(20, members), value: 'old' }),
+      ],
+    ]);
+    if (state === 'has not applied') await logSplit(disks);
+    const reports = await Promise.all([...disks.values()].map((engine) => collectReport(engine)));
+    const plan = makePlan(reports, { lost: ['3', '4'], acceptsEmpty: false, now: NOW });
+    for (const engine of disks.values()) await applyPlan(engine, { plan, now: NOW });
+    await restart(disks, plan, async (kv, context) => {
+      const found = await Promise.all(['a', 'g'].map((key) => kv.get(utf8(key), context)));
+      assert.deepEqual(
+        found.map((one) => one.found && view(one.value).toString()),
+        ['old', 'new'],
+      );
+    });
   });
-});
+}
+
+/** Appends the split of shard 20 at g to every log. Only a replica from before it can apply it. */
+async function logSplit(disks: ReadonlyMap<string, MemoryEngine>): Promise<void> {
+  const part = { end: utf8('g'), shardId: 30, replicaIds: [31, 32, 33, 34], sizeBytes: 4, keys: 1 };
+  const data = encodeKvCommand({ type: 'split', epoch: shardMeta(20, []).epoch, parts: [part] });
+  for (const engine of disks.values()) {
+    const batch = new OverlayBatch(engine);
+    putEntries(batch, 20, {
+      entries: [{ term: 5, index: 6, kind: 'normal', data }],
+      lastOnDisk: 5,
+    });
+    await engine.write(batch.operations());
+  }
+}
 
 for (const state of ['lags', 'is being deleted']) {
   test(`a merge and the writes after it survive if the local source ${state}`, async () => {
