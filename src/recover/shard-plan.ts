@@ -110,7 +110,8 @@ function salvage(
   );
   const older = groups
     .filter(({ canElect }) => !canElect)
-    .flatMap((group) => group.others.map((newest) => ({ ...group, newest })))
+    // The shard that was split off has no voter left.
+    .flatMap((group) => group.others.map((newest) => ({ ...group, newest, votersLeft: 0 })))
     .filter(({ newest }) => newest.replica.absorbed === undefined)
     .sort((a, b) => (b.newest.replica.lastVersion ?? 0) - (a.newest.replica.lastVersion ?? 0));
   const salvaged: Kept[] = [];

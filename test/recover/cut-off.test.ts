@@ -24,6 +24,7 @@ import { OverlayBatch } from '../../src/node/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
+import { describePlan } from '../../src/recover/describe-plan.ts';
 import { makePlan } from '../../src/recover/plan.ts';
 import { shardMeta } from '../store/hand-made.ts';
 import { restart } from './restarted-cluster.ts';
@@ -52,6 +53,23 @@ test('what is newer elsewhere is cut out of the survivor that missed a split', a
     // Whatever versions the lost writes had, this one is later.
     assert.ok((await kv.put({ key, value: key }, context)).version > plan.firstVersion);
   });
+});
+
+test('the plan warns of lost writes in keys from before a split, whatever quorum the parent has', async () => {
+  const members = ['21@1', '22@2', '23@3'];
+  const rest = shardMeta(20, members, { start: 'g', generation: 3 });
+  const disks = [
+    await diskOf({ name: 'two', storeId: 2, meta: rest, value: 'new' }),
+    await diskOf({ name: 'one', storeId: 1, meta: shardMeta(20, members), value: 'old' }),
+  ];
+  const reports = await Promise.all(disks.map((engine) => collectReport(engine)));
+  const plan = makePlan(reports, {
+    lost: ['3'],
+    acceptsEmpty: false,
+    now: NOW,
+    copyMark: '0123abcd',
+  });
+  assert.match(describePlan(plan), /\(first key\).* one +0 of 3 +possible/);
 });
 
 for (const state of ['missed', 'has not applied']) {
