@@ -2,23 +2,27 @@
 // so that shard would serve what others have left, and their cleanup would later delete its keys.
 
 import { type KeyRange, rangesOverlap } from '../kernel/bytes.ts';
-import { PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
+import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { type ShardMeta, supersedes } from '../node/shard/model/shard-meta.ts';
 import type { StateReader } from '../node/shard/model/state-machine.ts';
 import { stateRangesOf } from '../node/shard/model/state-ranges.ts';
 import { putTombstone, readTombstone } from '../node/shard/shard-records.ts';
 import {
+  dataRange,
   garbageKey,
+  leaseRange,
   metasRange,
   quarantineKey,
   shardIdOfMetaKey,
   shardIdOfStagingKey,
   stagingRange,
   stagingsRange,
+  timerRange,
 } from '../node/storage/keys.ts';
 import {
   NO_KEYS,
   type QuarantinedReplica,
+  quarantinedAs,
   storedReplica,
 } from '../node/store/replicas/quarantine.ts';
 import { fillingOf } from '../node/store/replicas/staging.ts';
@@ -32,8 +36,14 @@ export async function canMerge({ engine }: Draft, merged: ShardMeta): Promise<bo
 }
 
 /** Deletes all other replicas that overlap the shard, with their keys. Writes only to the batch. */
-export async function clearFor(draft: Draft, shard: ShardMeta): Promise<void> {
+export async function clearFor(
+  draft: Draft,
+  shard: ShardMeta,
+  gained: KeyRange = shard,
+): Promise<void> {
   const { engine, batch } = draft;
+  // A replica whose range is unknown may have keys here.
+  await deleteRanges(draft, [dataRange(gained), timerRange(gained), leaseRange(gained)]);
   for (const { meta, replicaId } of await occupantsOf(draftReader(draft), shard)) {
     await deleteRanges(draft, stateRangesOf(meta));
     putTombstone(batch, { meta: { ...meta, ...NO_KEYS }, replicaId });
@@ -53,8 +63,17 @@ async function occupantsOf(reader: StateReader, shard: ShardMeta): Promise<Quara
   return (await reader.list(metasRange()))
     .map(({ key }) => shardIdOfMetaKey(key))
     .filter((id) => id !== PROPHET_SHARD && id !== shard.id && hasKeys(id))
-    .map((id) => storedReplica(reader, id, ''))
+    .flatMap((id) => occupant(reader, id) ?? [])
     .filter(({ meta }) => rangesOverlap(meta, shard));
+}
+
+/** Undefined if no record has its range. The node then deletes only keys that no shard holds. */
+function occupant(reader: StateReader, id: ShardId): QuarantinedReplica | undefined {
+  const stored = storedReplica(reader, id, '');
+  if (stored.replicaId !== NO_ID || reader.get(garbageKey(id)) !== undefined) return stored;
+  const record = reader.get(quarantineKey(id));
+  const known = record && quarantinedAs(reader, quarantineKey(id), record);
+  return known?.replicaId === NO_ID ? undefined : known;
 }
 
 async function deleteRanges(draft: Draft, ranges: readonly KeyRange[]): Promise<void> {

@@ -66,10 +66,11 @@ export async function settle(draft: Draft, record: MetaRecord): Promise<SettledR
     const merged = applier.pendingMerge;
     if (merged === undefined) continue;
     if (!(await canMerge(draft, merged))) break;
-    await clearFor(draft, merged);
+    const gained = absorbedBy(entry);
+    await clearFor(draft, merged, gained);
     applier.admitMerge();
     applier.apply([entry], turn);
-    absorbed.push(absorbedBy(entry));
+    absorbed.push(gained);
   }
   applier.flush(batch);
   return { applier, log, last: log.entries.at(-1) ?? log.truncated, created, absorbed, turn };

@@ -19,7 +19,7 @@ import { replicaOn, type ShardMeta } from '../../src/node/shard/model/shard-meta
 import { putTombstone } from '../../src/node/shard/shard-records.ts';
 import { writeFirstState } from '../../src/node/shard/split-apply.ts';
 import { clientId, putOf, stampOf } from '../../src/node/shard/testing/machine-harness.ts';
-import { dataKey, identKey } from '../../src/node/storage/keys.ts';
+import { dataKey, identKey, metaCopyKey, metaKey } from '../../src/node/storage/keys.ts';
 import { OverlayBatch } from '../../src/node/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
@@ -111,7 +111,7 @@ async function logSplit(disks: ReadonlyMap<string, MemoryEngine>): Promise<void>
   }
 }
 
-for (const state of ['lags', 'is being deleted']) {
+for (const state of ['lags', 'is being deleted', 'has no metadata']) {
   test(`a merge and the writes after it survive if the local source ${state}`, async () => {
     const left = shardMeta(20, ['21@1', '22@3', '23@4'], { end: 'm', generation: 7 });
     const right = shardMeta(30, ['31@1', '32@3', '33@4'], { start: 'm', generation: 2 });
@@ -119,6 +119,8 @@ for (const state of ['lags', 'is being deleted']) {
     const batch = new OverlayBatch(engine);
     writeFirstState(batch, left, 21);
     if (state === 'is being deleted') putTombstone(batch, { meta: left, replicaId: 21 });
+    if (state === 'has no metadata')
+      for (const keyOf of [metaKey, metaCopyKey]) batch.put(keyOf(20), utf8('corrupt'));
     const source = {
       ...{ shardId: 20, start: left.start, generation: 7, startGeneration: 0 },
       ...{ lastVersion: 12, historyBytesMax: 0, sessions: { floor: clientId(0), sessions: [] } },
@@ -145,6 +147,10 @@ for (const state of ['lags', 'is being deleted']) {
       now: NOW,
     });
     await applyPlan(engine, { plan, now: NOW });
+    if (state === 'has no metadata') {
+      // `restart` fails on the error that a quarantine logs.
+      await engine.write([metaKey(20), metaCopyKey(20)].map((key) => ({ type: 'delete', key })));
+    }
     await restart(new Map([['one', engine]]), plan, async (kv, context) => {
       const all = { start: left.start, end: right.end, limit: 9, reverse: false, keysOnly: false };
       const { items } = await kv.scan(all, context);

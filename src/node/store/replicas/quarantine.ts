@@ -164,7 +164,7 @@ function recordOf({ meta, replicaId, reason }: QuarantinedReplica): WriteOperati
 }
 
 /** Decodes a quarantine record. If the record is corrupt, its key still identifies the shard. */
-function quarantinedAs(
+export function quarantinedAs(
   engine: Pick<Engine, 'get'>,
   key: Uint8Array,
   value: Uint8Array,
