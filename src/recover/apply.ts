@@ -4,6 +4,7 @@
 
 import { equalBytes } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
+import { NO_ID } from '../kernel/ids.ts';
 import { startAfterLoss } from '../kernel/incarnation.ts';
 import { versionFloorAt } from '../kernel/version-floor.ts';
 import { encodeIdent, type Ident, readIdent } from '../node/identity/ident.ts';
@@ -14,6 +15,7 @@ import { putTombstone, readMeta } from '../node/shard/shard-records.ts';
 import { writeFirstState } from '../node/shard/split-apply.ts';
 import { identKey, metaKey } from '../node/storage/keys.ts';
 import { OverlayBatch } from '../node/storage/overlay-batch.ts';
+import { storedReplica } from '../node/store/replicas/quarantine.ts';
 import { clearFor } from './clear-range.ts';
 import { describePlan } from './describe-plan.ts';
 import type { Draft } from './draft.ts';
@@ -90,6 +92,9 @@ async function applyRestart(
   work: Work & { readonly restart: Restart },
 ): Promise<void> {
   const { restart, plan, owner } = work;
+  const isUnknown = storedReplica(draft.batch, restart.shardId, '').replicaId === NO_ID;
+  // A tombstone needs the range, so a replica without metadata stays in quarantine.
+  if (isUnknown && restart.node !== owner.name) return;
   const record = readMeta(draft.batch, restart.shardId);
   if (record === undefined || record.state !== 'normal') return;
   if (restart.node === owner.name) {

@@ -162,6 +162,18 @@ for (const state of ['lags', 'is being deleted', 'has no metadata']) {
   });
 }
 
+test('a plan applies to a disk that has lost the metadata of a restarted shard', async () => {
+  const meta = shardMeta(20, ['21@1', '22@2', '23@3']);
+  const one = await diskOf({ name: 'one', storeId: 1, meta, value: 'old' });
+  const two = await diskOf({ name: 'two', storeId: 2, meta, value: 'old' });
+  await two.write(
+    [metaKey(20), metaCopyKey(20)].map((key) => ({ type: 'put', key, value: utf8('corrupt') })),
+  );
+  const reports = [await collectReport(one), await collectReport(two)];
+  const plan = makePlan(reports, { lost: ['3'], acceptsEmpty: false, now: NOW });
+  assert.equal(await applyPlan(two, { plan, now: NOW }), 'applied');
+});
+
 /** A store with one replica and its keys; the first one also has a third of Prophet. */
 async function diskOf(store: {
   readonly name: string;
