@@ -153,7 +153,9 @@ export class Store implements LocalStore {
     const quarantine = new Quarantine(context);
     const garbage = new GarbageCollector({ ...context, quarantine });
     // Bypass the cache, which would hide corruption on disk.
-    const lifecycle = new Lifecycle({ ...context, engine: stored, factory, quarantine, garbage });
+    this.#reclaimer = new SpaceReclaimer({ ...context, space });
+    const parts = { factory, quarantine, garbage, reclaimer: this.#reclaimer };
+    const lifecycle = new Lifecycle({ ...context, ...parts, engine: stored });
     this.#factory = factory;
     this.#quarantine = quarantine;
     this.#garbage = garbage;
@@ -186,7 +188,6 @@ export class Store implements LocalStore {
     const random = options.idRandom ?? options.random;
     const { merges } = this.#leaders;
     this.backups = new StoreParticipant({ ...context, pause, awaitsRestore, random, merges });
-    this.#reclaimer = new SpaceReclaimer({ ...context, space });
     this.#logs = new LogBudget({ ...context, limits, loop });
   }
 

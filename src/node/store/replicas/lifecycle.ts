@@ -28,7 +28,7 @@ import { writeFirstState } from '../../shard/split-apply.ts';
 import { type CorruptRecordError, openRecord } from '../../storage/checksum.ts';
 import { dataRange, metaKey, ownerKeyOf, timerRange } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
-import { DEAD_BYTES_MIN } from '../space/space-reclaimer.ts';
+import type { SpaceReclaimer } from '../space/space-reclaimer.ts';
 import type { FoundCorruption, StoreContext } from '../store-context.ts';
 import { requireAboveFence } from './forgotten-replicas.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
@@ -41,6 +41,7 @@ export interface LifecycleOptions extends StoreContext {
   readonly factory: ReplicaFactory;
   readonly garbage: GarbageCollector;
   readonly quarantine: Quarantine;
+  readonly reclaimer: Pick<SpaceReclaimer, 'emptied'>;
 }
 
 interface Split {
@@ -213,7 +214,7 @@ export class Lifecycle {
 
   /** See `LocalStore.acceptSuccessor`. */
   acceptSuccessor(successor: ShardMeta): void {
-    const { host, quarantine, deleted, failed } = this.#options;
+    const { host, quarantine, reclaimer, failed } = this.#options;
     const corrupt = quarantine.all().map(({ meta }) => meta);
     for (const old of [...host.overlapping(successor), ...corrupt]) {
       const known = supersedes(successor, old) ? this.#provable(old.id) : undefined;
@@ -223,9 +224,9 @@ export class Lifecycle {
       const swept = replica?.isFrozen === true ? { ...old, ...NO_KEYS } : old;
       this.#destroy(known, { proof: old, swept, reason: 'was merged' }).catch(failed);
       // An earlier process may have deleted the keys, and the target's scans must not pay for it.
-      deleted(dataRange(old), DEAD_BYTES_MIN);
+      reclaimer.emptied(dataRange(old));
       if (replica !== undefined && machineOf(replica).clock.isRunning)
-        deleted(timerRange(old), DEAD_BYTES_MIN);
+        reclaimer.emptied(timerRange(old));
     }
   }
 

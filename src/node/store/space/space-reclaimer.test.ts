@@ -131,3 +131,11 @@ test('compactions of mostly deleted ranges take a tenth of the time', async () =
   };
   assert.deepEqual([countAt(999), countAt(1000)], [1, 2]);
 });
+
+test('an emptied range is compacted without any counted delete', () => {
+  const engine = new SlowCompaction();
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
+  reclaimer.emptied(between(1, 2));
+  reclaimer.reclaimDead();
+  assert.equal(engine.ranges.length, 1);
+});

@@ -67,6 +67,12 @@ export class SpaceReclaimer {
     }
   }
 
+  /** Records an empty range that needs a compaction, whatever this process deleted from it. */
+  emptied(range: KeyRange): void {
+    this.#deleted.delete(toHex(range.start));
+    this.#dead.add(range, DEAD_BYTES_MIN);
+  }
+
   /** Compacts one range that is mostly deleted. Call it periodically. */
   reclaimDead(): void {
     const { clock, space } = this.#options;
