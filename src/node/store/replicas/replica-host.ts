@@ -14,6 +14,7 @@ import {
 import { PROPHET_SHARD, type ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
+import { dataRange } from '../../storage/keys.ts';
 import type { LocalRoute } from '../local-store.ts';
 
 /** `opening`: the state is on disk or being written, but the replica is not in memory yet. */
@@ -131,6 +132,13 @@ export class ReplicaHost {
       .slice(from, to)
       .map((replica) => replica.meta)
       .filter((meta) => rangesOverlap(meta, range));
+  }
+
+  /** The size of the shards whose data overlaps this range of engine keys. */
+  liveBytesIn(range: KeyRange): number {
+    return this.ordered()
+      .filter(({ meta }) => rangesOverlap(dataRange(meta), range))
+      .reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
 
   claim(shardId: ShardId, kind: ClaimKind, range: KeyRange): void {

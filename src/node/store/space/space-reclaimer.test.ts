@@ -25,7 +25,7 @@ class SlowCompaction {
   }
 }
 
-const PORTS = { observer: NOOP_OBSERVER, clock: { now: () => 0 } };
+const PORTS = { observer: NOOP_OBSERVER, clock: { now: () => 0 }, host: { liveBytesIn: () => 0 } };
 const rangeOf = (shardId: number): KeyRange => logRange(shardId, 0, Number.MAX_SAFE_INTEGER);
 
 test('a range is compacted once enough of it was deleted, one range at a time', async () => {
@@ -138,4 +138,16 @@ test('an emptied range is compacted without any counted delete', () => {
   reclaimer.emptied(between(1, 2));
   reclaimer.reclaimDead();
   assert.equal(engine.ranges.length, 1);
+});
+
+test('a range that has filled up since it was empty does not widen a compaction', () => {
+  const engine = new SlowCompaction();
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, host: { liveBytesIn: () => 2 ** 36 } });
+  reclaimer.deleted(between(1, 9), 10, 0);
+  reclaimer.deleted(between(3, 4), DEAD_BYTES_MIN, 0);
+  reclaimer.reclaimDead();
+  assert.deepEqual(
+    engine.ranges.map(({ start, end }) => [start[0], end[0]]),
+    [[3, 4]],
+  );
 });

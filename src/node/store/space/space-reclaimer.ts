@@ -15,6 +15,7 @@ export interface SpaceReclaimerOptions {
   readonly engine: Pick<Engine, 'compact'>;
   readonly observer: Observer;
   readonly clock: Pick<Clock, 'now'>;
+  readonly host: { liveBytesIn(range: KeyRange): number };
   /** Without it a sweep assumes that a compaction has the space it needs. */
   readonly space?: Pick<SpaceAccount, 'check'>;
   /** The number of deleted bytes in a range that triggers a compaction. */
@@ -42,7 +43,10 @@ export class SpaceReclaimer {
   /** Keyed by the start of the range, in hexadecimal. */
   readonly #deleted = new Map<string, Deleted>();
   readonly #waiting = new Map<string, KeyRange>();
-  readonly #dead = new DeadRanges();
+  readonly #dead = new DeadRanges({
+    bytesMin: DEAD_BYTES_MIN,
+    hasFilledUp: (range) => this.#options.host.liveBytesIn(range) > WORTH_BYTES,
+  });
   #pausedUntil = Number.NEGATIVE_INFINITY;
   #isSpaceShort = false;
   /** The ranges that `sweep` has yet to compact, in reverse. Undefined before the first sweep. */
@@ -78,7 +82,7 @@ export class SpaceReclaimer {
     const { clock, space } = this.#options;
     const isPaused = clock.now() < this.#pausedUntil && !this.#isSpaceShort;
     if (this.#isRunning || isPaused || space?.check('reclaim') === 'used') return;
-    const range = this.#dead.takeLargest(DEAD_BYTES_MIN);
+    const range = this.#dead.takeLargest();
     if (range !== undefined) this.#compactSoon(toHex(range.start), range);
   }
 
