@@ -51,7 +51,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...compatRoutes(options),
     ...kvRoutes(kv, limits),
     ...batchRoutes(kv, limits),
-    ...scanRoutes(kv),
+    ...scanRoutes(kv, options.clock),
     ...leaseRoutes(kv),
     ...watchRoutes(options),
     ...adminRoutes(admin),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SystemClock } from '../../../kernel/clock.ts';
 import type { TestServer } from '../testing/memory-services.ts';
 import { startTestServer } from '../testing/memory-services.ts';
 
@@ -198,6 +199,22 @@ test('DELETE /v1/range deletes a large range in steps', async () => {
   const second = await deleteRange(server, `prefix=k&continue=${next}`);
   assert.deepEqual(second, { count: 500, dryRun: false });
   assert.deepEqual(await scanAll(server, ''), ['a', 'z']);
+});
+
+test('DELETE /v1/range covers 128 shards, or as many as fit in half of its timeout', async (t) => {
+  const clock = new SystemClock();
+  const server = await startTestServer({ clock });
+  let [now, stepMs] = [Math.ceil(clock.now()), 0];
+  t.mock.method(clock, 'now', () => now);
+  const steps = t.mock.method(server.kv, 'deleteRange', () => {
+    now += stepMs;
+    return Promise.resolve({ count: 1, next: Buffer.from('k') });
+  });
+  assert.ok((await deleteRange(server, 'all=true')).next);
+  assert.equal(steps.mock.callCount(), 128);
+  stepMs = 250;
+  assert.ok((await deleteRange(server, 'all=true&timeout=2000')).next);
+  assert.equal(steps.mock.callCount(), 128 + 4);
 });
 
 test('DELETE /v1/range deletes nothing if the request may be a mistake', async () => {

@@ -5,6 +5,7 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { EMPTY, intersectRanges, isEmptyRange, prefixEnd, view } from '../../../kernel/bytes.ts';
+import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv-types.ts';
 import { RangeDeletion } from '../../../kernel/range-deletion.ts';
@@ -16,8 +17,8 @@ import type { Query } from './query.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
 
-/** A step covers at most one shard, and can take a quarter of a second. */
-const DELETE_STEPS_MAX = 16;
+/** A step covers at most one shard, so a request reaches as far as a scan. */
+const DELETE_STEPS_MAX = 128;
 
 const TOKEN_VERSION = 1;
 
@@ -31,7 +32,7 @@ export interface ScanPosition {
   readonly next: Uint8Array;
 }
 
-export function scanRoutes(kv: KvService): Route[] {
+export function scanRoutes(kv: KvService, clock: Clock): Route[] {
   return [
     {
       method: 'GET',
@@ -64,7 +65,7 @@ export function scanRoutes(kv: KvService): Route[] {
       kind: 'write',
       bodyBytesMax: 0,
       query: ['prefix', 'start', 'end', 'all', 'dryRun', 'continue'],
-      handle: (request) => deleteRange(kv, request),
+      handle: (request) => deleteRange(kv, clock, request),
     },
   ];
 }
@@ -91,6 +92,7 @@ async function count(kv: KvService, { query, context }: RouteRequest): Promise<R
 
 async function deleteRange(
   kv: KvService,
+  clock: Clock,
   { query, context }: RouteRequest,
 ): Promise<RouteResponse> {
   checkDeletedBounds(query);
@@ -98,7 +100,7 @@ async function deleteRange(
   const range = rangeOf(query, false);
   let result: CountResult = { count: 0 };
   if (!isEmptyRange(range)) {
-    result = await (dryRun ? kv.count(range, context) : deleteStep(kv, { range, context }));
+    result = await (dryRun ? kv.count(range, context) : deleteStep(kv, clock, { range, context }));
   }
   return jsonResponse({ count: result.count, dryRun, ...nextToJson(result, false) });
 }
@@ -106,6 +108,7 @@ async function deleteRange(
 /** Deletes a bounded number of keys. The calls check the permissions. */
 async function deleteStep(
   kv: KvService,
+  clock: Clock,
   { range, context }: { readonly range: KeyRange; readonly context: CallContext },
 ): Promise<CountResult> {
   const deletion = new RangeDeletion(range, {
@@ -113,10 +116,12 @@ async function deleteStep(
     scan: (request) => kv.scan(request, context),
     batch: (writes) => kv.batch(writes, context),
   });
+  // A step can take a quarter of a second, and a timeout would lose the count.
+  const untilMs = (clock.now() + context.deadline) / 2;
   let steps = 0;
   await deletion.run(() => {
     steps += 1;
-    return deletion.count >= SCAN_LIMIT_MAX || steps >= DELETE_STEPS_MAX;
+    return deletion.count >= SCAN_LIMIT_MAX || steps >= DELETE_STEPS_MAX || clock.now() >= untilMs;
   });
   const { count, rest } = deletion;
   return rest === undefined ? { count } : { count, next: rest.start };
