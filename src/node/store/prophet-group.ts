@@ -65,6 +65,10 @@ export class ProphetGroup implements ReplicatedGroup {
     this.#store.enqueue(replica);
   }
 
+  hasPendingChange(): boolean {
+    return this.#store.replica(PROPHET_SHARD)?.status().pendingConf === true;
+  }
+
   /** Returns false if the step is currently unsafe or impossible. */
   takeStep({ type, replicaId }: GroupStep): boolean {
     const replica = this.#store.replica(PROPHET_SHARD);

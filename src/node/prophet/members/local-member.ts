@@ -7,6 +7,8 @@ import type { MemberHealth, MemberStep } from '../protocol.ts';
 export interface MemberGroup extends ReplicatedGroup {
   /** The current Raft configuration if this member is the leader, and otherwise empty. */
   members(): readonly MemberHealth[];
+  /** True while the leader's log may hold a configuration change that `members` lacks. */
+  hasPendingChange(): boolean;
   /** False if the step is unsafe or impossible now. */
   takeStep(step: MemberStep): boolean;
 }

@@ -107,7 +107,7 @@ export function withoutRemoved({ members, replicas }: GroupView): readonly Membe
 /** The steps that move the Raft configuration towards the membership, most urgent first. */
 export function nextSteps(view: GroupView): readonly MemberStep[] {
   const leavingFirst = view.members.toSorted((a, b) => Number(b.isLeaving) - Number(a.isLeaving));
-  // A member can be unlisted while the step that adds it as a learner is still in the log.
+  // A leader of an older release can unlist a member whose addition is still in the log.
   const unlisted = view.replicas
     .filter(({ replicaId }) => !view.members.some((member) => member.replicaId === replicaId))
     .map(({ replicaId }): MemberStep => ({ type: 'remove', replicaId }));

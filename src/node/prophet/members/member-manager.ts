@@ -80,7 +80,8 @@ export class MemberManager {
     const deadline = this.#options.clock.now() + LIMITS.proposalMs;
     if (this.upgrade.isDue) this.#inBackground('upgrade', () => this.upgrade.raise(deadline));
     if (machine.state.membership === undefined || view.replicas.length === 0) return;
-    const listed = withoutRemoved(view);
+    // An unlisted member deletes its replica, so no entry that adds it may be left to apply.
+    const listed = group.hasPendingChange() ? view.members : withoutRemoved(view);
     if (listed !== view.members) this.#inBackground('unlist', () => this.#put(listed, deadline));
     const step = nextSteps(view).find((candidate) => group.takeStep(candidate));
     if (step !== undefined) observer.log.info({ ...step }, "Changing Prophet's Raft group");

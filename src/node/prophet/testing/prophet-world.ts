@@ -107,6 +107,10 @@ class LoneGroup implements MemberGroup {
     });
   }
 
+  hasPendingChange(): boolean {
+    return false;
+  }
+
   takeStep(): boolean {
     return false;
   }
