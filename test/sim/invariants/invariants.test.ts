@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { beforeEach, describe, test } from 'node:test';
-import { utf8 } from '../../../src/kernel/bytes.ts';
+import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
 import type { Entry } from '../../../src/node/raft/messages.ts';
+import { encodeMaintenanceCommand } from '../../../src/node/shard/kv/maintenance-commands.ts';
 import { encodeValue } from '../../../src/node/shard/kv/record.ts';
 import { putEntries } from '../../../src/node/shard/log-store.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
@@ -267,6 +268,58 @@ describe('what is watched after every write', () => {
     write('one', apply(6, { key: 'a', version: 1 }));
     write('one', append(7, 'a'));
     refuses(() => write('one', apply(7, { key: 'a', version: 2 })), /as version 2, which was 1/);
+  });
+});
+
+describe('the removal of a replica whose shard merges', () => {
+  const source = shardMeta(2, ['20@1', '21@2', '22@3'], { end: 'm', generation: 2 });
+  const target = { ...META, start: source.end, epoch: source.epoch };
+  const data = encodeMaintenanceCommand({
+    ...{ type: 'merge', generation: 2, key: source.end },
+    source: {
+      ...{ shardId: 2, start: EMPTY, generation: 2, startGeneration: 0, lastVersion: 0 },
+      ...{ historyBytesMax: 0, sessions: { floor: new Uint8Array(16), sessions: [] } },
+    },
+  });
+  const entries = [{ term: TERM, index: 6, kind: 'normal', data }] as const;
+  const appendMerge: Change = (batch) => putEntries(batch, 1, { entries, lastOnDisk: 5 });
+  const remove = (name = 'three', replicaId = 22): void =>
+    write(name, (batch) => putTombstone(batch, { meta: source, replicaId }));
+
+  beforeEach(() => {
+    for (const [at, name] of MACHINES.entries()) {
+      write(name, (batch) => {
+        writeFirstState(batch, source, 20 + at);
+        writeFirstState(batch, target, 10 + at);
+      });
+    }
+    write('one', appendMerge);
+  });
+
+  test('is rejected while only a minority has the merge', () => {
+    refuses(remove, /still a member/);
+  });
+
+  test('is rejected if a majority has another entry at that index', () => {
+    for (const name of ['two', 'three']) write(name, append(6, 'a'));
+    refuses(remove, /still a member/);
+  });
+
+  test('is rejected if the merge was applied without effect', () => {
+    write('two', appendMerge);
+    write('two', apply(6));
+    refuses(remove, /still a member/);
+  });
+
+  test('is accepted once a majority has the merge, and after it is applied', () => {
+    write('two', appendMerge);
+    remove('one', 20);
+    write('one', (batch) => {
+      const meta = { ...META, epoch: { ...META.epoch, generation: 3 } };
+      putMeta(batch, { state: 'normal', meta, replicaId: 10, minReplicaId: 10 });
+      apply(6)(batch);
+    });
+    remove();
   });
 });
 

@@ -36,7 +36,7 @@ export class Invariants {
   readonly #commitTerms = new CommitTerms();
   readonly #states = new AppliedStates();
   readonly #coverage = new Coverage();
-  readonly #removals = new Removals();
+  readonly #removals = new Removals(this.#logs);
   readonly #effects = new SingleEffects();
   readonly #outcomes = new TransactionOutcomes();
 

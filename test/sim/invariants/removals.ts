@@ -1,24 +1,27 @@
 // A replica is removed only with proof (lesson 9): some disk holds a member list that is newer than
-// the replica's own and no longer includes it, or some log holds the merge of its shard. Its
+// the replica's own and no longer includes it, or the merge of its shard is committed. Its
 // tombstone prevents the id from returning.
 
 import { describeBytes, isEmptyRange, rangeContains } from '../../../src/kernel/bytes.ts';
 import type { ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
-import {
-  decodeMaintenanceCommand,
-  maintenanceTypeOf,
-} from '../../../src/node/shard/kv/maintenance-commands.ts';
 import { replicaById, type ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
-import { dataOf, type WriteSeen } from './stored-machine.ts';
+import { Merges } from './merges.ts';
+import type { ReplicatedLogs } from './replicated-logs.ts';
+import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
 export class Removals {
   /** The newest member list on any disk, by shard. */
   readonly #newest = new Map<ShardId, ShardMeta>();
-  readonly #merged = new Set<ShardId>();
+  readonly #merges: Merges;
 
-  written({ machine, before, entries }: WriteSeen): void {
-    for (const entry of entries) this.#noteMerge(dataOf(entry));
+  constructor(logs: ReplicatedLogs) {
+    this.#merges = new Merges(logs);
+  }
+
+  written(seen: WriteSeen): void {
+    const { machine, before } = seen;
+    this.#merges.written(seen);
     for (const [shardId, old] of before) {
       const now = machine.shards.get(shardId)?.meta;
       if (now === old.meta) continue;
@@ -34,15 +37,11 @@ export class Removals {
         violated(`${machine.name} lets replica ${now.replicaId} of shard ${shardId} come back`);
       }
       if (old.meta === undefined || old.meta.state === 'tombstone') continue;
-      if (!this.#merged.has(shardId)) this.#check(shardId, old.meta.replicaId, machine.name);
-      else if (isEmptyRange(now.meta)) checkEmpty(machine, old.meta.meta);
+      if (!this.#merges.isCommitted(shardId))
+        this.#check(shardId, old.meta.replicaId, machine.name);
+      if (this.#merges.isProposed(shardId) && isEmptyRange(now.meta))
+        checkEmpty(machine, old.meta.meta);
     }
-  }
-
-  #noteMerge(data: Uint8Array): void {
-    if (maintenanceTypeOf(data) !== 'merge') return;
-    const command = decodeMaintenanceCommand(data);
-    if (command.type === 'merge') this.#merged.add(command.source.shardId);
   }
 
   #remember(meta: ShardMeta): void {

@@ -5,7 +5,7 @@
 import type { LogIndex, ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import { FIRST_ENTRY } from '../../../src/node/shard/split.ts';
-import type { Seal, StoredShard, WriteSeen } from './stored-machine.ts';
+import type { Seal, StoredEntrySeen, StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
 /** A leader's claim that all entries up to `commit` are committed. */
@@ -73,6 +73,17 @@ export class ReplicatedLogs {
       `Replica ${leader} of shard ${shardId} calls entry ${commit} committed, which is on no ` +
         `majority of disks: ${describeVoters(logs, logs.voters.get(confVersion) ?? [], commit)}`,
     );
+  }
+
+  /** Whether a majority of the voters holds the entry, and no disk has applied its index yet. */
+  awaitsApply({ shardId, index, seal }: StoredEntrySeen): boolean {
+    const logs = this.#logs(shardId);
+    if (Math.max(...logs.appliedMax.values()) >= index) return false;
+    const newest = Math.max(...logs.voters.keys());
+    return [...logs.voters].some(([version, voters]) => {
+      const holders = voters.filter((voter) => sealsAt(logs, voter, index).has(seal));
+      return version > newest - CONFS_BACK && holders.length > voters.length / 2;
+    });
   }
 
   #logs(shardId: ShardId): ShardLogs {

@@ -36,6 +36,8 @@ export interface StoredValueSeen {
 
 export interface StoredEntrySeen {
   readonly shardId: ShardId;
+  readonly index: LogIndex;
+  readonly seal: Seal;
   readonly record: Uint8Array;
 }
 
@@ -120,7 +122,8 @@ export class StoredMachine {
             const seal = shard.log.get(named.index);
             if (seal !== undefined) before.get(named.shardId)?.cut.set(named.index, seal);
           }
-          if (named.type === 'log' && record) entries.push({ shardId: named.shardId, record });
+          if (named.type === 'log' && record)
+            entries.push({ ...named, record, seal: sealOf(key, record) });
           changeShard(shard, named, { key, record });
         }
       }
@@ -174,6 +177,6 @@ function sealOf(key: Uint8Array, record: Uint8Array): Seal {
 }
 
 /** In a log record, the data follows the checksum, the version, the term and the kind. */
-export function dataOf({ record }: StoredEntrySeen): Uint8Array {
+export function dataOf({ record }: Pick<StoredEntrySeen, 'record'>): Uint8Array {
   return record.subarray(4 + 1 + 8 + 1);
 }

@@ -36,7 +36,7 @@ export class TransactionOutcomes {
   written({ machine, before, entries }: WriteSeen): void {
     for (const { shardId, record } of entries) {
       if (shardId === PROPHET_SHARD) continue;
-      for (const bytes of commandsOf({ data: dataOf({ shardId, record }) })) {
+      for (const bytes of commandsOf({ data: dataOf({ record }) })) {
         const command = readTimestamped(bytes)?.command ?? bytes;
         if (!isTransactionCommand(command)) continue;
         const decoded = decodeTransactionCommand(command);
