@@ -145,6 +145,42 @@ for (const ahead of ['b', 'c']) {
   });
 }
 
+for (const isSplitAgain of [false, true]) {
+  const fate = isSplitAgain ? 'has merged, and a new shard has its end' : 'has merged';
+  test(`a token from before a split is rejected if the origin ${fate}`, async () => {
+    const { cluster, call, put, split, starts } = await start({
+      replicaLimits: { historyMs: 10_000 },
+    });
+    const poll = (end: string, token?: string, name?: string) =>
+      call(
+        (kv, context) =>
+          kv.watch({ ...range('b', end), initial: false, token, waitMs: 1000 }, context),
+        name,
+      );
+    // This watch makes the target's history cover the old position, without the missed change.
+    let { token } = await poll('');
+    await put('b', 'seen');
+    const old = await poll('bm', undefined, 'n1');
+    await put('b', 'missed');
+    await split('bm');
+    const { events } = await poll('bm', old.token, 'n2');
+    assert.deepEqual(
+      events.map(({ value }) => textOf(value)),
+      ['missed'],
+    );
+    for (let second = 0; second < 20 && (await starts()).includes('c'); second += 1) {
+      ({ token } = await poll('', token));
+    }
+    assert.deepEqual(await starts(), ['', 'b', 'bm']);
+    await cluster.run(1500); // The target confirms the merge.
+    if (isSplitAgain) await split('c');
+    // The position of the wrong origin must also be valid in the shard of b.
+    await put('b', 'later');
+    // This node has no feed that could still hold the change.
+    await assert.rejects(poll('bm', old.token, 'n3'), { code: 'HISTORY_GONE' });
+  });
+}
+
 test('counting whole shards and scanning empty ones reads no data', async (t) => {
   const { cluster, call, remove, split, fill, count } = await start({ mergeAfterMs: 0 });
   await fill('c', 2);
