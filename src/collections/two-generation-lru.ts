@@ -66,7 +66,8 @@ const FIRST_BYTES = 1024;
 const HEAD_BYTES = 8;
 /** A key takes one of this many consecutive slots, or evicts another key. This bounds a lookup. */
 const WAYS = 8;
-const BYTES_PER_SLOT = 32;
+/** Half of the slots stay free even with small entries, so that evictions are rare. */
+const BYTES_PER_SLOT = 16;
 const NONE = -1;
 
 class Generation {
