@@ -17,6 +17,8 @@ import type { SortedMap } from './sorted-map.ts';
 /** The tombstone marker. It is compared by identity, so an empty value is not mistaken for it. */
 export const DELETED = new Uint8Array(0);
 
+const EXTRA_ENTRIES_MAX = 1024;
+
 export interface Overlay {
   /** The first layer that has a key wins. They must not change while they are read. */
   readonly layers: readonly SortedMap[];
@@ -26,7 +28,7 @@ export interface Overlay {
 
 export interface MergeSources {
   /** The first page of a range in the database. */
-  base(range: KeyRange): Promise<ScanPage>;
+  base(wanted: KeyRange & Pick<ScanOptions, 'limit'>): Promise<ScanPage>;
   /** Called after `base`, with the range that its page covers. */
   overlay(range: KeyRange): Overlay | Promise<Overlay>;
   /** Internal records, which the scan omits. */
@@ -38,15 +40,16 @@ export async function scanMerged(options: ScanOptions, sources: MergeSources): P
   let range: KeyRange = { start: options.start, end: options.end };
   const isHiddenInRange = rangesOverlap(range, sources.hidden);
   const page = new PageBuilder(options);
-  for (;;) {
-    const base = await sources.base(range);
+  // The layers may hide long runs of entries, such as the consumed head of a queue.
+  for (let extra = 0; ; extra = Math.min(4 * extra + 4, EXTRA_ENTRIES_MAX)) {
+    const base = await sources.base({ ...range, limit: page.capacityLeft + extra });
     const baseLast = base.hasMore ? base.entries.at(-1)?.key : undefined;
     const { layers, last = baseLast } = await sources.overlay(upTo(baseLast, range, reverse));
     // Keys past the end of either source belong to the next iteration.
     const covered = upTo(last, range, reverse);
     const changed = layers.filter((layer) => hasAny(layer, covered));
     // Fast path: most ranges have no recent writes.
-    if (changed.length === 0 && !isHiddenInRange && page.isEmpty) return base;
+    if (changed.length === 0 && !isHiddenInRange && extra === 0) return base;
     for (const entry of merge(base.entries, changed, { range: covered, reverse })) {
       if (last !== baseLast && !rangeContains(covered, entry.key)) break;
       if (isHiddenInRange && rangeContains(sources.hidden, entry.key)) continue;
