@@ -268,3 +268,20 @@ test('oversized files that an earlier process left are removed, also the newest'
   assert.deepEqual(engine.get(logKey(SHARD, 8)), entryOf(8, 20 * SEGMENT_BYTES).value);
   await engine.close();
 });
+
+test('many small writes start a checkpoint before their size would', async (t) => {
+  const random = new SeededRandom(1);
+  const database = new MemoryEngine();
+  const engine = await LoggedEngine.open({
+    ...{ name: 'test', files: new PowerlessFiles(random), random, database },
+    clock: new HandClock(),
+    onLoss: async (reason) => assert.fail(reason),
+  });
+  const checkpoints = t.mock.method(database, 'write').mock;
+  const deletes = new Array(20_000).fill({ type: 'delete', key: dataKey(Buffer.of(1)) });
+  await engine.write(deletes, 'log');
+  assert.equal(checkpoints.callCount(), 0);
+  await engine.write(deletes, 'log');
+  assert.equal(checkpoints.callCount(), 1);
+  await engine.close();
+});

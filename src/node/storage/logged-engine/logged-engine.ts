@@ -55,6 +55,8 @@ export interface LoggedEngineOptions extends RecoveryOptions {
 
 const MIB = 1024 * 1024;
 const CHECKPOINT_BYTES = 4 * MIB;
+/** Bounds the synchronous step in which a scan or checkpoint indexes a memtable of small writes. */
+const CHECKPOINT_WRITES = 32_768;
 const CHECKPOINT_MS = 1_000;
 /** The size limit of the WAL in segments. The margin gives a checkpoint time to release some. */
 const LOG_SEGMENTS_MAX = SEGMENTS_MAX + 4;
@@ -181,8 +183,8 @@ export class LoggedEngine implements Engine {
   async #append(operations: readonly WriteOperation[]): Promise<void> {
     this.#throwIfFailed();
     // Backpressure: when both memtables are full, the writer waits for the checkpoint.
-    const { checkpointBytes = CHECKPOINT_BYTES, clock, writeCounter, onLogged } = this.#options;
-    if (this.#memtable.bytes > checkpointBytes) await this.#stall(this.#checkpoint);
+    const { clock, writeCounter, onLogged } = this.#options;
+    if (this.#isMemtableFull()) await this.#stall(this.#checkpoint);
     const logged = loggedOperations(operations);
     const loggedBytes = logged.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#stall(this.#checkpoint);
@@ -204,9 +206,14 @@ export class LoggedEngine implements Engine {
     this.#number = number;
     for (const operation of operations) if (operation.inLog !== true) this.#memtable.add(operation);
     if (this.#checkpoint !== undefined) return;
-    if (this.#memtable.bytes > checkpointBytes || this.#mustRelease(SEGMENTS_MAX)) {
+    if (this.#isMemtableFull() || this.#mustRelease(SEGMENTS_MAX)) {
       void this.#beginCheckpoint();
     }
+  }
+
+  #isMemtableFull(): boolean {
+    const { checkpointBytes = CHECKPOINT_BYTES } = this.#options;
+    return this.#memtable.bytes > checkpointBytes || this.#memtable.size > CHECKPOINT_WRITES;
   }
 
   async #stall(checkpoint: Promise<void> | undefined): Promise<void> {
