@@ -29,8 +29,10 @@ export interface QueueStage {
   readonly diskBytes: number;
   /** The part of the disk size that the write-ahead log takes. It has a fixed limit. */
   readonly walBytes: number;
-  /** The median time to find the oldest key. */
+  /** The median time to find the same oldest key again, which the scan cache serves. */
   readonly headMs: number;
+  /** The median time to find it after each batch of deletes in the last pass, as a consumer does. */
+  readonly consumerMs: number;
   readonly countMs: number;
 }
 
@@ -59,8 +61,9 @@ export async function measureQueue(
     const stages: QueueStage[] = [];
     for (let pass = 0; pass <= passes; pass += 1) {
       if (pass > 0) progress.step(`pass ${pass}`);
-      await queue.pass(stop);
-      for (const idleMs of pass % passes === 0 ? [0, IDLE_MS] : []) {
+      const isMeasured = pass === 1 || pass === passes;
+      await queue.pass(stop, isMeasured);
+      for (const idleMs of isMeasured ? [0, IDLE_MS] : []) {
         await sleep(idleMs, undefined, { signal: stop });
         stages.push({ passes: pass, idleMs, ...(await sizesOf(nodes)), ...(await queue.time()) });
       }
@@ -77,6 +80,7 @@ class Queue {
   readonly #kv: Client;
   readonly #length: number;
   #tail = 0;
+  #consumerMs: number[] = [];
 
   constructor(kv: Client, length: number) {
     this.#kv = kv;
@@ -84,7 +88,8 @@ class Queue {
   }
 
   /** Appends as many keys as the queue holds, and deletes the ones that they push out. */
-  async pass(stop: AbortSignal): Promise<void> {
+  async pass(stop: AbortSignal, isMeasured: boolean): Promise<void> {
+    this.#consumerMs = [];
     for (const end = this.#tail + this.#length; this.#tail < end; this.#tail += BATCH_KEYS) {
       stop.throwIfAborted();
       const values = randomBytes(BATCH_KEYS * VALUE_BYTES);
@@ -98,20 +103,27 @@ class Queue {
       const head = this.#tail - this.#length;
       const deletes = keysFrom(head).map((key) => ({ type: 'delete', key }) as const);
       await Promise.all([this.#kv.batch(puts), head >= 0 && this.#kv.batch(deletes)]);
+      if (isMeasured) this.#consumerMs.push(await this.#timeHead(head + BATCH_KEYS));
     }
   }
 
-  async time(): Promise<Pick<QueueStage, 'headMs' | 'countMs'>> {
-    const [oldest] = keysFrom(this.#tail - this.#length);
-    const headMs = await medianMs(async () => {
-      const found: string[] = [];
-      for await (const { key } of this.#kv.scan({ prefix: PREFIX, limit: 1 }))
-        found.push(Buffer.from(key).toString());
-      assert.deepEqual(found, [oldest]);
-    });
+  async time(): Promise<Pick<QueueStage, 'headMs' | 'consumerMs' | 'countMs'>> {
+    const times: number[] = [];
+    while (times.length < READS) times.push(await this.#timeHead(this.#tail - this.#length));
     const startedAt = performance.now();
     assert.equal(await this.#kv.count({ prefix: PREFIX }), this.#length);
-    return { headMs, countMs: performance.now() - startedAt };
+    const countMs = performance.now() - startedAt;
+    return { headMs: median(times), consumerMs: median(this.#consumerMs), countMs };
+  }
+
+  async #timeHead(expected: number): Promise<number> {
+    const startedAt = performance.now();
+    const found: string[] = [];
+    for await (const { key } of this.#kv.scan({ prefix: PREFIX, limit: 1 }))
+      found.push(Buffer.from(key).toString());
+    const ms = performance.now() - startedAt;
+    assert.deepEqual(found, keysFrom(expected).slice(0, 1));
+    return ms;
   }
 }
 
@@ -120,16 +132,6 @@ function keysFrom(first: number): readonly string[] {
     { length: BATCH_KEYS },
     (_, at) => PREFIX + String(first + at).padStart(12, '0'),
   );
-}
-
-async function medianMs(read: () => Promise<void>): Promise<number> {
-  const times: number[] = [];
-  while (times.length < READS) {
-    const startedAt = performance.now();
-    await read();
-    times.push(performance.now() - startedAt);
-  }
-  return median(times);
 }
 
 async function sizesOf(
