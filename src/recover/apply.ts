@@ -92,13 +92,14 @@ async function applyRestart(
   work: Work & { readonly restart: Restart },
 ): Promise<void> {
   const { restart, plan, owner } = work;
+  if (restart.isLocal && restart.node !== owner.name) return;
   const isUnknown = storedReplica(draft.batch, restart.shardId, '').replicaId === NO_ID;
   // A tombstone needs the range, so a replica without metadata stays in quarantine.
   if (isUnknown && restart.node !== owner.name) return;
   const record = readMeta(draft.batch, restart.shardId);
   if (record === undefined || record.state !== 'normal') return;
   if (restart.node === owner.name) {
-    await restartGroup(draft, record, { ...plan, parts: restart.parts });
+    await restartGroup(draft, record, { ...plan, ...restart });
   } else if (
     !plan.restarts.some((own) => own.shardId === restart.shardId && own.node === owner.name)
   ) {

@@ -32,10 +32,11 @@ export async function restartGroup(
   record: MetaRecord,
   {
     parts,
+    isLocal,
     epoch,
     firstVersion,
     restoredFrom,
-  }: Pick<Restart, 'parts'> & Pick<Plan, 'epoch' | 'firstVersion' | 'restoredFrom'>,
+  }: Pick<Restart, 'parts' | 'isLocal'> & Pick<Plan, 'epoch' | 'firstVersion' | 'restoredFrom'>,
 ): Promise<void> {
   const settled = await settle(draft, record);
   const { applier, last } = settled;
@@ -65,7 +66,9 @@ export async function restartGroup(
   }
   applier.machine.machine.flush(draft.batch);
   elect(draft, settled, { replicaId, meta: applier.meta });
-  if (parts.at(-1)?.isKept === false) putTombstone(draft.batch, { replicaId, meta: applier.meta });
+  // With the plan's epoch, the tombstone would prove to a live group that its members were removed.
+  const meta = isLocal ? { ...record.meta, start: applier.meta.start } : applier.meta;
+  if (parts.at(-1)?.isKept === false) putTombstone(draft.batch, { replicaId, meta });
 }
 
 /**

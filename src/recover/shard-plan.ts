@@ -38,6 +38,8 @@ export interface Restart {
   readonly votersLeft: number;
   /** The replica's log has a merge that it has not applied. */
   readonly hasMerge?: true;
+  /** The shard has a quorum on other nodes, whose replicas stay. The last part is never kept. */
+  readonly isLocal?: true;
 }
 
 export interface Part extends KeyRange {
@@ -55,6 +57,7 @@ export interface EmptyShard extends KeyRange {
 interface Kept {
   readonly group: Group;
   readonly share: readonly KeyRange[];
+  readonly isLocal?: boolean;
 }
 
 interface PlanContext {
@@ -74,16 +77,18 @@ export function planShards(
   const shares = shareOut(shards);
   const restarted = shards.filter(({ canElect }) => !canElect);
   const { salvaged, holes } = salvage(shards, shares.holes);
-  const kept = restarted.map((group) => ({
-    group,
-    share: shares.byShard.get(group.shardId) ?? [],
-  }));
+  const kept = restarted.map(
+    (group): Kept => ({
+      group,
+      share: shares.byShard.get(group.shardId) ?? [],
+    }),
+  );
   const living = shards.filter(({ canElect }) => canElect).map(({ applied }) => applied);
   const untouched = living.length;
   const restarts: Restart[] = [];
-  for (const { group, share } of [...kept, ...salvaged]) {
+  for (const { group, share, isLocal } of [...kept, ...salvaged]) {
     const restart = restartOf(group, { share, context });
-    restarts.push(restart);
+    restarts.push(isLocal ? { ...restart, isLocal } : restart);
     const { report, replica } = group.newest;
     for (const part of restart.parts) {
       const replicaId = part.shardId === group.shardId ? replica.replicaId : firstReplicaOf(part);
@@ -124,12 +129,12 @@ function salvage(
     holes = holes
       .flatMap((hole) => cutOut(hole, heldOf(hole)))
       .flatMap(({ isKept, ...range }) => (isKept ? [] : [range]));
-    return { group, share };
+    return { group, share, isLocal: electable.has(group.shardId) };
   };
   for (const parent of older) {
-    // A restart would remove the other replicas of a child that has a quorum.
-    const children = pendingChildrenOf(parent).filter(({ shardId }) => !electable.has(shardId));
-    const family = [parent, ...children].map(take);
+    const family = [parent, ...pendingChildrenOf(parent)]
+      .map(take)
+      .filter(({ share, isLocal }) => share.length > 0 || !isLocal);
     if (family.some(({ share }) => share.length > 0)) salvaged.push(...family);
   }
   return { salvaged, holes };

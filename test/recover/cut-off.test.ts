@@ -16,7 +16,7 @@ import { encodeValue } from '../../src/node/shard/kv/record.ts';
 import { encodeShardCommand } from '../../src/node/shard/kv/shard-command.ts';
 import { putEntries } from '../../src/node/shard/log-store.ts';
 import { replicaOn, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { putTombstone } from '../../src/node/shard/shard-records.ts';
+import { putTombstone, readMeta } from '../../src/node/shard/shard-records.ts';
 import { writeFirstState } from '../../src/node/shard/split-apply.ts';
 import { clientId, putOf, stampOf } from '../../src/node/shard/testing/machine-harness.ts';
 import { dataKey, identKey, metaCopyKey, metaKey } from '../../src/node/storage/keys.ts';
@@ -93,6 +93,40 @@ for (const state of ['missed', 'has not applied']) {
         found.map((one) => one.found && view(one.value).toString()),
         ['old', 'new'],
       );
+    });
+  });
+}
+
+for (const survivor of ['an older']) {
+  test(`${survivor} survivor keeps the keys that a child with a quorum has split off`, async () => {
+    const members = ['21@1', '22@2', '23@3', '24@4'];
+    const rest = shardMeta(20, members, { start: 'g', generation: 3 });
+    const child = shardMeta(30, ['35@5'], { start: 'c', end: 'g', generation: 4, confVersion: 6 });
+    const one = await diskOf({
+      name: 'one',
+      storeId: 1,
+      meta: shardMeta(20, members),
+      value: 'old',
+    });
+    const two = await diskOf({ name: 'two', storeId: 2, meta: rest, value: 'new' });
+    const five = await diskOf({ name: 'five', storeId: 5, meta: child, value: 'new' });
+    const disks = new Map(Object.entries({ two, one }));
+    const lost = ['3', '4'];
+    await logSplit(disks);
+    disks.set('five', five);
+    const reports = await Promise.all([...disks.values()].map((engine) => collectReport(engine)));
+    const plan = makePlan(reports, { lost, acceptsEmpty: true, now: NOW });
+    assert.equal(plan.empties.length, 0);
+    assert.match(describePlan(plan), /\(first key\) to "c" +one +0 of 4 +possible/);
+    const untouched = readMeta(five, 30);
+    for (const engine of disks.values()) await applyPlan(engine, { plan, now: NOW });
+    assert.deepEqual(readMeta(five, 30), untouched);
+    // A newer configuration would prove to the child's members that they were removed.
+    assert.equal(readMeta(one, 30)?.meta.epoch.confVersion, 1);
+    await restart(disks, plan, async (kv, context) => {
+      const found = await kv.get(utf8('a'), context);
+      assert.equal(found.found && view(found.value).toString(), 'old');
+      await kv.put({ key: utf8('d'), value: utf8('new') }, context);
     });
   });
 }
