@@ -137,6 +137,11 @@ function salvage(
       .filter(({ share, isLocal }) => share.length > 0 || !isLocal);
     if (family.some(({ share }) => share.length > 0)) salvaged.push(...family);
   }
+  // The newest survivor restarts anyway, but its child may be wider than that shard is elsewhere.
+  const children = groups
+    .filter(({ newest }) => newest.replica.absorbed === undefined)
+    .flatMap((group) => pendingChildrenOf({ ...group, votersLeft: 0 }));
+  salvaged.push(...children.map(take).filter(({ share }) => share.length > 0));
   return { salvaged, holes };
 }
 

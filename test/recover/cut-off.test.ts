@@ -97,7 +97,7 @@ for (const state of ['missed', 'has not applied']) {
   });
 }
 
-for (const survivor of ['an older']) {
+for (const survivor of ['an older', 'the only']) {
   test(`${survivor} survivor keeps the keys that a child with a quorum has split off`, async () => {
     const members = ['21@1', '22@2', '23@3', '24@4'];
     const rest = shardMeta(20, members, { start: 'g', generation: 3 });
@@ -110,8 +110,8 @@ for (const survivor of ['an older']) {
     });
     const two = await diskOf({ name: 'two', storeId: 2, meta: rest, value: 'new' });
     const five = await diskOf({ name: 'five', storeId: 5, meta: child, value: 'new' });
-    const disks = new Map(Object.entries({ two, one }));
-    const lost = ['3', '4'];
+    const disks = new Map(Object.entries(survivor === 'the only' ? { one } : { two, one }));
+    const lost = disks.has('two') ? ['3', '4'] : ['2', '3', '4'];
     await logSplit(disks);
     disks.set('five', five);
     const reports = await Promise.all([...disks.values()].map((engine) => collectReport(engine)));
