@@ -2,11 +2,12 @@
 // so that shard would serve what others have left, and their cleanup would later delete its keys.
 
 import { type KeyRange, rangesOverlap } from '../kernel/bytes.ts';
+import { CorruptionError } from '../kernel/corruption.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { type ShardMeta, supersedes } from '../node/shard/model/shard-meta.ts';
 import type { StateReader } from '../node/shard/model/state-machine.ts';
 import { stateRangesOf } from '../node/shard/model/state-ranges.ts';
-import { putTombstone, readTombstone } from '../node/shard/shard-records.ts';
+import { decodeGarbage, putTombstone, readTombstone } from '../node/shard/shard-records.ts';
 import {
   dataRange,
   garbageKey,
@@ -32,7 +33,7 @@ import { type Draft, draftReader, keysIn } from './draft.ts';
 /** False if the disk has a newer shard in the range, which needs a removed target. */
 export async function canMerge({ engine }: Draft, merged: ShardMeta): Promise<boolean> {
   const others = await occupantsOf(stateReader(engine), merged);
-  return others.every(({ meta }) => readTombstone(engine, meta.id) || supersedes(merged, meta));
+  return others.every(({ meta }) => isMarked(engine, meta.id) || supersedes(merged, meta));
 }
 
 /** Deletes all other replicas that overlap the shard, with their keys. Writes only to the batch. */
@@ -46,7 +47,9 @@ export async function clearFor(
   await deleteRanges(draft, [dataRange(gained), timerRange(gained), leaseRange(gained)]);
   for (const { meta, replicaId } of await occupantsOf(draftReader(draft), shard)) {
     await deleteRanges(draft, stateRangesOf(meta));
-    putTombstone(batch, { meta: { ...meta, ...NO_KEYS }, replicaId });
+    // A tombstone without the replica's id would let that replica return.
+    if (replicaId === NO_ID) batch.delete(garbageKey(meta.id));
+    else putTombstone(batch, { meta: { ...meta, ...NO_KEYS }, replicaId });
     batch.delete(quarantineKey(meta.id));
   }
   for (const id of new Set(await keysIn(engine, stagingsRange(), shardIdOfStagingKey))) {
@@ -59,7 +62,7 @@ export async function clearFor(
 /** Includes corrupt replicas, and removed ones whose keys are not deleted yet. */
 async function occupantsOf(reader: StateReader, shard: ShardMeta): Promise<QuarantinedReplica[]> {
   const hasKeys = (id: ShardId): boolean =>
-    readTombstone(reader, id) === undefined || reader.get(garbageKey(id)) !== undefined;
+    readTombstone(reader, id) === undefined || isMarked(reader, id);
   return (await reader.list(metasRange()))
     .map(({ key }) => shardIdOfMetaKey(key))
     .filter((id) => id !== PROPHET_SHARD && id !== shard.id && hasKeys(id))
@@ -70,10 +73,28 @@ async function occupantsOf(reader: StateReader, shard: ShardMeta): Promise<Quara
 /** Undefined if no record has its range. The node then deletes only keys that no shard holds. */
 function occupant(reader: StateReader, id: ShardId): QuarantinedReplica | undefined {
   const stored = storedReplica(reader, id, '');
-  if (stored.replicaId !== NO_ID || reader.get(garbageKey(id)) !== undefined) return stored;
+  if (stored.replicaId !== NO_ID) return stored;
+  const meta = markedShard(reader, id);
+  if (meta !== undefined) return { ...stored, meta };
   const record = reader.get(quarantineKey(id));
   const known = record && quarantinedAs(reader, quarantineKey(id), record);
   return known?.replicaId === NO_ID ? undefined : known;
+}
+
+/** True if the replica was removed and its keys await deletion. */
+function isMarked(reader: Pick<StateReader, 'get'>, id: ShardId): boolean {
+  return reader.get(garbageKey(id)) !== undefined;
+}
+
+/** Undefined if the garbage marker is missing or corrupt. */
+function markedShard(reader: StateReader, id: ShardId): ShardMeta | undefined {
+  const marker = reader.get(garbageKey(id));
+  try {
+    return marker && decodeGarbage(garbageKey(id), marker);
+  } catch (error) {
+    if (error instanceof CorruptionError) return undefined;
+    throw error;
+  }
 }
 
 async function deleteRanges(draft: Draft, ranges: readonly KeyRange[]): Promise<void> {

@@ -12,14 +12,20 @@ import { encodeCommand } from '../../src/node/prophet/state/commands.ts';
 import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
 import { encodeCommand as encodeKvCommand } from '../../src/node/shard/kv/commands.ts';
 import { KvMachine } from '../../src/node/shard/kv/kv-machine.ts';
-import { encodeValue } from '../../src/node/shard/kv/record.ts';
+import { decodeValue, encodeValue } from '../../src/node/shard/kv/record.ts';
 import { encodeShardCommand } from '../../src/node/shard/kv/shard-command.ts';
 import { putEntries } from '../../src/node/shard/log-store.ts';
 import { replicaOn, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
 import { putTombstone, readMeta } from '../../src/node/shard/shard-records.ts';
 import { writeFirstState } from '../../src/node/shard/split-apply.ts';
 import { clientId, putOf, stampOf } from '../../src/node/shard/testing/machine-harness.ts';
-import { dataKey, identKey, metaCopyKey, metaKey } from '../../src/node/storage/keys.ts';
+import {
+  dataKey,
+  garbageKey,
+  identKey,
+  metaCopyKey,
+  metaKey,
+} from '../../src/node/storage/keys.ts';
 import { OverlayBatch } from '../../src/node/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
@@ -145,35 +151,22 @@ async function logSplit(disks: ReadonlyMap<string, MemoryEngine>): Promise<void>
   }
 }
 
-for (const state of ['lags', 'is being deleted', 'has no metadata']) {
+for (const state of [
+  'lags',
+  'is being deleted',
+  'has no metadata',
+  'is being deleted and has no metadata',
+]) {
   test(`a merge and the writes after it survive if the local source ${state}`, async () => {
     const left = shardMeta(20, ['21@1', '22@3', '23@4'], { end: 'm', generation: 7 });
     const right = shardMeta(30, ['31@1', '32@3', '33@4'], { start: 'm', generation: 2 });
     const engine = await diskOf({ name: 'one', storeId: 1, meta: right, value: 'old' });
     const batch = new OverlayBatch(engine);
     writeFirstState(batch, left, 21);
-    if (state === 'is being deleted') putTombstone(batch, { meta: left, replicaId: 21 });
-    if (state === 'has no metadata')
+    if (state.startsWith('is being deleted')) putTombstone(batch, { meta: left, replicaId: 21 });
+    if (state.endsWith('has no metadata'))
       for (const keyOf of [metaKey, metaCopyKey]) batch.put(keyOf(20), utf8('corrupt'));
-    const source = {
-      ...{ shardId: 20, start: left.start, generation: 7, startGeneration: 0 },
-      ...{ lastVersion: 12, historyBytesMax: 0, sessions: { floor: clientId(0), sessions: [] } },
-    };
-    const entries = [
-      { type: 'merge', generation: 2, key: left.end, source } as const,
-      putOf('g', 'new', {
-        session: stampOf(1, 1),
-        generation: 8,
-        precondition: { type: 'absent' },
-      }),
-      putOf('z', 'new', { session: stampOf(1, 2), generation: 8 }),
-    ].map((command, at) => ({
-      term: 5,
-      index: 6 + at,
-      kind: 'normal' as const,
-      data: encodeShardCommand(command),
-    }));
-    putEntries(batch, 30, { entries, lastOnDisk: 5 });
+    logMerge(batch, left);
     await engine.write(batch.operations());
     const plan = makePlan([await collectReport(engine)], {
       lost: ['3', '4'],
@@ -181,7 +174,7 @@ for (const state of ['lags', 'is being deleted', 'has no metadata']) {
       now: NOW,
     });
     await applyPlan(engine, { plan, now: NOW });
-    if (state === 'has no metadata') {
+    if (state.endsWith('has no metadata')) {
       // `restart` fails on the error that a quarantine logs.
       await engine.write([metaKey(20), metaCopyKey(20)].map((key) => ({ type: 'delete', key })));
     }
@@ -193,6 +186,54 @@ for (const state of ['lags', 'is being deleted', 'has no metadata']) {
         ['g=new', 'm=old', 'z=new'],
       );
     });
+  });
+}
+
+/** Appends to shard 30 the merge of `left`, and writes to g and z. */
+function logMerge(batch: OverlayBatch, left: ShardMeta): void {
+  const source = {
+    ...{ shardId: 20, start: left.start, generation: 7, startGeneration: 0 },
+    ...{ lastVersion: 12, historyBytesMax: 0, sessions: { floor: clientId(0), sessions: [] } },
+  };
+  const entries = [
+    { type: 'merge', generation: 2, key: left.end, source } as const,
+    putOf('g', 'new', {
+      session: stampOf(1, 1),
+      generation: 8,
+      precondition: { type: 'absent' },
+    }),
+    putOf('z', 'new', { session: stampOf(1, 2), generation: 8 }),
+  ].map((command, at) => ({
+    term: 5,
+    index: 6 + at,
+    kind: 'normal' as const,
+    data: encodeShardCommand(command),
+  }));
+  putEntries(batch, 30, { entries, lastOnDisk: 5 });
+}
+
+for (const marker of ['intact', 'corrupt']) {
+  test(`a merge ignores an unrelated removed replica without metadata (${marker} marker)`, async () => {
+    const right = shardMeta(30, ['31@1', '32@3', '33@4'], { start: 'm', generation: 2 });
+    const engine = await diskOf({ name: 'one', storeId: 1, meta: right, value: 'old' });
+    const batch = new OverlayBatch(engine);
+    writeFirstState(batch, shardMeta(50, ['51@1'], { end: 'c' }), 51);
+    const moved = shardMeta(40, ['41@2'], { start: 'c', end: 'e' });
+    putTombstone(batch, { meta: moved, replicaId: 42 });
+    for (const keyOf of [metaKey, metaCopyKey]) batch.put(keyOf(40), utf8('corrupt'));
+    if (marker === 'corrupt') batch.put(garbageKey(40), utf8('corrupt'));
+    logMerge(batch, shardMeta(20, [], { start: 'e', end: 'm' }));
+    await engine.write(batch.operations());
+    const two = await diskOf({ name: 'two', storeId: 2, meta: moved, value: 'old' });
+    const reports = [await collectReport(engine), await collectReport(two)];
+    const plan = makePlan(reports, { lost: ['3', '4'], acceptsEmpty: true, now: NOW });
+    await applyPlan(engine, { plan, now: NOW });
+    const values = KEYS.map((text) => {
+      const key = dataKey(utf8(text));
+      const stored = engine.get(key);
+      return stored && view(decodeValue(key, stored).value).toString();
+    });
+    assert.deepEqual(values, ['old', 'new', undefined, 'old', 'new']);
   });
 }
 
