@@ -95,10 +95,15 @@ async function settledReplica(
 function mergesOf({
   applier,
   absorbed,
-}: SettledReplica): Pick<ReplicaReport, 'isFrozen' | 'absorbed'> {
+}: SettledReplica): Pick<ReplicaReport, 'isFrozen' | 'absorbed' | 'isBlocked'> {
   const { type, machine } = applier.machine;
   const isFrozen = type === 'data' && machine.merges.phase === 'frozen';
-  return { ...(isFrozen && { isFrozen }), ...(absorbed.length > 0 && { absorbed }) };
+  const isBlocked = applier.pendingMerge !== undefined;
+  return {
+    ...(isFrozen && { isFrozen }),
+    ...(isBlocked && { isBlocked }),
+    ...(absorbed.length > 0 && { absorbed }),
+  };
 }
 
 function dataOf({

@@ -55,8 +55,8 @@ function describePolicy(prophet: ProphetPlan | undefined): readonly string[] {
 }
 
 function describeAcrossShards({ restarts, empties }: Plan): readonly string[] {
-  const isComplete = ({ voters, votersLeft }: Restart): boolean => votersLeft * 2 > voters;
-  if (empties.length === 0 && restarts.every(isComplete)) return [];
+  if (empties.length === 0 && restarts.every((restart) => lostWrites(restart) === undefined))
+    return [];
   return [
     '',
     'Where writes are lost, a batch across shards may remain APPLIED IN PART',
@@ -76,14 +76,20 @@ function describeOpened({ opened = [] }: Plan): readonly string[] {
   ];
 }
 
-function restartRow({ shardId, node, parts, voters, votersLeft }: Restart): readonly string[] {
+function lostWrites({ voters, votersLeft, isBlocked }: Restart): string | undefined {
+  if (isBlocked) return 'ALL AFTER A MERGE that a newer shard on this node blocks';
+  return votersLeft * 2 > voters ? undefined : 'possible: the latest may exist only on lost disks';
+}
+
+function restartRow(restart: Restart): readonly string[] {
+  const { shardId, node, parts, voters, votersLeft } = restart;
   const kept = parts.filter(({ isKept }) => isKept);
   return [
     String(shardId),
     kept.map(describeRange).join(', ') || 'none: newer elsewhere',
     kept.length === 0 ? 'none' : node,
     `${votersLeft} of ${voters}`,
-    votersLeft * 2 > voters ? 'none' : 'possible: the latest may exist only on lost disks',
+    lostWrites(restart) ?? 'none',
   ];
 }
 

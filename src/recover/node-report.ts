@@ -41,6 +41,8 @@ export interface ReplicaReport {
   readonly isFrozen?: true;
   /** The ranges that unapplied merges add. Absent if there are none. */
   readonly absorbed?: readonly AbsorbedRange[];
+  /** A newer shard on the disk blocks a merge, so the log is applied only up to that merge. */
+  readonly isBlocked?: true;
 }
 
 /** The range and the last generation of a merged shard. */

@@ -38,6 +38,8 @@ export interface Restart {
   readonly votersLeft: number;
   /** The replica's log has a merge that it has not applied. */
   readonly hasMerge?: true;
+  /** A merge in the replica's log cannot be applied. It is dropped with all later entries. */
+  readonly isBlocked?: true;
   /** The shard has a quorum on other nodes, whose replicas stay. The last part is never kept. */
   readonly isLocal?: true;
 }
@@ -181,7 +183,8 @@ function restartOf(
     return { ...cut, shardId: isLast ? shardId : context.unused.takeIds(2) };
   });
   const restart = { shardId, node: newest.report.node, parts, voters, votersLeft };
-  return newest.replica.absorbed === undefined ? restart : { ...restart, hasMerge: true };
+  const { absorbed, isBlocked } = newest.replica;
+  return { ...restart, ...(absorbed && { hasMerge: true }), ...(isBlocked && { isBlocked }) };
 }
 
 /** Splits the range into parts in key order: the ranges of the share, and the gaps between them. */

@@ -237,6 +237,22 @@ for (const marker of ['intact', 'corrupt']) {
   });
 }
 
+test('the plan warns of a log that it drops from a blocked merge on, even with a quorum', async () => {
+  const right = shardMeta(30, ['31@1'], { start: 'm', generation: 2 });
+  const engine = await diskOf({ name: 'one', storeId: 1, meta: right, value: 'old' });
+  const batch = new OverlayBatch(engine);
+  const newer = shardMeta(40, ['41@1'], { end: 'm', generation: 9 });
+  writeFirstState(batch, newer, 41);
+  new KvMachine(40, () => newer).splitOff(newer, { lastVersion: 9, sizeBytes: 12, keys: 3 }, batch);
+  logMerge(batch, shardMeta(20, [], { end: 'm' }));
+  await engine.write(batch.operations());
+  const request = { lost: [], acceptsEmpty: false, now: NOW, copyMark: '0123abcd' };
+  const text = describePlan(makePlan([await collectReport(engine)], request));
+  assert.match(text, /^30 .* 1 of 1 +ALL AFTER A MERGE/m);
+  assert.match(text, /^40 .* 1 of 1 +none/m);
+  assert.match(text, /APPLIED IN PART/);
+});
+
 test('a plan applies to a disk that has lost the metadata of a restarted shard', async () => {
   const meta = shardMeta(20, ['21@1', '22@2', '23@3']);
   const one = await diskOf({ name: 'one', storeId: 1, meta, value: 'old' });
