@@ -223,6 +223,7 @@ export const ENTRY_POINTS: Readonly<Record<string, readonly string[]>> = {
     'loss-record.ts',
     'open-storage.ts',
     'overlay-batch.ts',
+    'write-buffer.ts',
     'read-pages.ts',
     'record-cache.ts',
     'keys.ts',
