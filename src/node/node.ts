@@ -471,12 +471,14 @@ export class Node {
     });
   }
 
-  #buildRouter(options: RouterOptions): Router {
+  #buildRouter(options: RouterOptions & { readonly prophet: ProphetService }): Router {
     return new Router({
       ...options,
       clusterId: this.#config.clusterId,
       limits: { requestsInFlight: this.#config.requestsMax },
       clusterVersion: () => this.#identity.facts.clusterVersion,
+      committedVersion: async (deadline) =>
+        (await options.prophet.cluster({}, deadline)).clusterVersion,
     });
   }
 

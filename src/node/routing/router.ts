@@ -62,7 +62,7 @@ import { LockResolver } from './transactions/lock-resolver.ts';
 import { PriorityClock } from './transactions/priority-clock.ts';
 import { transactCall, type Unaddressed } from './transactions/transact-call.ts';
 import type { TransactionContext } from './transactions/transaction-context.ts';
-import { VersionGate } from './version-gate.ts';
+import { type CommittedVersion, VersionGate } from './version-gate.ts';
 import { Watches } from './watch/watches.ts';
 
 export interface RouterOptions {
@@ -76,6 +76,7 @@ export interface RouterOptions {
   readonly prophet: Pick<ProphetService, 'routes'>;
   /** The highest version that this node has learned. Defaults to the first. */
   readonly clusterVersion?: () => number;
+  readonly committedVersion?: CommittedVersion;
   /** Part of each watch token. */
   readonly clusterId?: string;
   readonly limits?: Partial<RoutingLimits>;
@@ -120,7 +121,8 @@ export class Router implements KvService, PlaceService {
       spanMax: limits.sessionSpan,
     });
     this.#clusterVersion = options.clusterVersion ?? (() => FIRST_CLUSTER_VERSION);
-    this.#gate = new VersionGate(clock, this.#clusterVersion);
+    const { committedVersion = async () => this.#clusterVersion() } = options;
+    this.#gate = new VersionGate(clock, this.#clusterVersion, committedVersion);
     const priority = new PriorityClock(clock);
     this.priority = priority;
     this.#transactions = {

@@ -17,16 +17,21 @@ type Feature = keyof typeof FEATURES;
 const WAIT_MS = 5000;
 const POLL_MS = 50;
 
+/** Asks Prophet for the cluster version. */
+export type CommittedVersion = (deadline: number) => Promise<number>;
+
 export class VersionGate {
   readonly #clock: Clock;
   readonly #clusterVersion: () => number;
+  readonly #committedVersion: CommittedVersion;
 
-  constructor(clock: Clock, clusterVersion: () => number) {
+  constructor(clock: Clock, clusterVersion: () => number, committedVersion: CommittedVersion) {
     this.#clock = clock;
     this.#clusterVersion = clusterVersion;
+    this.#committedVersion = committedVersion;
   }
 
-  /** Fails with UNSUPPORTED if the version does not arrive in time. */
+  /** Waits briefly for the version. Fails with UNSUPPORTED only if the whole cluster lacks it. */
   run<Result>(
     feature: Feature,
     context: CallContext,
@@ -41,12 +46,32 @@ export class VersionGate {
 
   async #await(feature: Feature, { deadline }: CallContext): Promise<void> {
     const clock = this.#clock;
-    // Half of the time remains for the call itself, or for the explanation.
-    const untilMs = clock.now() + Math.min(WAIT_MS, (deadline - clock.now()) / 2);
+    const untilMs = this.#partOf(deadline);
     while (!this.#has(feature) && clock.now() < untilMs) await sleep(clock, POLL_MS);
     if (this.#has(feature)) return;
     const { subject, version } = FEATURES[feature];
+    // A new disk starts at the first version, and UNSUPPORTED would end a running watch.
+    if (!(await this.#isClusterBelow(version, deadline))) {
+      const reason = `${subject} needs cluster version ${version}, which this node has not learned`;
+      throw new MatrixError('UNAVAILABLE', reason, { outcome: 'not-applied' });
+    }
     const text = `${subject} needs cluster version ${version}: upgrade all nodes; \`mkv status\` shows which are missing`;
     throw new MatrixError('UNSUPPORTED', text);
+  }
+
+  /** False if Prophet does not respond. */
+  async #isClusterBelow(version: number, deadline: number): Promise<boolean> {
+    try {
+      return (await this.#committedVersion(this.#partOf(deadline))) < version;
+    } catch (error) {
+      if (error instanceof MatrixError) return false;
+      throw error;
+    }
+  }
+
+  /** Half of the time remains for the call itself, or for the explanation. */
+  #partOf(deadline: number): number {
+    const now = this.#clock.now();
+    return now + Math.min(WAIT_MS, (deadline - now) / 2);
   }
 }
