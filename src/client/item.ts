@@ -205,10 +205,14 @@ export function toDeletedRange(range: DeletedRange): KeyRange {
   if (typeof range !== 'object' || range === null) {
     throw invalid(`${describe(range)} is not a valid range to delete: ${remedy}`);
   }
+  // The HTTP API has this parameter. Ignoring it would look like a successful dry run.
+  if ('dryRun' in range && range.dryRun) {
+    throw invalid('deleteRange has no dryRun: use count() to see how many keys it would delete');
+  }
   const bounds = (['prefix', 'start', 'end'] as const).filter((name) => name in range);
   const empty = bounds.find((name) => !range[name]?.length);
   if (empty !== undefined) {
-    throw invalid(`The ${empty} of the range to delete is empty: omit it, or ${remedy}`);
+    throw invalid(`The ${empty} of the range to delete is empty: ${remedy}`);
   }
   if ((range.all === true) === bounds.length > 0) {
     const text = range.all === true ? 'both bounds and all keys' : 'no bounds';

@@ -169,6 +169,8 @@ describe('Client', () => {
     const items = await cluster.settle(kv.getMany(all));
     assert.deepEqual(new Set(items.map((item) => item?.text)), new Set(['2']));
     const few = names.filter((name) => name < 'k3').length;
+    const dryRun = { prefix: 'k', dryRun: true };
+    await assert.rejects(kv.deleteRange(dryRun), { code: 'INVALID_ARGUMENT' });
     assert.equal(await cluster.settle(kv.deleteRange({ start: 'b', end: 'k3' })), few);
     assert.equal(await cluster.settle(kv.count({ start: 'b' })), 151 - few);
     assert.equal(await cluster.settle(kv.deleteRange({ prefix: 'k' })), 150 - few);
