@@ -58,3 +58,13 @@ test('files are exchanged with versions that know only the first checksum', () =
   assert.deepEqual(decodeFile('report', { name: 'a', text }), REPORT);
   assert.throws(() => decodeFile('report', { name: 'a', text: reverseKeys(text) }), /their order/);
 });
+
+test('only a plan with a local restart has a format that older releases reject', () => {
+  const formats = [{}, { isLocal: true }].map((restart) => {
+    const plan = { restarts: [restart] };
+    const text = encodeFile('plan', plan as never);
+    assert.deepEqual(decodeFile('plan', { name: 'a', text }), plan);
+    return JSON.parse(text).format;
+  });
+  assert.deepEqual(formats, [1, 2]);
+});

@@ -23,6 +23,8 @@ interface Contents {
 }
 
 const FORMAT = 1;
+/** Older releases must reject such a plan, because they would delete those shards. */
+const FORMAT_WITH_LOCAL_RESTARTS = 2;
 /** Bytes are encoded as an object with this single field. */
 const BYTES = 'hex';
 
@@ -32,7 +34,7 @@ export function encodeFile<Kind extends keyof Contents>(
 ): string {
   const json = toJson(content);
   const checksums = { checksum: checksumOf(json), sortedChecksum: checksumOf(sortKeys(json)) };
-  return `${JSON.stringify({ matrixkv: kind, format: FORMAT, ...checksums, content: json }, undefined, 2)}\n`;
+  return `${JSON.stringify({ matrixkv: kind, format: formatOf(content), ...checksums, content: json }, undefined, 2)}\n`;
 }
 
 /** Throws INVALID_ARGUMENT unless `encodeFile` wrote the file with this kind. */
@@ -44,8 +46,10 @@ export function decodeFile<Kind extends keyof Contents>(
     const json = parseObject(file.text);
     if (stringIn(json, 'matrixkv') !== kind) throw new Error(`it is not a ${kind}`);
     const format = numberIn(json, 'format');
-    if (format !== FORMAT)
-      throw new Error(`its format is ${format}, but this release supports ${FORMAT}`);
+    if (format !== FORMAT && format !== FORMAT_WITH_LOCAL_RESTARTS)
+      throw new Error(
+        `its format is ${format}, but this release supports ${FORMAT} and ${FORMAT_WITH_LOCAL_RESTARTS}`,
+      );
     verifyChecksum(json);
     // The cast is safe because the checksum shows that `encodeFile` wrote this content.
     return fromJson(json['content']) as Contents[Kind];
@@ -53,6 +57,11 @@ export function decodeFile<Kind extends keyof Contents>(
     const reason = error instanceof Error ? error.message : String(error);
     throw new MatrixError('INVALID_ARGUMENT', `Cannot use ${file.name} as a ${kind}: ${reason}`);
   }
+}
+
+function formatOf(content: NodeReport | Plan): number {
+  const hasLocal = 'restarts' in content && content.restarts.some(({ isLocal }) => isLocal);
+  return hasLocal ? FORMAT_WITH_LOCAL_RESTARTS : FORMAT;
 }
 
 function verifyChecksum(json: JsonObject): void {
