@@ -31,7 +31,7 @@ export interface QueueStage {
   readonly walBytes: number;
   /** The median time to find the same oldest key again, which the scan cache serves. */
   readonly headMs: number;
-  /** The median time to find it after each batch of deletes in the last pass, as a consumer does. */
+  /** The median time to find it after each batch of deletes, as a consumer does. */
   readonly consumerMs: number;
   readonly countMs: number;
 }
