@@ -115,6 +115,17 @@ const SCENARIOS = {
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 1_000,
   },
+  /** Shards split while late resolves and dead coordinators leave commit records in them. */
+  'commit-splits': {
+    scene: {
+      ...{ keys: 48, clients: 12, pauseMsMax: 10, batchPercent: 100 },
+      ...{ checkPercent: 0, faultsMs: 3_000 },
+      lossiness: { ...NOTHING_LOST, delaysResolves: true },
+      errands: { splitsAmongKeys: 48, pauseMsMax: 50 },
+    },
+    strikes: [[{ type: 'crash', node: BUSIEST, downMs: 100 }]],
+    gapMsMax: 1_500,
+  },
   /** Snapshots are taken while transactions hold locks. */
   'transaction-backups': {
     scene: { ...TRANSACTIONS, checkPercent: undefined, backups: true, faultsMs: 3_000 },

@@ -148,8 +148,8 @@ export const TRANSACTIONS: readonly Mutant[] = [
         by: '',
       },
     ],
-    scenario: 'transaction-splits',
-    runsMax: 120,
+    scenario: 'commit-splits',
+    runsMax: 30,
   },
   {
     name: 'locks-stay',
