@@ -152,9 +152,9 @@ export class Store implements LocalStore {
     const factory = new ReplicaFactory({ ...options, engine, limits, pause });
     const quarantine = new Quarantine(context);
     const garbage = new GarbageCollector({ ...context, quarantine });
-    // Bypass the cache, which would hide corruption on disk.
     this.#reclaimer = new SpaceReclaimer({ ...context, space });
     const parts = { factory, quarantine, garbage, reclaimer: this.#reclaimer };
+    // Bypass the cache, which would hide corruption on disk.
     const lifecycle = new Lifecycle({ ...context, ...parts, engine: stored });
     this.#factory = factory;
     this.#quarantine = quarantine;

@@ -73,7 +73,7 @@ export class ShardValues {
     return bytes;
   }
 
-  /** Drops everything in memory, because the engine has another state. */
+  /** Drops the cached metadata, because the engine has another state. */
   reset(lastVersion: number): void {
     this.clearCache();
     this.#lastVersion = lastVersion;
