@@ -7,6 +7,7 @@ import { type EntryId, NO_ID, type ReplicaId, type ShardId } from '../../kernel/
 import type { HardState } from '../raft/messages.ts';
 import { CorruptRecordError, checksummedRecord, readRecord } from '../storage/checksum.ts';
 import { applyStateKey, garbageKey, hardStateKey, metaCopyKey, metaKey } from '../storage/keys.ts';
+import type { RecordReader } from '../storage/write-buffer.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from './model/shard-meta-codec.ts';
 import type { ApplyBatch } from './model/state-machine.ts';
@@ -35,8 +36,6 @@ export interface ApplyState {
   /** The last compacted entry. */
   readonly truncated: EntryId;
 }
-
-type RecordReader = Pick<ApplyBatch, 'get'>;
 
 const RECORD_VERSION = 1;
 const STATES: readonly ReplicaState[] = ['normal', 'applying', 'tombstone'];

@@ -7,7 +7,7 @@ import type { Engine, WriteOperation } from './engine.ts';
 import { DELETED } from './merged-scan.ts';
 import { SortedMap } from './sorted-map.ts';
 
-/** The state below a buffer. */
+/** Reads single records, such as the state below a buffer. */
 export type RecordReader = Pick<Engine, 'get'>;
 
 /** Keeps keys and values without copying, so callers must not modify them. */

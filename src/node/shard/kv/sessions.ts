@@ -14,6 +14,7 @@ import type { ShardId } from '../../../kernel/ids.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import { sessionKey } from '../../storage/keys.ts';
+import type { RecordReader } from '../../storage/write-buffer.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
 import {
   decodeSession,
@@ -85,7 +86,7 @@ export class SessionTable {
   }
 
   /** Classifies a call without changing the replicated state. */
-  check(stamp: SessionStamp, records: Records): SessionCheck {
+  check(stamp: SessionStamp, records: RecordReader): SessionCheck {
     const session = this.#loaded().sessions.get(stamp.clientId);
     if (session === undefined) {
       return compareBytes(stamp.clientId, this.#floor) > 0 ? { type: 'new' } : { type: 'expired' };
@@ -138,7 +139,7 @@ export class SessionTable {
   }
 
   /** The table for a merge. Beyond the size limit, the lowest ids count as evicted. */
-  handOver(records: Records): SessionHandover {
+  handOver(records: RecordReader): SessionHandover {
     const all = [...this.#loaded().sessions.values()];
     const sessions: StoredSession[] = [];
     let bytes = 0;
@@ -153,7 +154,7 @@ export class SessionTable {
   }
 
   /** Adds the table of a merged shard. A session that either one may have evicted is evicted. */
-  absorb(other: SessionHandover, records: Records): void {
+  absorb(other: SessionHandover, records: RecordReader): void {
     const { sessions, dirty } = this.#loaded();
     const theirs = new Set(other.sessions.map(({ clientId }) => toMapKey(clientId)));
     for (const { clientId, results } of other.sessions) {
@@ -237,7 +238,7 @@ export class SessionTable {
     this.#floor = higher(this.#floor, session.clientId);
   }
 
-  #resultsOf(session: Session, records: Records): SessionResults {
+  #resultsOf(session: Session, records: RecordReader): SessionResults {
     if (session.results !== undefined) return session.results;
     const key = sessionKey(this.#shardId, session.clientId);
     const record = records.get(key);
@@ -254,8 +255,6 @@ export class SessionTable {
     batch.put(key, encodeSession(key, { clientId, results }));
   }
 }
-
-type Records = Pick<ApplyBatch, 'get'>;
 
 function higher(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) >= 0 ? a : b;
