@@ -43,6 +43,7 @@ import { kindOfRecord } from '../faults/record-kinds.ts';
 import type { Inspect, Inspection } from '../simulation.ts';
 import { findLeftover, readAll, readKeys } from './disk-leftovers.ts';
 import { inspectMachineRecord } from './machine-records.ts';
+import { mergeIn } from './merges.ts';
 
 /** One replica as stored on its disk. */
 interface StoredReplica {
@@ -54,6 +55,8 @@ interface StoredReplica {
   readonly stateHash: string;
   /** Committed entries that the log still holds. */
   readonly entries: ReadonlyMap<number, Uint8Array>;
+  /** The ranges of the sources whose merge is in the log, but not applied yet. */
+  readonly merging: readonly KeyRange[];
 }
 
 const GOOD: Inspection = { type: 'good' };
@@ -89,7 +92,7 @@ export function inspectDisks(options: { readonly maxReplicas: number }): Inspect
     const metas = [...shards.values()]
       .map(([first]) => must(first, 'A shard has a replica').meta)
       .filter(({ id }) => id !== PROPHET_SHARD);
-    const cover = checkCover(metas);
+    const cover = checkCover(metas, shards);
     if (cover.type !== 'good') return cover;
     const known = checkProphet(prophet, metas);
     if (known.type !== 'good') return known;
@@ -167,7 +170,12 @@ async function readReplica(
   for (const range of stateRangesOf(meta)) addEntries(state, await readAll(disk, range));
   const log = await readAll(disk, logRange(meta.id, 0, applied + 1));
   const entries = new Map(log.map((entry) => [indexOfLogKey(entry.key), entry.value]));
-  return { machine, replicaId, meta, applied, stateHash: state.digest('hex'), entries };
+  const unapplied = await readAll(disk, logRange(meta.id, applied + 1, Number.MAX_SAFE_INTEGER));
+  const merging = unapplied.flatMap(({ value: record }) => {
+    const merge = meta.id === PROPHET_SHARD ? undefined : mergeIn({ record });
+    return merge === undefined ? [] : [{ start: merge.source.start, end: merge.key }];
+  });
+  return { machine, replicaId, meta, applied, stateHash: state.digest('hex'), entries, merging };
 }
 
 function compareReplicas(replicas: readonly StoredReplica[], maxReplicas: number): Inspection {
@@ -233,7 +241,10 @@ function sameMeta(a: ShardMeta, b: ShardMeta): boolean {
   );
 }
 
-function checkCover(metas: readonly ShardMeta[]): Inspection {
+function checkCover(
+  metas: readonly ShardMeta[],
+  shards: ReadonlyMap<ShardId, readonly StoredReplica[]>,
+): Inspection {
   const ordered = [...metas].sort((a, b) => compareBytes(a.start, b.start));
   const last = ordered.at(-1);
   if (last === undefined) return unfinished('There is no shard yet');
@@ -241,6 +252,12 @@ function checkCover(metas: readonly ShardMeta[]): Inspection {
   for (const [position, meta] of ordered.entries()) {
     const isNext = equalBytes(meta.start, reached) && (position === 0 || reached.length > 0);
     if (!isNext) {
+      // A store deletes the source of a merge before it applies the merge.
+      const fillsHole = ({ start, end }: KeyRange): boolean =>
+        equalBytes(start, reached) && equalBytes(end, meta.start);
+      if (shards.get(meta.id)?.some(({ merging }) => merging.some(fillsHole))) {
+        return unfinished(`Shard ${meta.id} has yet to apply a merge`);
+      }
       const where = `at ${describeBytes(reached)}, where shard ${meta.id} begins at`;
       return wrong(`A hole or an overlap ${where} ${describeBytes(meta.start)}`);
     }

@@ -44,10 +44,8 @@ export class Merges {
   }
 
   #noteEntry(entry: StoredEntrySeen): void {
-    const data = dataOf(entry);
-    if (maintenanceTypeOf(data) !== 'merge') return;
-    const command = decodeMaintenanceCommand(data);
-    if (command.type !== 'merge' || this.#applied.has(command.source.shardId)) return;
+    const command = mergeIn(entry);
+    if (command === undefined || this.#applied.has(command.source.shardId)) return;
     const earlier = this.#pending.get(command.source.shardId)?.entries ?? [];
     this.#pending.set(command.source.shardId, { command, entries: [...earlier, entry] });
   }
@@ -62,4 +60,11 @@ export class Merges {
       this.#applied.add(shardId);
     }
   }
+}
+
+export function mergeIn(entry: Pick<StoredEntrySeen, 'record'>): MergeCommand | undefined {
+  const data = dataOf(entry);
+  if (maintenanceTypeOf(data) !== 'merge') return undefined;
+  const command = decodeMaintenanceCommand(data);
+  return command.type === 'merge' ? command : undefined;
 }
