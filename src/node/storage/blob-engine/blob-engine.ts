@@ -9,7 +9,6 @@
 
 import { assert, must } from '../../../kernel/assert.ts';
 import { compareBytes, EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
-import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { type Clock, yieldToEventLoop } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
 import { CloseGuard } from '../close-guard.ts';
@@ -27,6 +26,7 @@ import { readFailure, writeFailure } from '../engine-errors.ts';
 import { dataRange, isDataKey } from '../keys.ts';
 import { scanAt } from '../scan-at.ts';
 import { SnapshotGuard } from '../snapshot-guard.ts';
+import { WriteBuffer } from '../write-buffer.ts';
 import { BlobBatch } from './blob-batch.ts';
 import { BlobCollector, type Collection, type Tolerance } from './blob-collector.ts';
 import { decodePointer } from './blob-records.ts';
@@ -235,7 +235,9 @@ export class BlobEngine implements Engine {
     });
     const batch = new BlobBatch(this.#table, limits.fileBytes);
     const blobs: EngineEntry[] = [];
-    for (const [at, operation] of lastOfEachKey([...moved, ...given]).entries()) {
+    const writes = new WriteBuffer();
+    for (const operation of [...moved, ...given]) writes.add(operation);
+    for (const [at, operation] of writes.operations().entries()) {
       if (at > 0 && at % PIECE_OPERATIONS === 0) await yieldToEventLoop(clock);
       this.#release(operation.key);
       if (this.#isBlob(operation)) blobs.push(operation);
@@ -263,10 +265,4 @@ export class BlobEngine implements Engine {
     const isLarge = value.length >= this.#options.limits.valueBytesMin;
     return isLarge || decodePointer(key, value) !== undefined;
   }
-}
-
-function lastOfEachKey(operations: readonly WriteOperation[]): WriteOperation[] {
-  const last = new BytesMap<WriteOperation>();
-  for (const operation of operations) last.set(operation.key, operation);
-  return [...last.values()];
 }
