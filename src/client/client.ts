@@ -288,7 +288,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Deletes the keys in a range and returns how many were deleted. To delete every key, pass `{
-   * all: true }`.
+   * all: true }`. Unlike a scan, it has no `limit`: the whole range is deleted.
    *
    * The call works page by page and is not atomic: keys that are written concurrently may or may
    * not be deleted. If it fails, some keys may already be deleted; call it again. `timeoutMs`
