@@ -4,18 +4,29 @@ import { STATUS_CODES } from 'node:http';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { RouteResponse } from '../routes/route.ts';
 
-/** `connection` holds the Date, Connection and Keep-Alive header lines. */
+/**
+ * `connection` holds the Date, Connection and Keep-Alive header lines. Returns the chunks to write,
+ * of which the first has the head and `body`.
+ */
 export function encodeResponse(
-  { status, headers, body }: RouteResponse,
+  { status, headers, body, moreChunks = [] }: RouteResponse,
   connection: string,
-): Buffer {
+): Uint8Array[] {
   let head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`;
   for (const name in headers) head += `${name}: ${headers[name]}\r\n`;
   const bytes = typeof body === 'string' ? Buffer.from(body) : (body ?? EMPTY);
-  if (body !== undefined) head += `content-length: ${bytes.length}\r\n`;
+  if (body !== undefined) head += `content-length: ${bytes.length + lengthOf(moreChunks)}\r\n`;
   head += `${connection}\r\n`;
   const encoded = Buffer.allocUnsafe(head.length + bytes.length);
   encoded.write(head, 'latin1');
   encoded.set(bytes, head.length);
-  return encoded;
+  return [encoded, ...moreChunks];
+}
+
+export function contentLength({ body = EMPTY, moreChunks = [] }: RouteResponse): number {
+  return Buffer.byteLength(body) + lengthOf(moreChunks);
+}
+
+export function lengthOf(chunks: readonly Uint8Array[]): number {
+  return chunks.reduce((sum, { length }) => sum + length, 0);
 }

@@ -11,7 +11,7 @@ import type { Account, Ticket } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
-import { encodeResponse } from './encode-response.ts';
+import { encodeResponse, lengthOf } from './encode-response.ts';
 import { type FastPathRequest, LastHeaders, readFastPathRequest } from './fast-path-request.ts';
 import { endInStages, HALF_OPEN_PROBE, PROBE_INTERVAL_MS } from './http-connection.ts';
 
@@ -213,12 +213,14 @@ export class FastPathConnection {
     if (socket.destroyed) return;
     this.#probe?.cancel();
     const isLast = this.#service.isClosing || socket.readableEnded;
-    const bytes = encodeResponse(response, this.#service.connectionLines(isLast));
-    this.#unsentBytes = bytes.length;
-    this.#payer.queued(bytes.length);
+    const chunks = encodeResponse(response, this.#service.connectionLines(isLast));
+    this.#unsentBytes = lengthOf(chunks);
+    this.#payer.queued(this.#unsentBytes);
     this.#releaseTicket();
-    if (isLast) this.#endWith(bytes);
-    else socket.write(bytes, this.#finish);
+    const lastChunk = chunks.pop() ?? EMPTY;
+    for (const chunk of chunks) socket.write(chunk);
+    if (isLast) this.#endWith(lastChunk);
+    else socket.write(lastChunk, this.#finish);
   }
 
   readonly #finish = (): void => {

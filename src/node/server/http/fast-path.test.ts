@@ -116,6 +116,27 @@ test("answers are those of Node's server, to the letter", async () => {
   }
 });
 
+test('a body of many chunks arrives complete on both paths, also after a half-close', async () => {
+  const node = await start();
+  const count = 30_000;
+  const boundary = (id: number) => Buffer.from(id % count === 0 ? '' : `é${100_000 + id}`);
+  node.admin.shardViews = Array.from({ length: count }, (_, id) => ({
+    ...{ id, start: boundary(id), end: boundary(id + 1), replicas: [] },
+    ...{ epoch: { generation: 1, confVersion: 1 }, leaderStoreId: 0, sizeBytes: 0, keys: 0 },
+  }));
+  const shardsIn = (text: string) => JSON.parse(text.slice(text.indexOf('\r\n\r\n'))).shards.length;
+  for (const url of ['/v1/shards', 'http://a/v1/shards']) {
+    const { ask, next, socket } = open(node);
+    assert.equal(shardsIn(await ask(request(`GET ${url}`))), count);
+    socket.end(request(`GET ${url}`));
+    assert.equal(shardsIn(await next()), count);
+    assert.equal(leftToNode.includes(url), url !== '/v1/shards');
+  }
+  const list = (method: string) => fetch(`http://127.0.0.1:${node.port}/v1/shards`, { method });
+  const { byteLength } = await (await list('GET')).arrayBuffer();
+  assert.equal((await list('HEAD')).headers.get('content-length'), String(byteLength));
+});
+
 test('a connection serves on, whatever follows a plain request and wherever it is cut', async () => {
   const node = await start();
   const put = request('PUT /v1/kv/a', { body: 'value' });

@@ -13,6 +13,7 @@ import { errorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';
 import type { RouteMatch, RouteMatcher } from '../routes/route-matcher.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
+import { contentLength } from './encode-response.ts';
 import type { Exchange } from './http-connection.ts';
 import { announcedBytes, readBody, skipBody } from './request-body.ts';
 import { sendStream } from './send-stream.ts';
@@ -175,7 +176,7 @@ export class RequestHandler {
       ticket?.release();
       return;
     }
-    const bytes = Buffer.byteLength(result.body ?? EMPTY);
+    const bytes = contentLength(result);
     account.queued(bytes);
     response.once('close', () => account.sent(bytes));
     admitted.release();
@@ -189,13 +190,18 @@ export class RequestHandler {
     this.#send(exchange, this.#options.runner.reject(route, MatrixError.from(error)));
   }
 
-  #send({ request, response }: Exchange, { status, headers, body }: RouteResponse): void {
+  #send({ request, response }: Exchange, result: RouteResponse): void {
+    const { status, headers, body, moreChunks = [] } = result;
     // An idle connection would delay the shutdown until the grace period ends.
     if (this.#options.isClosing()) closeAfter(response);
     const hasLength = body !== undefined || request.method === 'HEAD';
-    const length = hasLength ? { 'content-length': Buffer.byteLength(body ?? EMPTY) } : {};
+    const length = hasLength ? { 'content-length': contentLength(result) } : {};
+    response.writeHead(status, { ...headers, ...length });
+    const chunks = [body, ...moreChunks];
+    const lastChunk = chunks.pop();
     // Node omits the body of a response to HEAD.
-    response.writeHead(status, { ...headers, ...length }).end(body);
+    for (const chunk of chunks) response.write(chunk);
+    response.end(lastChunk);
   }
 }
 

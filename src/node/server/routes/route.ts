@@ -70,6 +70,8 @@ export interface RouteResponse {
   readonly headers: ResponseHeaders;
   /** Absent where HTTP allows no body (204, 304). */
   readonly body?: string | Uint8Array;
+  /** The rest of a body that is too large to copy into one buffer. */
+  readonly moreChunks?: readonly Uint8Array[];
   /** The code under which the request is counted, unless it is OK. */
   readonly code?: ErrorCode;
   /** Writes the body of a `watch` route, and resolves with its last piece. Never rejects. */

@@ -13,10 +13,11 @@ test('a list of all shards is one JSON document, for any number of pages', async
       ...{ id, start: boundary(id), end: boundary(id + 1), replicas: [] },
       ...{ epoch: { generation: 1, confVersion: 1 }, leaderStoreId: 0, sizeBytes: 0, keys: 0 },
     }));
-    const { body } = await allShardsResponse(admin, {
+    const { body, moreChunks = [] } = await allShardsResponse(admin, {
       ...{ isLocal: false, context: { deadline: 0 }, fields: { first: true } },
       toJson: ({ id }) => id,
     });
-    assert.equal(String(body), JSON.stringify({ first: true, shards: ids }));
+    assert.equal([body, ...moreChunks].join(''), JSON.stringify({ first: true, shards: ids }));
+    assert.ok(moreChunks.length > count / 1000, 'the pages are not copied into one buffer');
   }
 });

@@ -1,7 +1,7 @@
 // Responds with a list of shards. A list of all shards is fetched and serialized page by page,
 // because serializing 100,000 at once would block the event loop for most of a second.
 
-import { compareBytes, concatBytes, EMPTY, utf8 } from '../../../kernel/bytes.ts';
+import { compareBytes, EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import type { AdminService, CallContext, ShardQuery, ShardView } from '../../routing/services.ts';
 import { jsonResponse, type RouteResponse } from './route.ts';
 
@@ -20,16 +20,17 @@ export async function allShardsResponse(
   admin: AdminService,
   { isLocal, start: first = EMPTY, context, fields, toJson }: ShardListing,
 ): Promise<RouteResponse> {
-  const parts = [utf8(JSON.stringify({ ...fields, shards: [] }).slice(0, -CLOSING.length))];
+  const opening = JSON.stringify({ ...fields, shards: [] }).slice(0, -CLOSING.length);
+  const pages: Uint8Array[] = [];
   // The local shards are few, and one read gives a consistent list.
   const limit = isLocal ? undefined : SHARDS_PER_PAGE_MAX;
   for (let start = first; ; ) {
     const page = await admin.shards({ isLocal, start, limit }, context);
     const items = JSON.stringify(page.map(toJson)).slice(1, -1);
-    if (items !== '') parts.push(utf8(parts.length === 1 ? items : `,${items}`));
+    if (items !== '') pages.push(utf8(pages.length === 0 ? items : `,${items}`));
     const end = page.at(-1)?.end ?? EMPTY;
     if (page.length !== limit || compareBytes(end, start) <= 0) break;
     start = end;
   }
-  return { ...jsonResponse({}), body: concatBytes(...parts, utf8(CLOSING)) };
+  return { ...jsonResponse({}), body: opening, moreChunks: [...pages, utf8(CLOSING)] };
 }
