@@ -167,3 +167,16 @@ test('a follower that is away is reported as down and as behind', async () => {
   const others = health.filter(({ replicaId }) => replicaId !== away.replicaId);
   assert.ok(others.every(({ downMs, isPending }) => downMs === 0 && !isPending));
 });
+
+test('a leader transfer does not make the store sort its shards again', async () => {
+  const cluster = await threeStores();
+  const { node, shard } = await cluster.leaderOf(1);
+  const { epoch, replicas } = shard.meta;
+  const other = replicas.find(({ storeId }) => storeId !== node.storeId);
+  assert.ok(other);
+  const sorted = node.store.merges.replicas();
+  take(node, { type: 'transfer-leader', shardId: 1, epoch, to: other.replicaId });
+  await cluster.until(() => cluster.leader(1)?.node.storeId === other.storeId, 'it leads');
+  await cluster.run(100);
+  assert.ok(node.store.merges.replicas() === sorted);
+});

@@ -437,7 +437,6 @@ export class Store implements LocalStore {
     const host = this.#host;
     switch (effect.type) {
       case 'changed':
-        host.rangesChanged();
         this.#context.shardChanged(effect.shardId);
         this.#leaders.perform(effect);
         return;
@@ -454,6 +453,7 @@ export class Store implements LocalStore {
         this.#mergeGate.add(effect.shardId);
         return;
       case 'merged':
+        host.rangesChanged();
         host.release(effect.shardId, 'merge');
         return;
       case 'removed':
