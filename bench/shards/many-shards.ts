@@ -3,6 +3,7 @@
 
 import { performance } from 'node:perf_hooks';
 import { connect } from '../../src/client/connect.ts';
+import { readShards } from '../../test/process/cluster-views.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
 import { until } from '../../test/process/until.ts';
 import { keyOf } from '../load/key-choice.ts';
@@ -23,6 +24,8 @@ export const SMALL_SHARDS = ['--shard-capacity', String(CAPACITY_BYTES), '--log-
 const PORTION = 500;
 const PATIENCE_MS = 600_000;
 const POLL_MS = 1_000;
+/** Several scheduling rounds of Prophet. */
+const BALANCE_POLL_MS = 3_000;
 /** Prophet's group never hibernates, and hibernating leaders take turns to send a heartbeat. */
 const AWAKE_MAX = 1;
 const AWAKE_SHARE_MAX = 0.02;
@@ -45,12 +48,14 @@ export async function measureShards(
   { shards, seconds }: ShardsPlan,
   stop: AbortSignal,
 ): Promise<IdleShards> {
-  const progress = new Progress(stepsToCreate(shards) + 2);
+  const progress = new Progress(stepsToCreate(shards) + 3);
   const nodes = await PlainNodes.prepare({ nodes: MEMBERS, flags: SMALL_SHARDS });
   const system = await startMembers(nodes);
   try {
     const start = performance.now();
     await createShards(nodes, { shards, progress, stop });
+    progress.step('waiting for Prophet to balance the leaders');
+    await untilLeadersStay(nodes, stop);
     progress.step('waiting for all shards to hibernate');
     await untilAsleep(nodes, { shards, stop });
     const madeMs = performance.now() - start;
@@ -83,6 +88,23 @@ export async function createShards(
     await untilThere(nodes, { shards: next, awakeMax: PORTION }, stop);
     made = next;
   }
+}
+
+/** New shards keep the leader of their parent, and a node that transfers leaders is not idle. */
+async function untilLeadersStay(nodes: PlainNodes, stop: AbortSignal): Promise<void> {
+  let previous = '';
+  await until(
+    { what: 'stable leaders', withinMs: PATIENCE_MS, pollMs: BALANCE_POLL_MS },
+    async () => {
+      if (stop.aborted) return '';
+      const leaders = (await readShards(nodes.url(0)))
+        .map(({ leaderStoreId }) => leaderStoreId)
+        .join();
+      const haveMoved = leaders !== previous;
+      previous = leaders;
+      return haveMoved ? 'the end of the transfers' : '';
+    },
+  );
 }
 
 export async function untilAsleep(nodes: PlainNodes, { shards, stop }: Wanted): Promise<void> {
