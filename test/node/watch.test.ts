@@ -157,6 +157,16 @@ test('a history that nobody reads is deleted, and a token stays valid until a ch
   assert.deepEqual(await unchanged.drain(), ['b=x']);
 });
 
+test('a history does not stop while a read waits for it', async (t) => {
+  const { cluster, watch, put } = await start({ historyMs: 1000 });
+  const stop = t.mock.method(History.prototype, 'stop');
+  const poll = (await watch(only('a'))).poll(10_000);
+  await cluster.run(8000);
+  await put('a', 'x');
+  assert.deepEqual(lines(await cluster.settle(poll)), ['a=x']);
+  assert.equal(stop.mock.callCount(), 0);
+});
+
 test('a token is rejected for another range, and when it is changed', async () => {
   const { call, watch } = await start();
   const { token } = (await watch(only('a'))).first;

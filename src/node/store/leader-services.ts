@@ -53,7 +53,11 @@ export class LeaderServices {
     });
     this.requests = requests;
     this.#expirer = new Expirer({ ...options, requests });
-    this.#keeper = new HistoryKeeper({ ...options, requests });
+    this.#keeper = new HistoryKeeper({
+      ...options,
+      requests,
+      hasWaitingReads: (shardId) => this.histories.hasWaitingReads(shardId),
+    });
     this.histories = new HistoryRequests({ ...options, requests, keeper: this.#keeper });
     this.#recounter = new Recounter({ ...options, requests });
     this.rangeDeletes = new RangeDeletes({ ...options, requests });

@@ -114,9 +114,7 @@ export class WatchClients implements Actor {
       return views.map((one) => one.findLag(keys)).find((lag) => lag !== undefined);
     });
     this.check();
-    const { mayHibernate, limits } = this.#options;
-    // A history that is kept only briefly stops and starts between two calls of a feed.
-    if (mayHibernate && limits?.historyMs === undefined && this.#open.size > 0) {
+    if (this.#options.mayHibernate && this.#open.size > 0) {
       await this.#within(HIBERNATION_MS_MAX, async () => {
         const before = world.lookout.wakefulMessages;
         await sleep(clock, ASLEEP_MS);

@@ -16,6 +16,7 @@ export interface HistoryKeeperOptions extends Pick<StoreContext, 'host' | 'clock
   readonly requests: Pick<Requests, 'writes' | 'checked'>;
   readonly loop: Pick<TurnLoop, 'get'>;
   readonly limits: Pick<StoreLimits, 'historyMs'>;
+  readonly hasWaitingReads: (shardId: ShardId) => boolean;
 }
 
 interface Kept {
@@ -67,9 +68,10 @@ export class HistoryKeeper {
   }
 
   async #check(replica: Replica): Promise<void> {
-    const { clock, limits, requests, loop } = this.#options;
+    const { clock, limits, requests, loop, hasWaitingReads } = this.#options;
     const { shardId } = replica;
     const { history } = machineOf(replica);
+    if (hasWaitingReads(shardId)) this.wasRead(shardId);
     const { readAt, marks } = this.#keptOf(shardId);
     const oldAt = clock.now() - limits.historyMs;
     marks.push({ at: clock.now(), position: history.position });

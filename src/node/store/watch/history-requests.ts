@@ -92,6 +92,10 @@ export class HistoryRequests {
     return next === undefined ? { items, position } : { items, next, position };
   }
 
+  hasWaitingReads(shardId: ShardId): boolean {
+    return this.#waiting.has(shardId);
+  }
+
   /** Call when the shard's history, leader or range has changed. */
   wake(shardId: ShardId): void {
     for (const end of this.#waiting.get(shardId) ?? []) end();
