@@ -244,7 +244,13 @@ test('the events of other shards do not hide an unreachable shard, and still arr
 
 test('a waiting watcher keeps up with the writes of other keys when its feed is replaced', async () => {
   const { cluster, watch, put } = await start({ historyBytesMax: 5000 });
-  const waiting = (await watch(only('a1'))).poll(20_000);
+  const { poll } = await watch(only('a1'));
+  const waiting = (async () => {
+    for (;;) {
+      const result = await poll(20_000);
+      if (result.events.length > 0) return result;
+    }
+  })();
   for (let write = 0; write < 30; write += 1) {
     await put('a5', 'x');
     await cluster.run(50);

@@ -143,6 +143,10 @@ export interface HistoryRequest extends Pick<HistoryQuery, 'bytesMax' | 'isStric
   readonly upTo?: number | undefined;
   /** How long to wait for a change. */
   readonly waitMs: number;
+  /** The end of the shard that the caller has read so far. It does not wait at another shard. */
+  readonly shardEnd?: Uint8Array | undefined;
+  /** The caller accepts events without values if it is far behind. */
+  readonly mayOmitValues?: boolean | undefined;
 }
 
 export interface ShardHistory extends HistoryRequest {
@@ -156,6 +160,9 @@ export interface HistoryPage extends Changes {
   readonly shard: KeyRange;
   /** The shard has applied no change after `position`. */
   readonly isLatest: boolean;
+  /** The fraction of the history's size limit that the read has passed, including other keys. */
+  readonly turnover: number;
+  readonly omitsValues?: boolean | undefined;
   /** The shard was split off at `position`. Earlier changes are in the shard that ends here. */
   readonly originEnd?: Uint8Array | undefined;
 }

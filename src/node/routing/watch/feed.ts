@@ -5,6 +5,7 @@ import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../../../k
 import type { WatchEvent } from '../../../kernel/watch-types.ts';
 import type { Changes } from '../../shard/kv/history.ts';
 import { type HistoryRecord, sizeOfEvent } from '../../shard/kv/history-records.ts';
+import type { HistoryPage } from '../../store/local-store.ts';
 import type { Piece } from './watch-token.ts';
 
 export interface Subscription {
@@ -22,6 +23,11 @@ interface Subscriber {
 /** Approximate memory overhead per event. */
 const EVENT_BYTES = 300;
 const RECORDS_MAX = 1024;
+/**
+ * Watchers get a new token when the shard has written this fraction of its history. The rest is
+ * left for the time that they take to reconnect. A smaller one would cost more polls.
+ */
+const RENEWAL_TURNOVER = 1 / 4;
 /** The group of the subscribers to more than one key. No key is empty. */
 const RANGES = '';
 
@@ -33,7 +39,13 @@ export class Feed implements KeyRange {
   #floor: number;
   /** The shard is known to have reached this position, although the feed may not have. */
   #confirmed: number;
+  /** A token with an older position is outdated: the history may soon lose that position. */
+  #renewed: number;
+  /** The turnover of the history since `#renewed`. */
+  #turnover = 0;
   #tail: HistoryRecord[] = [];
+  /** The records up to this position may lack their values. They only tell which keys changed. */
+  #skimmed = 0;
   #bytes = 0;
   /** By key, so that a change costs nothing for the watchers of other single keys. */
   readonly #subscribers = new Map<string, Set<Subscriber>>();
@@ -45,6 +57,7 @@ export class Feed implements KeyRange {
     this.position = position;
     this.#floor = position;
     this.#confirmed = position;
+    this.#renewed = position;
   }
 
   get bytes(): number {
@@ -60,8 +73,15 @@ export class Feed implements KeyRange {
   }
 
   /** Only the leader can tell whether a position that is ahead of the feed exists. */
-  serves({ position }: Piece): boolean {
-    return position >= this.#floor && position <= this.#confirmed;
+  serves(piece: Piece): boolean {
+    const { position } = piece;
+    if (position < this.#floor || position > this.#confirmed) return false;
+    const next = position < this.#skimmed ? this.read(piece, 1).records[0] : undefined;
+    return next === undefined || next.position > this.#skimmed;
+  }
+
+  isOutdated({ position }: Piece): boolean {
+    return position < this.#renewed;
   }
 
   /** The feed must serve the piece. The read ends with the record that reaches `bytesMax`. */
@@ -79,7 +99,7 @@ export class Feed implements KeyRange {
     return { records, position: Math.max(piece.position, this.position) };
   }
 
-  /** The tail must have no change of the piece. Calls `wake` once, when there may be one. */
+  /** The tail must have no change of the piece. Calls `wake` once, when a response may be due. */
   subscribe(piece: Piece, wake: () => void): Subscription {
     const name = isOneKey(piece) ? toMapKey(piece.start) : RANGES;
     const group = this.#subscribers.get(name) ?? new Set();
@@ -93,7 +113,7 @@ export class Feed implements KeyRange {
     };
   }
 
-  append({ records, position }: Changes): void {
+  append({ records, position, turnover, omitsValues }: HistoryPage): void {
     const keys = records.flatMap(({ events }) => events.map(({ key }) => key));
     for (const key of keys)
       for (const one of this.#subscribers.get(toMapKey(key)) ?? []) this.#wake(one);
@@ -106,9 +126,19 @@ export class Feed implements KeyRange {
       this.#tail.push({ position: record.position, events });
       this.#bytes += bytesOf(events);
     }
+    if (omitsValues === true) this.#skimmed = position;
     this.position = position;
     this.confirm(position);
     this.#drop(this.#tail.length - RECORDS_MAX);
+    this.#turnover += turnover;
+    if (this.#turnover >= RENEWAL_TURNOVER) this.renewTokens();
+  }
+
+  /** Makes the watchers take a token with the current position, even if they have no events. */
+  renewTokens(): void {
+    this.#renewed = this.position;
+    this.#turnover = 0;
+    this.wakeAll();
   }
 
   /** Drops the oldest changes beyond this size. A watcher that needs them reads from the leader. */

@@ -40,7 +40,8 @@ interface Running {
 const WAIT_MS = 5000;
 const CALL_MS = 2 * WAIT_MS;
 const UNUSED_MS = 15_000;
-const PAGE_BYTES = 512 * 1024;
+/** A feed that fell out of the history would take the watchers of quiet keys with it. */
+const FEED_READ = { waitMs: WAIT_MS, bytesMax: 512 * 1024, mayOmitValues: true } as const;
 /** For the tails of all feeds together, which exceed it by at most one page. */
 const TAIL_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -78,6 +79,13 @@ export class Feeds {
     return parts;
   }
 
+  /** Whether a watcher with this token must get a newer one without waiting for a change. */
+  isOutdated(pieces: readonly Piece[]): boolean {
+    return pieces.some((piece) =>
+      this.#feeds.overlapping(piece).some((feed) => feed.isOutdated(piece)),
+    );
+  }
+
   /** Follows the range from the position that a leader has just reported. */
   follow(range: KeyRange, { shard, position: latest }: HistoryPage): void {
     if (this.#isClosed) return;
@@ -97,7 +105,7 @@ export class Feeds {
     this.#feeds.replace(feed, [feed]);
     this.#running.set(feed, running);
     this.#publish();
-    void this.#run(feed, running);
+    void this.#run(feed, running, shard);
   }
 
   close(): void {
@@ -105,15 +113,20 @@ export class Feeds {
     for (const feed of [...this.#running.keys()]) this.#end(feed);
   }
 
-  async #run(feed: Feed, running: Running): Promise<void> {
+  async #run(feed: Feed, running: Running, { end }: KeyRange): Promise<void> {
     const { clock, send } = this.#options;
     const { signal } = running.ending;
+    let shardEnd = end;
     while (!signal.aborted && (feed.hasSubscribers || clock.now() - running.usedAt < UNUSED_MS)) {
       const range = { start: feed.start, end: feed.end };
-      const request = { range, after: feed.position, waitMs: WAIT_MS, bytesMax: PAGE_BYTES };
+      const request = { ...FEED_READ, range, after: feed.position, shardEnd };
       try {
         const page = await readHistory(send, request, { deadline: clock.now() + CALL_MS, signal });
-        if (!signal.aborted) this.#append(feed, page);
+        if (signal.aborted) break;
+        this.#append(feed, page);
+        // After a split or merge, older positions depend on a history that the feed does not see.
+        if (!equalBytes(page.shard.end, shardEnd)) feed.renewTokens();
+        shardEnd = page.shard.end;
       } catch (error) {
         if (!(error instanceof MatrixError)) throw error;
         // The watchers then read for themselves, and get the error if it concerns them.

@@ -14,6 +14,7 @@ import type { ShardCall } from '../shard-call.ts';
 
 /** Higher than any node asks for, so only a faulty peer exceeds it. */
 const BYTES_CEILING = 4 * 1024 * 1024;
+const MILLION = 1_000_000;
 
 export function historyCall(request: HistoryRequest, budget?: ReadBudget): ShardCall<HistoryPage> {
   const { range, ...fields } = request;
@@ -29,7 +30,7 @@ export function historyCall(request: HistoryRequest, budget?: ReadBudget): Shard
     }),
     read: (result) => {
       if (result.case !== 'history') return undefined;
-      const { start, end, position, isLatest, originEnd } = result.value;
+      const { start, end, position, isLatest, turnoverPpm, omitsValues, originEnd } = result.value;
       const records = result.value.records.map((record) => ({
         ...record,
         events: record.events.map(fromWatchEvent),
@@ -40,6 +41,8 @@ export function historyCall(request: HistoryRequest, budget?: ReadBudget): Shard
         records,
         position,
         isLatest,
+        turnover: turnoverPpm / MILLION,
+        omitsValues,
         originEnd,
       };
     },
@@ -51,12 +54,14 @@ export function checkedHistoryRequest({ start, end, ...fields }: WireRequest): H
   throw new MatrixError('INVALID_ARGUMENT', `Size limit ${fields.bytesMax} is out of range`);
 }
 
-export function toHistoryResponse({ shard, records, ...fields }: HistoryPage): HistoryResponseInit {
+export function toHistoryResponse(page: HistoryPage): HistoryResponseInit {
+  const { shard, records, turnover, ...fields } = page;
+  const turnoverPpm = Math.ceil(Math.min(1, turnover) * MILLION);
   const converted = records.map((record) => ({
     ...record,
     events: record.events.map(toWatchEvent),
   }));
-  return { ...shard, ...fields, records: converted };
+  return { ...shard, ...fields, records: converted, turnoverPpm };
 }
 
 export function listCall(scan: ScanRequest, budget?: ReadBudget): ShardCall<ListedPage> {

@@ -28,16 +28,18 @@ export async function readHistory(
     context,
     request.waitMs,
   );
-  const { shard, isLatest } = page;
+  const { shard, isLatest, omitsValues } = page;
+  // The origin's history can turn over unseen, so an older position must not be relied on.
+  const turnover = page.originEnd === undefined ? page.turnover : 1;
   const range = intersectRanges(request.range, shard);
   while (page.originEnd !== undefined) {
     const { originEnd, position: upTo } = page;
-    const origin = { key: lastKeyBefore(originEnd), range, upTo, waitMs: 0 };
+    const origin = { key: lastKeyBefore(originEnd), range, upTo, waitMs: 0, mayOmitValues: false };
     page = await send(historyCall({ ...request, ...origin }, budget), context);
     // The origin was merged. A later split may have created another shard with the same end.
     if (!equalBytes(page.shard.end, originEnd) || page.position > upTo) throw historyGone(range);
   }
-  return { shard, records: page.records, position: page.position, isLatest };
+  return { shard, records: page.records, position: page.position, isLatest, turnover, omitsValues };
 }
 
 /** The part of the range from `start` on, or undefined if there is none. Empty means the end. */

@@ -86,7 +86,7 @@ export class Watches {
     { range, pieces: first }: Cursor,
     { untilMs, context }: { readonly untilMs: number; readonly context: CallContext },
   ): Promise<Collected> {
-    const { clock } = this.#options;
+    const { clock, feeds } = this.#sources;
     const { budget, signal } = context;
     let failures = 0;
     for (let pieces = first, round = 0; ; round += 1) {
@@ -94,6 +94,7 @@ export class Watches {
       const waiting = isListing ? undefined : this.#waitForChange(pieces, untilMs, signal);
       if (waiting !== undefined) pieces = await waiting;
       else if (round > 0 && !isListing) await sleep(clock, ROUND_GAP_MS, signal);
+      if (signal?.aborted === true) return { events: [], pieces };
       if (this.#isClosed)
         throw new MatrixError('UNAVAILABLE', 'The node is stopping', { retry: 'elsewhere' });
       const collect = (): Promise<Collected> =>
@@ -101,8 +102,9 @@ export class Watches {
       const collected = await (budget?.run(collect, context) ?? collect());
       ({ pieces } = collected);
       const hasListed = isListing && unlistedOf({ range, pieces }) === undefined;
-      const isOver = clock.now() >= untilMs || signal?.aborted === true;
-      if (collected.events.length > 0 || hasListed) return this.#deliver(collected);
+      const isOver = clock.now() >= untilMs;
+      const hasRenewed = feeds.isOutdated(first) && !feeds.isOutdated(pieces);
+      if (collected.events.length > 0 || hasListed || hasRenewed) return this.#deliver(collected);
       const { failure } = collected;
       failures = failure === undefined ? 0 : failures + 1;
       if (failure !== undefined && (isOver || failures >= FAILED_ROUNDS_MAX))
@@ -121,7 +123,7 @@ export class Watches {
 
   /**
    * Resolves with the pieces moved past the changes of other keys. Returns undefined if a piece has
-   * a change already, or if no feed can tell.
+   * a change already or is outdated, or if no feed can tell.
    */
   #waitForChange(
     pieces: readonly Piece[],
@@ -130,7 +132,9 @@ export class Watches {
   ): Promise<readonly Piece[]> | undefined {
     const { clock, feeds } = this.#sources;
     const parts = feeds.divide(pieces);
-    const isQuiet = parts.every(({ piece, feed }) => feed?.read(piece, 1).records.length === 0);
+    const isQuiet = parts.every(
+      ({ piece, feed }) => feed?.read(piece, 1).records.length === 0 && !feed.isOutdated(piece),
+    );
     const waitMs = untilMs - clock.now();
     if (!isQuiet || waitMs <= 0 || signal?.aborted === true) return undefined;
     const { promise, resolve } = Promise.withResolvers<void>();

@@ -50,6 +50,13 @@ export interface Changes {
   readonly position: number;
 }
 
+export interface ReadChanges extends Changes {
+  /** The fraction of the size limit that the records up to `position` take, with all their keys. */
+  readonly turnover: number;
+  /** The same for the later records, estimated from the size of those that were read. */
+  readonly backlog: number;
+}
+
 /** An entry of small commands can change far more, so its events are stored in parts. */
 const RECORD_BYTES = 128 * 1024;
 /** Bounds the number of small records that one large record pushes out. */
@@ -175,25 +182,31 @@ export class History {
   }
 
   /** The history must cover `after`. Throws CorruptRecordError. */
-  read(query: HistoryQuery, flushed: RecordReader): Changes {
+  read(query: HistoryQuery, flushed: RecordReader): ReadChanges {
     const { range, after, upTo, bytesMax, isStrict = false } = query;
     const records: HistoryRecord[] = [];
     const first = this.#firstAfter(after, flushed);
-    let [foundBytes, readBytes, reached] = [0, 0, after];
+    let [foundBytes, readBytes, count, reached] = [0, 0, 0, after];
+    const readUpTo = (position: number): ReadChanges => {
+      const turnover = readBytes / Math.max(1, this.#state.bytesMax);
+      const backlog = (turnover / Math.max(1, count)) * (this.#state.next - first - count);
+      return { records, position, turnover, backlog };
+    };
     for (let number = first; number < this.#state.next; number += 1) {
       const [key, record] = this.#record(number, flushed);
       const { position, events: all } = readHistoryRecord(key, record);
       if (position > upTo) break;
       const events = all.filter((event) => rangeContains(range, event.key));
       for (const event of events) foundBytes += sizeOfEvent(event);
-      if (isStrict && foundBytes > bytesMax) return { records, position: reached };
+      if (isStrict && foundBytes > bytesMax) return readUpTo(reached);
       if (events.length > 0) records.push({ position, events });
       reached = position;
-      readBytes += record.length;
+      readBytes += chargeOf(record);
+      count += 1;
       const isLong = number - first >= RECORDS_AT_ONCE || readBytes >= BYTES_AT_ONCE;
-      if (foundBytes >= bytesMax || isLong) return { records, position };
+      if (foundBytes >= bytesMax || isLong) return readUpTo(position);
     }
-    return { records, position: Math.min(upTo, this.position) };
+    return readUpTo(Math.min(upTo, this.position));
   }
 
   /** Throws CorruptRecordError. */

@@ -3,6 +3,8 @@
 // confirms that it is up to date only before it starts a watch or reports a missing position.
 
 import {
+  EMPTY,
+  equalBytes,
   intersectRanges,
   type KeyRange,
   rangeContains,
@@ -10,7 +12,7 @@ import {
 } from '../../../kernel/bytes.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import { historyGone } from '../../shard/kv/history.ts';
-import { sizeOfEvent } from '../../shard/kv/history-records.ts';
+import { type HistoryRecord, sizeOfEvent } from '../../shard/kv/history-records.ts';
 import { machineOf } from '../../shard/leader-time.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type {
@@ -34,10 +36,20 @@ export interface HistoryRequestsOptions extends Pick<StoreContext, 'clock'> {
   readonly limits: Pick<StoreLimits, 'historyBytesMax'>;
 }
 
+interface LocalPage extends HistoryPage {
+  readonly backlog?: number;
+}
+
 /** A wait ends this long before its deadline, so that the response arrives in time. */
 const RESPONSE_MS = 500;
-/** The caller learns of skipped changes this soon, while its position is still in the history. */
+/**
+ * The caller learns of skipped changes after this time or this fraction of the history, while its
+ * position is still in the history.
+ */
 const PROGRESS_MS = 250;
+const PROGRESS_TURNOVER = 1 / 16;
+/** A feed that is behind by this fraction of the history catches up without the values. */
+const BACKLOG_MAX = 1 / 8;
 
 export class HistoryRequests {
   readonly #options: HistoryRequestsOptions;
@@ -60,18 +72,23 @@ export class HistoryRequests {
         records: [],
         position: machineOf(replica).history.position,
         isLatest: true,
+        turnover: 0,
       };
     }
+    let turnover = 0;
     for (let { after } = request; ; ) {
       const { history } = machineOf(requests.access.leaderAt(address));
       keeper.wasRead(shardId);
       if (!history.covers(after)) await this.#keep(address, { deadline, after });
-      const read = async (): Promise<HistoryPage> => this.#readNow(address, { ...request, after });
+      const read = async (): Promise<LocalPage> => this.#readNow(address, { ...request, after });
       const page = await (budget?.run(read, { deadline }) ?? read());
       const isEmpty = page.records.length === 0 && page.originEnd === undefined;
-      // After a split, the caller must learn at once that other shards have a part of its range.
-      const isPartial = !rangeCovers(page.shard, request.range);
-      if (!isEmpty || isPartial || clock.now() >= untilMs || this.#isStopped) return page;
+      turnover += page.turnover;
+      if (!isEmpty && request.mayOmitValues === true && (page.backlog ?? 0) >= BACKLOG_MAX)
+        return this.#skim(address, request, { ...page, turnover });
+      const hasProgress = page.isLatest && turnover >= PROGRESS_TURNOVER;
+      const isDue = hasProgress || clock.now() >= untilMs || this.#isStopped;
+      if (!isEmpty || isDue || hasMoved(request, page.shard)) return { ...page, turnover };
       if (page.position > after) untilMs = Math.min(untilMs, clock.now() + PROGRESS_MS);
       after = page.position;
       budget?.unreserve();
@@ -126,7 +143,30 @@ export class HistoryRequests {
     return requests.access.check(address);
   }
 
-  #readNow(address: Address, request: ShardHistory & { readonly after: number }): HistoryPage {
+  /** Extends the page as far as possible, and keeps only the keys of its events. */
+  async #skim(address: Address, request: ShardHistory, first: HistoryPage): Promise<HistoryPage> {
+    const { clock } = this.#options;
+    const untilMs = clock.now() + PROGRESS_MS;
+    const unlimited = { ...request, bytesMax: Number.POSITIVE_INFINITY, budget: undefined };
+    const records: HistoryRecord[] = [];
+    let [bytes, turnover] = [0, 0];
+    for (
+      let page = first;
+      ;
+      page = this.#readNow(address, { ...unlimited, after: page.position })
+    ) {
+      for (const record of page.records.map(withoutValues)) {
+        records.push(record);
+        for (const event of record.events) bytes += sizeOfEvent(event);
+      }
+      turnover += page.turnover;
+      const isOver = bytes >= request.bytesMax || clock.now() >= untilMs || this.#isStopped;
+      if (page.isLatest || isOver) return { ...page, records, turnover, omitsValues: true };
+      await this.#wait(address.shardId, 0);
+    }
+  }
+
+  #readNow(address: Address, request: ShardHistory & { readonly after: number }): LocalPage {
     const { requests, loop } = this.#options;
     const { after, upTo = Number.POSITIVE_INFINITY, bytesMax, isStrict, budget } = request;
     const replica = requests.access.check(address);
@@ -146,10 +186,11 @@ export class HistoryRequests {
         records: [],
         position: quiet.position,
         isLatest: false,
+        turnover: 0,
       };
     }
     if (originEnd !== undefined && after < floor)
-      return { shard, records: [], position: floor, isLatest: false, originEnd };
+      return { shard, records: [], position: floor, isLatest: false, turnover: 0, originEnd };
     if (!history.covers(after)) throw historyGone(range);
     budget?.check();
     const query = { range, after, upTo, bytesMax, isStrict };
@@ -176,6 +217,19 @@ export class HistoryRequests {
       waiting.add(end);
     });
   }
+}
+
+/** After a split or merge, the caller must learn at once that another shard has its keys. */
+function hasMoved({ range, shardEnd }: ShardHistory, shard: KeyRange): boolean {
+  return !rangeCovers(shard, range) || !equalBytes(shard.end, shardEnd ?? shard.end);
+}
+
+/** The keys are copied, because a view would keep its whole record in memory. */
+function withoutValues({ position, events }: HistoryRecord): HistoryRecord {
+  return {
+    position,
+    events: events.map((event) => ({ ...event, key: new Uint8Array(event.key), value: EMPTY })),
+  };
 }
 
 function rangeOf({ meta }: Replica): KeyRange {
