@@ -1847,7 +1847,8 @@ components:
             type: string
             description: |
               Sent if `Accept` names it. Each result is the `data` of an event whose `id` is the token. The error is the
-              `data` of an event of type `error`.
+              `data` of an event of type `error`. In place of status 429, 503 or 504, a GET gets a stream with only
+              the error, so that an `EventSource` reconnects.
     KeyError:
       description: The request failed. See `code`.
       content:

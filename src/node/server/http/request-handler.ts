@@ -181,13 +181,14 @@ export class RequestHandler {
     response.once('close', () => account.sent(bytes));
     admitted.release();
     ticket?.release();
-    this.#send(admitted, result);
+    this.#send(admitted, route.adapt?.(result, request.headers) ?? result);
   }
 
   #reject(exchange: Exchange, route: Route, error: unknown): void {
     // The rest of the body is not read, so the connection cannot carry another request.
     if (hasBody(exchange.request)) closeAfter(exchange.response);
-    this.#send(exchange, this.#options.runner.reject(route, MatrixError.from(error)));
+    const rejection = this.#options.runner.reject(route, MatrixError.from(error));
+    this.#send(exchange, route.adapt?.(rejection, exchange.request.headers) ?? rejection);
   }
 
   #send({ request, response }: Exchange, result: RouteResponse): void {

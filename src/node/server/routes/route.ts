@@ -42,6 +42,11 @@ export interface Route {
    * Extra fields for an error body. `request` is absent if it was rejected before it was parsed.
    */
   errorFields?(request?: RouteRequest): Readonly<Record<string, string>>;
+  /**
+   * Lets a `watch` route replace a response that is not a stream, including a rejection before
+   * `handle`. The metrics count the original status.
+   */
+  adapt?(response: RouteResponse, headers: Headers): RouteResponse;
 }
 
 export interface RouteRequest {

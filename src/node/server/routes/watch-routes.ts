@@ -29,10 +29,12 @@ import { allowFields, flagField, parseJsonObject, stringField } from './json-bod
 import type { Query } from './query.ts';
 import {
   type BodyStream,
+  type Headers,
   headerOf,
   type Route,
   type RouteRequest,
   type RouteResponse,
+  rawResponse,
   streamResponse,
 } from './route.ts';
 
@@ -66,6 +68,9 @@ const SERVER_SENT_EVENTS: Format = {
   error: (json) => `event: error\ndata: ${json}\n\n`,
 };
 
+/** A later request can succeed. That includes the 503 of a cluster that is closed for a restore. */
+const TRANSIENT_STATUSES = [429, 503, 504];
+
 export function watchRoutes(options: {
   readonly kv: KvService;
   readonly clock: Clock;
@@ -81,6 +86,7 @@ export function watchRoutes(options: {
       summary: 'Streams changes: ?key=&prefix=&start=&end=&initial=&token=&encoding=',
       bodyBytesMax: 0,
       query: PARAMETERS,
+      adapt: keepEventSource,
       handle: (request) => watch(parametersInQuery(request.query), request, ports),
     },
     {
@@ -102,8 +108,7 @@ async function watch(
   // A browser that reconnects repeats the URL, whose token is older than the header.
   const request = { ...parameters, token: headerOf(headers, 'last-event-id') || parameters.token };
   checkWatch(request);
-  const wantsEvents = /\btext\/event-stream\b/i.test(headerOf(headers, 'accept') ?? '');
-  const format = wantsEvents ? SERVER_SENT_EVENTS : JSON_LINES;
+  const format = wantsEvents(headers) ? SERVER_SENT_EVENTS : JSON_LINES;
   const stream = new WatchStream(request, context, ports);
   await stream.establish();
   const run = async (body: BodyStream): Promise<string> => {
@@ -119,6 +124,24 @@ async function watch(
     return format.error(JSON.stringify(errorToJson(failure)));
   };
   return streamResponse(run, { 'content-type': format.contentType });
+}
+
+/**
+ * An EventSource gives up at any status but 200, and reconnects when a stream ends (HTML, 9.2.2). A
+ * transient error therefore becomes a stream that holds only the error.
+ */
+function keepEventSource(response: RouteResponse, headers: Headers): RouteResponse {
+  if (!TRANSIENT_STATUSES.includes(response.status) || !wantsEvents(headers)) return response;
+  const retryMs = 1000 * Number(response.headers['retry-after'] ?? 1);
+  // By the specification, an event without an id at the start of a stream clears the last id.
+  const id = headerOf(headers, 'last-event-id') ?? '';
+  const body = `retry: ${retryMs}\nid: ${id}\n${SERVER_SENT_EVENTS.error(String(response.body))}`;
+  // A new connection lets a load balancer choose another node.
+  return rawResponse(body, { 'content-type': SERVER_SENT_EVENTS.contentType, connection: 'close' });
+}
+
+function wantsEvents(headers: Headers): boolean {
+  return /\btext\/event-stream\b/i.test(headerOf(headers, 'accept') ?? '');
 }
 
 function resultToJson({ events, token, isListing }: WatchResult, encoding: Encoding): object {
