@@ -49,7 +49,7 @@ interface Waiting {
 }
 
 const OPERATION_BYTES = 48;
-/** The id of pings and of `authenticate`, which no call waits for. */
+/** The id of pings, `authenticate` and `cancelPoll`, which no call waits for. */
 const NO_CALL = 0;
 /** An operation without a request, which nodes of every release reject at once. */
 const PING: OperateRequestInit = { operations: [{}] };
@@ -68,6 +68,8 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   readonly #calls: OpenCalls<Result>;
   readonly #queue: FrameQueue<Waiting>;
   readonly #heartbeat: Heartbeat;
+  /** The ids of the polls that were sent and have no response. Each holds a slot of the node. */
+  readonly #polls = new Set<number>();
   /** The timeout for the node's handshake, or for the end of its side of the stream. */
   #handshakeTimer: Timer;
   #pingTimer: Timer | undefined;
@@ -155,7 +157,10 @@ export class NodeStream implements LinkEvents<OperateResponse> {
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));
       return response;
     }
-    if (request.case === 'poll') this.#heartbeat.monitor(options.attempt, response);
+    if (request.case === 'poll') {
+      this.#heartbeat.monitor(options.attempt, response);
+      response.catch(() => this.#cancelPoll(id));
+    }
     this.#readsInRow = options.session === undefined ? this.#readsInRow + 1 : 0;
     const isReading = this.#readsInRow >= READS_IN_ROW_MIN;
     if (isReading && this.#queue.size >= READS_PER_FRAME) this.#queue.flush();
@@ -188,6 +193,9 @@ export class NodeStream implements LinkEvents<OperateResponse> {
    * disconnected after a timeout.
    */
   close(): void {
+    // The end of the stream ends its polls, and no cancellation may be written after it.
+    this.#polls.clear();
+    this.#queue.clear();
     if (this.#hasHandshake && !this.#isUnresponsive) {
       this.#link.end();
       this.#handshakeTimer = this.#expect('end of stream');
@@ -228,6 +236,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     this.#handshakeTimer.cancel();
     this.#endPing();
     this.#queue.clear();
+    this.#polls.clear();
     const text = `Cannot reach ${address}: ${error?.text ?? 'the node closed the connection'}`;
     const loss = new MatrixError('UNAVAILABLE', text, { cause: error });
     // Report the close first: failed calls retry immediately and must not choose this stream.
@@ -247,6 +256,13 @@ export class NodeStream implements LinkEvents<OperateResponse> {
       (error: unknown) => link.fail(MatrixError.from(error)),
     );
     return link;
+  }
+
+  /** If the queue is full, the poll ends by itself after its wait. */
+  #cancelPoll(id: number): void {
+    if (!this.#polls.delete(id)) return;
+    const request = { case: 'cancelPoll', value: { id } } as const;
+    this.#queue.push({ id: NO_CALL, request, session: undefined }, OPERATION_BYTES);
   }
 
   #endPing(): void {
@@ -270,9 +286,10 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   #send(waiting: readonly Waiting[]): boolean {
     const operations = this.#authentication();
     for (const { id, request, session } of waiting) {
-      const timeoutMs = this.#calls.markSent(id);
+      const timeoutMs = id === NO_CALL ? 0 : this.#calls.markSent(id);
       // The caller no longer waits for this operation.
       if (timeoutMs === undefined) continue;
+      if (request.case === 'poll') this.#polls.add(id);
       operations.push({ id, timeoutMs, request, session });
     }
     return operations.length === 0 || this.#link.write({ operations });
@@ -289,6 +306,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   }
 
   #settle({ id, result }: OperationAnswer): void {
+    this.#polls.delete(id);
     if (result.case !== 'error') {
       this.#calls.resolve(id, result);
     } else if (id !== NO_CALL) {

@@ -260,3 +260,38 @@ test('a watch outlasts an outage of any length, and fails once its history is go
   await assert.rejects(cluster.settle(ended), { code: 'HISTORY_GONE' });
   assert.deepEqual(seen, ['a=1']);
 });
+
+test('a closed watch frees its slot at once, also while its shard has no leader', async () => {
+  const cluster = await startCluster(3);
+  const { kv, sent } = observedClient(cluster, { name: 'client', endpoints: ['n1'] });
+  const { admission } = cluster.member('n1').node;
+  const watchers = () =>
+    [...cluster.members.values()].reduce((sum, { node }) => sum + node.admission.watchers, 0);
+  const abort = new AbortController();
+  const watches = ['a', 'b', 'c'].map((key) => kv.watch({ key }));
+  const { seen } = follow(kv.watch({ key: 'stays' }));
+  for (const watch of [...watches, kv.watch({ key: 'd', signal: abort.signal })]) follow(watch);
+  await cluster.run(1000);
+  assert.equal(watchers(), 5);
+  for (const watch of watches) watch.close();
+  abort.abort();
+  await cluster.run(10);
+  assert.equal(watchers(), 1);
+  await cluster.settle(kv.put('stays', '1'));
+  await cluster.run(100);
+  assert.deepEqual([seen, sent('cancelPoll').length], [['stays=1'], 4]);
+
+  for (const name of ['n2', 'n3']) cluster.kill(name);
+  await cluster.run(3000);
+  const before = admission.watchers;
+  const starting = kv.watch({ key: 'e' });
+  follow(starting);
+  await cluster.run(1000);
+  assert.equal(admission.watchers, before + 1);
+  starting.close();
+  await cluster.run(10);
+  assert.equal(admission.watchers, before);
+  await cluster.settle(kv.close());
+  await cluster.run(10);
+  assert.deepEqual([admission.watchers, admission.requestBytes], [0, 0]);
+});

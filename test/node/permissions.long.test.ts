@@ -187,10 +187,11 @@ const RPCS: Readonly<Record<string, readonly [Need, Uint8Array]>> = {
   '/matrixkv.v1.Peer/InstallSnapshot': ['node', EMPTY],
 };
 
+/** These two change only the caller's own stream. */
+type Checked = Exclude<StreamRequest['case'], 'authenticate' | 'cancelPoll' | undefined>;
+
 /** The compiler rejects this table if it lacks an operation. */
-const OPERATIONS: Readonly<
-  Record<Exclude<StreamRequest['case'], 'authenticate' | undefined>, readonly [Need, StreamRequest]>
-> = {
+const OPERATIONS: Readonly<Record<Checked, readonly [Need, StreamRequest]>> = {
   get: ['read', { case: 'get', value: { key } }],
   scan: ['read', { case: 'scan', value: range }],
   count: ['read', { case: 'count', value: range }],

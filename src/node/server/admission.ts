@@ -168,7 +168,10 @@ export class Admission {
     assert(this.#requests >= 0 && this.#bytes >= 0, 'More requests left than entered');
   }
 
-  /** Called by a ticket that exchanges its request slot for a watcher slot. */
+  /**
+   * Called by a ticket that exchanges its request slot for a watcher slot. An abort frees the slot
+   * at once, although the poll may still wait for a route.
+   */
   admitWatcher(watcher: AbortController): void {
     const { watchersMax = DEFAULT_SERVER_LIMITS.watchersMax } = this.#limits;
     if (this.#watchersEnded !== undefined) throw this.#watchersEnded;
@@ -176,7 +179,8 @@ export class Admission {
       this.#countRejection('watchers');
       throw overloaded(`${this.#watchers.size} watches are open`);
     }
-    this.#watchers.add(watcher);
+    if (!watcher.signal.aborted) this.#watchers.add(watcher);
+    watcher.signal.addEventListener('abort', () => this.#watchers.delete(watcher));
     this.#requests -= 1;
   }
 

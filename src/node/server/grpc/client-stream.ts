@@ -237,6 +237,11 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   #take(operation: ReadOperation, startedAt: number): void {
     const { clock, observer } = this.#options;
     const { request } = operation;
+    // It needs no ticket, because it must work on an overloaded node.
+    if (request.case === 'cancelPoll') {
+      this.#polls.cancel(request.value.id);
+      return;
+    }
     let ticket: Ticket | undefined;
     const fail = (error: unknown): void => {
       const route = `operation ${request.case ?? 'unknown'}`;
@@ -286,7 +291,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 
   /** Throws synchronously if the request is invalid. */
   #perform(
-    request: Exclude<Request, { case: 'poll' }>,
+    request: Exclude<Request, { case: 'poll' | 'cancelPoll' }>,
     context: CallContext,
   ): Promise<Result['value']> {
     const { kv } = this.#options;
@@ -396,7 +401,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 
 /** Polls and the library's own requests do not count in the request metrics. */
 function meterNameOf({ case: name }: Request): KvOperation | 'unknown' | undefined {
-  if (name === 'places' || name === 'authenticate' || name === 'poll') return undefined;
+  if (name === 'poll' || name === 'cancelPoll') return undefined;
+  if (name === 'places' || name === 'authenticate') return undefined;
   if (name === 'deleteRange') return 'batch';
   return name === 'expiringPut' ? 'put' : (name ?? 'unknown');
 }

@@ -23,10 +23,16 @@ export interface AdmittedPoll {
   readonly ticket: Ticket;
 }
 
+const CANCELLED = new MatrixError('CANCELLED', 'The client has cancelled the poll', {
+  outcome: 'not-applied',
+});
+
 export class StreamPolls {
   readonly #options: StreamPollsOptions;
   /** One controller for each poll, because adding a listener to a shared signal takes O(n). */
   readonly #waiting = new Set<AbortController>();
+  /** It can lack a poll, because a client may use an id twice. */
+  readonly #byId = new Map<number, AbortController>();
 
   constructor(options: StreamPollsOptions) {
     this.#options = options;
@@ -49,6 +55,10 @@ export class StreamPolls {
     void this.#run(request, poll, abort);
   }
 
+  cancel(id: number): void {
+    this.#byId.get(id)?.abort(CANCELLED);
+  }
+
   close(): void {
     for (const abort of this.#waiting) abort.abort(DISCONNECTED);
   }
@@ -56,12 +66,14 @@ export class StreamPolls {
   async #run(request: WatchRequest, poll: AdmittedPoll, abort: AbortController): Promise<void> {
     const { poller, credential, respond, fail } = this.#options;
     this.#waiting.add(abort);
+    this.#byId.set(poll.id, abort);
     try {
       respond(poll.id, await poller.poll(request, new PollContext(poll, abort.signal, credential)));
     } catch (error) {
       fail(poll.id, error);
     } finally {
       this.#waiting.delete(abort);
+      this.#byId.delete(poll.id);
       poll.ticket.release();
     }
   }

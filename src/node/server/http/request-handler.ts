@@ -16,7 +16,7 @@ import type { RouteRunner } from '../routes/route-runner.ts';
 import { contentLength } from './encode-response.ts';
 import type { Exchange } from './http-connection.ts';
 import { announcedBytes, readBody, skipBody } from './request-body.ts';
-import { sendStream } from './send-stream.ts';
+import { abortAtHalfClose, sendStream } from './send-stream.ts';
 
 export interface RequestHandlerOptions {
   readonly matcher: RouteMatcher;
@@ -159,6 +159,7 @@ export class RequestHandler {
         // The head stays in memory as long as the stream.
         ticket?.charge(request.rawHeaders.reduce((sum, { length }) => sum + length, rawUrl.length));
         ticket?.becomeWatcher(abort);
+        if (request.method !== 'HEAD') abortAtHalfClose(admitted, abort);
       }
     } catch (error) {
       this.#reject(admitted, route, error);

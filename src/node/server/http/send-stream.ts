@@ -1,6 +1,7 @@
 // Sends a response whose body is written piece by piece. It is the last of its connection, because
 // it ends only with an error.
 
+import type { ServerResponse } from 'node:http';
 import type { Clock } from '../../../kernel/clock.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { RouteResponse } from '../routes/route.ts';
@@ -9,28 +10,16 @@ import { LAST_READ_MS } from '../watch-stream.ts';
 import type { Exchange } from './http-connection.ts';
 
 export interface StreamExchange extends Exchange {
-  readonly abort: AbortController;
   readonly account: Account;
   readonly ticket: Ticket;
 }
 
 /** Resolves when the last piece has been written, or the client has disconnected. */
 export async function sendStream(
-  { request: { socket }, response, abort, account, ticket }: StreamExchange,
+  { request: { socket }, response, account, ticket }: StreamExchange,
   { status, headers, stream }: Required<Pick<RouteResponse, 'status' | 'headers' | 'stream'>>,
   clock: Clock,
 ): Promise<void> {
-  // A pipelined response gets the socket only after the earlier ones have been sent.
-  const whenFirst = (run: () => void): void => {
-    if (response.socket === null) response.once('socket', run);
-    else run();
-  };
-  whenFirst(() => {
-    // A client that has disconnected looks like one that has half-closed, and an idle stream would
-    // take two progress reports to tell them apart.
-    if (socket.readableEnded) abort.abort(DISCONNECTED);
-    else socket.once('end', () => abort.abort(DISCONNECTED));
-  });
   response.writeHead(status, { ...headers, connection: 'close' });
   const last = await stream({
     account,
@@ -39,8 +28,31 @@ export async function sendStream(
   });
   if (socket.destroyed) return;
   response.end(last);
-  whenFirst(() => {
+  whenFirst(response, () => {
     const timer = clock.after(LAST_READ_MS, () => socket.destroy());
     socket.once('close', () => timer.cancel());
   });
+}
+
+/**
+ * A client that has disconnected looks like one that has half-closed, and an idle stream would take
+ * two progress reports to tell them apart.
+ */
+export function abortAtHalfClose(
+  { request: { socket }, response }: Exchange,
+  abort: AbortController,
+): void {
+  const end = (): void => abort.abort(DISCONNECTED);
+  whenFirst(response, () => {
+    if (socket.readableEnded) end();
+    else socket.once('end', end);
+  });
+  // After an error response, the connection can carry further requests.
+  response.once('close', () => socket.off('end', end));
+}
+
+/** A pipelined response gets the socket only after the earlier ones have been sent. */
+function whenFirst(response: ServerResponse, run: () => void): void {
+  if (response.socket === null) response.once('socket', run);
+  else run();
 }

@@ -195,3 +195,49 @@ test('malformed bytes after the request do not corrupt the stream', async () => 
   assert.deepEqual((await text(socket)).match(/HTTP\/1.1 \d+/g), ['HTTP/1.1 200']);
   await eventually(() => admission.watchers === 0);
 });
+
+test('a transient error reaches an EventSource as a stream, and others as a status', async () => {
+  const { open, fetch, kv, server } = await start({ watchersMax: 1 });
+  const headers = { accept: 'text/event-stream', 'last-event-id': '0' };
+  const expectStream = async (code: string): Promise<void> => {
+    const response = await fetch('/v1/watch', { headers });
+    const head = [response.status, response.headers.get('content-type')];
+    assert.deepEqual(head, [200, 'text/event-stream']);
+    const expected = `^retry: 1000\nid: 0\nevent: error\ndata: {.*"code":"${code}".*}\n\n$`;
+    assert.match(await response.text(), new RegExp(expected));
+  };
+  const transient = [
+    [new MatrixError('TIMEOUT', 'No quorum'), 504],
+    [new MatrixError('UNAVAILABLE', 'Closed for a restore', { retry: 'no' }), 503],
+  ] as const;
+  for (const [failure, status] of transient) {
+    kv.failure = failure;
+    await expectStream(failure.code);
+    assert.equal((await fetch('/v1/watch')).status, status);
+    assert.equal(
+      (await fetch('/v1/watch', { method: 'POST', headers, body: '{}' })).status,
+      status,
+    );
+  }
+  kv.failure = new MatrixError('HISTORY_GONE', 'Gone');
+  assert.equal((await fetch('/v1/watch', { headers })).status, 410);
+  assert.equal((await fetch('/v1/watch?key=', { headers })).status, 400);
+  kv.failure = undefined;
+  await open('');
+  await expectStream('OVERLOADED');
+  void server.drain();
+  await expectStream('UNAVAILABLE');
+});
+
+test('a client that disconnects before the first line frees its slot', async (t) => {
+  const { server, kv, admission } = await start();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  t.mock.method(kv, 'watch', () => promise.then(() => ({ events: [] })));
+  t.after(() => resolve());
+  const socket = connect(server.port, '127.0.0.1');
+  socket.write('GET /v1/watch HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n');
+  await eventually(() => admission.watchers === 1);
+  socket.destroy();
+  await eventually(() => admission.watchers === 0);
+  resolve();
+});

@@ -122,6 +122,7 @@ export interface Operation {
     | { case: 'poll'; value: PollRequest }
     /** Deletes and counts the first keys of the range. After UNSUPPORTED, use scans and batches. */
     | { case: 'deleteRange'; value: CountRequest }
+    | { case: 'cancelPoll'; value: CancelPollRequest }
     | { case: undefined; value?: undefined };
   /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
@@ -145,6 +146,7 @@ export interface OperationInit {
     | { readonly case: 'revoke'; readonly value: RevokeRequestInit }
     | { readonly case: 'poll'; readonly value: PollRequestInit }
     | { readonly case: 'deleteRange'; readonly value: CountRequestInit }
+    | { readonly case: 'cancelPoll'; readonly value: CancelPollRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -199,6 +201,9 @@ export function writeOperation(writer: MessageWriter, message: OperationInit): v
       break;
     case 'deleteRange':
       writer.message(17, message.request.value, writeCountRequest);
+      break;
+    case 'cancelPoll':
+      writer.message(18, message.request.value, writeCancelPollRequest);
       break;
   }
   writer.uint32(2, message.timeoutMs);
@@ -355,6 +360,16 @@ export function readOperation(
             reader,
             reader.end(),
             message.request.case === 'deleteRange' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 18:
+        message.request = {
+          case: 'cancelPoll',
+          value: readCancelPollRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'cancelPoll' ? message.request.value : undefined,
           ),
         };
         break;
@@ -653,6 +668,48 @@ export function readPollRequest(
         break;
       case 2:
         message.waitMs = reader.uint32();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/**
+ * Ends a poll of this stream, which then fails with CANCELLED unless it has completed. The operation
+ * itself gets no response. Older releases respond with UNSUPPORTED, and let the poll wait.
+ */
+export interface CancelPollRequest {
+  id: number;
+}
+
+export interface CancelPollRequestInit {
+  readonly id?: number | undefined;
+}
+
+export const CancelPollRequest: MessageCodec<CancelPollRequestInit, CancelPollRequest> =
+  messageCodec('matrixkv.v1.CancelPollRequest', {
+    write: writeCancelPollRequest,
+    read: readCancelPollRequest,
+  });
+
+export function writeCancelPollRequest(
+  writer: MessageWriter,
+  message: CancelPollRequestInit,
+): void {
+  writer.uint64(1, message.id);
+}
+
+export function readCancelPollRequest(
+  reader: MessageReader,
+  end: number,
+  message: CancelPollRequest = { id: 0 },
+): CancelPollRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.id = reader.uint64();
         break;
       default:
         reader.skip();
@@ -969,7 +1026,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIvQGCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRIzCgdzZXNzaW9uGA8gASgLMhQubWF0cml4a3YudjEuU2Vzc2lvbkgBUgdzZXNzaW9uiAEBQgkKB3JlcXVlc3RCCgoIX3Nlc3Npb24ilQYKD09wZXJhdGlvbkFuc3dlchIOCgJpZBgBIAEoBFICaWQSLAoDZ2V0GAMgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgEIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYBSABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgGIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAcgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgIIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSNQoGcGxhY2VzGAkgASgLMhsubWF0cml4a3YudjEuUGxhY2VzUmVzcG9uc2VIAFIGcGxhY2VzEkcKDGF1dGhlbnRpY2F0ZRgKIAEoCzIhLm1hdHJpeGt2LnYxLkF1dGhlbnRpY2F0ZVJlc3BvbnNlSABSDGF1dGhlbnRpY2F0ZRIyCgVncmFudBgMIAEoCzIaLm1hdHJpeGt2LnYxLkdyYW50UmVzcG9uc2VIAFIFZ3JhbnQSMgoFcmVuZXcYDSABKAsyGi5tYXRyaXhrdi52MS5SZW5ld1Jlc3BvbnNlSABSBXJlbmV3EjUKBnJldm9rZRgOIAEoCzIbLm1hdHJpeGt2LnYxLlJldm9rZVJlc3BvbnNlSABSBnJldm9rZRIwCgRwb2xsGBAgASgLMhoubWF0cml4a3YudjEuV2F0Y2hSZXNwb25zZUgAUgRwb2xsEj8KDGRlbGV0ZV9yYW5nZRgRIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFILZGVsZXRlUmFuZ2USKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvckIICgZyZXN1bHQiVwoLUG9sbFJlcXVlc3QSLwoFd2F0Y2gYASABKAsyGS5tYXRyaXhrdi52MS5XYXRjaFJlcXVlc3RSBXdhdGNoEhcKB3dhaXRfbXMYAiABKA1SBndhaXRNcyJJCgVQbGFjZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcyJNCg1QbGFjZXNSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQiPAoOUGxhY2VzUmVzcG9uc2USKgoGcGxhY2VzGAEgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcyIrChNBdXRoZW50aWNhdGVSZXF1ZXN0EhQKBXRva2VuGAEgASgJUgV0b2tlbiIWChRBdXRoZW50aWNhdGVSZXNwb25zZSJnCg5PcGVyYXRlUmVxdWVzdBIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSNgoKb3BlcmF0aW9ucxgCIAMoCzIWLm1hdHJpeGt2LnYxLk9wZXJhdGlvblIKb3BlcmF0aW9ucyLWAQoPT3BlcmF0ZVJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgdhbnN3ZXJzGAIgAygLMhwubWF0cml4a3YudjEuT3BlcmF0aW9uQW5zd2VyUgdhbnN3ZXJzEioKBnBsYWNlcxgDIAMoCzISLm1hdHJpeGt2LnYxLlBsYWNlUgZwbGFjZXMSLAoPcmVjZWl2aW5nX2FmdGVyGAQgASgESABSDnJlY2VpdmluZ0FmdGVyiAEBQhIKEF9yZWNlaXZpbmdfYWZ0ZXIyVgoKT3BlcmF0aW9ucxJICgdPcGVyYXRlEhsubWF0cml4a3YudjEuT3BlcmF0ZVJlcXVlc3QaHC5tYXRyaXhrdi52MS5PcGVyYXRlUmVzcG9uc2UoATABYgZwcm90bzM=',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIrcHCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIpUGCg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IlcKC1BvbGxSZXF1ZXN0Ei8KBXdhdGNoGAEgASgLMhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0UgV3YXRjaBIXCgd3YWl0X21zGAIgASgNUgZ3YWl0TXMiIwoRQ2FuY2VsUG9sbFJlcXVlc3QSDgoCaWQYASABKARSAmlkIkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzIisKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSFAoFdG9rZW4YASABKAlSBXRva2VuIhYKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFiBnByb3RvMw==',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 
