@@ -8,6 +8,7 @@
 // - The replica does no other work while it installs a snapshot.
 
 import { assert, must } from '../../kernel/assert.ts';
+import { EMPTY } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError, type RouteHint } from '../../kernel/errors.ts';
 import {
@@ -25,6 +26,7 @@ import { Applier, type ReplicaMachine } from './applier.ts';
 import { type ConfChange, committedRemoval, encodeConfChange } from './conf-change.ts';
 import { FlushSchedule } from './flush-schedule.ts';
 import { encodeCommand, type SplitCommand } from './kv/commands.ts';
+import { withTimestamp } from './kv/shard-clock.ts';
 import { LogCompactor, type LogLimits } from './log-compaction.ts';
 import type { StoredLog } from './log-store.ts';
 import { confStateOf, emptyMeta, replicaById, type ShardMeta } from './model/shard-meta.ts';
@@ -64,6 +66,7 @@ export interface ReplicaOptions {
 const FLUSH_BYTES = 512 * 1024;
 /** How long after its creation a replica may start an election early. */
 const EARLY_ELECTION_MS = 5000;
+const SAVE_CLOCK_MS = 5000;
 
 export class Replica {
   readonly shardId: ShardId;
@@ -202,7 +205,23 @@ export class Replica {
     return this.#raft.proposeConf(encodeConfChange(change));
   }
 
+  /**
+   * Proposes a timestamp, because a replica that loads the shard's clock from a disk loses the time
+   * since the last one. Returns false unless this is a leader whose clock runs.
+   */
+  saveClock(): boolean {
+    const { type, machine } = this.machine;
+    if (type !== 'data' || !machine.clock.isRunning || !this.hasAppliedOwnTerm || this.isFrozen)
+      return false;
+    const deadline = this.#clock.now() + SAVE_CLOCK_MS;
+    const bytes = withTimestamp(machine.clock.leaderTime(this.term), EMPTY);
+    this.propose(bytes, { deadline, resolve: () => {}, reject: () => {} });
+    return true;
+  }
+
   transferLeader(to: ReplicaId): boolean {
+    // Raft accepts no proposals during the transfer.
+    if (this.saveClock()) this.#proposals.proposeQueued();
     return this.#raft.transferLeader(to);
   }
 

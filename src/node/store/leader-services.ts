@@ -96,6 +96,10 @@ export class LeaderServices {
     this.histories.wake(shardId);
   }
 
+  saveClocks(): Promise<void> {
+    return this.#expirer.saveClocks();
+  }
+
   stop(error: MatrixError): void {
     this.#cleaner.stop();
     this.#expirer.stop();

@@ -237,6 +237,7 @@ export class Store implements LocalStore {
    * Rejects all waiters and finishes the turn in flight. The caller closes the engine afterwards.
    */
   async stop(): Promise<void> {
+    await this.#leaders.saveClocks();
     this.#isStopped = true;
     for (const timer of this.#timers) timer.cancel();
     this.#garbage.stop();

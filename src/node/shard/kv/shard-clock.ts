@@ -13,6 +13,7 @@ import { clockKey } from '../../storage/keys.ts';
 import type { RecordReader } from '../../storage/write-buffer.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
 import { COMMAND_VERSION } from './commands.ts';
+import { LeaseGrace } from './lease-grace.ts';
 
 /** Must differ from the kinds of the other commands of a shard. */
 const KIND = 12;
@@ -22,12 +23,20 @@ const COMMAND_AT = TIMESTAMP_AT + 8;
 const TIMESTAMP_MAX = 2 ** 52;
 const RECORD_VERSION = 1;
 
+interface Leadership {
+  readonly term: Term;
+  readonly offsetMs: number;
+  /** The shard's time when the leader first read the clock. */
+  readonly since: number;
+}
+
 export class ShardClock {
+  readonly grace = new LeaseGrace();
   readonly #local: Pick<Clock, 'now'>;
   #timestamp: number | undefined;
   /** The local time at which the last timestamp was applied or loaded. It is not replicated. */
   #appliedAt = 0;
-  #leadership: { readonly term: Term; readonly offsetMs: number } | undefined;
+  #leadership: Leadership | undefined;
 
   constructor(local: Pick<Clock, 'now'>) {
     this.#local = local;
@@ -61,16 +70,20 @@ export class ShardClock {
    * terms. It ignores its own timestamps, or it would lose the commit latency of each.
    */
   leaderTime(term: Term): number {
-    if (this.#leadership?.term !== term) {
-      this.#leadership = { term, offsetMs: this.timestamp - this.#appliedAt };
-    }
-    return Math.max(this.timestamp, Math.floor(this.#local.now() + this.#leadership.offsetMs));
+    const { offsetMs } = this.#leadershipOf(term);
+    return Math.max(this.timestamp, Math.floor(this.#local.now() + offsetMs));
+  }
+
+  /** The shard's time at the start of this leadership. Has the requirement of `leaderTime`. */
+  leaderSince(term: Term): number {
+    return this.#leadershipOf(term).since;
   }
 
   advance(timestamp: number): void {
     if (timestamp < this.timestamp) return;
     this.#timestamp = timestamp;
     this.#appliedAt = this.#local.now();
+    this.grace.record(timestamp);
   }
 
   /** Throws CorruptRecordError. */
@@ -80,6 +93,7 @@ export class ShardClock {
     this.#timestamp = record && readRecord(key, record, (reader: ByteReader) => reader.u64());
     this.#appliedAt = this.#local.now();
     this.#leadership = undefined;
+    this.grace.restart(this.#timestamp);
   }
 
   /** Writes the clock of this shard, or of one that is split off. */
@@ -88,6 +102,14 @@ export class ShardClock {
     const key = clockKey(shardId);
     const payload = new ByteWriter(8).u64(this.#timestamp).finish();
     batch.put(key, checksummedRecord(RECORD_VERSION, key, payload));
+  }
+
+  #leadershipOf(term: Term): Leadership {
+    if (this.#leadership?.term !== term) {
+      const offsetMs = this.timestamp - this.#appliedAt;
+      this.#leadership = { term, offsetMs, since: Math.floor(offsetMs + this.#local.now()) };
+    }
+    return this.#leadership;
   }
 }
 

@@ -1,5 +1,6 @@
 // Keeps one `ShardExpirer` for each shard that this store leads and that has ever had a timer.
 
+import { sleep } from '../../../kernel/clock.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
 import type { TimerChange } from '../../shard/kv/timers.ts';
@@ -10,7 +11,7 @@ import { LeaseEnder, type LeaseEnderOptions } from './lease-ender.ts';
 import { ShardExpirer, type ShardExpirerOptions } from './shard-expirer.ts';
 
 export interface ExpirerOptions
-  extends Pick<StoreContext, 'host'>,
+  extends Pick<StoreContext, 'host' | 'nextTurn'>,
     Pick<LeaseEnderOptions, 'sweeper'>,
     Omit<ShardExpirerOptions, 'leases' | 'scans' | 'capacity'> {
   readonly limits: Pick<StoreLimits, 'heldTimersMax'>;
@@ -20,17 +21,19 @@ export interface ExpirerOptions
 const TIMERS_MAX = 250_000;
 const TIMERS_PER_SHARD_MIN = 16;
 const SCANS_MAX = 2;
+/** A store that is out of space takes no turns. */
+const SAVE_MS_MAX = 500;
 
 export class Expirer {
-  readonly #host: ExpirerOptions['host'];
+  readonly #options: ExpirerOptions;
   readonly #shared: ShardExpirerOptions;
   readonly #shards = new Map<ShardId, ShardExpirer>();
   #isStopped = false;
 
   constructor(options: ExpirerOptions) {
-    const { host, clock, limits } = options;
+    const { clock, limits } = options;
     const share = (): number => Math.max(TIMERS_PER_SHARD_MIN, TIMERS_MAX / this.#shards.size);
-    this.#host = host;
+    this.#options = options;
     this.#shared = {
       ...options,
       leases: new LeaseEnder(options),
@@ -47,7 +50,7 @@ export class Expirer {
       return;
     }
     this.forget(shardId);
-    const replica = this.#host.userShard(shardId);
+    const replica = this.#options.host.userShard(shardId);
     if (this.#isStopped || replica?.isLeader !== true || !machineOf(replica).clock.isRunning)
       return;
     this.#shards.set(shardId, new ShardExpirer(this.#shared, replica));
@@ -56,6 +59,17 @@ export class Expirer {
   forget(shardId: ShardId): void {
     this.#shards.get(shardId)?.stop();
     this.#shards.delete(shardId);
+  }
+
+  /** Writes a timestamp to the log of each shard with timers. Call before a shutdown. */
+  async saveClocks(): Promise<void> {
+    const { clock, nextTurn } = this.#options;
+    const saving = [...this.#shards.values()].filter((shard) => shard.saveClock());
+    if (saving.length === 0) return;
+    const wait = new AbortController();
+    const end = (): void => wait.abort();
+    nextTurn().then(end, end);
+    await sleep(clock, SAVE_MS_MAX, wait.signal);
   }
 
   stop(): void {

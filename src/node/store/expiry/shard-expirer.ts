@@ -8,6 +8,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Term } from '../../../kernel/ids.ts';
 import type { LeaseId } from '../../../kernel/lease-id.ts';
 import type { Semaphore } from '../../../kernel/semaphore.ts';
+import { GRACE_STEP_MS, LEASE_GRACE_MS } from '../../shard/kv/lease-grace.ts';
 import { deadlineOf, type TimerChange } from '../../shard/kv/timers.ts';
 import { leaderTime, machineOf, withTime } from '../../shard/leader-time.ts';
 import type { Replica } from '../../shard/replica.ts';
@@ -15,6 +16,7 @@ import { CorruptRecordError } from '../../storage/checksum.ts';
 import { leaseIdOf, leaseRange, timerRange } from '../../storage/keys.ts';
 import type { Requests } from '../requests/requests.ts';
 import type { StoreContext } from '../store-context.ts';
+import type { TurnLoop } from '../turn-loop.ts';
 import { HeldTimers } from './held-timers.ts';
 import type { LeaseEnder } from './lease-ender.ts';
 
@@ -24,6 +26,7 @@ export interface ShardExpirerOptions
     'engine' | 'clock' | 'observer' | 'enqueue' | 'recordCorrupted' | 'failed'
   > {
   readonly requests: Pick<Requests, 'writes' | 'access'>;
+  readonly loop: Pick<TurnLoop, 'get'>;
   readonly leases: LeaseEnder;
   /** Shared by all shards, so that their scans leave threads for the WAL. */
   readonly scans: Semaphore;
@@ -40,13 +43,16 @@ const KEYS_PER_COMMAND = 250;
 /** Bounds the time for which expiry blocks the event loop in one turn. */
 const COMMANDS_AT_ONCE = 4;
 const PAGE = { limit: 1000, bytesMax: 1024 * 1024 };
-/** Nobody could renew a lease during the election. */
-const LEASE_GRACE_MS = 3000;
 /**
- * A restart loses the time since the last timestamp, so an idle leader writes one after this share
+ * A crash loses the time since the last timestamp, so an idle leader writes one after this share
  * of the time to the next deadline.
  */
 const TIMESTAMP = { share: 1 / 8, minMs: 10_000, maxMs: 600_000 };
+/**
+ * A new leader also writes one after this share of its time in office, so that the clock advances
+ * even if every leader crashes soon.
+ */
+const EARLY_TIMESTAMP = { share: 1 / 2, minMs: 500 };
 
 export class ShardExpirer {
   readonly #options: ShardExpirerOptions;
@@ -55,8 +61,10 @@ export class ShardExpirer {
   readonly #generation: number;
   readonly #held: HeldTimers;
   #wake: { readonly at: number; readonly timer: Timer } | undefined;
-  /** The shard's time at the first run. */
-  #startedAt: number | undefined;
+  /** The shard's time at the start of the leadership. Known once the leader has applied its log. */
+  #leaderSince: number | undefined;
+  /** The shard's time until which an overdue lease is kept for its grace period. */
+  #sparedUntil = Number.NEGATIVE_INFINITY;
   #isRunning = false;
   #isStopped = false;
 
@@ -81,13 +89,20 @@ export class ShardExpirer {
     if (this.#held.horizon !== Number.NEGATIVE_INFINITY) this.#schedule();
   }
 
+  /** Returns false if the shard has no timers, or this is no longer its leader. */
+  saveClock(): boolean {
+    if (this.#held.next === Number.POSITIVE_INFINITY || !this.#replica.saveClock()) return false;
+    this.#options.enqueue(this.#replica);
+    return true;
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#wake?.timer.cancel();
   }
 
   #schedule(): void {
-    if (this.#isRunning || this.#startedAt === undefined || !this.isCurrent) return;
+    if (this.#isRunning || this.#leaderSince === undefined || !this.isCurrent) return;
     const at = Math.min(this.#held.next + 1, this.#nextTimestampAt());
     if (at === Number.POSITIVE_INFINITY) return;
     this.#wakeIn(Math.max(RUN_GAP_MS, at - leaderTime(this.#replica)));
@@ -97,10 +112,12 @@ export class ShardExpirer {
     const { timestamp } = machineOf(this.#replica).clock;
     const { next } = this.#held;
     if (next === Number.POSITIVE_INFINITY) return next;
-    return (
-      timestamp +
-      Math.min(Math.max((next - timestamp) * TIMESTAMP.share, TIMESTAMP.minMs), TIMESTAMP.maxMs)
-    );
+    // The next leader counts these timestamps towards the grace period.
+    if (timestamp < this.#sparedUntil) return timestamp + GRACE_STEP_MS;
+    const ledMs = timestamp - (this.#leaderSince ?? timestamp);
+    const earlyMs = Math.max(ledMs * EARLY_TIMESTAMP.share, EARLY_TIMESTAMP.minMs);
+    const idleMs = Math.max((next - timestamp) * TIMESTAMP.share, TIMESTAMP.minMs);
+    return timestamp + Math.min(earlyMs, idleMs, TIMESTAMP.maxMs);
   }
 
   #wakeIn(delayMs: number): void {
@@ -115,7 +132,7 @@ export class ShardExpirer {
     this.#wake = undefined;
     this.#isRunning = true;
     try {
-      if (this.#startedAt === undefined || this.#held.horizon < this.#now()) await this.#scan();
+      if (this.#leaderSince === undefined || this.#held.horizon < this.#now()) await this.#scan();
       await this.#expire(this.#takeDue());
       if (this.#nextTimestampAt() <= this.#now()) await this.#timestamp();
       this.#isRunning = false;
@@ -147,7 +164,8 @@ export class ShardExpirer {
     const address = { shardId, generation: this.#generation, range: meta };
     const wait = { deadline: this.#deadline(), wantsEngine: true };
     await this.#options.requests.access.whenReadable(address, wait, () => {});
-    this.#startedAt ??= this.#now();
+    if (!this.isCurrent) throw this.#replica.notLeader();
+    this.#leaderSince = machineOf(this.#replica).clock.leaderSince(this.#term);
     for (const { start: first, end } of [leaseRange(meta), timerRange(meta)]) {
       for (let start: Uint8Array | undefined = first; start !== undefined; ) {
         const { timers, next } = await this.#readPage(start, end);
@@ -202,8 +220,10 @@ export class ShardExpirer {
 
   #endLease(key: Uint8Array, lease: LeaseId): void {
     const retryAt = (deadline: number): void => this.update([{ key, deadline }]);
-    const graceEnd = (this.#startedAt ?? 0) + LEASE_GRACE_MS;
-    if (this.#now() <= graceEnd) {
+    const graceMs = this.#graceMs(key);
+    if (graceMs > 0) {
+      const graceEnd = this.#now() + graceMs;
+      this.#sparedUntil = Math.max(this.#sparedUntil, graceEnd);
       retryAt(graceEnd);
       return;
     }
@@ -211,6 +231,18 @@ export class ShardExpirer {
     this.#options.leases.end(address, lease, (delayMs) => {
       if (this.isCurrent) retryAt(this.#now() + delayMs);
     });
+  }
+
+  /** What remains of the grace period of an overdue lease. Throws CorruptRecordError. */
+  #graceMs(key: Uint8Array): number {
+    const now = this.#now();
+    const ownMs = (this.#leaderSince ?? now) + LEASE_GRACE_MS - now;
+    if (ownMs <= 0) return 0;
+    const machine = machineOf(this.#replica);
+    // The deadline in memory may be that of a retry.
+    const record = machine.read(key, this.#options.loop);
+    if (record === undefined) return 0;
+    return Math.min(ownMs, machine.clock.grace.remainingMs(deadlineOf(key, record)));
   }
 
   #timestamp(): Promise<unknown> {

@@ -2,13 +2,12 @@
 // scans the shard, allocates ids from Prophet, and proposes the split. Applying the split validates
 // it again.
 
-import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { SplitCommand, SplitPart } from '../../shard/kv/commands.ts';
 import type { KvMachine } from '../../shard/kv/kv-machine.ts';
 import { decodeResult } from '../../shard/kv/results.ts';
-import { machineOf, withTime } from '../../shard/leader-time.ts';
+import { machineOf } from '../../shard/leader-time.ts';
 import { type Epoch, sameEpoch } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { KeyPlanner, type PlannedPart, type Planner, SplitPlanner } from '../../shard/split.ts';
@@ -200,14 +199,7 @@ export class Splitter {
     const command: SplitCommand = { type: 'split', epoch: plan.epoch, parts };
     const deadline = clock.now() + PROPOSAL_TIMEOUT_MS;
     const result = await new Promise<Uint8Array>((resolve, reject) => {
-      if (replica.hasAppliedOwnTerm && machineOf(replica).clock.isRunning) {
-        // The new shards continue from the last timestamp, and would lose the time since.
-        replica.propose(withTime(replica, EMPTY), {
-          deadline,
-          resolve: () => {},
-          reject: () => {},
-        });
-      }
+      replica.saveClock();
       replica.proposeSplit(command, { deadline, resolve, reject });
       enqueue(replica);
     });
