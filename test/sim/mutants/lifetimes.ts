@@ -3,7 +3,8 @@
 import type { Mutant } from './mutant.ts';
 
 const CLOCK = 'node/shard/kv/shard-clock.ts';
-const LEADER_TIME = 'Math.floor(this.#local.now() + this.#leadership.offsetMs)';
+const EXPIRER = 'node/store/expiry/shard-expirer.ts';
+const LEADER_TIME = 'Math.floor(this.#local.now() + offsetMs)';
 
 export const LIFETIMES: readonly Mutant[] = [
   {
@@ -34,8 +35,8 @@ export const LIFETIMES: readonly Mutant[] = [
     edits: [
       {
         file: CLOCK,
-        replace: 'offsetMs: this.timestamp - this.#appliedAt',
-        by: 'offsetMs: this.timestamp - this.#local.now()',
+        replace: 'offsetMs = this.timestamp - this.#appliedAt',
+        by: 'offsetMs = this.timestamp - this.#local.now()',
       },
     ],
     scenario: 'clock-transfers',
@@ -53,6 +54,20 @@ export const LIFETIMES: readonly Mutant[] = [
     ],
     scenario: 'slow-timestamps',
     runsMax: 70,
+  },
+  {
+    name: 'grace-starts-again',
+    text: 'Each new leader gives an overdue lease a whole grace period',
+    edits: [{ file: 'node/shard/kv/lease-grace.ts', replace: '(STEPS - used)', by: 'STEPS' }],
+    scenario: 'short-leaderships',
+    runsMax: 3,
+  },
+  {
+    name: 'crashes-stop-clock',
+    text: 'A new leader writes no timestamp for 10 s, so repeated crashes stop the clock',
+    edits: [{ file: EXPIRER, replace: 'Math.min(earlyMs, idleMs,', by: 'Math.min(idleMs,' }],
+    scenario: 'crash-loops',
+    runsMax: 6,
   },
   {
     name: 'rewritten-key-expires',

@@ -115,6 +115,23 @@ export const WATCH_SCENARIOS = {
     strikes: [[]],
     gapMsMax: 10_000,
   },
+  /** No leader lasts for a grace period, and nobody renews the lease. */
+  'short-leaderships': {
+    scene: {
+      ...clientsOf({ probeTtlMs: 1_000 }),
+      errands: { transfers: true, pauseMsMax: 300 },
+      faultsMs: 14_000,
+    },
+    strikes: [[]],
+    gapMsMax: 14_000,
+  },
+  /** All nodes keep crashing before the next deadline. */
+  'crash-loops': {
+    scene: { ...clientsOf({ probeTtlMs: 3_500 }), faultsMs: 35_000 },
+    strikes: [THREE.map((node) => ({ type: 'crash', node, downMs: 10 }) as const)],
+    fromMs: 3_000,
+    gapMsMax: 4_000,
+  },
   /** Many timestamps commit slowly, which must hardly delay an expiry. */
   'slow-timestamps': {
     scene: {

@@ -11,6 +11,7 @@ import { DRIFT_PPM_MAX } from '../faults/fault-plan.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { SimulatedClock } from '../world/simulated-clock.ts';
+import { probeLeases, probeTtls } from './expiry-probe.ts';
 import { KnownChanges, shorten } from './known-changes.ts';
 import { fillLeases, holdLeases, readKeys, TERM_MS_MAX, writeTtls } from './lifetime-clients.ts';
 import { LifetimeKeys } from './lifetime-keys.ts';
@@ -29,7 +30,7 @@ export interface WatchClientsOptions extends WatchSettings {
 }
 
 /** A restart begins a term again, and a new leader waits 3 s. Locks and retries add to that. */
-const EXPIRY_MS_MAX = TERM_MS_MAX + 8_000;
+const LATE_MS_MAX = 8_000;
 /** A feed may wait 10 s for a leader that is lost. */
 const CATCH_UP_MS_MAX = 15_000;
 const HIBERNATION_MS_MAX = 30_000;
@@ -78,6 +79,7 @@ export class WatchClients implements Actor {
       ...this.#several(leaseHolders, (own) => holdLeases({ ...own, ...common, own: leased })),
       ...this.#several(readers, (own) => readKeys({ ...own, ...common, own: [] })),
       ...clients.map((client) => holders.compete(this.#ownContext(), client)),
+      ...this.#probes(isOver),
     ];
     const watching = [
       ...this.#several(watchers, (own) => pollNodes(this.#watcher(own))),
@@ -125,9 +127,20 @@ export class WatchClients implements Actor {
     this.#end.abort();
   }
 
+  #probes(isOver: () => boolean): Promise<void>[] {
+    const { probeTtlMs: ttlMs } = this.#options;
+    if (ttlMs === undefined) return [];
+    const { withTtl, leased } = this.#keys;
+    return [
+      probeTtls({ ...this.#ownContext(), key: `${withTtl[0]}/probe`, ttlMs, isOver }),
+      probeLeases({ ...this.#ownContext(), key: `${leased[0]}/probe`, ttlMs, isOver }),
+    ];
+  }
+
   async #awaitExpiry(): Promise<void> {
     const { withTtl, leased } = this.#keys;
-    await this.#within(EXPIRY_MS_MAX, async () => {
+    const termMs = Math.max(TERM_MS_MAX, this.#options.probeTtlMs ?? 0);
+    await this.#within(termMs + LATE_MS_MAX, async () => {
       const present = await this.#scan();
       if (present === undefined) return 'No scan succeeds';
       const [key] = [...present].find(([, hasLifetime]) => hasLifetime) ?? [];

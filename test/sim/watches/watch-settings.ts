@@ -23,6 +23,8 @@ export interface WatchSettings {
   >;
   /** How long a key may outlive its TTL. Faults may delay the expiry without limit. */
   readonly lateMsMax?: number;
+  /** Adds the clients of `expiry-probe.ts`, which use this TTL. */
+  readonly probeTtlMs?: number;
 }
 
 const GROUP_KEYS = 4;
@@ -36,7 +38,8 @@ export function drawWatchSettings(random: Random): WatchSettings {
     ...(chance(random, 1, 2) && { heldTimersMax: between(random, 1, 3) }),
   };
   const applications = chance(random, 1, 2) ? 2 : 0;
-  return { watchers: 5, ttlWriters: 4, leaseHolders: 4, readers: 2, applications, limits };
+  const clients = { watchers: 5, ttlWriters: 4, leaseHolders: 4, readers: 2, applications };
+  return { ...clients, limits, probeTtlMs: between(random, 1_000, 2_000) };
 }
 
 /** The keys with lifetimes follow those of the workload, whose scans must end before them. */
