@@ -35,6 +35,7 @@ export class DiskTroubles {
   #filled = { untilMs: 0, percent: 0 };
   #unreadableUntilMs = 0;
   #failsNextWrite = false;
+  #hasEnded = false;
 
   constructor(options: { readonly random: Random; readonly now: () => number }) {
     this.#random = options.random;
@@ -65,7 +66,13 @@ export class DiskTroubles {
     this.#failsNextWrite = true;
   }
 
+  /** After the end, the disk has no random slow writes either. */
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
   end(): void {
+    this.#hasEnded = true;
     this.#stalledUntilMs = 0;
     this.#slow = { untilMs: 0, factor: 1 };
     this.#filled = { untilMs: 0, percent: 0 };

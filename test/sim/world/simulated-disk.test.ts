@@ -19,11 +19,11 @@ interface Rig {
   readonly engine: Engine;
 }
 
-async function rig(seed = 1): Promise<Rig> {
+async function rig(seed = 1, speed = SPEED): Promise<Rig> {
   const scheduler = new Scheduler();
   const disk = new SimulatedDisk({
     random: new SeededRandom(seed),
-    speed: SPEED,
+    speed,
     now: () => scheduler.now(),
   });
   const clock = new SimulatedClock({ scheduler });
@@ -201,6 +201,14 @@ describe('the simulated disk', () => {
       assert.equal(read(await disk.open(new SimulatedClock({ scheduler }))), value);
       disk.crash();
     }
+  });
+
+  test('random slow writes end with the other faults', async () => {
+    const { scheduler, disk, engine } = await rig(1, { ...SPEED, slowPerMille: 1_000 });
+    disk.troubles.end();
+    const written = write(engine, 'a');
+    await scheduler.run({ untilMs: scheduler.now() + 50 });
+    assert.equal(written.isDurable, true);
   });
 
   test('the end of a stall lets the write through', async () => {

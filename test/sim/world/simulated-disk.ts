@@ -27,7 +27,7 @@ import { unreadableEngine } from './unreadable-engine.ts';
 export interface DiskSpeed {
   readonly writeMicrosMin: number;
   readonly writeMicrosMax: number;
-  /** The number of writes per 1000 that take a hundred times as long. */
+  /** The number of writes per 1000 that take a hundred times as long, until the faults end. */
   readonly slowPerMille: number;
 }
 
@@ -358,7 +358,8 @@ export class SimulatedDisk {
 
   #drawMs(): number {
     const { random, speed } = this.#options;
-    const factor = chance(random, speed.slowPerMille, 1000) ? SLOW_FACTOR : 1;
+    const isSlow = chance(random, speed.slowPerMille, 1000) && !this.troubles.hasEnded;
+    const factor = isSlow ? SLOW_FACTOR : 1;
     const drawnMs = between(random, speed.writeMicrosMin, speed.writeMicrosMax) / 1000;
     return drawnMs * Math.max(factor, this.troubles.slowness());
   }
