@@ -2256,7 +2256,7 @@ components:
           description: Why the cluster version has not been raised yet. Empty if it is up to date.
         warnings:
           type: array
-          description: Human-readable warnings about limits that the cluster is approaching. Older releases omit it.
+          description: Human-readable warnings about limits that the cluster is approaching, and about options in which Prophet's members differ. Older releases omit it.
           items: { type: string }
         bootstrapped: { type: boolean }
         maxReplicas: { $ref: '#/components/schemas/Count' }

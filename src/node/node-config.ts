@@ -16,6 +16,8 @@ export interface NodeConfig {
   /** Clients are rejected until a restore has filled the cluster. */
   readonly awaitsRestore?: boolean;
   readonly maxReplicas: number;
+  /** The node was started without `--max-replicas`. */
+  readonly isMaxReplicasDefault?: boolean;
   readonly bootstrapExpect: number;
   readonly shardCapacityBytes: number;
   /** How long a shard stays empty before it merges. Without it, or with 0, no merge begins. */

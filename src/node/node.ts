@@ -526,7 +526,10 @@ export class Node {
     const ownGroup = {
       store: this.#store,
       addressBook: this.#addressBook,
-      versions: () => this.#versions(),
+      versions: () => ({
+        ...this.#versions(),
+        clusterOptions: this.#prophet?.clusterOptions ?? {},
+      }),
       disks: new MemberDisks({
         ...{ clusterId: this.#config.clusterId, engine: this.#ports.engine },
         write: (operations) => this.#store.writeDurably(operations),

@@ -10,9 +10,10 @@ import type { OwnIdentity } from './identity/own-identity.ts';
 import { type ProphetMemberOptions, runMember } from './identity/prophet-member.ts';
 import { readRecovery } from './identity/recovery-record.ts';
 import type { NodeConfig } from './node-config.ts';
-import type { VersionReport } from './prophet/members/local-member.ts';
+import type { ClusterOptions, VersionReport } from './prophet/members/local-member.ts';
+import { clusterOptionsOf } from './prophet/members/member-options.ts';
 import { Prophet } from './prophet/prophet.ts';
-import { DEFAULT_PROPHET_CONFIG } from './prophet/prophet-config.ts';
+import { DEFAULT_PROPHET_CONFIG, type ProphetConfig } from './prophet/prophet-config.ts';
 import type { ProphetMachine } from './prophet/state/prophet-machine.ts';
 import type { Engine } from './storage/engine.ts';
 import { ProphetGroup } from './store/prophet-group.ts';
@@ -36,12 +37,14 @@ export interface ProphetRoleOptions {
 
 export class ProphetRole {
   readonly service: Prophet;
+  readonly clusterOptions: ClusterOptions;
   readonly #options: ProphetRoleOptions;
   readonly #group: ProphetGroup;
 
   constructor(options: ProphetRoleOptions) {
     const { clock, observer, engine, config, store, machine, addressBook, identity } = options;
     this.#options = options;
+    this.clusterOptions = clusterOptionsOf(prophetConfigOf(config));
     this.#group = new ProphetGroup(store, (id) => addressBook.mayActAs(id, identity.nonce));
     this.service = new Prophet({
       ...{ clock, observer, machine },
@@ -56,14 +59,7 @@ export class ProphetRole {
         askVersions: ({ address }) => askVersions(options, address),
       },
       recovery: readRecovery(engine)?.decision,
-      config: {
-        ...DEFAULT_PROPHET_CONFIG,
-        maxReplicas: config.maxReplicas,
-        bootstrapExpect: config.bootstrapExpect,
-        storeDownMs: config.storeDownAfterMs,
-        prepareMs: config.prepareAfterMs,
-        copyBytesPerSecond: config.copyBytesPerSecond ?? DEFAULT_PROPHET_CONFIG.copyBytesPerSecond,
-      },
+      config: prophetConfigOf(config),
     });
   }
 
@@ -82,4 +78,16 @@ export class ProphetRole {
       applied: () => machine.state,
     });
   }
+}
+
+function prophetConfigOf(config: NodeConfig): ProphetConfig {
+  return {
+    ...DEFAULT_PROPHET_CONFIG,
+    maxReplicas: config.maxReplicas,
+    isMaxReplicasDefault: config.isMaxReplicasDefault,
+    bootstrapExpect: config.bootstrapExpect,
+    storeDownMs: config.storeDownAfterMs,
+    prepareMs: config.prepareAfterMs,
+    copyBytesPerSecond: config.copyBytesPerSecond ?? DEFAULT_PROPHET_CONFIG.copyBytesPerSecond,
+  };
 }

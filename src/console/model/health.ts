@@ -50,8 +50,13 @@ export function healthOf(
   const verdict = 'The cluster is healthy';
   if (drains.length > 0) return { tone: 'info', label: 'Draining', verdict, causes };
   if (cluster.warnings?.length) {
-    const limits = formatList(cluster.warnings);
-    return { tone: 'warning', label: 'Near a limit', verdict: 'A limit is near', causes: limits };
+    const warnings = formatList(cluster.warnings);
+    return {
+      tone: 'warning',
+      label: 'Warning',
+      verdict: 'The cluster needs attention',
+      causes: warnings,
+    };
   }
   const up = present.filter(({ state }) => state === 'up').length;
   const replicas = countOf(cluster.maxReplicas, 'replica');

@@ -106,7 +106,11 @@ export const OPTIONS = {
     isSwitch: true,
     help: 'in a new cluster, reject reads and writes until `mkv restore` has finished; set it on all nodes; no effect afterwards',
   },
-  'max-replicas': { value: 'N', default: '3', help: 'replication factor: replicas per shard' },
+  'max-replicas': {
+    value: 'N',
+    default: '3',
+    help: "replication factor: replicas per shard; it changes once all of Prophet's members have the new value",
+  },
   'bootstrap-expect': {
     value: 'N',
     derivedDefault: '--max-replicas',

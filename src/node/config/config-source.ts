@@ -25,6 +25,10 @@ export class OptionSource {
     return this.#values.get(name) ?? option(name).default;
   }
 
+  isGiven(name: OptionName): boolean {
+    return this.#values.has(name);
+  }
+
   required(name: OptionName): string {
     const value = this.text(name) ?? '';
     return value === '' ? reject(`--${name} is missing: ${option(name).help}`) : value;

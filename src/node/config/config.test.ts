@@ -49,6 +49,7 @@ test('parseConfig() fills defaults in, sorts the Prophet members and freezes all
       { name: 'node1', address: '127.0.0.1:9081' },
     ],
     maxReplicas: 3,
+    isMaxReplicasDefault: true,
     isJoining: false,
     bootstrapExpect: 3,
     shardCapacityBytes: 64 * 2 ** 20,
@@ -75,6 +76,7 @@ test('parseConfig() takes flags before the environment and that before defaults'
   assert.equal(config.maxReplicas, 1);
   assert.equal(config.shardCapacityBytes, 1024);
   assert.equal(parse({}, environment).maxReplicas, 5);
+  assert.equal(parse({}, environment).isMaxReplicasDefault, false);
 });
 
 test('parseConfig() reads labels, durations and the switch', () => {

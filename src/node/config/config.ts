@@ -40,6 +40,8 @@ export interface Config extends SecurityConfig {
   /** Clients are rejected until a restore has filled the cluster. */
   readonly awaitsRestore?: boolean;
   readonly maxReplicas: number;
+  /** The node was started without `--max-replicas`. */
+  readonly isMaxReplicasDefault?: boolean;
   /** The number of stores that must register before the first shard is created. */
   readonly bootstrapExpect: number;
   readonly shardCapacityBytes: number;
@@ -108,6 +110,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     isJoining,
     ...(source.isSet('await-restore') && { awaitsRestore: true }),
     maxReplicas,
+    isMaxReplicasDefault: !source.isGiven('max-replicas'),
     bootstrapExpect:
       source.text('bootstrap-expect') === undefined
         ? maxReplicas

@@ -63,7 +63,8 @@ export async function askVersions(
   const response = await probe(context, { address });
   if (response === undefined) return undefined;
   const supportedVersion = reportedVersion(response.supportedVersion);
-  return { supportedVersion, clusterVersion: reportedVersion(response.clusterVersion) };
+  const clusterVersion = reportedVersion(response.clusterVersion);
+  return { supportedVersion, clusterVersion, clusterOptions: response.clusterOptions ?? {} };
 }
 
 /** The Raft configuration that removed the member at this address, if it has applied one. */

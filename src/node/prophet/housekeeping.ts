@@ -42,13 +42,18 @@ export class Housekeeping {
 
   /** Proposes the decision of an offline recovery to Prophet's group (ADR 0017). */
   recover(): void {
-    const { recovery } = this.#options;
-    if (recovery !== undefined) this.#propose({ type: 'recover', ...recovery });
+    const { recovery, machine, config } = this.#options;
+    if (recovery === undefined) return;
+    const { clusterId, isBootstrapped, maxReplicas } = machine.state.cluster;
+    // A recovery without Prophet's data starts from a placeholder, which must not take effect.
+    if (clusterId !== '' && !isBootstrapped && maxReplicas !== config.maxReplicas)
+      this.#propose({ type: 'put-config', clusterId, maxReplicas: config.maxReplicas });
+    else this.#propose({ type: 'recover', ...recovery });
   }
 
   /** Starts every task that is due. */
   run(leadership: Leadership): void {
-    this.#keepConfig();
+    this.#keepConfig(leadership);
     this.#bootstrap(leadership);
     this.#keepIds(leadership);
     this.#writeShards(leadership);
@@ -56,12 +61,17 @@ export class Housekeeping {
     this.#endDrains(leadership);
   }
 
-  /** The current leader's configuration overrides that of earlier leaders. */
-  #keepConfig(): void {
-    const { machine, config, clusterId } = this.#options;
+  /** The leader alone decides the replication factor only while the cluster has no shards. */
+  #keepConfig(leadership: Leadership): void {
+    const { machine, config, clusterId, observer } = this.#options;
     const { maxReplicas } = config;
-    if (machine.state.cluster.maxReplicas === maxReplicas) return;
-    this.#propose({ type: 'put-config', clusterId, maxReplicas });
+    const { maxReplicas: from, isBootstrapped } = machine.state.cluster;
+    if (from === maxReplicas) return;
+    const isInUse = isBootstrapped && from > 0;
+    if (isInUse && !leadership.memberOptions.mayChangeFactor()) return;
+    this.#propose({ type: 'put-config', clusterId, maxReplicas }, () => {
+      if (isInUse) observer.log.info({ from, to: maxReplicas }, 'Replication factor changed');
+    });
   }
 
   /**

@@ -13,6 +13,7 @@ import type { EventLog, NewEvent } from './events/event-log.ts';
 import { EventRecorder } from './events/event-recorder.ts';
 import { LeaderGauges, publishCircuitBreaker } from './gauges.ts';
 import { MemberManager, type MemberManagerOptions } from './members/member-manager.ts';
+import { MemberOptions } from './members/member-options.ts';
 import { Operators } from './operators/operators.ts';
 import { addedTo } from './operators/plan.ts';
 import type { CircuitBreakerState } from './policies/circuit-breaker.ts';
@@ -45,6 +46,7 @@ export class Leadership {
   readonly heartbeats: Heartbeats;
   readonly registrations = new Registrations();
   readonly members: MemberManager;
+  readonly memberOptions: MemberOptions;
   /** Resolves when the view and the routes include all persisted shards. */
   readonly loaded: Promise<void>;
   #isLoaded = false;
@@ -77,6 +79,7 @@ export class Leadership {
       onStatusChanged: (id) => this.#view.invalidate(id),
     });
     this.members = new MemberManager({ ...options, heartbeats: this.heartbeats });
+    this.memberOptions = new MemberOptions(options);
     this.#view = new ClusterView(machine, this.heartbeats);
     this.#gauges = new LeaderGauges({
       metrics: observer.metrics,

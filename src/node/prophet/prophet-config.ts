@@ -3,6 +3,8 @@
 export interface ProphetConfig {
   /** The number of voters per shard. */
   readonly maxReplicas: number;
+  /** Nobody has chosen `maxReplicas`, so it never lowers the value of an existing cluster. */
+  readonly isMaxReplicasDefault?: boolean | undefined;
   /** The number of stores to wait for before creating the first shards. */
   readonly bootstrapExpect: number;
   /** The boundaries of the first shards, in ascending order. Empty for a single shard. */

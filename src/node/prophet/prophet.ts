@@ -217,6 +217,7 @@ export class Prophet {
   }
 
   async cluster(_: protocol.Empty, deadline: number): Promise<protocol.ClusterResponse> {
+    await this.#lead().memberOptions.refresh();
     const leadership = await this.#leadUpToDate(deadline);
     const { machine, clock, group, clusterId, config } = this.#options;
     const { leader } = group.status();

@@ -252,7 +252,7 @@ export interface ClusterStatus {
   readonly clusterVersion: number;
   /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
   readonly clusterVersionBlockedBy: string;
-  /** Human-readable warnings about limits that the cluster is approaching. */
+  /** Human-readable warnings about limits that are near, and options in which members differ. */
   readonly warnings: readonly string[];
 }
 

@@ -84,7 +84,7 @@ export function describeCluster(
     damagedReplicas: describeCorruption(cluster, leadership.isCircuitOpen(at.now)),
     clusterVersion: state.clusterVersion,
     clusterVersionBlockedBy: at.versionBlockedBy,
-    warnings: limitWarnings(cluster),
+    warnings: [...limitWarnings(cluster), ...leadership.memberOptions.warnings()],
     prophetMembers: at.members,
     ...(state.membership && { membership: state.membership }),
   };

@@ -15,6 +15,7 @@ const NOTHING_ELSE = {
   shard: undefined,
   durableGeneration: 0,
   isBusy: false,
+  clusterOptions: {},
 };
 
 /** What node a hears when the answer takes as long as an election, and these members are there. */

@@ -13,11 +13,16 @@ export interface MemberGroup extends ReplicatedGroup {
   takeStep(step: MemberStep): boolean;
 }
 
+/** The values of the options that apply to the whole cluster, by their names. */
+export type ClusterOptions = Readonly<Record<string, string>>;
+
 export interface VersionReport {
   /** The highest cluster version that the node's release supports. */
   readonly supportedVersion: number;
   /** The cluster version in the node's data directory. A release without it cannot start there. */
   readonly clusterVersion: number;
+  /** Older releases report none. */
+  readonly clusterOptions?: ClusterOptions;
 }
 
 export interface LocalMember {
