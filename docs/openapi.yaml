@@ -794,6 +794,7 @@ paths:
                 properties:
                   id: { type: string }
                   clusterId: { type: string }
+                  instanceId: { type: string, description: Differs between clusters that were created with the same id. It may be missing during an upgrade. }
                   takenAt: { type: integer, description: Milliseconds since 1970. }
                   pauseMs: { $ref: '#/components/schemas/Count' }
                   policy: { type: object, description: 'The roles, users and token hashes.' }

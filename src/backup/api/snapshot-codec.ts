@@ -39,6 +39,7 @@ export function parseSnapshot(text: string): ClusterSnapshot {
   return {
     id: stringIn(json, 'id'),
     clusterId: stringIn(json, 'clusterId'),
+    ...('instanceId' in json && { instanceId: stringIn(json, 'instanceId') }),
     takenAt: numberIn(json, 'takenAt'),
     pauseMs: numberIn(json, 'pauseMs'),
     shards: objectsIn(json, 'shards').map(readShard),

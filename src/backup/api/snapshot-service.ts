@@ -34,6 +34,11 @@ export interface SnapshotRequest {
 export interface ClusterSnapshot {
   readonly id: string;
   readonly clusterId: string;
+  /**
+   * Random, and constant for the life of the cluster, so a recreated cluster has another one. It is
+   * missing if the serving node or Prophet's leader runs an older release.
+   */
+  readonly instanceId?: string;
   /** Milliseconds since 1970, on the serving node's clock. */
   readonly takenAt: number;
   /** An upper bound on how long any shard paused its writes. */

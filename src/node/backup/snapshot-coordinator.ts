@@ -97,7 +97,7 @@ export class SnapshotCoordinator implements SnapshotService {
     const deadline = callerDeadline - MARGIN_MS;
     const { clock, clusterId, prophet, store } = this.#options;
     const { id } = request;
-    const { stores } = await prophet.stores({}, deadline);
+    const { stores, instanceId } = await prophet.stores({}, deadline);
     const storeIds = stores.filter(({ state }) => state !== 'removed').map((one) => one.id);
     const attempt = new Attempt({
       ...{ ...request, clock, storeIds, deadline, ...(signal && { signal }) },
@@ -107,7 +107,13 @@ export class SnapshotCoordinator implements SnapshotService {
     try {
       await attempt.prepare();
       const policy = await readPolicy(prophet, { known: undefined, deadline });
-      return { id, clusterId, ...(await attempt.take()), policy };
+      return {
+        id,
+        clusterId,
+        ...(instanceId && { instanceId }),
+        ...(await attempt.take()),
+        policy,
+      };
     } catch (error) {
       const to = { storeIds, awaitedStoreIds: attempt.preparedStoreIds, deadline: callerDeadline };
       await this.#broadcast((one) => one.release(id), to);

@@ -90,8 +90,11 @@ const WIRE: { readonly [Name in CallName]: WireForm<Name> } = {
   },
   stores: {
     ...SAME,
-    toResponse: ({ stores }) => ({ stores: stores.map(codec.toStatus) }),
-    fromResponse: ({ stores }) => ({ stores: stores.map(codec.fromStatus) }),
+    toResponse: (response) => ({ ...response, stores: response.stores.map(codec.toStatus) }),
+    fromResponse: ({ stores, instanceId }) => ({
+      stores: stores.map(codec.fromStatus),
+      ...(instanceId !== '' && { instanceId }),
+    }),
   },
   cluster: {
     ...SAME,

@@ -18,6 +18,7 @@ import { checkSplit } from './cluster-limits.ts';
 import { EventLog } from './events/event-log.ts';
 import { resetGauges } from './gauges.ts';
 import { Housekeeping } from './housekeeping.ts';
+import { instanceIdOf } from './instance-id.ts';
 import { Leadership } from './leadership.ts';
 import type { LocalMember, MemberGroup } from './members/local-member.ts';
 import { PolicyCalls } from './policy-calls.ts';
@@ -213,7 +214,8 @@ export class Prophet {
   async stores(_: protocol.Empty, deadline: number): Promise<protocol.StoresResponse> {
     const leadership = await this.#leadUpToDate(deadline);
     const { machine, clock } = this.#options;
-    return { stores: describeStores(machine.state, leadership, clock.now()) };
+    const stores = describeStores(machine.state, leadership, clock.now());
+    return { stores, instanceId: instanceIdOf(machine.state) };
   }
 
   async cluster(_: protocol.Empty, deadline: number): Promise<protocol.ClusterResponse> {

@@ -199,6 +199,8 @@ export interface StoreStatus extends StoreDescriptor {
 
 export interface StoresResponse {
   readonly stores: readonly StoreStatus[];
+  /** See instance-id.ts. An older release omits it. */
+  readonly instanceId?: string;
 }
 
 /** The status of a replica that is quarantined because of a corrupt record (lesson 23). */
