@@ -69,8 +69,8 @@ describe('pruneBackups()', () => {
     inWorld(async (world) => {
       const lost = await createSeveral(world, 2);
       world.cluster.clusterId = 'other';
-      const [older] = await createSeveral(world, 2);
-      const { deleted } = await world.prune({ clusterId: 'other', graceMs: 0 });
+      const [older, created = ''] = await createSeveral(world, 2);
+      const { deleted } = await world.prune({ created, graceMs: 0 });
       assert.deepEqual(namesOf(deleted), [older]);
       for (const name of lost) await world.verify(name);
     }));

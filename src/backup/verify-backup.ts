@@ -3,7 +3,8 @@
 import { withAdvice } from './backup-error.ts';
 import { type BackupSummary, chunksOf } from './format/manifest.ts';
 import { checkPresent, verifyChunks } from './location/chunks.ts';
-import { type BackupChoice, openBackup } from './location/manifests.ts';
+import { withHeldBackup } from './location/held-backup.ts';
+import type { BackupChoice } from './location/manifests.ts';
 import { cancellable } from './tasks/cancellation.ts';
 
 const REPAIR_ADVICE =
@@ -11,12 +12,13 @@ const REPAIR_ADVICE =
 
 /** Throws BackupError at the first missing or corrupt object. */
 export function verifyBackup(options: BackupChoice): Promise<BackupSummary> {
-  return cancellable(options.signal, async () => {
-    const manifest = await openBackup(options);
-    const chunks = chunksOf(manifest);
-    await checkPresent(options, chunks)
-      .then(() => verifyChunks(options, chunks))
-      .catch(withAdvice(`Backup ${manifest.summary.name} cannot be restored. ${REPAIR_ADVICE}`));
-    return manifest.summary;
-  });
+  return cancellable(options.signal, () =>
+    withHeldBackup(options, async (manifest) => {
+      const chunks = chunksOf(manifest);
+      await checkPresent(options, chunks)
+        .then(() => verifyChunks(options, chunks))
+        .catch(withAdvice(`Backup ${manifest.summary.name} cannot be restored. ${REPAIR_ADVICE}`));
+      return manifest.summary;
+    }),
+  );
 }

@@ -149,7 +149,7 @@ describe('createBackup()', () => {
       { key: KEY },
     ));
 
-  it('rejects a cluster that was recreated under its id, whose backups would displace the real ones', () =>
+  it('rejects a cluster whose disks were rolled back, because its backups would displace newer data', () =>
     inWorld(async (world) => {
       await world.create();
       const { snapshots } = world.newCluster();

@@ -22,6 +22,7 @@ import { checkPresent, listChunks } from '../location/chunks.ts';
 import { LOCK_EXPIRY_MS, LocationLock } from '../location/lock.ts';
 import { readManifest } from '../location/manifests.ts';
 import { writeObject } from '../location/objects.ts';
+import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { cancellable } from '../tasks/cancellation.ts';
 import { backOff } from '../tasks/retried-call.ts';
 import { ChunkUploader, type UploadCounts } from './chunk-uploader.ts';
@@ -72,7 +73,7 @@ export function createBackup(options: CreateOptions): Promise<CreateResult> {
     requireZstd();
     const { backups } = await listBackups(options);
     checkSameKey(options, backups);
-    const lock = new LocationLock(options, 'create');
+    const lock = new LocationLock(options, { kind: 'create' });
     try {
       const storageNow = await acquireAfterPrunes(options, lock);
       const storageAheadMs = storageNow - options.clock.wallNow();
@@ -135,7 +136,7 @@ async function copyCluster(
         { ...options, request: { isPerShard, pauseMaxMs } },
         async (lease) => {
           const { snapshot } = lease;
-          const newest = backups.findLast(({ clusterId }) => clusterId === snapshot.clusterId);
+          const newest = backups.findLast((backup) => mayBeSameCluster(backup, snapshot));
           if (options.skipClockCheck !== true) {
             const { location } = options.store;
             const storageNow = options.clock.wallNow() + storageAheadMs;
@@ -156,7 +157,7 @@ async function copyCluster(
   }
 }
 
-/** Backups of a cluster that lost its disks would count toward `--keep`, and displace its data. */
+/** A cluster whose disks were rolled back keeps its instance id, and would displace newer data. */
 function checkSameHistory(
   snapshot: ClusterSnapshot,
   earlier: { readonly name: string; readonly shards: readonly BackupShard[] },
@@ -185,10 +186,10 @@ async function commit(
   { snapshot, shards, lock }: Copied & { readonly lock: LocationLock },
 ): Promise<BackupSummary> {
   const { store, key, random, isPerShard = false } = options;
-  const { clusterId, policy } = snapshot;
+  const { clusterId, instanceId, policy } = snapshot;
   const takenAt = Math.floor(snapshot.takenAt);
   const name = newBackupName(takenAt, random);
-  const origin = { name, clusterId, takenAt, isPerShard };
+  const origin = { name, clusterId, instanceId, takenAt, isPerShard };
   const bytes = encodeManifest({ ...origin, shards, policy }, { key, random });
   // A manifest that a restore would reject must fail now.
   const manifest = decodeManifest(bytes, { name, key });

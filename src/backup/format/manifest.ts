@@ -44,6 +44,8 @@ export interface BackupSummary extends Origin, Totals {
 interface Origin {
   readonly name: string;
   readonly clusterId: string;
+  /** See ClusterSnapshot. Backups of older releases have none. */
+  readonly instanceId?: string | undefined;
   /** Milliseconds since 1970. */
   readonly takenAt: number;
   readonly isPerShard: boolean;
@@ -75,8 +77,8 @@ export function encodeManifest(
   backup: Origin & ManifestBody,
   { key, random }: { readonly key: BackupKey | undefined; readonly random: Random },
 ): Uint8Array {
-  const { name, clusterId, takenAt, isPerShard } = backup;
-  const origin = { name, clusterId, takenAt, isPerShard };
+  const { name, clusterId, instanceId, takenAt, isPerShard } = backup;
+  const origin = { name, clusterId, instanceId, takenAt, isPerShard };
   const format = hasTtls(backup) ? TTL_FORMAT : FIRST_FORMAT;
   const header = { format, ...origin, keyId: key?.id, ...totalsOf(backup) };
   const headerLine = utf8(`"header":${JSON.stringify(header)},\n`);
@@ -170,12 +172,17 @@ function linesOf(bytes: Uint8Array): { readonly headerLine: Buffer; readonly bod
 function readHeader(header: JsonObject): Omit<BackupSummary, 'name' | 'backupId'> {
   const clusterId = stringIn(header, 'clusterId');
   if (!/^[ -~]{1,128}$/.test(clusterId)) throw new Error('"clusterId" is not a cluster id');
+  const instanceId = 'instanceId' in header ? stringIn(header, 'instanceId') : undefined;
+  if (instanceId !== undefined && !/^[0-9a-f]{16}$/.test(instanceId)) {
+    throw new Error('"instanceId" is invalid');
+  }
   const keyId = header['keyId'] === undefined ? undefined : stringIn(header, 'keyId');
   if (keyId !== undefined && !/^[0-9a-f]{16}$/.test(keyId)) throw new Error('"keyId" is invalid');
   const takenAt = numberIn(header, 'takenAt');
   if (takenAt > TAKEN_AT_MAX) throw new Error('"takenAt" is not a time');
   return {
     clusterId,
+    ...(instanceId !== undefined && { instanceId }),
     takenAt,
     isPerShard: booleanIn(header, 'isPerShard'),
     keyId,

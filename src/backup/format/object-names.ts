@@ -9,11 +9,19 @@ export const MANIFESTS = 'backups/';
 export const CHUNKS = 'chunks/';
 export const LOCKS = 'locks/';
 
-export type LockKind = 'create' | 'prune';
+export type LockKind = 'create' | 'prune' | HoldKind;
+/** These locks name one backup. A complete restore has its own kind, which outlasts the command. */
+export type HoldKind = 'read' | 'restore';
+
+export interface LockName {
+  readonly kind: LockKind;
+  /** The backup that a hold protects. */
+  readonly backup?: string;
+}
 
 const BACKUP_NAME = /^\d{8}T\d{6}\.\d{3}Z-[0-9a-f]{8}$/;
 const DIGEST = /^[0-9a-f]{64}$/;
-const LOCK = /^locks\/(create|prune)-[0-9a-f]{16}$/;
+const LOCK = /^locks\/(?<kind>[a-z]+)-(?:(?<backup>.+)-)?[0-9a-f]{16}$/;
 const TEMPORARY_SUFFIX = /\.tmp-[0-9a-f]{16}$/;
 
 /** Names sort by time. The random part separates backups of the same millisecond. */
@@ -39,8 +47,13 @@ export function chunkObject(id: string): string {
   return `${CHUNKS}${id.slice(0, 2)}/${id}`;
 }
 
-export function newLockObject(kind: LockKind, random: Random): string {
-  return `${LOCKS}${kind}-${toHex(generateBytes(random, 8))}`;
+export function newLockId(random: Random): string {
+  return toHex(generateBytes(random, 8));
+}
+
+/** The id has 16 hex digits. */
+export function lockObject({ kind, backup }: LockName, id: string): string {
+  return `${LOCKS}${kind}-${backup === undefined ? '' : `${backup}-`}${id}`;
 }
 
 /** Where a store without atomic writes prepares the object. */
@@ -58,12 +71,15 @@ export function chunkIdOf(object: string): string | undefined {
   return isChunkId(id) && chunkObject(id) === object ? id : undefined;
 }
 
-export function lockKindOf(object: string): string | undefined {
-  return LOCK.exec(object)?.[1];
+export function lockNameOf(object: string): LockName | undefined {
+  const { kind, backup } = LOCK.exec(object)?.groups ?? {};
+  if (backup === undefined) return kind === 'create' || kind === 'prune' ? { kind } : undefined;
+  const isHold = kind === 'read' || kind === 'restore';
+  return isHold && isBackupName(backup) ? { kind, backup } : undefined;
 }
 
 export function isTemporaryObject(object: string): boolean {
   const target = object.replace(TEMPORARY_SUFFIX, '');
   if (target === object) return false;
-  return (backupNameOf(target) ?? chunkIdOf(target) ?? lockKindOf(target)) !== undefined;
+  return (backupNameOf(target) ?? chunkIdOf(target) ?? lockNameOf(target)) !== undefined;
 }

@@ -1,6 +1,7 @@
 // Keeps a prune from deleting chunks that a running backup reuses, without conditional writes. Each
 // process writes its own lock object and then lists the others, so of two processes at least one
 // sees the other. A prune that sees a backup deletes nothing; a backup that sees a prune waits.
+// A reader's lock protects only one backup (held-backup.ts).
 //
 // A lock expires unless it is rewritten. Its age is measured on the storage's clock, so the clocks
 // of the processes need not agree. Its holder stops relying on it after half of that time.
@@ -10,16 +11,27 @@ import { every, formatTime, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { StoredObject } from '../api/object-store.ts';
 import type { BackupContext } from '../context.ts';
-import { LOCKS, type LockKind, lockKindOf, newLockObject } from '../format/object-names.ts';
+import { LOCKS, type LockName, lockNameOf, lockObject, newLockId } from '../format/object-names.ts';
 
 export const LOCK_EXPIRY_MS = 300_000;
+/** An interrupted restore can be resumed only from its backup, so its lock lasts longer. */
+export const RESTORE_LOCK_EXPIRY_MS = 24 * 3_600_000;
 const REFRESH_MS = 30_000;
 
 export interface LockSurvey {
   /** The time on the storage's clock. */
   readonly now: number;
-  /** An unexpired lock of the other kind. */
+  /** An unexpired lock of a backup for a prune, and of a prune for a backup. */
   readonly conflict: string | undefined;
+  /** The unexpired locks of readers. */
+  readonly holds: readonly Hold[];
+}
+
+export interface Hold {
+  readonly backup: string;
+  readonly object: string;
+  /** False for a restore that was interrupted. */
+  readonly isRunning: boolean;
 }
 
 interface Moment {
@@ -28,22 +40,27 @@ interface Moment {
 }
 
 export function isExpiredLock({ name, modifiedAt }: StoredObject, now: number): boolean {
-  return lockKindOf(name) !== undefined && now - modifiedAt > LOCK_EXPIRY_MS;
+  const kind = lockNameOf(name)?.kind;
+  const expiryMs = kind === 'restore' ? RESTORE_LOCK_EXPIRY_MS : LOCK_EXPIRY_MS;
+  return kind !== undefined && now - modifiedAt > expiryMs;
 }
 
 export class LocationLock {
   readonly #context: BackupContext;
-  readonly #kind: LockKind;
+  readonly #name: LockName;
   readonly #object: string;
   /** When the last write began that continued the lock without a gap. */
   #writtenAt: Moment | undefined;
   #timer: Timer | undefined;
   #refreshing: Promise<void> | undefined;
 
-  constructor(context: BackupContext, kind: LockKind) {
+  constructor(
+    context: BackupContext,
+    { id = newLockId(context.random), ...name }: LockName & { readonly id?: string | undefined },
+  ) {
     this.#context = context;
-    this.#kind = kind;
-    this.#object = newLockObject(kind, context.random);
+    this.#name = name;
+    this.#object = lockObject(name, id);
   }
 
   /** Whether others have seen the lock as unexpired ever since the last `acquire`. */
@@ -55,9 +72,9 @@ export class LocationLock {
     return ageMs < LOCK_EXPIRY_MS / 2;
   }
 
-  /** May be repeated. The lock stays in place even if there is a conflict. */
-  async acquire(): Promise<LockSurvey> {
-    const { store, clock, signal } = this.#context;
+  /** Writes the lock, and rewrites it until `release` or `abandon`. */
+  async place(): Promise<void> {
+    const { clock, signal } = this.#context;
     const startedAt = this.#moment();
     await this.#write(signal);
     this.#writtenAt = startedAt;
@@ -66,29 +83,59 @@ export class LocationLock {
         this.#refreshing = undefined;
       });
     });
-    const locks: StoredObject[] = [];
-    for await (const object of store.list(LOCKS, signal)) locks.push(object);
+  }
+
+  /** May be repeated. The lock stays in place even if there is a conflict. */
+  async acquire(): Promise<LockSurvey> {
+    const { store } = this.#context;
+    await this.place();
+    const locks = await this.#list();
     const now = locks.find(({ name }) => name === this.#object)?.modifiedAt;
     if (now === undefined) {
       const text = `${store.location} does not list ${this.#object}, which was just written: backups need storage with consistent listings`;
       throw new MatrixError('UNSUPPORTED', text);
     }
-    const other = this.#kind === 'create' ? 'prune' : 'create';
-    const conflict = locks.find(
-      (lock) => lockKindOf(lock.name) === other && !isExpiredLock(lock, now),
-    );
-    return { now, conflict: conflict?.name };
+    return this.#survey(locks, now);
   }
 
-  /** Idempotent, and never fails. It ignores the signal, because it also runs after an abort. */
-  async release(): Promise<void> {
+  /** Lists the locks without writing one, so the caller must supply the time. */
+  async survey(now: number): Promise<LockSurvey> {
+    return this.#survey(await this.#list(), now);
+  }
+
+  /** Idempotent, and never fails. It also runs after an abort, so it takes its own signal. */
+  async release(signal?: AbortSignal): Promise<void> {
+    await this.abandon();
+    await this.#context.store.delete(this.#object, signal).catch(() => {
+      // The lock expires by itself.
+    });
+  }
+
+  /** Leaves the lock to expire. */
+  async abandon(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#writtenAt = undefined;
     await this.#refreshing;
-    await this.#context.store.delete(this.#object).catch(() => {
-      // The lock expires by itself.
+  }
+
+  async #list(): Promise<StoredObject[]> {
+    const { store, signal } = this.#context;
+    const locks: StoredObject[] = [];
+    for await (const object of store.list(LOCKS, signal)) locks.push(object);
+    return locks;
+  }
+
+  #survey(locks: readonly StoredObject[], now: number): LockSurvey {
+    const unexpired = locks.filter((lock) => !isExpiredLock(lock, now));
+    const other = this.#name.kind === 'create' ? 'prune' : 'create';
+    const conflict = unexpired.find(({ name }) => lockNameOf(name)?.kind === other);
+    const holds = unexpired.flatMap(({ name: object, modifiedAt }) => {
+      const backup = lockNameOf(object)?.backup;
+      const isRunning = now - modifiedAt <= LOCK_EXPIRY_MS;
+      return backup === undefined ? [] : [{ backup, object, isRunning }];
     });
+    return { now, conflict: conflict?.name, holds };
   }
 
   async #refresh(): Promise<void> {
@@ -104,7 +151,7 @@ export class LocationLock {
   /** The content is only for people who wonder about the file. */
   #write(signal: AbortSignal | undefined): Promise<void> {
     const { store, clock } = this.#context;
-    const content = { operation: this.#kind, refreshedAt: formatTime(clock.wallNow()) };
+    const content = { operation: this.#name.kind, refreshedAt: formatTime(clock.wallNow()) };
     return store.put(this.#object, utf8(`${JSON.stringify(content)}\n`), signal);
   }
 

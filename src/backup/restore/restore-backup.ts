@@ -9,7 +9,7 @@ import { defaultBackupName } from '../default-backup.ts';
 import { type BackupSummary, chunksOf, hasTtls } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
 import { checkPresent } from '../location/chunks.ts';
-import { openBackup } from '../location/manifests.ts';
+import { withHeldBackup } from '../location/held-backup.ts';
 import { cancellable } from '../tasks/cancellation.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { compareCounts, type Load, type LoadCounts, loadChunks } from './load-chunks.ts';
@@ -28,6 +28,8 @@ export interface RestoreOptions extends BackupContext {
   readonly skipUsers?: boolean;
   /** Succeeds if this backup's restore is already complete. */
   readonly skipIfRestored?: boolean;
+  /** Names the cluster in the lock that keeps its backup until the restore is complete. */
+  readonly target?: string;
 }
 
 export interface RestoreResult extends LoadCounts {
@@ -35,7 +37,12 @@ export interface RestoreResult extends LoadCounts {
   readonly outcome: 'restored' | 'resumed' | 'already-restored';
 }
 
-type Restore = RestoreOptions & Load;
+type Restore = RestoreOptions & Load & { readonly onBegin: () => void };
+
+interface ClusterState {
+  readonly status: RestoreStatus;
+  readonly begun: string | undefined;
+}
 
 export function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
   return cancellable(options.signal, async () => {
@@ -45,24 +52,36 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
       call: (call) => restore.status(call),
     });
     const begun = await nameOfBegun(options, status);
-    const name =
-      options.name ?? (status.state === 'empty' ? await defaultBackupName(options) : begun);
-    const manifest = await openBackup({ ...options, name });
-    const backup = manifest.summary;
-    const job = { ...options, manifest };
-    const rejection = rejectionOf(job, { status, begun });
-    if (rejection !== undefined) throw new MatrixError('PRECONDITION_FAILED', rejection);
-    let counts = { loadedChunks: 0, skippedChunks: backup.chunks };
-    if (status.state === 'restored') return { backup, outcome: 'already-restored', ...counts };
-    const isResumed = status.state !== 'empty';
-    if (status.state !== 'finishing') counts = await fill(job, { isResumed });
-    await callWithRetries(job, {
-      action: 'open the cluster to clients',
-      timeoutMs: ALL_SHARDS_TIMEOUT_MS,
-      call: (call) => restore.finish(backup.backupId, call),
+    let unfinished = status.state === 'restored' ? undefined : begun;
+    const choice = {
+      ...options,
+      name: options.name ?? begun,
+      defaultName: status.state === 'empty' ? () => defaultBackupName(options) : undefined,
+      attempt: { target: options.target ?? '', hasBegun: (name: string) => name === unfinished },
+    };
+    return await withHeldBackup(choice, (manifest) => {
+      const onBegin = (): void => {
+        unfinished = manifest.summary.name;
+      };
+      return restoreFrom({ ...options, manifest, onBegin }, { status, begun });
     });
-    return { backup, outcome: isResumed ? 'resumed' : 'restored', ...counts };
   });
+}
+
+async function restoreFrom(job: Restore, { status, begun }: ClusterState): Promise<RestoreResult> {
+  const backup = job.manifest.summary;
+  const rejection = rejectionOf(job, { status, begun });
+  if (rejection !== undefined) throw new MatrixError('PRECONDITION_FAILED', rejection);
+  let counts = { loadedChunks: 0, skippedChunks: backup.chunks };
+  if (status.state === 'restored') return { backup, outcome: 'already-restored', ...counts };
+  const isResumed = status.state !== 'empty';
+  if (status.state !== 'finishing') counts = await fill(job, { isResumed });
+  await callWithRetries(job, {
+    action: 'open the cluster to clients',
+    timeoutMs: ALL_SHARDS_TIMEOUT_MS,
+    call: (call) => job.restore.finish(backup.backupId, call),
+  });
+  return { backup, outcome: isResumed ? 'resumed' : 'restored', ...counts };
 }
 
 /** The backup whose restore the cluster has begun or finished, if the location has it. */
@@ -75,10 +94,7 @@ async function nameOfBegun(
   return backups.find(({ backupId }) => backupId === status.backupId)?.name;
 }
 
-function rejectionOf(
-  job: Restore,
-  { status, begun }: { readonly status: RestoreStatus; readonly begun: string | undefined },
-): string | undefined {
+function rejectionOf(job: Restore, { status, begun }: ClusterState): string | undefined {
   const { name, backupId } = job.manifest.summary;
   const advice = 'Restore into a new cluster, or copy keys into this one with --prefix';
   if (!('backupId' in status)) {
@@ -107,6 +123,7 @@ async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Pro
       withAdvice('The cluster is unchanged. Choose another backup with --backup'),
     );
   }
+  job.onBegin();
   await callWithRetries(job, {
     action: 'begin the restore',
     timeoutMs: ALL_SHARDS_TIMEOUT_MS,

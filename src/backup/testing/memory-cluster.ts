@@ -32,6 +32,10 @@ interface Pin {
 
 export class MemoryCluster {
   clusterId = 'demo';
+  /** Undefined in an older release. */
+  instanceId: string | undefined = '0'.repeat(16);
+  /** Changes with each restart. */
+  processId = '0'.repeat(16);
   policy: Policy = EMPTY_POLICY;
   status: RestoreStatus = { state: 'empty' };
   versionFloor = 0;
@@ -83,13 +87,14 @@ export class MemoryCluster {
         const entries = this.entries(range);
         pin.shards.push(entries);
         const sizeBytes = entries.reduce((sum, entry) => sum + encodedSize(entry), 0);
-        const tags = [`${toHex(start)}-${toHex(range.end)}-${lastVersion}`];
+        const tags = [`${this.processId}-${shardId}-${this.shards.length}-${lastVersion}`];
         return { ...range, shardId, lastVersion, sizeBytes, storeIds: [1, 2, 3], tags };
       });
-      const { clusterId, policy } = this;
+      const { clusterId, instanceId, policy } = this;
       const takenAt = this.#clock.wallNow() + this.clockSkewMs;
       await sleep(this.#clock, CALL_MS);
-      return { id, clusterId, takenAt, pauseMs: CALL_MS, shards, policy };
+      const instance = instanceId !== undefined && { instanceId };
+      return { id, clusterId, ...instance, takenAt, pauseMs: CALL_MS, shards, policy };
     },
     read: async ({ id, shardId, storeId, start }, options) => {
       await this.#enter({ method: 'read', storeId }, options);

@@ -19,7 +19,7 @@ const RATE_BYTES_MIN = 10_000;
 export function addBackupCommands(program: Command, context: CommandContext): void {
   const backup = program
     .command('backup')
-    .description('create, list, verify and prune backups')
+    .description('create, list, verify, prune and delete backups')
     .addHelpText('after', HELP);
   addCreateCommand(backup, context);
   addLocation(backup.command('list'))
@@ -39,15 +39,35 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       const { runVerify } = await import('./run-verify.ts');
       await runVerify(optionsOf(command), context);
     });
+  addDeletingCommands(backup, context);
+}
+
+function addDeletingCommands(backup: Command, context: CommandContext): void {
   addLocation(backup.command('prune'))
     .description('delete old backups, and the data that only they use')
     .addOption(keepOption('number of backups to keep for each cluster').makeOptionMandatory())
+    .addOption(
+      new Option(
+        '--grace <time>',
+        'keep the chunks of interrupted backups for this long (default: 24h)',
+      ).argParser(parseGrace),
+    )
     .option('--dry-run', 'show what would be deleted')
     .addOption(keyFileOption())
     .addHelpText('after', PRUNE_HELP)
     .action(async (_location: string, _options: unknown, command: Command) => {
       const { runPrune } = await import('./run-prune.ts');
       await runPrune(optionsOf(command), context);
+    });
+  addLocation(backup.command('delete'))
+    .argument('<names...>', 'names from `mkv backup list`')
+    .description('delete the named backups, and the data that only they use')
+    .option('--dry-run', 'show what would be deleted')
+    .addOption(keyFileOption())
+    .addHelpText('after', DELETE_HELP)
+    .action(async (_location: string, names: string[], _options: unknown, command: Command) => {
+      const { runPrune } = await import('./run-prune.ts');
+      await runPrune({ ...optionsOf(command), names }, context);
     });
 }
 
@@ -118,11 +138,26 @@ Examples:
 
 const PRUNE_HELP = `
 Backups share chunks, so never delete files or objects yourself. A chunk is deleted when no backup
-uses it, but those of an interrupted backup stay for a day. Nothing is deleted while a backup runs.
+uses it. Nothing is deleted while a backup runs, and a backup stays while it is verified or restored.
+A cluster that was created again under the same id counts as another cluster. It also works on a
+full disk. An encrypted location needs its key.
 
 Examples:
   mkv backup prune /var/backups/matrixkv --keep 14 --dry-run
   mkv backup prune s3://backups/prod --keep 14 --key-file backup.key`;
+
+const DELETE_HELP = `
+Use it for backups that a prune keeps, such as the last ones of a cluster that no longer exists, or
+one that is corrupt. It fails while a backup runs, or while a named one is verified or restored.
+
+Examples:
+  mkv backup delete /var/backups/matrixkv 20261226T225828.445Z-e4f08dfa`;
+
+function parseGrace(text: string): number {
+  const milliseconds = parseDuration(text);
+  if (milliseconds !== undefined) return milliseconds;
+  throw new InvalidArgumentError('Use a duration such as 0s or 12h.');
+}
 
 function parseRate(text: string): number {
   if (text.toLowerCase() === 'unlimited') return Number.POSITIVE_INFINITY;

@@ -3,6 +3,7 @@
 import type { Entry } from '../../backup/api/entries.ts';
 import { defaultBackupName } from '../../backup/default-backup.ts';
 import type { BackupSummary } from '../../backup/format/manifest.ts';
+import { withHeldBackup } from '../../backup/location/held-backup.ts';
 import { readBackupRange } from '../../backup/read-backup-range.ts';
 import type { Client } from '../../client/connect.ts';
 import { prefixEnd, utf8 } from '../../kernel/bytes.ts';
@@ -38,14 +39,16 @@ export async function restorePrefix(
 ): Promise<CommandResult> {
   const { terminal } = context;
   const result = await withStorage({ options, context, label: 'Verifying' }, async (session) => {
-    const backup =
-      options.backup ?? (await defaultBackupName(session, () => liveClusterId(options, context)));
-    return await withClient(options, context, (kv) =>
-      // `withClient` would attribute a failure of the storage to the cluster.
-      copyRange(session, { kv, options: { ...options, backup }, terminal }).catch(
-        (error: unknown) => {
-          throw toCliError(error, session.signal);
-        },
+    const defaultName = (): Promise<string> =>
+      defaultBackupName(session, () => liveClusterId(options, context));
+    return await withHeldBackup({ ...session, name: options.backup, defaultName }, ({ summary }) =>
+      withClient(options, context, (kv) =>
+        // `withClient` would attribute a failure of the storage to the cluster.
+        copyRange(session, { kv, options: { ...options, backup: summary.name }, terminal }).catch(
+          (error: unknown) => {
+            throw toCliError(error, session.signal);
+          },
+        ),
       ),
     );
   });

@@ -39,7 +39,9 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
         pauseMaxMs: options.pauseMax,
         bytesPerSecondMax: Number.isFinite(options.rate) ? options.rate : undefined,
       }).catch((error: unknown) => {
-        throw session.signal.aborted ? new CliError('failed', INTERRUPTED, 'CANCELLED') : error;
+        if (session.signal.aborted) throw new CliError('failed', INTERRUPTED, 'CANCELLED');
+        const { code, message } = CliError.from(error);
+        throw code === 'DISK_FULL' ? new CliError('failed', `${message}. ${FULL}`, code) : error;
       });
       session.progress.stop();
       const { backup, ...figures } = created;
@@ -59,14 +61,17 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
 const INTERRUPTED =
   'Interrupted before the backup was complete. Run the same command again: it reuses the chunks that are already stored';
 
+const FULL =
+  'The earlier backups are intact. Free space with `mkv backup prune` or `mkv backup delete`, and run the same command again';
+
 async function prune(
   session: StorageSession,
   { keep, backup }: { readonly keep: number | undefined; readonly backup: Created['backup'] },
 ): Promise<Awaited<ReturnType<typeof pruneBackups>> | undefined> {
   if (keep === undefined) return undefined;
-  const { name, clusterId } = backup;
+  const { name } = backup;
   try {
-    return await pruneBackups({ ...session, keep, clusterId });
+    return await pruneBackups({ ...session, keep, created: name });
   } catch (error) {
     const reason = toCliError(error, session.signal).message;
     const text = `Backup ${name} is complete, but pruning failed: ${reason}`;

@@ -2,6 +2,7 @@
 
 import type { BackupSummary } from '../../backup/format/manifest.ts';
 import { listBackups } from '../../backup/list-backups.ts';
+import { newestOfEachInstance } from '../../backup/retention/cluster-instances.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import { formatSize } from '../../kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
@@ -25,9 +26,19 @@ export async function runList(options: StorageOptions, context: CommandContext):
     };
     return printJson(terminal, json);
   }
-  if (backups.length > 0) terminal.out(formatTable(HEADS, backups.map(toRow)));
+  if (backups.length > 0) terminal.out(toTable(backups));
   else if (unreadable.length === 0) terminal.note(`No backups in ${location}`);
   warnOfUnreadable(terminal, unreadable);
+}
+
+/** The instance is shown only where the cluster id does not identify the cluster. */
+function toTable(backups: readonly BackupSummary[]): string {
+  const ids = new Set(backups.map(({ clusterId }) => clusterId));
+  if (newestOfEachInstance(backups).length === ids.size) {
+    return formatTable(HEADS, backups.map(toRow));
+  }
+  const rows = backups.map((backup) => [...toRow(backup), backup.instanceId ?? 'unknown']);
+  return formatTable([...HEADS, 'INSTANCE'], rows);
 }
 
 function toRow(backup: BackupSummary): (string | number)[] {

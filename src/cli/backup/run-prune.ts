@@ -1,6 +1,7 @@
-// Runs `mkv backup prune`, and prints the result of pruning for `mkv backup create --keep` too.
+// Runs `mkv backup prune` and `mkv backup delete`, and prints the result for `create --keep` too.
 
 import { pruneBackups } from '../../backup/prune-backups.ts';
+import type { Retention } from '../../backup/retention/select-backups.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import type { Terminal } from '../output/terminal.ts';
@@ -9,16 +10,21 @@ import { withStorage } from './storage-session.ts';
 import { unreadableToJson, warnOfUnreadable } from './summaries.ts';
 
 interface PruneOptions extends StorageOptions {
-  readonly keep: number;
+  /** Milliseconds. */
+  readonly grace?: number;
   readonly dryRun?: boolean;
 }
 
 type PruneResult = Awaited<ReturnType<typeof pruneBackups>>;
 
-export async function runPrune(options: PruneOptions, context: CommandContext): Promise<void> {
-  const { keep, dryRun: isDryRun = false } = options;
+export async function runPrune(
+  options: PruneOptions & Retention,
+  context: CommandContext,
+): Promise<void> {
+  const { grace: graceMs, dryRun: isDryRun = false } = options;
+  const retention = 'names' in options ? { names: options.names } : { keep: options.keep };
   const result = await withStorage({ options, context, label: 'Pruning' }, (session) =>
-    pruneBackups({ ...session, keep, isDryRun }),
+    pruneBackups({ ...session, ...retention, graceMs, isDryRun }),
   );
   if (options.output === 'json') printJson(context.terminal, { isDryRun, ...pruneToJson(result) });
   else printPruned(context.terminal, { ...result, isDryRun });

@@ -48,7 +48,12 @@ async function restoreCluster(
   const target = await endpointsOf(options, context);
   const api = new Api(new HttpCaller({ ...target, timeoutMs: options.timeout }));
   const result = await withStorage({ options, context, label: 'Restoring' }, (session) =>
-    restore(session, { options, api, service: httpRestoreService(target, session.clock) }),
+    restore(session, {
+      options,
+      api,
+      service: httpRestoreService(target, session.clock),
+      endpoints: target.endpoints,
+    }),
   );
   const { backup, ...figures } = result;
   if (options.output === 'json') {
@@ -64,6 +69,7 @@ interface Destination {
   readonly options: RestoreOptions;
   readonly api: Api;
   readonly service: RestoreService;
+  readonly endpoints: readonly string[];
 }
 
 async function restore(session: StorageSession, destination: Destination): Promise<RestoreResult> {
@@ -81,6 +87,7 @@ async function restore(session: StorageSession, destination: Destination): Promi
     return await restoreBackup({
       ...session,
       restore: { ...service, begin },
+      target: destination.endpoints.toSorted().join(),
       name: options.backup,
       versionsAbove: options.versionsAbove,
       skipUsers: options.skipUsers === true,

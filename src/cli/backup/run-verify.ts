@@ -2,6 +2,7 @@
 
 import { BackupError } from '../../backup/backup-error.ts';
 import type { BackupSummary } from '../../backup/format/manifest.ts';
+import { manifestObject } from '../../backup/format/object-names.ts';
 import { listBackups } from '../../backup/list-backups.ts';
 import type { UnreadableBackup } from '../../backup/location/manifests.ts';
 import { verifyBackup } from '../../backup/verify-backup.ts';
@@ -65,9 +66,13 @@ async function verifyAll(session: StorageSession): Promise<Findings> {
       const isDamage =
         error instanceof BackupError && ['corrupt', 'missing'].includes(error.reason);
       if (!isDamage) throw error;
-      failed.push({ name, error });
+      const isPruned = error.reason === 'missing' && error.object === manifestObject(name);
+      if (isPruned) session.progress.note(`Skipping backup ${name}, which was deleted meanwhile`);
+      else failed.push({ name, error });
     }
     before += sizeBytes;
   }
-  return { intact, failed };
+  if (intact.length + failed.length > 0) return { intact, failed };
+  // A newer backup has displaced all that were listed.
+  return await verifyAll(session);
 }

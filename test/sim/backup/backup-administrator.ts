@@ -10,7 +10,7 @@ import { verifyBackup } from '../../../src/backup/verify-backup.ts';
 import { must } from '../../../src/kernel/assert.ts';
 import { EMPTY } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
-import { between, chance, fork } from '../../../src/kernel/random.ts';
+import { between, chance, fork, SeededRandom } from '../../../src/kernel/random.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { checkAtomicRead, type Span } from './atomic-read.ts';
 import { CommandProcess } from './command-process.ts';
@@ -126,8 +126,8 @@ export class BackupAdministrator implements Actor {
   }
 
   async #read(name: string): Promise<readonly Entry[]> {
-    const { clock, random } = this.#context;
-    const context = { store: this.store, clock, random, name };
+    const { clock } = this.#context;
+    const context = { store: this.store, clock, random: new SeededRandom(1), name };
     await verifyBackup(context);
     const { entries } = await readBackupRange({ ...context, range: { start: EMPTY, end: EMPTY } });
     const all: Entry[] = [];
