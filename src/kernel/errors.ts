@@ -80,6 +80,8 @@ export interface RouteHint {
   readonly shards?: readonly HintedShard[];
   /** For SESSION_EXPIRED: the client id of the new session must be greater than this value. */
   readonly sessionFloor?: Uint8Array;
+  /** For OVERLOADED: the call needs a transaction whose primary does not respond. */
+  readonly isStuck?: boolean;
 }
 
 export interface HintedShard extends KeyRange {

@@ -475,7 +475,10 @@ export class Node {
     return new Router({
       ...options,
       clusterId: this.#config.clusterId,
-      limits: { requestsInFlight: this.#config.requestsMax },
+      limits: {
+        requestsInFlight: this.#config.requestsMax,
+        stalledBytes: serverLimits(this.#config).bodyBytesInFlightMax / 2,
+      },
       clusterVersion: () => this.#identity.facts.clusterVersion,
       committedVersion: async (deadline) =>
         (await options.prophet.cluster({}, deadline)).clusterVersion,

@@ -37,6 +37,8 @@ export interface RetryPolicy<Target, Result> {
   wait(retry: Retry<Target, Result>, rejection: MatrixError | undefined): Promise<void>;
   /** Creates the error for an expired deadline. The options have the outcome and the last error. */
   timeout(options: MatrixErrorOptions): MatrixError;
+  /** Called at least once when the request is over. A `wait` may still be running. */
+  ended?(): void;
 }
 
 export interface RetryContext {
@@ -80,6 +82,8 @@ export class Retry<Target, Result> implements Attempts<Result> {
   #backoffs = 0;
   #hadUnknownOutcome = false;
   #lastError: MatrixError | undefined;
+  /** Why a target could not serve the request. It explains a timeout better than silence does. */
+  #reportedCause: MatrixError | undefined;
 
   constructor(context: RetryContext, policy: RetryPolicy<Target, Result>) {
     this.#context = context;
@@ -186,6 +190,8 @@ export class Retry<Target, Result> implements Attempts<Result> {
     }
     if (this.#isOver) return;
     if (error.outcome === 'unknown') this.#hadUnknownOutcome = true;
+    if (['OVERLOADED', 'TIMEOUT'].includes(error.code) && this.#isWanted())
+      this.#reportedCause = error;
     // The rejection of an overdue attempt is stale, so its target can be tried again.
     if (attempt === this.#awaited) this.#handleRejection(error, attempt.target);
   }
@@ -220,6 +226,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
     this.#isOver = true;
     this.#stopWaiting();
     for (const { call } of this.#open) call?.cancel();
+    this.#policy.ended?.();
   }
 
   #fail(error: unknown): void {
@@ -255,6 +262,14 @@ export class Retry<Target, Result> implements Attempts<Result> {
     await sleep(clock, Math.max(0, Math.min(delayMs, deadline - clock.now())), signal);
   }
 
+  /** The error for a request that has run out of time. */
+  timeout(): MatrixError {
+    const outcome = this.mayHaveApplied ? 'unknown' : 'not-applied';
+    const isSilence = this.#lastError?.code === 'TIMEOUT';
+    const cause = (isSilence ? this.#reportedCause : undefined) ?? this.#lastError;
+    return this.#policy.timeout({ outcome, cause });
+  }
+
   #isWanted(): boolean {
     const { signal, deadline } = this.#policy.request;
     return signal?.aborted !== true && this.#context.clock.now() < deadline;
@@ -265,8 +280,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
     if (this.#policy.request.signal?.aborted === true) {
       this.end(new MatrixError('UNAVAILABLE', 'The caller cancelled the request', { retry: 'no' }));
     }
-    const outcome = this.mayHaveApplied ? 'unknown' : 'not-applied';
-    throw this.#policy.timeout({ outcome, cause: this.#lastError });
+    throw this.timeout();
   }
 }
 

@@ -5,7 +5,7 @@
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../../kernel/errors.ts';
-import { NO_ID, type StoreId } from '../../kernel/ids.ts';
+import { NO_ID, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import { unlessAborted } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { Attempt } from '../../retry/attempt.ts';
@@ -20,6 +20,7 @@ import type { RouteFinder } from './route-finder.ts';
 import type { RoutingLimits } from './routing-limits.ts';
 import type { CallContext } from './services.ts';
 import type { ShardCall } from './shard-call.ts';
+import { type StalledCall, type StalledCalls, tooManyStalled } from './stalled-calls.ts';
 
 /** The state that all operations on a node share. */
 export interface RoutingContext {
@@ -33,6 +34,7 @@ export interface RoutingContext {
   readonly cache: RouteCache;
   readonly finder: RouteFinder;
   readonly suspects: SuspectStores;
+  readonly stalled: StalledCalls;
 }
 
 /** The shard and the store that one attempt goes to. */
@@ -42,6 +44,8 @@ interface Target {
 }
 
 const NO_STORES: ReadonlySet<StoreId> = new Set();
+/** The caller has the same deadline, and must get the reason for a timeout before it. */
+const RESPONSE_MS = 100;
 
 export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   readonly request: CallContext;
@@ -59,6 +63,11 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   #attempts = 0;
   /** The highest generation that an attempt has addressed. */
   #generation = 0;
+  /** Set while the call is one of the node's stalled calls. */
+  #stalled: StalledCall | undefined;
+  /** Ends the call at its next wait. */
+  #failure: MatrixError | undefined;
+  #isOver = false;
 
   constructor(context: RoutingContext, call: ShardCall<Result>, request: CallContext) {
     this.request = request;
@@ -77,7 +86,11 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
       if (route?.isLeader === true) return { meta: route.meta, storeId: store.storeId };
     }
     const meta = this.#context.finder.known(key);
-    return meta && this.#likelyLeader(meta);
+    if (meta === undefined) return undefined;
+    const { stalled } = this.#context;
+    if (this.#generation === 0 && stalled.isFull && stalled.has(meta.id))
+      this.#stall(meta.id, new MatrixError('UNAVAILABLE', 'It may have no quorum'));
+    return this.#failure === undefined ? this.#likelyLeader(meta) : undefined;
   }
 
   isSame(a: Target, b: Target): boolean {
@@ -123,17 +136,27 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
     if (!isWorthAnother && code !== 'OVERLOADED') this.#tried = new Set([...this.#tried, storeId]);
     // This is the right store, but it is temporarily unable to serve the request.
     const isBusy = code === 'OVERLOADED' || (code === 'OUTCOME_UNKNOWN' && error.retry === 'later');
-    return isBusy || this.#attempts >= limits.attemptsPerRound;
+    if (hint?.isStuck === true) this.#stall(undefined, error);
+    else if (!isBusy && this.#isLate()) this.#stall(meta.id, error);
+    return isBusy || this.#failure !== undefined || this.#attempts >= limits.attemptsPerRound;
+  }
+
+  ended(): void {
+    if (this.#stalled !== undefined) this.#context.stalled.delete(this.#stalled);
+    this.#stalled = undefined;
+    this.#isOver = true;
   }
 
   async wait(retry: Retry<Target, Result>): Promise<void> {
     // A read of an unavailable shard must not hold memory that reads of other shards need.
     this.request.budget?.unreserve();
-    if (this.#attempts === 0) {
+    if (this.#attempts === 0 && this.#failure === undefined) {
       const failure = await this.#findRoute();
       if (failure === undefined) return;
       retry.remember(failure);
+      if (this.#isLate()) this.#stall(undefined, failure);
     }
+    if (this.#failure !== undefined) retry.end(this.#failure);
     const { clock, finder, limits } = this.#context;
     // If every store rejected the request, the route is stale or there is no leader yet. Prophet
     // may have a newer route.
@@ -146,13 +169,40 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
     const maxMs = isEager ? limits.eagerBackoffMsMax : limits.backoffMsMax;
     this.#attempts = 0;
     this.#tried = NO_STORES;
-    await retry.sleep(Math.max(retry.nextBackoffMs(maxMs), retryAfterMs));
+    const delayMs = Math.max(retry.nextBackoffMs(maxMs), retryAfterMs);
+    const { deadline } = this.request;
+    const leftMs =
+      deadline - Math.min(RESPONSE_MS, (deadline - this.#startedAt) / 10) - clock.now();
+    if (!isOverloaded || delayMs < leftMs) return await retry.sleep(delayMs);
+    await retry.sleep(leftMs);
+    throw retry.timeout();
   }
 
   timeout(options: MatrixErrorOptions): MatrixError {
     const { cause } = options;
     const reason = cause instanceof MatrixError ? `: ${cause.message}` : '';
     return new MatrixError('TIMEOUT', `Timed out waiting for the shard's leader${reason}`, options);
+  }
+
+  #isLate(): boolean {
+    const { clock, limits } = this.#context;
+    return clock.now() - this.#startedAt >= limits.stalledAfterMs;
+  }
+
+  /** Counts the call as stalled, or makes it fail. `shardId` is given if the whole shard is. */
+  #stall(shardId: ShardId | undefined, cause: MatrixError): void {
+    const { whenStalled, bytes = 0 } = this.request;
+    const { stalled } = this.#context;
+    if (whenStalled === 'wait' || this.#isOver) return;
+    if (whenStalled === 'fail') this.#failure = cause;
+    else if (stalled.isFull && this.#stalled === undefined) {
+      const shard = shardId === undefined ? '' : `Shard ${shardId} does not respond. `;
+      this.#failure = tooManyStalled(shard + cause.text);
+    } else {
+      if (this.#stalled !== undefined) stalled.delete(this.#stalled);
+      this.#stalled = { shardId, bytes };
+      stalled.add(this.#stalled);
+    }
   }
 
   /** After a merge, another attempt may still be applied, so this rejection is not final. */

@@ -2,7 +2,7 @@
 // leader: directly if the local replica leads, and otherwise with one RPC to the leader's store.
 // That store never forwards the request again, so forwarding loops are impossible.
 
-import { hasLifetime, onlyResult } from '../../kernel/batches.ts';
+import { bytesOf, hasLifetime, onlyResult } from '../../kernel/batches.ts';
 import { isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import {
@@ -57,6 +57,7 @@ import {
   splitCall,
   writeCall,
 } from './shard-call.ts';
+import { StalledCalls } from './stalled-calls.ts';
 import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
 import { LockResolver } from './transactions/lock-resolver.ts';
 import { PriorityClock } from './transactions/priority-clock.ts';
@@ -81,6 +82,8 @@ export interface RouterOptions {
   readonly clusterId?: string;
   readonly limits?: Partial<RoutingLimits>;
 }
+
+const SMALL_REQUEST_BYTES = 1024;
 
 export class Router implements KvService, PlaceService {
   /** For the local store, whose leaders finish transactions and end leases. */
@@ -113,6 +116,10 @@ export class Router implements KvService, PlaceService {
       cache,
       finder: new RouteFinder({ clock, observer, limits, cache, localStore, prophet }),
       suspects: new SuspectStores({ clock, lastsMs: limits.suspicionMs }),
+      stalled: new StalledCalls({
+        callsMax: Math.min(limits.requestsInFlight, limits.writesOutstanding) / 4,
+        bytesMax: limits.stalledBytes,
+      }),
     };
     this.#session = new WriteSession({
       clock,
@@ -140,7 +147,8 @@ export class Router implements KvService, PlaceService {
       ...{ clock, random, observer, clusterId: options.clusterId ?? '' },
       find: (key, deadline) => this.#context.finder.find(key, deadline),
       known: (key) => this.#context.finder.known(key),
-      send: (call, context, waitMs) => this.#attempts(call, context, waitMs).run(),
+      send: (call, context, waitMs) =>
+        this.#attempts(call, { ...context, whenStalled: 'wait' }, waitMs).run(),
     });
   }
 
@@ -159,10 +167,11 @@ export class Router implements KvService, PlaceService {
     if (request.ttlMs !== undefined || request.lease !== undefined) {
       return this.batch([{ type: 'put', ...request }], context).then(onlyResult);
     }
+    const call = withSize(context, request.value.length);
     return this.#admit(() =>
       this.#write(
-        (session) => this.#attempts(writeCall({ type: 'put', ...request, session }), context),
-        context,
+        (session) => this.#attempts(writeCall({ type: 'put', ...request, session }), call),
+        call,
       ),
     );
   }
@@ -171,7 +180,8 @@ export class Router implements KvService, PlaceService {
     return this.#admit(() => this.#delete(request, context));
   }
 
-  batch(writes: readonly BatchEntry[], call: CallContext): Promise<BatchResult> {
+  batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
+    const call = withSize(context, bytesOf(writes));
     const prune: BatchCall['prune'] = (lease, bindings) => this.leases.prune(lease, bindings, call);
     const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
       this.#clusterVersion() >= TRANSACTION_VERSION
@@ -242,7 +252,7 @@ export class Router implements KvService, PlaceService {
 
   /** For background jobs. It bypasses the limit on requests in flight. */
   async propose(command: Unaddressed, context: CallContext): Promise<void> {
-    await this.#transactions.send(command, context).run();
+    await this.#transactions.send(command, { ...context, whenStalled: 'wait' }).run();
   }
 
   /** For operations that span shards. It bypasses the limit on requests in flight. */
@@ -303,4 +313,9 @@ export class Router implements KvService, PlaceService {
     };
     return new Retry({ ...this.#context, limits }, search);
   }
+}
+
+/** Small requests are limited only by their number, which saves them the copy. */
+function withSize(context: CallContext, bytes: number): CallContext {
+  return bytes > SMALL_REQUEST_BYTES ? { ...context, bytes } : context;
 }

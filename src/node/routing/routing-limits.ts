@@ -26,6 +26,10 @@ export interface RoutingLimits {
   readonly backoffMsMax: number;
   /** How long a store that failed to respond is tried last. */
   readonly suspicionMs: number;
+  /** A call counts as stalled if it is still rejected after this long, which exceeds a failover. */
+  readonly stalledAfterMs: number;
+  /** The most bytes of stalled calls. They may also take a quarter of the request slots. */
+  readonly stalledBytes: number;
   /** The size at which a scan ends its page. */
   readonly scanBytes: number;
   /** The most shards that one scan visits. */
@@ -50,6 +54,8 @@ export const ROUTING_LIMITS: RoutingLimits = {
   eagerMs: 5000,
   backoffMsMax: 1000,
   suspicionMs: 2000,
+  stalledAfterMs: 2500,
+  stalledBytes: 64 * 2 ** 20,
   scanBytes: 2 ** 20,
   scanShards: 128,
   countKeys: 100_000,

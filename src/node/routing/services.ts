@@ -40,6 +40,13 @@ export interface CallContext {
   readonly budget?: ReadBudget | undefined;
   /** Counts memory that the decoded request takes beyond its bytes, or throws OVERLOADED. */
   readonly ticket?: { charge(bytes: number): void } | undefined;
+  /** The size of the request's keys and values, if it is large. */
+  readonly bytes?: number;
+  /**
+   * What a call without a request slot does if its shard has no leader or its key has a stuck lock.
+   * Any other call waits while the node has capacity for that (`stalled-calls.ts`).
+   */
+  readonly whenStalled?: 'wait' | 'fail';
   /** Called if the request was forwarded. A client that goes to that node next time saves a hop. */
   readonly onForwarded?: (place: Place) => void;
 }

@@ -25,6 +25,7 @@ export function toErrorMessage(error: MatrixError): ErrorInit {
     leader: error.hint?.leader,
     shards: error.hint?.shards?.map(toShard),
     sessionFloor: error.hint?.sessionFloor,
+    stuck: error.hint?.isStuck,
   };
 }
 
@@ -76,6 +77,7 @@ function readHint(message: ErrorMessage): RouteHint | undefined {
       ...(leader === undefined ? {} : { leader }),
       ...(shards.length === 0 ? {} : { shards }),
       ...(message.sessionFloor.length === 0 ? {} : { sessionFloor: message.sessionFloor.slice() }),
+      ...(message.stuck ? { isStuck: true } : {}),
     };
     return Object.keys(hint).length === 0 ? undefined : hint;
   } catch (error) {

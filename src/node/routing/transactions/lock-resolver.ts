@@ -1,6 +1,6 @@
 // Carries the outcome of a transaction from its primary to the shards that hold its locks.
 
-import { rangeContains } from '../../../kernel/bytes.ts';
+import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
 import type { CommandResult } from '../../shard/kv/results.ts';
 import type { CommitRecord, Transaction } from '../../shard/kv/transaction.ts';
 import type { TransactionResolver } from '../../store/local-store.ts';
@@ -46,8 +46,16 @@ export class LockResolver implements TransactionResolver {
     });
   }
 
+  rangeOf(key: Uint8Array): KeyRange | undefined {
+    return this.#context.known(key);
+  }
+
+  priorityTime(): number {
+    return this.#context.priority.now();
+  }
+
   #send(command: Unaddressed): Promise<CommandResult> {
     const { clock, send } = this.#context;
-    return send(command, { deadline: clock.now() + COMMAND_MS }).run();
+    return send(command, { deadline: clock.now() + COMMAND_MS, whenStalled: 'wait' }).run();
   }
 }

@@ -290,6 +290,8 @@ export interface Error {
   shards: Shard[];
   /** For SESSION_EXPIRED: 16 bytes that the id of a new session must exceed. Otherwise empty. */
   sessionFloor: Uint8Array;
+  /** For OVERLOADED between nodes: the call needs a transaction whose primary does not respond. */
+  stuck: boolean;
 }
 
 export interface ErrorInit {
@@ -301,6 +303,7 @@ export interface ErrorInit {
   readonly leader?: LeaderInit | undefined;
   readonly shards?: readonly ShardInit[] | undefined;
   readonly sessionFloor?: Uint8Array | undefined;
+  readonly stuck?: boolean | undefined;
 }
 
 export const Error: MessageCodec<ErrorInit, Error> = messageCodec('matrixkv.v1.Error', {
@@ -309,6 +312,7 @@ export const Error: MessageCodec<ErrorInit, Error> = messageCodec('matrixkv.v1.E
 });
 
 export function writeError(writer: MessageWriter, message: ErrorInit): void {
+  writer.bool(9, message.stuck);
   writer.bytes(8, message.sessionFloor);
   writer.messages(7, message.shards, writeShard);
   writer.message(6, message.leader, writeLeader);
@@ -331,6 +335,7 @@ export function readError(
     leader: undefined,
     shards: [],
     sessionFloor: EMPTY,
+    stuck: false,
   },
 ): Error {
   while (reader.isBefore(end)) {
@@ -359,6 +364,9 @@ export function readError(
       case 8:
         message.sessionFloor = reader.bytes();
         break;
+      case 9:
+        message.stuck = reader.bool();
+        break;
       default:
         reader.skip();
     }
@@ -368,6 +376,6 @@ export function readError(
 
 export const SHARD_PROTO: ProtoFile = {
   descriptor:
-    'ChdtYXRyaXhrdi92MS9zaGFyZC5wcm90bxILbWF0cml4a3YudjEicQoHUmVwbGljYRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQSLAoEcm9sZRgDIAEoDjIYLm1hdHJpeGt2LnYxLlJlcGxpY2FSb2xlUgRyb2xlIkoKBUVwb2NoEh4KCmdlbmVyYXRpb24YASABKARSCmdlbmVyYXRpb24SIQoMY29uZl92ZXJzaW9uGAIgASgEUgtjb25mVmVyc2lvbiKbAQoFU2hhcmQSDgoCaWQYASABKARSAmlkEhQKBXN0YXJ0GAIgASgMUgVzdGFydBIQCgNlbmQYAyABKAxSA2VuZBIoCgVlcG9jaBgEIAEoCzISLm1hdHJpeGt2LnYxLkVwb2NoUgVlcG9jaBIwCghyZXBsaWNhcxgFIAMoCzIULm1hdHJpeGt2LnYxLlJlcGxpY2FSCHJlcGxpY2FzIlYKBkxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQSEgoEdGVybRgDIAEoBFIEdGVybSJxCgdTZXNzaW9uEhsKCWNsaWVudF9pZBgBIAEoDFIIY2xpZW50SWQSGgoIc2VxdWVuY2UYAiABKARSCHNlcXVlbmNlEi0KEmFja25vd2xlZGdlZF9iZWxvdxgDIAEoBFIRYWNrbm93bGVkZ2VkQmVsb3ciwgIKBUVycm9yEhIKBGNvZGUYASABKAlSBGNvZGUSGAoHbWVzc2FnZRgCIAEoCVIHbWVzc2FnZRIuCgVyZXRyeRgDIAEoDjIYLm1hdHJpeGt2LnYxLlJldHJ5QWR2aWNlUgVyZXRyeRInCg9vdXRjb21lX3Vua25vd24YBCABKAhSDm91dGNvbWVVbmtub3duEiQKDnJldHJ5X2FmdGVyX21zGAUgASgNUgxyZXRyeUFmdGVyTXMSMAoGbGVhZGVyGAYgASgLMhMubWF0cml4a3YudjEuTGVhZGVySABSBmxlYWRlcogBARIqCgZzaGFyZHMYByADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFIGc2hhcmRzEiMKDXNlc3Npb25fZmxvb3IYCCABKAxSDHNlc3Npb25GbG9vckIJCgdfbGVhZGVyKl0KC1JlcGxpY2FSb2xlEhwKGFJFUExJQ0FfUk9MRV9VTlNQRUNJRklFRBAAEhYKElJFUExJQ0FfUk9MRV9WT1RFUhABEhgKFFJFUExJQ0FfUk9MRV9MRUFSTkVSEAIqdAoLUmV0cnlBZHZpY2USHAoYUkVUUllfQURWSUNFX1VOU1BFQ0lGSUVEEAASEwoPUkVUUllfQURWSUNFX05PEAESFgoSUkVUUllfQURWSUNFX0xBVEVSEAISGgoWUkVUUllfQURWSUNFX0VMU0VXSEVSRRADYgZwcm90bzM=',
+    'ChdtYXRyaXhrdi92MS9zaGFyZC5wcm90bxILbWF0cml4a3YudjEicQoHUmVwbGljYRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQSLAoEcm9sZRgDIAEoDjIYLm1hdHJpeGt2LnYxLlJlcGxpY2FSb2xlUgRyb2xlIkoKBUVwb2NoEh4KCmdlbmVyYXRpb24YASABKARSCmdlbmVyYXRpb24SIQoMY29uZl92ZXJzaW9uGAIgASgEUgtjb25mVmVyc2lvbiKbAQoFU2hhcmQSDgoCaWQYASABKARSAmlkEhQKBXN0YXJ0GAIgASgMUgVzdGFydBIQCgNlbmQYAyABKAxSA2VuZBIoCgVlcG9jaBgEIAEoCzISLm1hdHJpeGt2LnYxLkVwb2NoUgVlcG9jaBIwCghyZXBsaWNhcxgFIAMoCzIULm1hdHJpeGt2LnYxLlJlcGxpY2FSCHJlcGxpY2FzIlYKBkxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQSEgoEdGVybRgDIAEoBFIEdGVybSJxCgdTZXNzaW9uEhsKCWNsaWVudF9pZBgBIAEoDFIIY2xpZW50SWQSGgoIc2VxdWVuY2UYAiABKARSCHNlcXVlbmNlEi0KEmFja25vd2xlZGdlZF9iZWxvdxgDIAEoBFIRYWNrbm93bGVkZ2VkQmVsb3ci2AIKBUVycm9yEhIKBGNvZGUYASABKAlSBGNvZGUSGAoHbWVzc2FnZRgCIAEoCVIHbWVzc2FnZRIuCgVyZXRyeRgDIAEoDjIYLm1hdHJpeGt2LnYxLlJldHJ5QWR2aWNlUgVyZXRyeRInCg9vdXRjb21lX3Vua25vd24YBCABKAhSDm91dGNvbWVVbmtub3duEiQKDnJldHJ5X2FmdGVyX21zGAUgASgNUgxyZXRyeUFmdGVyTXMSMAoGbGVhZGVyGAYgASgLMhMubWF0cml4a3YudjEuTGVhZGVySABSBmxlYWRlcogBARIqCgZzaGFyZHMYByADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFIGc2hhcmRzEiMKDXNlc3Npb25fZmxvb3IYCCABKAxSDHNlc3Npb25GbG9vchIUCgVzdHVjaxgJIAEoCFIFc3R1Y2tCCQoHX2xlYWRlcipdCgtSZXBsaWNhUm9sZRIcChhSRVBMSUNBX1JPTEVfVU5TUEVDSUZJRUQQABIWChJSRVBMSUNBX1JPTEVfVk9URVIQARIYChRSRVBMSUNBX1JPTEVfTEVBUk5FUhACKnQKC1JldHJ5QWR2aWNlEhwKGFJFVFJZX0FEVklDRV9VTlNQRUNJRklFRBAAEhMKD1JFVFJZX0FEVklDRV9OTxABEhYKElJFVFJZX0FEVklDRV9MQVRFUhACEhoKFlJFVFJZX0FEVklDRV9FTFNFV0hFUkUQA2IGcHJvdG8z',
   imports: [],
 };
