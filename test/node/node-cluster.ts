@@ -64,6 +64,8 @@ export class NodeCluster {
   fate: (write: { readonly name: string; readonly number: number }) => WriteFate = () => 'done';
   /** Selects the paths on which traffic silently stalls. */
   isCut: (path: { readonly from: string; readonly to: string }) => boolean = () => false;
+  /** The shards whose Raft messages are lost, so that they have no quorum. */
+  readonly cutShards = new Set<number>();
   readonly #names: readonly string[];
   readonly #options: NodeClusterOptions;
   readonly #random = new SeededRandom(1);
@@ -259,6 +261,10 @@ export class NodeCluster {
       ...{ wire, clock, random, observer },
       ...{ clusterId: 'test', listenAddress: name, address: name },
     });
+    const send = transport.send.bind(transport);
+    transport.send = (address, envelope) => {
+      if (!this.cutShards.has(envelope.shardId)) send(address, envelope);
+    };
     const node = await build(
       {
         ...{ clock, random, observer, engine: disk.engine, transport },

@@ -11,7 +11,7 @@ import { CALM_NETWORK, NOTHING_LOST } from './faults/fault-plan.ts';
 import type { Fault, PlannedFault } from './faults/faults.ts';
 import type { Additions } from './faults/reduction.ts';
 import { readProphet } from './invariants/disk-inspection.ts';
-import { type RunSeen, type SimulationReport, simulate } from './simulation.ts';
+import { type CreateActor, type RunSeen, type SimulationReport, simulate } from './simulation.ts';
 import type { WatchSettings } from './watches/watch-settings.ts';
 import type { Lossiness } from './world/lossy-transport.ts';
 import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
@@ -57,6 +57,8 @@ export interface Scene extends Omit<Additions, 'wipes' | 'watches' | 'merges'> {
   /** The nodes that clients call. Defaults to all. */
   readonly called?: readonly string[];
   readonly watches?: WatchSettings;
+  /** Further participants. */
+  readonly actors?: readonly CreateActor[];
   readonly faults?: readonly PlannedFault[];
   /** Loses, delays or duplicates individual Raft messages. Off by default. */
   readonly lossiness?: Lossiness;
@@ -139,7 +141,7 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
       awaitsRestore: scene.restores ?? false,
       limits: watches?.limits,
     }),
-    actors: await actorsOf(seed, scene, watches),
+    actors: [...(await actorsOf(seed, scene, watches)), ...(scene.actors ?? [])],
     hasLaterKeys: watches !== undefined,
     keys,
     scanPercent: scene.scanPercent ?? 0,

@@ -12,6 +12,7 @@ import { RangeDeletes } from './requests/range-deletes.ts';
 import { Requests, type RequestsOptions } from './requests/requests.ts';
 import type { StoreLimits } from './space/limits.ts';
 import type { StoreContext } from './store-context.ts';
+import { LockAdmission } from './transactions/lock-admission.ts';
 import { LockWaits } from './transactions/lock-waits.ts';
 import {
   TransactionCleaner,
@@ -44,12 +45,18 @@ export class LeaderServices {
   readonly #keeper: HistoryKeeper;
 
   constructor(options: LeaderServicesOptions) {
-    this.#lockWaits = new LockWaits(options);
-    this.#cleaner = new TransactionCleaner(options);
+    const { resolver } = options;
+    const cleaner = new TransactionCleaner({
+      ...options,
+      onStuck: (shardId) => this.#lockWaits.forget(shardId),
+    });
+    this.#cleaner = cleaner;
+    const priorityTime = (): number => resolver?.().priorityTime() ?? 0;
+    this.#lockWaits = new LockWaits({ ...options, cleaner, priorityTime });
     const requests = new Requests({
       ...options,
       lockWaits: this.#lockWaits,
-      cleaner: this.#cleaner,
+      lockAdmission: new LockAdmission({ cleaner, rangeOf: (key) => resolver?.().rangeOf(key) }),
     });
     this.requests = requests;
     this.#expirer = new Expirer({ ...options, requests });

@@ -100,6 +100,10 @@ export interface TransactionResolver {
   finish(record: CommitRecord): Promise<void>;
   /** Aborts the transaction unless it has committed, and resolves its locks on these keys. */
   settle(transaction: Transaction, keys: readonly Uint8Array[]): Promise<void>;
+  /** The range of the key's shard, if its route is cached. */
+  rangeOf(key: Uint8Array): KeyRange | undefined;
+  /** The time from which the ages of transactions count. */
+  priorityTime(): number;
 }
 
 /** Reaches the keys of a lease. Errors are MatrixErrors. */

@@ -10,6 +10,7 @@ import type { SimulationReport } from '../simulation.ts';
 import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
 import { forbidLockTimeouts } from './lock-timeouts.ts';
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
+import { oldestCallWins, stuckShardIsIsolated } from './progress.ts';
 import { watchSafety } from './safety-watch.ts';
 import { watchSleeper } from './sleeper.ts';
 import { watchSuccessors } from './successors.ts';
@@ -84,6 +85,18 @@ const SCENARIOS = {
     },
     strikes: [[]],
     gapMsMax: 2_000,
+  },
+  /** Transactions keep locking single keys, of which other calls need several. */
+  'hot-keys': {
+    scene: { clients: 1, pauseMsMax: 300, actors: [oldestCallWins], faultsMs: 7_000 },
+    strikes: [[]],
+    gapMsMax: 7_000,
+  },
+  /** One shard loses its quorum while its transactions have locks in another. */
+  'stuck-shard': {
+    scene: { clients: 1, pauseMsMax: 300, actors: [stuckShardIsIsolated], faultsMs: 12_000 },
+    strikes: [[]],
+    gapMsMax: 12_000,
   },
   /** Scans meet several locks in one large shard, while the resolves of some are delayed. */
   'late-resolves': {

@@ -61,8 +61,8 @@ export const TRANSACTIONS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/store/requests/requests.ts',
-        replace: 'return await this.scan(request, deadline, onRead);',
-        by: 'return await this.scan({ ...request, hasWaited: true }, deadline, onRead);',
+        replace: '=> this.scan(request, deadline, onRead);',
+        by: '=> this.scan({ ...request, hasWaited: true }, deadline, onRead);',
       },
       {
         file: 'node/store/requests/requests.ts',
@@ -182,13 +182,39 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'An older transaction waits for a younger one, so only a timeout ends a deadlock',
     edits: [
       {
-        file: 'node/store/requests/write-requests.ts',
-        replace: 'cleaner.abortNow(replica.shardId, holder);',
+        file: 'node/store/transactions/lock-waits.ts',
+        replace: 'this.#options.cleaner.abortNow(shardId, holder);',
         by: ';',
       },
     ],
     scenario: 'transaction-conflicts',
     runsMax: 10,
+  },
+  {
+    name: 'waiters-reserve-nothing',
+    text: 'Younger transactions lock the keys for which an older call waits',
+    edits: [
+      {
+        file: 'node/store/transactions/lock-waits.ts',
+        replace: 'this.#reservations.add(reservation);',
+        by: '',
+      },
+    ],
+    scenario: 'hot-keys',
+    runsMax: 5,
+  },
+  {
+    name: 'stuck-lock-awaited',
+    text: 'A call that waits for a stuck lock keeps its other keys reserved',
+    edits: [
+      {
+        file: 'node/store/transactions/lock-waits.ts',
+        replace: 'if (!this.#options.cleaner.isStuck(shardId, transaction)) return;',
+        by: 'return;',
+      },
+    ],
+    scenario: 'stuck-shard',
+    runsMax: 5,
   },
   {
     name: 'prepare-without-session',

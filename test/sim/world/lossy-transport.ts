@@ -2,9 +2,10 @@
 // their order and lose nothing unless they break, but Raft must tolerate more, because the
 // `Transport` interface allows lost, late and duplicated messages.
 
-import { EMPTY } from '../../../src/kernel/bytes.ts';
+import { EMPTY, type KeyRange } from '../../../src/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
+import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import { decodeShardCommand } from '../../../src/node/shard/kv/shard-command.ts';
 import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
@@ -29,6 +30,8 @@ export interface Lossiness {
   readonly delaysResolves?: boolean;
   /** Turns some responses of shards into late timeouts. Off by default. */
   readonly losesResponses?: boolean;
+  /** Selects shards that lose all their Raft messages. */
+  readonly isShardCut?: ((shard: KeyRange) => boolean) | undefined;
 }
 
 const CALLS_PER_DELAYED = { backup: 4, resolve: 2 };
@@ -92,7 +95,8 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
     learn: (stores) => inner.learn(stores),
     close: () => inner.close(),
     send: (address, envelope) => {
-      const { lostPerMille, repeatedPerMille } = options.lossiness();
+      const { lostPerMille, repeatedPerMille, isShardCut } = options.lossiness();
+      if (envelope.shardId !== PROPHET_SHARD && isShardCut?.(envelope.shard) === true) return;
       if (chance(random, lostPerMille, 1000)) return;
       sendOnce(address, envelope);
       if (chance(random, repeatedPerMille, 1000)) sendOnce(address, envelope);

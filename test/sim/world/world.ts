@@ -190,6 +190,11 @@ export class World {
     return new Map(machines.map(({ name, disk }) => [name, disk.copyWithWritten()]));
   }
 
+  /** Takes the quorum from the selected shards, although all their nodes are up. */
+  cutShard(isShardCut: Lossiness['isShardCut']): void {
+    this.#lossiness = { ...this.#lossiness, isShardCut };
+  }
+
   /** Ends all faults: every machine runs, and the network delivers every message. */
   heal(): void {
     this.#scheduler.record('heal');

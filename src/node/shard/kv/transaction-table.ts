@@ -19,7 +19,7 @@ export interface Lock {
 
 /** Separate limits for locks and for commit records. The last record may exceed the size. */
 export const TRANSACTIONS_MAX = 4096;
-const BYTES_MAX = 16 * 1024 * 1024;
+export const TRANSACTION_BYTES_MAX = 16 * 1024 * 1024;
 
 export class TransactionTable {
   readonly #locks: TransactionRecords<Locks>;
@@ -34,7 +34,11 @@ export class TransactionTable {
 
   isFull(kind: 'locks' | 'commits'): boolean {
     const { size, bytes } = kind === 'locks' ? this.#locks : this.#commits;
-    return size >= TRANSACTIONS_MAX || bytes >= BYTES_MAX;
+    return size >= TRANSACTIONS_MAX || bytes >= TRANSACTION_BYTES_MAX;
+  }
+
+  get lockUsage(): { readonly count: number; readonly bytes: number } {
+    return { count: this.#locks.size, bytes: this.#locks.bytes };
   }
 
   allLocks(): readonly Locks[] {
@@ -57,14 +61,20 @@ export class TransactionTable {
     return this.#byKey.get(key) !== undefined;
   }
 
-  /** The first lock on these keys, except those of `own`. */
-  conflictOf(writes: readonly BatchEntry[], own: Transaction | undefined): Lock | undefined {
+  /** The locks on these keys, except those of `own`. Undefined if there are none. */
+  conflictsOf(
+    writes: readonly Pick<BatchEntry, 'key'>[],
+    own: Transaction | undefined,
+  ): readonly Lock[] | undefined {
+    let conflicts: Lock[] | undefined;
     for (const { key } of writes) {
       const lock = this.#byKey.get(key);
       if (lock === undefined) continue;
-      if (own === undefined || !equalBytes(own.id, lock.transaction.id)) return lock;
+      if (own !== undefined && equalBytes(own.id, lock.transaction.id)) continue;
+      conflicts ??= [];
+      conflicts.push(lock);
     }
-    return undefined;
+    return conflicts;
   }
 
   /** The lock for which a read must wait. A check changes nothing, so it blocks no read. */

@@ -51,8 +51,10 @@ export function nameOf({ id }: Transaction): string {
   return toHex(id);
 }
 
+export type Age = Pick<Transaction, 'startedAt' | 'id'>;
+
 /** A total order. A transaction waits only for older ones, which rules out deadlocks. */
-export function isOlder(a: Transaction, b: Transaction): boolean {
+export function isOlder(a: Age, b: Age): boolean {
   return (a.startedAt - b.startedAt || compareBytes(a.id, b.id)) < 0;
 }
 

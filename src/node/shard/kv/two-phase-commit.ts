@@ -41,7 +41,7 @@ export class TwoPhaseCommit {
       return { type: 'aborted', floor: sessions.floor };
     }
     const own = 'transaction' in command ? command.transaction : undefined;
-    if (table.conflictOf(entriesOf(command), own) !== undefined) return { type: 'locked' };
+    if (table.conflictsOf(entriesOf(command), own) !== undefined) return { type: 'locked' };
     const isFull =
       own !== undefined && table.isFull(command.type === 'commit' ? 'commits' : 'locks');
     return isFull ? { type: 'transactions-full' } : undefined;

@@ -142,12 +142,27 @@ export class Requests {
   }
 
   #waitFor(
-    { transaction }: Lock,
+    lock: Lock,
     { shardId, budget }: Pick<ShardGet, 'shardId' | 'budget'>,
     deadline: number,
   ): Promise<void> {
     budget?.unreserve();
-    return this.#options.lockWaits.wait(shardId, transaction, { deadline, bytes: 0 });
+    return this.#options.lockWaits.waitFor(shardId, lock, { deadline, bytes: 0 });
+  }
+
+  /** Reserves the key, because the next transaction would lock it during the second read round. */
+  async #readAgain<Result>(
+    { lock, request, deadline }: { lock: Lock; request: ShardScan | ShardCount; deadline: number },
+    read: () => Promise<Result>,
+  ): Promise<Result> {
+    const { lockWaits } = this.#options;
+    const reservation = lockWaits.reserve([lock.write]);
+    try {
+      await this.#waitFor(lock, request, deadline);
+      return await read();
+    } finally {
+      lockWaits.release(reservation);
+    }
   }
 
   #claimValue(replica: Replica, request: ShardGet): GetResult {
@@ -188,8 +203,8 @@ export class Requests {
       const isEmpty = machineOf(replica).exactKeys === 0;
       const { entries, hasMore } = await (isEmpty ? NO_ITEMS : this.#pages.read(wanted, decode));
       if (entries.length === 0 && lock !== undefined) {
-        await this.#waitFor(lock, request, deadline);
-        return await this.scan(request, deadline, onRead);
+        const again = (): Promise<ShardPage> => this.scan(request, deadline, onRead);
+        return await this.#readAgain({ lock, request, deadline }, again);
       }
       const found = scan.keysOnly ? entries.map((one) => storedItem(one.key, one, EMPTY)) : entries;
       const items = withLifetimes(found, machineOf(replica).clock);
@@ -206,8 +221,8 @@ export class Requests {
       const { lock, ...range } = unlockedPart(replica, scan);
       const { count, last } = await this.#countIn(replica, { ...request, range });
       if (count === 0 && lock !== undefined) {
-        await this.#waitFor(lock, request, deadline);
-        return await this.count(request, deadline);
+        const again = (): Promise<CountResult> => this.count(request, deadline);
+        return await this.#readAgain({ lock, request, deadline }, again);
       }
       const next = nextStart({ scan, read: range, hasMore: last !== undefined, last });
       return next === undefined ? { count } : { count, next };

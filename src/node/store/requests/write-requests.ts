@@ -1,5 +1,5 @@
 // Proposes writes and all other routed commands on the shard's leader. A command that meets a
-// lock waits here, outside the log, and is proposed again.
+// lock reserves its keys and waits here, outside the log, and is proposed again.
 
 import { bytesOf, describeKey } from '../../../kernel/batches.ts';
 import { EMPTY, rangeContains, toMapKey } from '../../../kernel/bytes.ts';
@@ -22,7 +22,7 @@ import {
   routingKeyOf,
   type ShardCommand,
 } from '../../shard/kv/shard-command.ts';
-import { isOlder } from '../../shard/kv/transaction.ts';
+import type { Transaction } from '../../shard/kv/transaction.ts';
 import { withTime } from '../../shard/leader-time.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
@@ -30,8 +30,8 @@ import type { Waiter } from '../../shard/proposals.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type { ShardWrite } from '../local-store.ts';
 import type { StoreContext } from '../store-context.ts';
+import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
 import { type LockWaits, transactionsOf } from '../transactions/lock-waits.ts';
-import type { TransactionCleaner } from '../transactions/transaction-cleaner.ts';
 import { closedError, type RestoreRequests } from './restore-requests.ts';
 import { type Address, pointRange, type ShardAccess, settleInTurn } from './shard-access.ts';
 import type { WriteAdmission } from './write-admission.ts';
@@ -40,7 +40,7 @@ export interface WriteRequestsOptions extends Pick<StoreContext, 'host' | 'obser
   readonly limits: Pick<LogLimits, 'messageBytesMax'>;
   readonly admission: WriteAdmission;
   readonly lockWaits: LockWaits;
-  readonly cleaner: Pick<TransactionCleaner, 'abortNow'>;
+  readonly lockAdmission: LockAdmission;
   readonly access: ShardAccess;
   readonly restores: Pick<RestoreRequests, 'isClosed'>;
 }
@@ -108,13 +108,18 @@ export class WriteRequests {
     request: ShardWrite<ShardCommand>,
     deadline: number,
     read: (result: CommandResult, replica: Replica) => Result | undefined,
+    hasReserved = false,
   ): Promise<Result> {
     const { shardId, command } = request;
-    const { access, admission, enqueue } = this.#options;
+    const { access, admission, lockAdmission, lockWaits, enqueue } = this.#options;
     const range = pointRange(routingKeyOf(command));
     const address = { shardId, generation: command.generation, range };
-    const retryAfter = (wait: Promise<void>): Promise<Result> =>
-      wait.then(() => this.#execute(request, deadline, read));
+    const retryAfter = (wait: Promise<void>): Promise<Result> => {
+      const retry = wait.then(() => this.#execute(request, deadline, read, true));
+      if (hasReserved) return retry;
+      const reservation = lockWaits.reserve(entriesOf(command), transactionOf(command));
+      return retry.finally(() => lockWaits.release(reservation));
+    };
     return new Promise<Result>((resolve, reject) => {
       const replica = access.leaderAt(address);
       const wait = this.#obstacle(replica, { command, address, deadline });
@@ -124,9 +129,11 @@ export class WriteRequests {
       }
       if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
       else admission.check(replica, entriesOf(command));
+      const ended = command.type === 'prepare' ? lockAdmission.admit(replica, command) : undefined;
       this.#propose(replica, command, {
         deadline,
         resolve: (bytes) => {
+          ended?.();
           this.#count('applied');
           settleInTurn({ resolve, reject }, () => {
             const result = decodeResult(bytes);
@@ -138,6 +145,7 @@ export class WriteRequests {
           });
         },
         reject: (error) => {
+          ended?.();
           this.#count(error.outcome === 'unknown' ? 'unknown' : 'refused');
           reject(error);
         },
@@ -151,7 +159,7 @@ export class WriteRequests {
     replica: Replica,
     call: { readonly command: ShardCommand; readonly address: Address; readonly deadline: number },
   ): Promise<void> | undefined {
-    const { access, restores, lockWaits, cleaner } = this.#options;
+    const { access, restores, lockWaits } = this.#options;
     const { command, address, deadline } = call;
     // A restore visits every shard, and would wait for the frozen one.
     if (command.type === 'merge') return undefined;
@@ -160,14 +168,13 @@ export class WriteRequests {
     if (!replica.hasAppliedOwnTerm && needsTime(command)) {
       return access.whenReadable(address, { deadline, wantsEngine: true }, () => {});
     }
-    const own = 'transaction' in command ? command.transaction : undefined;
-    const holder = transactionsOf(replica)?.conflictOf(entriesOf(command), own)?.transaction;
-    if (holder === undefined) return undefined;
-    // Wound-wait. A write outside a transaction holds no locks, so it can always wait.
-    if (own !== undefined && isOlder(own, holder)) cleaner.abortNow(replica.shardId, holder);
-    const locker = command.type === 'prepare' ? own : undefined;
-    const bytes = bytesOf(entriesOf(command));
-    return lockWaits.wait(replica.shardId, holder, { deadline, bytes, locker });
+    const entries = entriesOf(command);
+    const transaction = transactionOf(command);
+    const takesLocks = command.type === 'prepare';
+    const locks = transactionsOf(replica)?.conflictsOf(entries, transaction);
+    if (locks === undefined && !takesLocks) return undefined;
+    const write = { entries, transaction, takesLocks, deadline, bytes: bytesOf(entries) };
+    return lockWaits.waitToWrite(replica.shardId, locks ?? [], write);
   }
 
   /**
@@ -214,7 +221,7 @@ export class WriteRequests {
       case 'session-full':
         return new MatrixError('OVERLOADED', 'The session has too many unacknowledged writes');
       case 'transactions-full':
-        return new MatrixError('OVERLOADED', `Shard ${address.shardId} has too many transactions`);
+        return tooManyTransactions(address.shardId);
       case 'stale-duplicate': {
         const text =
           'The write duplicates a call whose response the client has already acknowledged';
@@ -226,6 +233,10 @@ export class WriteRequests {
       }
     }
   }
+}
+
+function transactionOf(command: ShardCommand): Transaction | undefined {
+  return 'transaction' in command ? command.transaction : undefined;
 }
 
 /** For a node that does not know cluster version 5 yet, and so starts no transaction. */

@@ -3,10 +3,16 @@
 // All work follows from replicated state, so the next leader continues it. Time decides only when
 // the primary is asked, and never the outcome.
 
+import { bytesOf } from '../../../kernel/batches.ts';
 import type { Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import { nameOf, type Transaction } from '../../shard/kv/transaction.ts';
+import {
+  type CommitRecord,
+  type Locks,
+  nameOf,
+  type Transaction,
+} from '../../shard/kv/transaction.ts';
 import type { TransactionResolver } from '../local-store.ts';
 import type { StoreContext } from '../store-context.ts';
 import { transactionsOf } from './lock-waits.ts';
@@ -15,22 +21,35 @@ export interface TransactionCleanerOptions
   extends Pick<StoreContext, 'host' | 'clock' | 'observer' | 'failed'> {
   /** Absent in tests of a store without routing. */
   readonly resolver?: (() => TransactionResolver) | undefined;
+  /** Called when another lock of the shard counts as stuck. */
+  onStuck(shardId: ShardId): void;
+}
+
+export interface StuckLocks {
+  readonly locks: readonly Locks[];
+  readonly bytes: number;
 }
 
 interface Job {
   /** Infinity while it runs. */
   dueAt: number;
-  hasStarted: boolean;
-  run(resolver: TransactionResolver): Promise<void>;
+  /** The time of its first run. */
+  startedAt?: number;
+  isStuck?: boolean;
+  record: Locks | CommitRecord;
 }
 
 /** The interval at which due jobs start, and the delay before a job is repeated. */
 const CHECK_MS = 250;
+/** A lock is stuck if it still exists this long after its primary was asked for the outcome. */
+const STUCK_MS = 1000;
+const NONE_STUCK: StuckLocks = { locks: [], bytes: 0 };
 
 export class TransactionCleaner {
   readonly #options: TransactionCleanerOptions;
   /** By shard, and by the kind of record and the name of its transaction. */
   readonly #jobs = new Map<ShardId, Map<string, Job>>();
+  readonly #stuck = new Map<ShardId, StuckLocks>();
   /** Runs only while there are jobs. */
   #timer: Timer | undefined;
   #isStopped = false;
@@ -46,26 +65,21 @@ export class TransactionCleaner {
     const table = replica?.isLeader === true ? transactionsOf(replica) : undefined;
     const known = this.#jobs.get(shardId);
     const jobs = new Map<string, Job>();
-    const add = (name: string, delayMs: number, run: Job['run']): void => {
-      const job = known?.get(name) ?? { dueAt: clock.now() + delayMs, hasStarted: false, run };
+    const add = (name: string, delayMs: number, record: Job['record']): void => {
+      const job = known?.get(name) ?? { dueAt: clock.now() + delayMs, record };
       // A split or another prepare may have changed the keys.
-      job.run = run;
+      job.record = record;
       jobs.set(name, job);
     };
     for (const record of table?.allCommits() ?? []) {
-      add(`commit ${nameOf(record.transaction)}`, 0, (resolver) => resolver.finish(record));
+      add(`commit ${nameOf(record.transaction)}`, 0, record);
     }
-    for (const { transaction, writes } of table?.allLocks() ?? []) {
-      add(locksName(transaction), transaction.lockTimeoutMs, (resolver) =>
-        resolver.settle(
-          transaction,
-          writes.map(({ key }) => key),
-        ),
-      );
+    for (const locks of table?.allLocks() ?? []) {
+      add(locksName(locks.transaction), locks.transaction.lockTimeoutMs, locks);
     }
     if (jobs.size === 0) this.#jobs.delete(shardId);
     else this.#jobs.set(shardId, jobs);
-    this.#startDue(jobs);
+    this.#startDue(shardId, jobs);
     this.#checkLater();
   }
 
@@ -74,10 +88,19 @@ export class TransactionCleaner {
     // The lock may have been applied in the turn that is still being written.
     if (this.#jobs.get(shardId)?.has(locksName(holder)) !== true) this.update(shardId);
     const job = this.#jobs.get(shardId)?.get(locksName(holder));
-    if (job?.hasStarted === false) this.#start(job, 'conflict');
+    if (job !== undefined && job.startedAt === undefined) this.#start(job, 'conflict');
+  }
+
+  isStuck(shardId: ShardId, holder: Transaction): boolean {
+    return this.#jobs.get(shardId)?.get(locksName(holder))?.isStuck === true;
+  }
+
+  stuckIn(shardId: ShardId): StuckLocks {
+    return this.#stuck.get(shardId) ?? NONE_STUCK;
   }
 
   forget(shardId: ShardId): void {
+    this.#stuck.delete(shardId);
     this.#jobs.delete(shardId);
   }
 
@@ -86,27 +109,36 @@ export class TransactionCleaner {
     this.#timer?.cancel();
   }
 
-  #startDue(jobs: ReadonlyMap<string, Job>): void {
+  #startDue(shardId: ShardId, jobs: ReadonlyMap<string, Job>): void {
     const now = this.#options.clock.now();
-    for (const [name, job] of jobs) {
-      if (job.dueAt <= now) this.#start(job, name.startsWith(LOCKS) ? 'timeout' : undefined);
+    const locks: Locks[] = [];
+    let isNew = false;
+    for (const job of jobs.values()) {
+      if (job.dueAt <= now) this.#start(job, 'timeout');
+      if (!('writes' in job.record) || now < (job.startedAt ?? now) + STUCK_MS) continue;
+      isNew ||= job.isStuck !== true;
+      job.isStuck = true;
+      locks.push(job.record);
     }
+    const bytes = locks.reduce((sum, { writes }) => sum + bytesOf(writes), 0);
+    if (locks.length === 0) this.#stuck.delete(shardId);
+    else this.#stuck.set(shardId, { locks, bytes });
+    if (isNew) this.#options.onStuck(shardId);
   }
 
-  /** `reason` is given for locks. */
-  #start(job: Job, reason: 'conflict' | 'timeout' | undefined): void {
+  #start(job: Job, reason: 'conflict' | 'timeout'): void {
     const { resolver, clock, observer, failed } = this.#options;
     if (resolver === undefined || this.#isStopped) return;
-    if (reason !== undefined && !job.hasStarted) {
+    if ('writes' in job.record && job.startedAt === undefined) {
       observer.metrics.count('matrixkv_lock_aborts_total', 1, { reason });
     }
-    job.hasStarted = true;
+    job.startedAt ??= clock.now();
     job.dueAt = Number.POSITIVE_INFINITY;
     // A job ends only when `update` sees that its record is gone.
     const repeatLater = (): void => {
       job.dueAt = clock.now() + CHECK_MS;
     };
-    job.run(resolver()).then(repeatLater, (error: unknown) => {
+    run(resolver(), job.record).then(repeatLater, (error: unknown) => {
       if (error instanceof MatrixError) repeatLater();
       else failed(error);
     });
@@ -116,14 +148,18 @@ export class TransactionCleaner {
     if (this.#jobs.size === 0 || this.#isStopped) return;
     this.#timer ??= this.#options.clock.after(CHECK_MS, () => {
       this.#timer = undefined;
-      for (const jobs of this.#jobs.values()) this.#startDue(jobs);
+      for (const [shardId, jobs] of this.#jobs) this.#startDue(shardId, jobs);
       this.#checkLater();
     });
   }
 }
 
-const LOCKS = 'locks ';
+function run(resolver: TransactionResolver, record: Job['record']): Promise<void> {
+  if (!('writes' in record)) return resolver.finish(record);
+  const keys = record.writes.map(({ key }) => key);
+  return resolver.settle(record.transaction, keys);
+}
 
 function locksName(transaction: Transaction): string {
-  return LOCKS + nameOf(transaction);
+  return `locks ${nameOf(transaction)}`;
 }
