@@ -56,14 +56,20 @@ export class Leases implements LeaseSweeper {
     });
   }
 
-  /** A shard that is unavailable keeps only its own keys. `call` is that of a client. */
+  /** An unavailable shard or a stuck lock keeps only its own keys. `call` is that of a client. */
   async sweep(lease: LeaseId, bindings: readonly Binding[], call?: CallContext): Promise<void> {
     const { clock, send, known } = this.#options;
-    const next = (): CallContext => call ?? { deadline: clock.now() + COMMAND_MS };
-    const remove = async ({ key, version }: Binding): Promise<void> => {
-      await this.#options.delete({ key, precondition: { type: 'version', version } }, next());
-    };
+    const next = (): CallContext =>
+      call ?? { deadline: clock.now() + COMMAND_MS, whenStalled: 'fail' };
     let failure: MatrixError | undefined;
+    const remove = async ({ key, version }: Binding): Promise<void> => {
+      try {
+        await this.#options.delete({ key, precondition: { type: 'version', version } }, next());
+      } catch (error) {
+        if (!isStuck(error)) throw error;
+        failure = error;
+      }
+    };
     const sweepShard = async (group: readonly Binding[]): Promise<void> => {
       const shardId = (group[0] && known(group[0].key)?.id) ?? NO_ID;
       const failed = call === undefined ? this.#failed.get(shardId) : undefined;
@@ -71,15 +77,16 @@ export class Leases implements LeaseSweeper {
         failure = failed.error;
         return;
       }
-      await visitAll(group, remove, call === undefined ? KEYS_AT_ONCE : undefined).catch(
-        (error: unknown) => {
-          if (!(error instanceof MatrixError)) throw error;
-          failure = error;
-          if (call === undefined)
-            this.#failed.set(shardId, { untilMs: clock.now() + COMMAND_MS, error });
-          forgetOldest(this.#failed, FAILED_SHARDS_MAX);
-        },
-      );
+      // One sweep tries the shard again, while the others keep skipping it.
+      if (failed !== undefined) this.#skip(shardId, failed.error);
+      try {
+        await visitAll(group, remove, call === undefined ? KEYS_AT_ONCE : undefined);
+        this.#failed.delete(shardId);
+      } catch (error) {
+        if (!(error instanceof MatrixError)) throw error;
+        failure = error;
+        if (call === undefined) this.#skip(shardId, error);
+      }
     };
     await visitAll(groupByShard(this.#options, bindings), sweepShard, SHARDS_AT_ONCE);
     if (failure !== undefined) throw failure;
@@ -89,18 +96,34 @@ export class Leases implements LeaseSweeper {
   /** Removes the bindings whose keys have another version. Throws TOO_LARGE if there is none. */
   async prune(lease: LeaseId, bindings: readonly Binding[], call: CallContext): Promise<void> {
     const stale: Binding[] = [];
+    let failure: MatrixError | undefined;
     await visitAll(bindings, async (binding) => {
       const { key, version } = binding;
       const scan = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
-      const { items } = await this.#options.scan(scan, ownCall(call));
-      if (items[0]?.version !== version) stale.push(binding);
+      try {
+        const { items } = await this.#options.scan(scan, { ...ownCall(call), whenStalled: 'fail' });
+        if (items[0]?.version !== version) stale.push(binding);
+      } catch (error) {
+        if (!isStuck(error)) throw error;
+        failure = error;
+      }
     });
+    if (stale.length === 0 && failure !== undefined) throw failure;
     if (stale.length === 0) {
       const text = `A lease can have at most ${LEASE_KEYS_MAX} keys, of ${LEASE_KEY_BYTES_MAX} bytes in total: use more leases, or TTLs`;
       throw new MatrixError('TOO_LARGE', text);
     }
     await this.#options.send({ type: 'prune', lease, bindings: stale }, ownCall(call)).run();
   }
+
+  #skip(shardId: ShardId, error: MatrixError): void {
+    this.#failed.set(shardId, { untilMs: this.#options.clock.now() + COMMAND_MS, error });
+    forgetOldest(this.#failed, FAILED_SHARDS_MAX);
+  }
+}
+
+function isStuck(error: unknown): error is MatrixError {
+  return error instanceof MatrixError && error.hint?.isStuck === true;
 }
 
 /** Drops the caller's session and budget, and does not tell it the places of the lease's keys. */
