@@ -3,6 +3,7 @@
 // after a failure.
 
 import { createSecureContext } from 'node:tls';
+import { trustOptions } from '../tls/trust-anchors.ts';
 import { type Clock, sleep } from '../kernel/clock.ts';
 import type { JsonObject } from '../kernel/json-reader.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
@@ -167,5 +168,6 @@ async function readTls({ kube, namespace, name }: SmokeTest): Promise<NodeTls | 
   ]);
   const ca = trust?.data?.[TLS_KEYS.ca];
   if (ca === undefined || secret === undefined) throw new Error('the certificates are missing');
-  return { secureContext: createSecureContext({ ca, ...keyPairIn(secret) }), clusterId };
+  const secureContext = createSecureContext({ ...trustOptions(ca), ...keyPairIn(secret) });
+  return { secureContext, clusterId };
 }

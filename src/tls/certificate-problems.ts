@@ -5,6 +5,7 @@ import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { formatTime, parseTime } from '../kernel/clock.ts';
 import { alternativeNames } from './identity.ts';
+import { isAnchoredIn, presentedChain } from './presented-chain.ts';
 
 const UNKNOWN_AUTHORITY: readonly string[] = [
   'UNABLE_TO_GET_ISSUER_CERT',
@@ -14,6 +15,9 @@ const UNKNOWN_AUTHORITY: readonly string[] = [
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'CERT_SIGNATURE_FAILURE',
 ];
+
+const AUTHORITY_OUT_OF_DATE =
+  'The authority of the certificate has expired or is not valid yet: check the clock, or replace the authority';
 
 /** Anyone can present a certificate, and its issuer's name can have 100 KB. */
 const ISSUER_LENGTH_MAX = 256;
@@ -35,10 +39,22 @@ export function verificationProblem(socket: TLSSocket, wallMs: number): string |
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return hostProblem(certificate);
   const problem = dateProblem(certificate, wallMs);
   if (problem !== undefined) return problem;
-  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') {
-    return 'The authority of the certificate has expired or is not valid yet: check the clock, or replace the authority';
-  }
+  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') return AUTHORITY_OUT_OF_DATE;
   return `Certificate cannot be verified (${code}): it must be issued for both server and client authentication by an authority in ca.crt`;
+}
+
+/** For a node, whose TLS server does not check the dates of an intermediate in ca.crt. */
+export function peerProblem(
+  socket: TLSSocket,
+  { anchors, wallMs }: { readonly anchors: readonly X509Certificate[]; readonly wallMs: number },
+): string | undefined {
+  const problem = verificationProblem(socket, wallMs);
+  if (problem !== undefined) return problem;
+  const valid = anchors.filter((anchor) => dateProblem(anchor, wallMs) === undefined);
+  if (valid.length === anchors.length) return undefined;
+  const chain = presentedChain(socket);
+  const isOutOfDate = isAnchoredIn(chain, { anchors }) && !isAnchoredIn(chain, { anchors: valid });
+  return isOutOfDate ? AUTHORITY_OUT_OF_DATE : undefined;
 }
 
 export function hasUnknownAuthority(socket: TLSSocket): boolean {

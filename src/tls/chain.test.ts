@@ -21,11 +21,29 @@ test('chainIn() explains why files are unusable', async () => {
     assert.equal(chainIn({ ...good, ...change }), 'has no certificate with a matching key');
   }
   for (const ca of ['', other.cert, good.cert]) {
-    assert.match(String(chainIn({ ...good, ca })), /lacks the root authority/);
+    assert.match(String(chainIn({ ...good, ca })), /lacks the authority/);
   }
 });
 
-test('a certificate that is not a root is no authority', () => {
+test('chainIn() accepts an intermediate authority in ca.crt, but not its sibling', async () => {
+  const root = await TestAuthority.inHierarchy('root');
+  const team = await TestAuthority.inHierarchy('team', { parent: root });
+  const sibling = await TestAuthority.inHierarchy('sibling', { parent: root });
+  const files = await team.issue(URI);
+  const authorityOf = (chain: string, ca: string): unknown => {
+    const result = chainIn({ ...files, cert: files.cert + chain, ca });
+    return typeof result === 'string' ? result : result.authority.pem;
+  };
+  for (const chain of ['', team.cert, team.cert + root.cert]) {
+    assert.equal(authorityOf(chain, team.cert), team.cert);
+    assert.match(String(authorityOf(chain, sibling.cert)), /lacks the authority/);
+  }
+  assert.equal(authorityOf(team.cert, team.cert + root.cert), root.cert);
+  assert.equal(authorityOf('', team.cert + root.cert), team.cert);
+  assert.equal(authoritiesIn(team.cert).length, 1);
+});
+
+test('a certificate that may not sign others is no authority', () => {
   assert.deepEqual(authoritiesIn(good.cert), []);
   assert.equal(signingAuthorityOf(good), undefined);
   assert.equal(signingAuthorityOf({ cert: authority.cert, key: good.key }), undefined);

@@ -6,9 +6,9 @@ import { parseTime } from '../kernel/clock.ts';
 import type { TlsFiles } from './directory.ts';
 import { alternativeNames } from './identity.ts';
 import type { KeyPair } from './issue.ts';
-import { certificatesIn } from './pem.ts';
+import { certificatesIn, isSignedBy } from './pem.ts';
 
-/** A root certificate. Times are milliseconds since 1970. */
+/** A trust anchor, which is a root or an intermediate authority. Times are milliseconds since 1970. */
 export interface Authority {
   readonly fingerprint: string;
   readonly pem: string;
@@ -26,7 +26,7 @@ export interface Chain {
 }
 
 export function authoritiesIn(pem: string): readonly Authority[] {
-  return certificatesIn(pem).filter(isRoot).map(toAuthority);
+  return certificatesIn(pem).filter(({ ca }) => ca).map(toAuthority);
 }
 
 /** Undefined unless `issueCertificate` can sign with the pair. */
@@ -42,25 +42,39 @@ export function chainIn({ cert, key, ca }: TlsFiles): Chain | string {
   const chain = certificatesIn(cert);
   const [own] = chain;
   if (own === undefined || !hasKey(own, key)) return 'has no certificate with a matching key';
-  const leadsTo = (root: X509Certificate): boolean =>
-    chain.every((certificate, index) => isSignedBy(certificate, chain[index + 1] ?? root));
-  const root = certificatesIn(ca).filter(isRoot).find(leadsTo);
-  if (root === undefined) return 'lacks the root authority of its certificate in ca.crt';
+  const path = pathToAnchor(chain, { anchors: certificatesIn(ca) });
+  const anchor = path.at(-1);
+  if (anchor === undefined) return 'lacks the authority of its certificate in ca.crt';
   return {
     fingerprint: own.fingerprint256,
     uris: alternativeNames(own, 'URI'),
-    authority: toAuthority(root),
+    authority: toAuthority(anchor),
     notBefore: parseTime(own.validFrom) ?? 0,
-    notAfter: Math.min(...[...chain, root].map(({ validTo }) => parseTime(validTo) ?? 0)),
+    notAfter: Math.min(...path.map(({ validTo }) => parseTime(validTo) ?? 0)),
   };
 }
 
-function isRoot(certificate: X509Certificate): boolean {
-  return isSignedBy(certificate, certificate);
+/** The start of the chain, followed by the highest anchor that it leads to. Empty without one. */
+function pathToAnchor(
+  chain: readonly X509Certificate[],
+  { anchors }: { readonly anchors: readonly X509Certificate[] },
+): readonly X509Certificate[] {
+  let path: readonly X509Certificate[] = [];
+  for (const [index, link] of chain.entries()) {
+    const anchor = anchors.find((one) => isIssuedBy(link, one));
+    if (anchor !== undefined) path = [...chain.slice(0, index + 1), anchor];
+    const next = chain[index + 1];
+    if (next === undefined || !isIssuedBy(link, next)) break;
+  }
+  return path;
 }
 
-function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
-  return issuer.ca && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+function isRoot(certificate: X509Certificate): boolean {
+  return isIssuedBy(certificate, certificate);
+}
+
+function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
+  return issuer.ca && isSignedBy(certificate, issuer);
 }
 
 function hasKey(certificate: X509Certificate, key: string): boolean {
@@ -71,7 +85,7 @@ function hasKey(certificate: X509Certificate, key: string): boolean {
   }
 }
 
-function toAuthority(root: X509Certificate): Authority {
-  const notAfter = parseTime(root.validTo) ?? 0;
-  return { fingerprint: root.fingerprint256, pem: root.toString(), notAfter };
+function toAuthority(anchor: X509Certificate): Authority {
+  const notAfter = parseTime(anchor.validTo) ?? 0;
+  return { fingerprint: anchor.fingerprint256, pem: anchor.toString(), notAfter };
 }

@@ -14,11 +14,12 @@ import {
 } from 'node:tls';
 import { parseTime } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import { verificationProblem } from './certificate-problems.ts';
+import { peerProblem } from './certificate-problems.ts';
 import type { TlsFiles } from './directory.ts';
 import { checkNodeIdentity } from './identity.ts';
 import { certificatesIn, mentionsCertificate, privateKeyIn } from './pem.ts';
 import { isAnchoredIn } from './presented-chain.ts';
+import { trustOptions } from './trust-anchors.ts';
 
 export interface Credentials {
   readonly files: TlsFiles;
@@ -59,12 +60,14 @@ export async function checkCredentials(
   }
   checkOwner(own, owner);
   const options = {
-    ...{ cert: chain.join(''), key: files.key, ca: authorities.map(String) },
+    cert: chain.join(''),
+    key: files.key,
+    ...trustOptions(authorities.join('')),
     minVersion: 'TLSv1.3',
     // A resumed session would skip the verification of the peer's certificate.
     secureOptions: constants.SSL_OP_NO_TICKET,
   } as const;
-  const problem = await handshakeProblem(options, wallMs).catch((error: Error) => error.message);
+  const problem = await handshakeProblem(options, { anchors: authorities, wallMs }).catch((error: Error) => error.message);
   if (problem !== undefined) reject(`tls.crt would be rejected by other nodes. ${problem}`);
   return {
     ...{ files, options, context: createSecureContext(options) },
@@ -122,7 +125,7 @@ function checkOwner(certificate: X509Certificate, { clusterId, name }: Credentia
 /** Connects the set to itself in memory, so that OpenSSL verifies it as a server and a client. */
 async function handshakeProblem(
   options: SecureContextOptions,
-  wallMs: number,
+  trust: Pick<Credentials, 'anchors'> & { readonly wallMs: number },
 ): Promise<string | undefined> {
   const server = createServer({ ...options, requestCert: true, rejectUnauthorized: false });
   const accepted = new Promise<TLSSocket>((resolve, fail) => {
@@ -138,7 +141,7 @@ async function handshakeProblem(
   try {
     const [peer] = await Promise.all([accepted, once(client, 'secureConnect')]);
     peer.on('error', () => {}); // The result is known, and the connection is about to be destroyed.
-    return verificationProblem(client, wallMs) ?? verificationProblem(peer, wallMs);
+    return peerProblem(client, trust) ?? peerProblem(peer, trust);
   } finally {
     client.on('error', () => {}).destroy();
     far.destroy();

@@ -26,6 +26,10 @@ export function mentionsCertificate(pem: string): boolean {
   return /-----BEGIN CERT|-----END CERT/.test(pem);
 }
 
+export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
+  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+}
+
 /** Why a client cannot present the pair, or undefined if it can. `names` are for the message. */
 export function keyPairProblem({ cert, key }: KeyPair, names: KeyPair): string | undefined {
   const [certificate] = certificatesIn(cert);

@@ -2,6 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { isSignedBy } from './pem.ts';
 
 const CHAIN_LENGTH_MAX = 8;
 
@@ -32,8 +33,4 @@ export function isAnchoredIn(
   { anchors }: { readonly anchors: readonly X509Certificate[] },
 ): boolean {
   return chain.some((link) => anchors.some((anchor) => isSignedBy(link, anchor)));
-}
-
-function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
-  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }

@@ -137,11 +137,13 @@ export function untilReconciled(
   }, expected);
 }
 
+/** The issuer does not know its root, so ca.crt is an intermediate authority. */
 async function issueLikeCertManager(s: Scenario): Promise<void> {
-  const authority = await TestAuthority.create('corporate');
+  const parent = await TestAuthority.inHierarchy('root');
+  const authority = await TestAuthority.inHierarchy('corporate', { parent });
   for (const certificate of await s.list(KINDS.certificate)) {
     const { secretName, secretTemplate, uris } = Object(certificate).spec;
-    const { cert, key, ca } = await authority.issue(uris[0]);
+    const { cert, key, ca } = await authority.issueWithChain(uris[0]);
     const stringData = { 'tls.crt': cert, 'tls.key': key, 'ca.crt': ca };
     await s.create(KINDS.secret, secretName, { metadata: secretTemplate, stringData });
   }

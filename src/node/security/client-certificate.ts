@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { type Denial, denial, type Proof } from '../../auth/caller.ts';
 import { expired } from '../../auth/credential.ts';
 import { type Clock, parseTime } from '../../kernel/clock.ts';
-import { verificationProblem } from '../../tls/certificate-problems.ts';
+import { peerProblem } from '../../tls/certificate-problems.ts';
 import type { CredentialStore } from '../../tls/credential-store.ts';
 import type { Credentials } from '../../tls/credentials.ts';
 import { type ClientCheck, checkClientIdentity, clientUri, nodeUri } from '../../tls/identity.ts';
@@ -29,7 +29,7 @@ export function checkClientCertificate(
   const method = 'certificate';
   const expiresAt = parseTime(own.validTo) ?? 0;
   if (clock.wallNow() >= expiresAt) return expired({ method, expiresAt });
-  const problem = verificationProblem(socket, clock.wallNow());
+  const problem = peerProblem(socket, { anchors: store.current.anchors, wallMs: clock.wallNow() });
   if (problem !== undefined) return rejected(problem);
   const check = checkClientIdentity(own, clusterId);
   if (check.type === 'rejected') return rejected(check.reason);

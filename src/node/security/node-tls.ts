@@ -10,7 +10,7 @@ import { MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
 import { TLS_REQUIRED } from '../../kernel/tls-required.ts';
-import { verificationProblem } from '../../tls/certificate-problems.ts';
+import { peerProblem } from '../../tls/certificate-problems.ts';
 import type { CredentialStore } from '../../tls/credential-store.ts';
 import type { Credentials } from '../../tls/credentials.ts';
 import { checkNodeIdentity } from '../../tls/identity.ts';
@@ -217,8 +217,8 @@ export class NodeTls implements PeerSecurity {
   }
 
   #verify(socket: TLSSocket): TlsFailure | undefined {
-    const { clock, clusterId } = this.#options;
-    const problem = verificationProblem(socket, clock.wallNow());
+    const { clock, clusterId, store } = this.#options;
+    const problem = peerProblem(socket, { anchors: store.current.anchors, wallMs: clock.wallNow() });
     if (problem !== undefined) return { reason: 'certificate', text: problem };
     const subjectAltName = socket.getPeerCertificate().subjectaltname;
     const check = checkNodeIdentity({ subjectAltName }, clusterId);

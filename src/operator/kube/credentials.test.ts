@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
 import { SystemClock } from '../../kernel/clock.ts';
+import { TestAuthority } from '../../tls/testing/test-authority.ts';
 import { connectApiServer } from './api-server.ts';
 import { findCredentials } from './credentials.ts';
 import { KINDS } from './kube-client.ts';
@@ -30,10 +34,28 @@ test('an address that only the library made up is refused', async () => {
   assert.throws(findCredentials, /no kubeconfig or service account was found/);
 });
 
-async function useKubeconfig(server: string): Promise<void> {
+test("the API server's authority may be an intermediate", async (t) => {
+  const parent = await TestAuthority.inHierarchy('root');
+  const authority = await TestAuthority.inHierarchy('kubernetes', { parent });
+  const server = createServer(await authority.issue('kube://api'), (_, reply) => reply.end('{}'));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  await useKubeconfig(`https://127.0.0.1:${(server.address() as AddressInfo).port}`, {
+    'certificate-authority-data': Buffer.from(authority.cert).toString('base64'),
+  });
+  const credentials = findCredentials();
+  const api = connectApiServer({ clock: new SystemClock(), timeoutMs: 10_000, credentials });
+  t.after(() => api.close());
+  assert.deepEqual(await api.getDocument('/version'), {});
+});
+
+async function useKubeconfig(
+  server: string,
+  trust: object = { 'insecure-skip-tls-verify': true },
+): Promise<void> {
   const path = join(directory, 'config');
   const kubeconfig = {
-    clusters: [{ name: 'c', cluster: { server, 'insecure-skip-tls-verify': true } }],
+    clusters: [{ name: 'c', cluster: { server, ...trust } }],
     users: [{ name: 'u', user: { token: 'sesame' } }],
     contexts: [{ name: 'x', context: { cluster: 'c', user: 'u' } }],
     'current-context': 'x',

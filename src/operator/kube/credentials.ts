@@ -5,6 +5,7 @@
 
 import type { RequestOptions } from 'node:https';
 import { KubeConfig } from '@kubernetes/client-node';
+import { trustOptions } from '../../tls/trust-anchors.ts';
 
 export interface Credentials {
   /** For example `https://10.96.0.1:443`, without a trailing slash. */
@@ -31,7 +32,8 @@ export function findCredentials(): Credentials {
       await config.applyToHTTPSOptions(options);
       // The library's agent does not reuse connections, so it is kept only for a proxy.
       if (cluster.proxyUrl === undefined) delete options.agent;
-      return options;
+      // As in client-go, the cluster's authority may be an intermediate.
+      return options.ca ? { ...options, ...trustOptions(String(options.ca)) } : options;
     },
   };
 }

@@ -5,6 +5,7 @@ import { createSecureContext } from 'node:tls';
 import type { Clock } from '../../kernel/clock.ts';
 import { parseObject } from '../../kernel/json-reader.ts';
 import { authoritiesIn } from '../../tls/chain.ts';
+import { trustOptions } from '../../tls/trust-anchors.ts';
 import type { ClusterSpec } from '../cluster/custom-resource.ts';
 import {
   issuedSecretName,
@@ -133,7 +134,7 @@ function nodeTlsOf(
   if (trusted.length === 0) return undefined;
   const secret = secretNamed(all.found, secretName(all.cluster, 'operator'));
   const secureContext = createSecureContext({
-    ca: trusted.map(({ pem }) => pem),
+    ...trustOptions(trusted.map(({ pem }) => pem).join('')),
     minVersion: 'TLSv1.3',
     ...(published.operator && keyPairIn(secret)),
   });

@@ -1,7 +1,10 @@
 // A certificate authority for tests, which also issues the certificates that must be rejected.
 
+import 'reflect-metadata';
+import { createPrivateKey, KeyObject } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import * as x509 from '@peculiar/x509';
 import {
   type CertificateRequest,
   createAuthority,
@@ -10,9 +13,18 @@ import {
 } from '../issue.ts';
 
 export const DAY_MS = 86_400_000;
+const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 export interface TestCredentials extends KeyPair {
   readonly ca: string;
+}
+
+export interface HierarchyOptions {
+  /** Default: none, which creates a root. */
+  readonly parent?: TestAuthority;
+  readonly notAfter?: number;
+  /** The extended key usages, as object identifiers. Default: any. */
+  readonly usages?: readonly string[];
 }
 
 export class TestAuthority {
@@ -27,6 +39,32 @@ export class TestAuthority {
     return new TestAuthority(await createAuthority({ commonName, ...validity }));
   }
 
+  /** An authority that may sign further authorities, unlike those of `create`. */
+  static async inHierarchy(
+    commonName: string,
+    { parent, notAfter = Date.now() + 30 * DAY_MS, usages }: HierarchyOptions = {},
+  ): Promise<TestAuthority> {
+    const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+    const subject = `CN=${commonName}`;
+    const certificate = await x509.X509CertificateGenerator.create({
+      subject,
+      issuer: parent ? new x509.X509Certificate(parent.cert).subject : subject,
+      notBefore: new Date(Date.now() - 30 * DAY_MS),
+      notAfter: new Date(notAfter),
+      signingAlgorithm: ALGORITHM,
+      publicKey: keys.publicKey,
+      signingKey: parent ? await parent.#signingKey() : keys.privateKey,
+      extensions: [
+        new x509.BasicConstraintsExtension(true, undefined, true),
+        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+        await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+        ...(usages ? [new x509.ExtendedKeyUsageExtension([...usages])] : []),
+      ],
+    });
+    const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
+    return new TestAuthority({ cert: `${certificate.toString('pem')}\n`, key });
+  }
+
   get cert(): string {
     return this.#pair.cert;
   }
@@ -39,6 +77,17 @@ export class TestAuthority {
       ...changes,
     });
     return { ...pair, ca: this.cert };
+  }
+
+  /** Like cert-manager, which also appends an intermediate authority to tls.crt. */
+  async issueWithChain(uri: string): Promise<TestCredentials> {
+    const files = await this.issue(uri);
+    return { ...files, cert: files.cert + this.cert };
+  }
+
+  #signingKey(): Promise<CryptoKey> {
+    const pkcs8 = createPrivateKey(this.#pair.key).export({ type: 'pkcs8', format: 'der' });
+    return crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, false, ['sign']);
   }
 }
 

@@ -5,6 +5,7 @@ import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tl
 import type { Clock } from '../../kernel/clock.ts';
 import { hasUnknownAuthority, verificationProblem } from '../../tls/certificate-problems.ts';
 import type { KeyPair } from '../../tls/pem.ts';
+import { trustOptions } from '../../tls/trust-anchors.ts';
 import { type Connector, connectTls } from './connector.ts';
 
 /** Called for each new connection, with the client certificate. Rejects with a MatrixError. */
@@ -18,7 +19,7 @@ export function trustOnly(ca: string | undefined, keyPair?: KeyPair): SecureCont
   // Nodes require TLS 1.3, but a proxy in front of them may offer only 1.2.
   return createSecureContext({
     minVersion: 'TLSv1.2',
-    ...(ca !== undefined && { ca }),
+    ...(ca !== undefined && trustOptions(ca)),
     ...keyPair,
   });
 }
