@@ -2294,6 +2294,9 @@ components:
           description: The ids of up to ten under-replicated shards.
           items: { $ref: '#/components/schemas/Id' }
         shardsWithoutLeader: { $ref: '#/components/schemas/Count' }
+        isRepairPaused:
+          type: boolean
+          description: The circuit breaker pauses re-replication, because too many stores are down. Older releases omit it.
         damagedReplicas:
           type: array
           description: Up to 100 corrupt replicas. Each store reports its full count.

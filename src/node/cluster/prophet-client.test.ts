@@ -45,6 +45,7 @@ const CLUSTER: protocol.ClusterResponse = {
   prophetMembers: [{ replicaId: 2, isUp: true, isCaughtUp: false, isLearner: true }],
   clusterVersion: 2,
   clusterVersionBlockedBy: '',
+  isRepairPaused: false,
   warnings: ['many shards'],
   membership: {
     revision: 3,

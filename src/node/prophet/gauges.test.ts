@@ -40,6 +40,20 @@ test('the leader of Prophet shows how stores and shards are, and nothing once it
   assert.deepEqual(shown(setting), {});
 });
 
+test('the gauge and the cluster status show the circuit breaker only while it pauses repairs', async () => {
+  const setting = await Setting.running(5);
+  const afterPause = async (ms: number): Promise<unknown> => {
+    setting.clock.pass(ms);
+    for (const id of [3, 4, 5]) await setting.heartbeat(id);
+    await setting.tick();
+    const { isRepairPaused } = await setting.prophet.cluster({}, Number.POSITIVE_INFINITY);
+    return [isRepairPaused, shown(setting)['brake']];
+  };
+  assert.deepEqual(await afterPause(0), [false, undefined]);
+  assert.deepEqual(await afterPause(22_000), [true, 1]);
+  assert.deepEqual(await afterPause(30 * 60_000), [false, undefined]);
+});
+
 test('a new leader reports neither trouble nor health until stores and shards have reported', async () => {
   const setting = await Setting.running(3);
   await setting.tick();

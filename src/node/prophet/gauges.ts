@@ -68,8 +68,8 @@ export class LeaderGauges {
   }
 }
 
-export function publishCircuitBreaker(metrics: Metrics, isTripped: boolean): void {
-  metrics.gauge('matrixkv_prophet_brake', isTripped ? 1 : 0);
+export function publishCircuitBreaker(metrics: Metrics, isOpen: boolean): void {
+  metrics.gauge('matrixkv_prophet_brake', isOpen ? 1 : 0);
 }
 
 export function resetGauges(metrics: Metrics): void {

@@ -323,7 +323,7 @@ export class Leadership {
     const before = this.#breaker;
     this.#breaker = watchForMassFailure(cluster, before);
     const isTripped = this.#breaker.since !== undefined;
-    publishCircuitBreaker(this.#observer.metrics, isTripped);
+    publishCircuitBreaker(this.#observer.metrics, this.isCircuitOpen(cluster.now));
     if (isTripped === (before.since !== undefined)) return;
     this.#events.circuitBreakerChanged(isTripped);
     if (isTripped) {

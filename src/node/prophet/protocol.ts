@@ -251,6 +251,8 @@ export interface ClusterStatus {
   readonly shardsWithoutLeader: number;
   /** The first 100 corrupt replicas. The store statuses have the full counts. */
   readonly damagedReplicas: readonly CorruptReplicaStatus[];
+  /** The circuit breaker pauses re-replication. */
+  readonly isRepairPaused: boolean;
   readonly clusterVersion: number;
   /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
   readonly clusterVersionBlockedBy: string;

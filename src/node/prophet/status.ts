@@ -69,6 +69,7 @@ export function describeCluster(
   const stores = [...cluster.stores.values()].filter((store) => store.state !== 'removed');
   const { shards } = cluster;
   const underReplicated = shards.inCondition('under-replicated');
+  const isRepairPaused = leadership.isCircuitOpen(at.now);
   return {
     clusterId: state.cluster.clusterId,
     bootstrapped: state.cluster.isBootstrapped,
@@ -81,7 +82,8 @@ export function describeCluster(
     shardsUnderReplicated: underReplicated.size,
     underReplicatedShardIds: lowestIds(underReplicated),
     shardsWithoutLeader: shards.inCondition('leaderless').size,
-    damagedReplicas: describeCorruption(cluster, leadership.isCircuitOpen(at.now)),
+    damagedReplicas: describeCorruption(cluster, isRepairPaused),
+    isRepairPaused,
     clusterVersion: state.clusterVersion,
     clusterVersionBlockedBy: at.versionBlockedBy,
     warnings: [...limitWarnings(cluster), ...leadership.memberOptions.warnings()],

@@ -68,6 +68,7 @@ class TestAdmin {
           { replicaId: 2, isUp: true, isCaughtUp: true, isLearner: false },
         ],
         ...{ clusterVersion: 2, clusterVersionBlockedBy: '', warnings: [] },
+        isRepairPaused: false,
       }),
       safety: async () => {
         return { canRestart: true, canForget: false, blockers: ['it is needed'], warnings: [] };

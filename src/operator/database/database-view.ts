@@ -73,6 +73,8 @@ export interface DatabaseView {
   readonly shardsWithoutLeader: number;
   /** Prophet's leader is new and does not know the leaders of all shards yet. */
   readonly isAwaitingReports: boolean;
+  /** Prophet's circuit breaker is open. False for a release that does not report it. */
+  readonly isRepairPaused: boolean;
 }
 
 /**
@@ -137,6 +139,7 @@ export function readDatabase(
     shards: numberIn(cluster, 'shards'),
     shardsUnderReplicated: numberIn(cluster, 'shardsUnderReplicated'),
     shardsWithoutLeader: numberIn(cluster, 'shardsWithoutLeader'),
+    isRepairPaused: cluster['isRepairPaused'] === true,
     // A leader learns a store's capacity from its first heartbeat.
     isAwaitingReports: stores.some(
       (store) => store['state'] === 'up' && store['capacityBytes'] === 0,

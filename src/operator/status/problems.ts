@@ -28,6 +28,7 @@ export type ProblemReason =
   | 'ProphetMemberLost'
   | 'ProphetQuorumLost'
   | 'ProphetStateLost'
+  | 'RepairPaused'
   | 'ShardsUnavailable'
   | 'StoreDown'
   | 'StoreDisconnected'
@@ -145,8 +146,12 @@ function databaseProblems(world: World, database: DatabaseView): readonly Proble
   const stores = database.stores.filter(({ state }) => state !== 'Removed');
   const down = stores.filter(({ state }) => state === 'Down');
   if (down.length > 0 && down.length * 2 >= stores.length) {
-    const text = `${down.length} of ${stores.length} stores are down: re-replication is paused`;
+    const text = `${down.length} of ${stores.length} stores are down`;
     problems.push({ reason: 'MajorityLost', text });
+  }
+  if (database.isRepairPaused) {
+    const text = 'Prophet has paused re-replication, because too many stores are down';
+    problems.push({ reason: 'RepairPaused', text });
   }
   for (const { id, name, state, corruptReplicas } of stores) {
     const store = `store ${id} (${name})`;

@@ -199,6 +199,7 @@ export function databaseWith(more: Partial<DatabaseView> = {}): DatabaseView {
     shardsUnderReplicated: 0,
     shardsWithoutLeader: 0,
     isAwaitingReports: false,
+    isRepairPaused: false,
     ...more,
   };
 }

@@ -66,6 +66,7 @@ export const CLUSTER: ClusterView = {
   damagedReplicas: [{ shardId: 5, replicaId: 7, storeId: 1, blockedBy: '' }],
   clusterVersion: 2,
   clusterVersionBlockedBy: '',
+  isRepairPaused: false,
   warnings: [],
 };
 
