@@ -26,7 +26,9 @@ export interface Chain {
 }
 
 export function authoritiesIn(pem: string): readonly Authority[] {
-  return certificatesIn(pem).filter(({ ca }) => ca).map(toAuthority);
+  return certificatesIn(pem)
+    .filter(({ ca }) => ca)
+    .map(toAuthority);
 }
 
 /** Undefined unless `issueCertificate` can sign with the pair. */

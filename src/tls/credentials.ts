@@ -67,7 +67,9 @@ export async function checkCredentials(
     // A resumed session would skip the verification of the peer's certificate.
     secureOptions: constants.SSL_OP_NO_TICKET,
   } as const;
-  const problem = await handshakeProblem(options, { anchors: authorities, wallMs }).catch((error: Error) => error.message);
+  const problem = await handshakeProblem(options, { anchors: authorities, wallMs }).catch(
+    (error: Error) => error.message,
+  );
   if (problem !== undefined) reject(`tls.crt would be rejected by other nodes. ${problem}`);
   return {
     ...{ files, options, context: createSecureContext(options) },

@@ -49,6 +49,8 @@ export class FakeApiServer {
     ['/.well-known/openid-configuration', { issuer: 'https://issuer.test' }],
     ['/openid/v1/jwks', { keys: [{ kty: 'EC', kid: 'first' }] }],
   ]);
+  /** The only token that it accepts. */
+  token = 'sesame';
   /** The total number of connections opened. */
   connections = 0;
   readonly #server: Server;
@@ -82,7 +84,7 @@ export class FakeApiServer {
   get credentials(): Credentials {
     return {
       server: this.url,
-      forRequest: async () => ({ headers: { authorization: 'Bearer sesame' } }),
+      forRequest: async () => ({ headers: { authorization: `Bearer ${this.token}` } }),
     };
   }
 
@@ -106,7 +108,7 @@ export class FakeApiServer {
     this.requests.push(line);
     const body = await readAll(request);
     if (this.#injectFault(line, response)) return;
-    if (request.headers.authorization !== 'Bearer sesame') {
+    if (request.headers.authorization !== `Bearer ${this.token}`) {
       throw new ApiError(401, 'Unauthorized', 'Unauthorized');
     }
     const url = new URL(request.url ?? '', this.url);

@@ -218,7 +218,10 @@ export class NodeTls implements PeerSecurity {
 
   #verify(socket: TLSSocket): TlsFailure | undefined {
     const { clock, clusterId, store } = this.#options;
-    const problem = peerProblem(socket, { anchors: store.current.anchors, wallMs: clock.wallNow() });
+    const problem = peerProblem(socket, {
+      anchors: store.current.anchors,
+      wallMs: clock.wallNow(),
+    });
     if (problem !== undefined) return { reason: 'certificate', text: problem };
     const subjectAltName = socket.getPeerCertificate().subjectaltname;
     const check = checkNodeIdentity({ subjectAltName }, clusterId);

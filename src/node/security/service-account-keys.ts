@@ -1,10 +1,10 @@
 // Holds the public keys of `--service-account-keys`, and reloads them. A file that cannot be used
 // leaves the previous keys in place, and an empty one removes all keys.
 
-import { calculateJwkThumbprint, createLocalJWKSet, type JWK, type JWTVerifyGetKey } from 'jose';
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import type { Logger } from '../../kernel/observer.ts';
 import { readPem } from '../../tls/directory.ts';
+import { type SigningKey, signingKeysIn } from '../../tls/key-set.ts';
 import { Reloader } from '../../tls/reloader.ts';
 
 export interface ServiceAccountKeysOptions {
@@ -13,18 +13,8 @@ export interface ServiceAccountKeysOptions {
   readonly log: Logger;
 }
 
-export interface SigningKey {
-  /** Identifies the key itself (RFC 7638), whatever its `kid` is. */
-  readonly thumbprint: string;
-  /** Throws JWKSNoMatchingKey for a token with another `kid` or algorithm. */
-  readonly select: JWTVerifyGetKey;
-}
-
-const KEYS_MAX = 64;
 /** A program that overwrites the file leaves it empty for a moment. */
 const REREAD_AFTER_MS = 100;
-const NOT_A_KEY_SET =
-  'it is not a JSON Web Key Set: save the output of `kubectl get --raw /openid/v1/jwks`';
 
 export class ServiceAccountKeys {
   readonly #options: ServiceAccountKeysOptions;
@@ -70,7 +60,7 @@ export class ServiceAccountKeys {
     const { log } = this.#options;
     const text = await this.#read();
     if (text !== this.#text) {
-      this.#keys = await Promise.all(keysIn(text).map(toSigningKey));
+      this.#keys = await signingKeysIn(text);
       this.#text = text;
       log.info({ keys: this.#keys.length }, 'Service account keys were loaded');
     }
@@ -84,27 +74,4 @@ export class ServiceAccountKeys {
     await sleep(clock, REREAD_AFTER_MS);
     return (await readPem(keysFile)).trim();
   }
-}
-
-function keysIn(text: string): readonly JWK[] {
-  if (text === '') return [];
-  let keys: readonly JWK[];
-  try {
-    keys = createLocalJWKSet(JSON.parse(text)).jwks().keys;
-  } catch {
-    // The parser's message would quote the file, which may hold a private key by mistake.
-    throw new Error(NOT_A_KEY_SET);
-  }
-  if (keys.length > KEYS_MAX) throw new Error(`it has more than ${KEYS_MAX} keys`);
-  if (keys.some((key) => key.kty === 'oct' || 'd' in key)) {
-    throw new Error('it contains a secret key: list only public keys');
-  }
-  return keys;
-}
-
-async function toSigningKey(key: JWK): Promise<SigningKey> {
-  return {
-    thumbprint: await calculateJwkThumbprint(key),
-    select: createLocalJWKSet({ keys: [key] }),
-  };
 }

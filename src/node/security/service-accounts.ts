@@ -10,7 +10,8 @@ import { hashToken } from '../../auth/token-secret.ts';
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { Semaphore } from '../../kernel/semaphore.ts';
-import type { ServiceAccountKeys, SigningKey } from './service-account-keys.ts';
+import type { SigningKey } from '../../tls/key-set.ts';
+import type { ServiceAccountKeys } from './service-account-keys.ts';
 
 export interface ServiceAccountsOptions {
   readonly keys: ServiceAccountKeys;

@@ -80,11 +80,13 @@ export function connectApiServer(options: ApiServerOptions): ApiServer {
 class HttpApiServer implements ApiServer {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #credentials: Credentials;
   readonly #connections: Connections;
 
   constructor({ clock, timeoutMs, credentials }: ApiServerOptions) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
+    this.#credentials = credentials;
     this.#connections = new Connections(credentials);
   }
 
@@ -104,6 +106,12 @@ class HttpApiServer implements ApiServer {
   getDocument(path: string): Promise<JsonObject> {
     // The JWKS has its own media type, and a request for application/json gets 406.
     return this.#call({ method: 'GET', path, accept: 'application/json, */*' });
+  }
+
+  async ownToken(): Promise<string> {
+    const { headers = {} } = await this.#credentials.forRequest();
+    const [, value] = Object.entries(headers).find(([name]) => /^authorization$/i.test(name)) ?? [];
+    return /^Bearer (.*)/s.exec(String(value))?.[1]?.trim() ?? '';
   }
 
   async list(kind: Kind, options: ListOptions): ReturnType<KubeClient['list']> {

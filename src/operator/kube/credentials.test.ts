@@ -25,6 +25,7 @@ test('the token of a kubeconfig goes with every request, over one connection', a
     assert.equal(await api.get(KINDS.pod, { namespace: 'kv', name: 'demo-data-0' }), undefined);
   }
   assert.equal(fake.connections, 1);
+  assert.equal(await api.ownToken(), 'sesame');
   api.close();
   await fake.close();
 });

@@ -68,6 +68,9 @@ export interface KubeClient {
   /** Reads a JSON document that is not an object, such as the list of a group's kinds. */
   getDocument(path: string): Promise<JsonObject>;
 
+  /** The bearer token of its requests, or '' if it authenticates in another way. */
+  ownToken(): Promise<string>;
+
   /** Lists the objects of a kind in one namespace, or in all namespaces if none is given. */
   list(
     kind: Kind,

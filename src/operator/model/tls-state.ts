@@ -24,10 +24,12 @@ export interface TlsState {
   readonly secrets: readonly KubeObject[];
   /** By pod. Nodes are asked only before TLS is enabled and while an authority is replaced. */
   readonly reports: ReadonlyMap<string, NodeReport>;
-  /** The newest keys that are known: from the API server, or else from the trust ConfigMap. */
+  /** The newest keys that are known: from the API server, the issuer or the trust ConfigMap. */
   readonly accounts: AccountKeys | undefined;
-  /** Why the API server did not provide the keys, or '' if it did. */
+  /** Why the current keys are unavailable, or '' if they are available. */
   readonly accountsProblem: string;
+  /** Why nodes would reject the operator's own token, or '' if nothing suggests that. */
+  readonly ownTokenProblem: string;
   /** Whether the CRD exists, and the operator may use it. */
   readonly hasCertManager: boolean;
   readonly hasPodMonitors: boolean;

@@ -42,7 +42,6 @@ export class ApiDiscovery {
       // The document's `jwks_uri` is ignored, because it may name a host outside the cluster.
       const issuer = stringIn(await read('/.well-known/openid-configuration'), 'issuer');
       const keys = objectsIn(await read('/openid/v1/jwks'), 'keys');
-      if (keys.length === 0) return 'the API server lists no keys';
       return { issuer, keys: JSON.stringify({ keys }) };
     } catch (error) {
       return error instanceof Error ? error.message : String(error);

@@ -24,6 +24,7 @@ import { modeOf, usesTls } from '../model/tls-mode.ts';
 import type { Leaf, Leaves, TlsState } from '../model/tls-state.ts';
 import { clusterIdOf, conditionOf, ownPods } from '../model/world.ts';
 import type { AccountKeys, TlsOptions } from '../objects/tls-objects.ts';
+import { AccountKeySource } from './account-keys.ts';
 import { ApiDiscovery } from './api-discovery.ts';
 import { keyPairIn, leafIn, ownAuthoritiesIn } from './certificates.ts';
 import type { ClusterObjects } from './cluster-objects.ts';
@@ -51,10 +52,12 @@ type Found = Input & { readonly found: TlsObjects };
 export class TlsObserver {
   readonly #options: TlsObserverOptions;
   readonly #discovery: ApiDiscovery;
+  readonly #accountKeys: AccountKeySource;
 
   constructor(options: TlsObserverOptions) {
     this.#options = options;
     this.#discovery = new ApiDiscovery(options);
+    this.#accountKeys = new AccountKeySource({ ...options, discovery: this.#discovery });
   }
 
   /** Sends no request for a cluster without TLS. Rejects with TlsForbiddenError. */
@@ -77,7 +80,6 @@ export class TlsObserver {
     const issuerProblems = spec.issuerRef === undefined ? [] : HOLDERS.map(issuedLeaf);
     const endpoints = endpointsOf(input, nodeTlsOf(all, { trusted, published }));
     const needsReports = trusted.length > 1 || !usesTls(input);
-    const accounts = await this.#discovery.accountKeys();
     const tls: TlsState = {
       ...{ spec, options, trusted, published, hasCertManager, hasPodMonitors },
       own: ownAuthoritiesIn(secretNamed(found, secretName(cluster, 'ca'))),
@@ -89,8 +91,7 @@ export class TlsObserver {
         metadata,
       })),
       reports: needsReports ? await this.#reportsOf(endpoints) : new Map(),
-      accounts: typeof accounts === 'string' ? lastAccountsIn(trust) : accounts,
-      accountsProblem: typeof accounts === 'string' ? accounts : '',
+      ...(await this.#accountKeys.observe(lastAccountsIn(trust))),
     };
     const cached = owned.filter(
       ({ kind, metadata }) => kind !== KINDS.configMap.kind || metadata.name !== trustName(cluster),

@@ -22,7 +22,8 @@ function summaryOf(cluster: { down: number; of: number; isRepairPaused?: boolean
 }
 
 test("the status reports paused re-replication exactly while Prophet's circuit breaker is open", () => {
-  const paused = 'RepairPaused: Prophet has paused re-replication, because too many stores are down';
+  const paused =
+    'RepairPaused: Prophet has paused re-replication, because too many stores are down';
   assert.deepEqual(summaryOf({ down: 2, of: 6, isRepairPaused: true }), [paused]);
   assert.deepEqual(summaryOf({ down: 2, of: 6, isRepairPaused: false }), []);
   assert.deepEqual(summaryOf({ down: 2, of: 4, isRepairPaused: true }), [

@@ -72,6 +72,10 @@ export function describeTls(world: TlsWorld): Finding {
   }
   const rotation = describeRotation(world);
   if (rotation?.status === 'False') return rotation;
+  if (tls.ownTokenProblem !== '') {
+    const message = `nodes reject service account tokens, but accept API tokens and certificates: ${tls.ownTokenProblem}`;
+    return no('ServiceAccountTokensRejected', message);
+  }
   if (tls.accountsProblem !== '') {
     const effect = tls.accounts ? 'nodes use the last known keys' : 'nodes reject their tokens';
     const message = `cannot read the keys of service accounts, so ${effect}: ${tls.accountsProblem}`;

@@ -196,6 +196,7 @@ export class TlsModel {
       issuerProblem: spec.issuerRef === undefined || isIssued ? '' : 'nothing was issued',
       secrets: this.own === undefined ? [] : [ca],
       ...{ accounts: { issuer: 'https://issuer.test', keys: '{}' }, accountsProblem: '' },
+      ownTokenProblem: '',
       ...{ hasCertManager: true, hasPodMonitors: true },
       ...this.observed,
     };
