@@ -1,6 +1,7 @@
 // The client's injected dependencies. `connect` passes the real ones, and the simulator its own.
 
 import type { Clock } from '../kernel/clock.ts';
+import { reasonOf } from '../kernel/error-text.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Random } from '../kernel/random.ts';
 import type { KeyPair } from '../tls/pem.ts';
@@ -52,7 +53,7 @@ function openGrpc(
     .catch((cause: unknown) => {
       const text =
         'the address does not speak the native protocol, and gRPC cannot be loaded ' +
-        '(in a bundle, mark @grpc/grpc-js as external)';
+        `(in a bundle, mark @grpc/grpc-js as external): ${reasonOf(cause)}`;
       link.fail(
         cause instanceof MatrixError ? cause : new MatrixError('UNAVAILABLE', text, { cause }),
       );

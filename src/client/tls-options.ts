@@ -2,7 +2,7 @@
 
 import { types } from 'node:util';
 import { MatrixError } from '../kernel/errors.ts';
-import { certificatesIn, mentionsCertificate } from '../tls/pem.ts';
+import { certificateError, certificatesIn, mentionsCertificate } from '../tls/pem.ts';
 import { type Trust, trustOnly } from '../wire/tcp/server-trust.ts';
 import type { ClientOptions } from './client.ts';
 import { schemeOf } from './endpoint.ts';
@@ -61,7 +61,7 @@ function toPem(ca: unknown): string {
   const pem = textOf(ca);
   if (certificatesIn(pem).length > 0) return pem;
   throw invalid(
-    'tls.ca is not a list of PEM certificates: pass the content of ca.crt, not its path',
+    `tls.ca is not a list of PEM certificates: pass the content of ca.crt, not its path${certificateError(pem)}`,
   );
 }
 

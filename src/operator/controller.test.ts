@@ -260,6 +260,27 @@ test('a missing permission for Secrets is reported, and changes nothing', async 
   assert.equal(writesIn(stage).length, 1);
 });
 
+test("the status has the API server's reason for denying access to Certificates", async (t) => {
+  const stage = await setUp(t, clusterOf({ tls: { issuerRef: { name: 'corporate' } } }));
+  stage.fake.documents.set('/apis/cert-manager.io/v1', { resources: [{ name: 'certificates' }] });
+  stage.fake.fault({ on: /certificates/, times: 9, outcome: { status: 403, reason: 'Forbidden' } });
+  const { status } = await stage.controllerWith({}).reconcile(KEY);
+  assert.match(status?.conditions?.at(-1)?.message ?? '', /needs cert-manager.*status 403/);
+});
+
+test('the status says why no node responds', async (t) => {
+  const stage = await setUp(t);
+  await stage.controllerWith({}).reconcile(KEY);
+  runPods(stage);
+  const messageOf = async (answers: Answers): Promise<string | undefined> => {
+    const { status } = await stage.controllerWith(answers).reconcile(KEY);
+    return status?.conditions?.find(({ type }) => type === 'Available')?.message;
+  };
+  assert.equal(await messageOf({}), 'no node has responded yet (nobody listens)');
+  assert.equal(await messageOf(HEALTHY), 'every shard has a leader');
+  assert.equal(await messageOf({}), 'no node responds to the operator (nobody listens)');
+});
+
 /** Reconciles a new cluster with TLS until its StatefulSets exist. */
 async function setUpTls(t: TestContext, tls: object): Promise<Stage> {
   const stage = await setUp(t, clusterOf({ tls }));

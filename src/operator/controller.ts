@@ -132,14 +132,14 @@ export class Controller {
     const id = formatKey(keyOf(objects.cluster));
     const spec = readSpec(objects.cluster);
     const { endpoints, ...observed } = await this.#tls.observe({ ...objects, spec });
-    const view = await database.view([...endpoints.values()], clusterIdOf({ ...objects, spec }));
+    const contact = await database.view([...endpoints.values()], clusterIdOf({ ...objects, spec }));
     const world: World = {
       ...objects,
       ...observed,
       spec,
       volumes: mayReadNodes ? await readVolumes(kube, objects) : undefined,
-      database: view,
-      restore: await this.#restore.observe(id, { database: view, spec }),
+      ...contact,
+      restore: await this.#restore.observe(id, { database: contact.database, spec }),
       imageRepository,
       platformAssignsUserIds: this.#options.platformAssignsUserIds,
       admissions: this.#writer.admissionsOf(id),

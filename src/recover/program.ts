@@ -9,6 +9,7 @@ import { textOf } from '../cli/file-text.ts';
 import type { Output } from '../cli/output/terminal.ts';
 import { toHex } from '../kernel/bytes.ts';
 import { SystemClock } from '../kernel/clock.ts';
+import { reasonOf } from '../kernel/error-text.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NOOP_OBSERVER } from '../kernel/observer.ts';
 import { counted } from '../kernel/quantity.ts';
@@ -227,7 +228,7 @@ async function withEngine<Result>(
   try {
     await stat(join(database, 'CURRENT'));
   } catch (cause) {
-    const text = `${directory} is not a node's data directory: it contains no database`;
+    const text = `${directory} is not a node's data directory: it contains no database (${reasonOf(cause)})`;
     throw new MatrixError('INVALID_ARGUMENT', text, { cause });
   }
   const clock = new SystemClock();

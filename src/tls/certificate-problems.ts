@@ -34,12 +34,14 @@ export function verificationProblem(socket: TLSSocket, wallMs: number): string |
   const code = String(socket.authorizationError);
   if (hasUnknownAuthority(socket)) {
     const issuer = describeIssuer(certificate);
-    return `Certificate is signed by ${issuer}, which is not a trusted authority: use a certificate from an authority in ca.crt. Add an authority there only if it is new, and never one that was replaced`;
+    return `Certificate is signed by ${issuer}, which is not a trusted authority: use a certificate from an authority in ca.crt. Add an authority there only if it is new, and never one that was replaced (${code})`;
   }
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return hostProblem(certificate);
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `${hostProblem(certificate)} (${code})`;
   const problem = dateProblem(certificate, wallMs);
-  if (problem !== undefined) return problem;
-  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') return AUTHORITY_OUT_OF_DATE;
+  if (problem !== undefined) return `${problem} (${code})`;
+  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') {
+    return `${AUTHORITY_OUT_OF_DATE} (${code})`;
+  }
   return `Certificate cannot be verified (${code}): it must be issued for both server and client authentication by an authority in ca.crt`;
 }
 

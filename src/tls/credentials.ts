@@ -17,7 +17,13 @@ import { MatrixError } from '../kernel/errors.ts';
 import { peerProblem } from './certificate-problems.ts';
 import type { TlsFiles } from './directory.ts';
 import { checkNodeIdentity } from './identity.ts';
-import { certificatesIn, mentionsCertificate, privateKeyIn } from './pem.ts';
+import {
+  certificateError,
+  certificatesIn,
+  mentionsCertificate,
+  privateKeyError,
+  privateKeyIn,
+} from './pem.ts';
 import { isAnchoredIn } from './presented-chain.ts';
 import { trustOptions } from './trust-anchors.ts';
 
@@ -102,7 +108,9 @@ function requireCertificates(
   const [first, ...others] = certificatesIn(pem);
   if (first !== undefined) return [first, ...others];
   if (mentionsCertificate(pem)) {
-    reject(`${file} has an incomplete or corrupt certificate: write the file again`);
+    reject(
+      `${file} has an incomplete or corrupt certificate: write the file again${certificateError(pem)}`,
+    );
   }
   return reject(
     `${file} has no certificate in PEM format, which starts with -----BEGIN CERTIFICATE-----`,
@@ -113,7 +121,10 @@ function requirePrivateKey(pem: string): KeyObject {
   if (/BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/.test(pem)) {
     reject('tls.key is encrypted: remove its passphrase with `openssl pkey`');
   }
-  return privateKeyIn(pem) ?? reject('tls.key has no complete private key in PEM format');
+  return (
+    privateKeyIn(pem) ??
+    reject(`tls.key has no complete private key in PEM format${privateKeyError(pem)}`)
+  );
 }
 
 function checkOwner(certificate: X509Certificate, { clusterId, name }: CredentialsOwner): void {

@@ -46,7 +46,7 @@ async function readNodeFile(
   } catch (cause) {
     const { code = '', message }: NodeJS.ErrnoException =
       cause instanceof Error ? cause : new Error(String(cause));
-    const problem = READ_PROBLEMS[code] ?? `cannot be read (${message})`;
-    throw new MatrixError('INVALID_ARGUMENT', `${name} ${problem}`, { cause });
+    const problem = READ_PROBLEMS[code] ?? 'cannot be read';
+    throw new MatrixError('INVALID_ARGUMENT', `${name} ${problem} (${message})`, { cause });
   }
 }

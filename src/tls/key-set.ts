@@ -63,9 +63,10 @@ function keysIn(text: string): readonly JWK[] {
   let keys: readonly JWK[];
   try {
     keys = createLocalJWKSet(JSON.parse(text)).jwks().keys;
-  } catch {
-    // The parser's message would quote the file, which may hold a private key by mistake.
-    throw new Error(NOT_A_KEY_SET);
+  } catch (error) {
+    // The JSON parser's message would quote the file, which may hold a private key by mistake.
+    const reason = error instanceof errors.JOSEError ? error.message : 'invalid JSON';
+    throw new Error(`${NOT_A_KEY_SET} (${reason})`);
   }
   if (keys.length > KEYS_MAX) throw new Error(`it has more than ${KEYS_MAX} keys`);
   if (keys.some((key) => key.kty === 'oct' || 'd' in key)) {

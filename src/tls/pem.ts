@@ -2,6 +2,7 @@
 // certificate, which would surface later as a misleading "unknown authority".
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { reasonOf } from '../kernel/error-text.ts';
 
 /** A certificate, optionally followed by its intermediates, and its private key. Both in PEM. */
 export interface KeyPair {
@@ -15,7 +16,7 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g
 export function certificatesIn(pem: string): readonly X509Certificate[] {
   if (mentionsCertificate(pem.replace(CERTIFICATE, ''))) return [];
   try {
-    return (pem.match(CERTIFICATE) ?? []).map((block) => new X509Certificate(block));
+    return parseCertificates(pem);
   } catch {
     return []; // The caller names the file or the option.
   }
@@ -33,9 +34,12 @@ export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate
 /** Why a client cannot present the pair, or undefined if it can. `names` are for the message. */
 export function keyPairProblem({ cert, key }: KeyPair, names: KeyPair): string | undefined {
   const [certificate] = certificatesIn(cert);
-  if (certificate === undefined) return `${names.cert} is not a PEM certificate`;
+  if (certificate === undefined)
+    return `${names.cert} is not a PEM certificate${certificateError(cert)}`;
   const privateKey = privateKeyIn(key);
-  if (privateKey === undefined) return `${names.key} is not an unencrypted PEM private key`;
+  if (privateKey === undefined) {
+    return `${names.key} is not an unencrypted PEM private key${privateKeyError(key)}`;
+  }
   if (certificate.checkPrivateKey(privateKey)) return undefined;
   return `${names.key} does not match the first certificate in ${names.cert}`;
 }
@@ -43,9 +47,36 @@ export function keyPairProblem({ cert, key }: KeyPair, names: KeyPair): string |
 /** Returns undefined unless the text is a complete, unencrypted private key. */
 export function privateKeyIn(pem: string): KeyObject | undefined {
   try {
-    // With a passphrase, OpenSSL does not prompt for one.
-    return createPrivateKey({ key: pem, passphrase: '' });
+    return parsePrivateKey(pem);
   } catch {
     return undefined; // The caller names the file or the option.
+  }
+}
+
+/** Why OpenSSL rejects a certificate of the text, as the end of a message. '' if it does not. */
+export function certificateError(pem: string): string {
+  return errorOf(() => parseCertificates(pem));
+}
+
+/** Like `certificateError`. OpenSSL's messages contain no part of the key. */
+export function privateKeyError(pem: string): string {
+  return errorOf(() => parsePrivateKey(pem));
+}
+
+function parseCertificates(pem: string): readonly X509Certificate[] {
+  return (pem.match(CERTIFICATE) ?? []).map((block) => new X509Certificate(block));
+}
+
+function parsePrivateKey(pem: string): KeyObject {
+  // With a passphrase, OpenSSL does not prompt for one.
+  return createPrivateKey({ key: pem, passphrase: '' });
+}
+
+function errorOf(parse: () => unknown): string {
+  try {
+    parse();
+    return '';
+  } catch (error) {
+    return ` (${reasonOf(error)})`;
   }
 }

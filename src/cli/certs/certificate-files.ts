@@ -2,8 +2,9 @@
 
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { reasonOf } from '../../kernel/error-text.ts';
 import { readPem } from '../../tls/directory.ts';
-import { certificatesIn } from '../../tls/pem.ts';
+import { certificateError, certificatesIn } from '../../tls/pem.ts';
 import { CliError } from '../exit-codes.ts';
 import { makeDirectory } from '../make-directory.ts';
 
@@ -23,7 +24,7 @@ export async function readOptionalPem(
     if (code === 'ENOTDIR') {
       throw new CliError(
         'failed',
-        `${directory} is not a directory: pass the directory, not a file in it`,
+        `${directory} is not a directory: pass the directory, not a file in it (${reasonOf(error)})`,
       );
     }
     throw new CliError('failed', `Cannot read ${path}: ${CliError.from(error).message}`);
@@ -34,7 +35,10 @@ export async function readOptionalPem(
 export async function readTrusted(directory: string): Promise<string> {
   const pem = await readOptionalPem(directory, 'ca.crt');
   if (pem !== undefined && certificatesIn(pem).length > 0) return pem;
-  const problem = pem === undefined ? 'does not exist' : 'is not a list of PEM certificates';
+  const problem =
+    pem === undefined
+      ? 'does not exist'
+      : `is not a list of PEM certificates${certificateError(pem)}`;
   throw new CliError(
     'usage',
     `${join(directory, 'ca.crt')} ${problem}: --tls-dir must name a directory with the cluster's ca.crt`,

@@ -1,5 +1,6 @@
 // Sends one request to one node, without retries. Returns the response or a classified failure.
 
+import { excerptOf, reasonOf } from '../../kernel/error-text.ts';
 import { type ErrorCode, isErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import type { Security } from './endpoints.ts';
@@ -90,7 +91,7 @@ function translateFailure(
   }
   const what = isTimeout
     ? `${endpoint} did not respond within ${timeoutMs} ms`
-    : `The connection to ${endpoint} broke (${codeOf(error)})`;
+    : `The connection to ${endpoint} broke (${describe(error)})`;
   if (isRead) {
     const options = { cause: error, outcome: 'not-applied' } as const;
     const lost = new MatrixError(isTimeout ? 'TIMEOUT' : 'UNAVAILABLE', what, options);
@@ -101,10 +102,11 @@ function translateFailure(
   return { error: unknown, isSent: true, mayRetry: false };
 }
 
-/** The error's code, or its message if it has no code. */
-function codeOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return 'code' in error && typeof error.code === 'string' ? error.code : error.message;
+/** The error's message, and its code unless the message has it. */
+function describe(error: unknown): string {
+  const reason = reasonOf(error);
+  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  return reason.includes(code) ? reason : `${code}: ${reason}`;
 }
 
 /**
@@ -119,7 +121,8 @@ function errorOf(
   const details = isRead ? { ...body, outcome: 'not-applied' } : body;
   const { code } = details;
   if (typeof code === 'string' && isErrorCode(code)) return rejectionOf(code, details);
-  const text = `${endpoint} returned HTTP status ${response.status} without a MatrixKV error body`;
+  const page = excerptOf(Buffer.from(response.body).toString());
+  const text = `${endpoint} returned HTTP status ${response.status} without a MatrixKV error body${page && `: ${page}`}`;
   const outcome = isRead ? 'not-applied' : 'unknown';
   return new MatrixError('UNAVAILABLE', text, { outcome, retry: 'later' });
 }

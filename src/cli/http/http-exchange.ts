@@ -90,7 +90,9 @@ async function toFetchFailure(
     explained instanceof NotConnectedError && /TLS|Certificate|authority/.test(explained.message);
   if (isExplained) return explained;
   // A wrong version can also occur after the handshake, when the request has been sent.
-  return isUntrusted ? new NotConnectedError(`TLS failed: ${code}`, { cause }) : cause;
+  return isUntrusted
+    ? new NotConnectedError(`TLS failed: ${cause.message} (${code})`, { cause })
+    : cause;
 }
 
 async function exchangeDirectly(url: URL, given: HttpRequest): Promise<HttpResponse> {

@@ -7,6 +7,7 @@
 
 import { ByteWriter } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
+import { reasonOf } from '../../kernel/error-text.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
 import { continuesFrom } from '../../kernel/incarnation.ts';
@@ -163,7 +164,8 @@ async function respondToProbe(
     verdict = await disks
       .remember({ name: memberName, nonce, start }, { isAtOwnAddress, isListed })
       .catch((cause: unknown) => {
-        throw new MatrixError('UNAVAILABLE', "Cannot record the member's disk", { cause });
+        const text = `Cannot record the member's disk: ${reasonOf(cause)}`;
+        throw new MatrixError('UNAVAILABLE', text, { cause });
       });
   }
   const removal = store.membersOf(PROPHET_SHARD);

@@ -9,6 +9,7 @@ import { nameProblem, SERVICE_ACCOUNT_PREFIX } from '../../auth/policy.ts';
 import { hashToken } from '../../auth/token-secret.ts';
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import type { Clock } from '../../kernel/clock.ts';
+import { excerptOf, reasonOf } from '../../kernel/error-text.ts';
 import { Semaphore } from '../../kernel/semaphore.ts';
 import type { SigningKey } from '../../tls/key-set.ts';
 import type { ServiceAccountKeys } from './service-account-keys.ts';
@@ -46,10 +47,8 @@ const WAITING_MS_MAX = 3000;
 
 const METHOD = 'service-account';
 const BUSY = denial('unavailable', 'This node is verifying too many tokens: try again');
-const UNKNOWN_KEY = denial(
-  'invalid',
-  'The service account token is not signed by a key in --service-account-keys: use a token of that Kubernetes cluster, or update the file',
-);
+const UNKNOWN_KEY =
+  'The service account token is not signed by a key in --service-account-keys: use a token of that Kubernetes cluster, or update the file';
 
 export class ServiceAccounts implements ServiceAccountVerifier {
   readonly #options: ServiceAccountsOptions;
@@ -88,28 +87,33 @@ export class ServiceAccounts implements ServiceAccountVerifier {
       return BUSY;
     }
     try {
-      for (const key of this.#options.keys.current) {
-        const result = await this.#verifyWith(key, token);
-        if (result !== UNKNOWN_KEY) return result;
-      }
-      return UNKNOWN_KEY;
+      return await this.#verifyWithAnyKey(token);
     } finally {
       this.#permits.release();
     }
   }
 
+  async #verifyWithAnyKey(token: string): Promise<Proof | Denial> {
+    let failure: unknown = new errors.JWKSNoMatchingKey();
+    for (const key of this.#options.keys.current) {
+      try {
+        return await this.#verifyWith(key, token);
+      } catch (error) {
+        if (!isCausedByKey(error)) return denialOf(error, this.#options);
+        if (!(error instanceof errors.JWKSNoMatchingKey)) failure = error;
+      }
+    }
+    return denial('invalid', `${UNKNOWN_KEY} (${excerptOf(reasonOf(failure))})`);
+  }
+
   async #verifyWith(key: SigningKey, token: string): Promise<Proof | Denial> {
     const { issuer, audience, clock } = this.#options;
-    try {
-      const { payload } = await jwtVerify(token, key.select, {
-        ...{ issuer, audience, algorithms: ALGORITHMS, requiredClaims: ['exp', 'sub'] },
-        clockTolerance: CLOCK_TOLERANCE_SECONDS,
-        currentDate: new Date(clock.wallNow()),
-      });
-      return this.#proofOf(payload, key);
-    } catch (error) {
-      return denialOf(error, this.#options);
-    }
+    const { payload } = await jwtVerify(token, key.select, {
+      ...{ issuer, audience, algorithms: ALGORITHMS, requiredClaims: ['exp', 'sub'] },
+      clockTolerance: CLOCK_TOLERANCE_SECONDS,
+      currentDate: new Date(clock.wallNow()),
+    });
+    return this.#proofOf(payload, key);
   }
 
   #proofOf(payload: JWTPayload, { thumbprint }: SigningKey): Proof | Denial {
@@ -133,10 +137,18 @@ export class ServiceAccounts implements ServiceAccountVerifier {
   }
 }
 
+/** An error that is not jose's comes from a key that Web Crypto cannot use. */
+function isCausedByKey(error: unknown): boolean {
+  return (
+    !(error instanceof errors.JOSEError) ||
+    error instanceof errors.JWKSNoMatchingKey ||
+    error instanceof errors.JWSSignatureVerificationFailed
+  );
+}
+
 /** jose checks the claims after the signature, so only a real token learns the expected values. */
 function denialOf(error: unknown, { issuer, audience }: ServiceAccountsOptions): Denial {
-  if (error instanceof errors.JWKSNoMatchingKey) return UNKNOWN_KEY;
-  if (error instanceof errors.JWSSignatureVerificationFailed) return UNKNOWN_KEY;
+  const reason = excerptOf(reasonOf(error));
   if (error instanceof errors.JWTExpired) {
     return expired({ method: METHOD, expiresAt: expiryOf(error.payload) });
   }
@@ -146,14 +158,13 @@ function denialOf(error: unknown, { issuer, audience }: ServiceAccountsOptions):
   if (error instanceof errors.JWTClaimValidationFailed) {
     if (error.claim === 'iss') return invalid(`its issuer is not ${issuer}`);
     if (error.claim === 'nbf') return invalid('it is not valid yet: check the clocks');
-    if (error.claim !== 'aud') return invalid(`its claim ${error.claim} is missing or invalid`);
+    if (error.claim !== 'aud')
+      return invalid(`its claim ${error.claim} is missing or invalid (${reason})`);
     return invalid(`it is for another audience: request one for the audience ${audience}`);
   }
-  // Any other error comes from a key that Web Crypto cannot use.
-  if (!(error instanceof errors.JOSEError)) return UNKNOWN_KEY;
   return denial(
     'invalid',
-    'The token is neither an API token nor a JWT: check that it is complete',
+    `The token is neither an API token nor a JWT: check that it is complete (${reason})`,
   );
 }
 

@@ -4,6 +4,7 @@
 import { AssertionError } from '../../kernel/assert.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { CorruptionError } from '../../kernel/corruption.ts';
+import { reasonOf } from '../../kernel/error-text.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 
@@ -12,7 +13,7 @@ export function openFailure(directory: string, cause: unknown): MatrixError {
   if (cause instanceof MatrixError) return cause;
   const root = rootOf(cause);
   if (isLocked(cause)) {
-    const text = `Cannot open storage in ${directory} because another process is using it: stop that process or give this node its own directory`;
+    const text = `Cannot open storage in ${directory} because another process is using it: stop that process or give this node its own directory (${textOf(root)})`;
     return new MatrixError('UNAVAILABLE', text, { cause });
   }
   if (
@@ -23,7 +24,7 @@ export function openFailure(directory: string, cause: unknown): MatrixError {
     return corruptStorage(directory, root);
   }
   if (isDiskFull(root)) {
-    const text = `Cannot open storage in ${directory} because its disk is full: free space or enlarge the volume`;
+    const text = `Cannot open storage in ${directory} because its disk is full: free space or enlarge the volume (${textOf(root)})`;
     return new MatrixError('DISK_FULL', text, { cause });
   }
   const text = `Cannot open storage in ${directory} (${textOf(root)}): check that it is a directory that this user can write to`;
@@ -47,7 +48,7 @@ function corruptStorage(directory: string, cause: unknown): MatrixError {
 /** The error for a failed read. An AssertionError or a MatrixError is returned unchanged. */
 export function readFailure(name: string, cause: unknown): Error {
   if (cause instanceof AssertionError || cause instanceof MatrixError) return cause;
-  return new MatrixError('INTERNAL', `Cannot read from storage ${name}: ${textOf(cause)}`, {
+  return new MatrixError('INTERNAL', `Cannot read from storage ${name}: ${reasonOf(cause)}`, {
     cause,
   });
 }
@@ -56,7 +57,7 @@ export function readFailure(name: string, cause: unknown): Error {
 export function writeFailure(name: string, cause: unknown): MatrixError {
   if (cause instanceof MatrixError) return cause;
   const code = isDiskFull(cause) ? 'DISK_FULL' : 'INTERNAL';
-  const text = `Cannot write to storage ${name}, so the node must stop: ${textOf(cause)}`;
+  const text = `Cannot write to storage ${name}, so the node must stop: ${reasonOf(cause)}`;
   return new MatrixError(code, text, { cause, outcome: 'unknown' });
 }
 

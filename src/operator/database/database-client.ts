@@ -2,6 +2,7 @@
 // response is enough. The client uses pod IPs, because a Service hides which node responded and its
 // DNS name may not resolve yet.
 
+import { excerptOf, reasonOf } from '../../kernel/error-text.ts';
 import { isObject, type JsonObject, objectsIn } from '../../kernel/json-reader.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
 import { CLIENT_PORT } from '../cluster/names.ts';
@@ -46,6 +47,12 @@ interface MemberKey {
 /** Why there is no view: no node responds, or the nodes that respond find no Prophet leader. */
 export type NoView = 'unreachable' | 'leaderless';
 
+export interface Contact {
+  readonly database: DatabaseView | NoView;
+  /** Why the first request failed, such as a rejected certificate. '' if there is a view. */
+  readonly contactProblem: string;
+}
+
 /** Longer than an election, but short enough to keep the status current. */
 const TIMEOUT_MS = 3_000;
 
@@ -70,8 +77,9 @@ export class DatabaseClient {
   }
 
   /** Another cluster may respond at a pod IP that was reused, so the cluster id must match. */
-  async view(nodes: readonly NodeEndpoint[], clusterId: string): Promise<DatabaseView | NoView> {
+  async view(nodes: readonly NodeEndpoint[], clusterId: string): Promise<Contact> {
     let cause: NoView = 'unreachable';
+    let contactProblem = '';
     for (const node of nodes.slice(0, NODES_TRIED_MAX)) {
       try {
         const [cluster, { stores }] = await Promise.all([
@@ -81,13 +89,15 @@ export class DatabaseClient {
           })),
         ]);
         const view = { ...readDatabase(cluster, stores), source: node };
-        if (view.clusterId === clusterId) return view;
+        if (view.clusterId === clusterId) return { database: view, contactProblem: '' };
       } catch (error) {
         // This node is starting, stopping or partitioned, so try the next one.
         if (error instanceof NodeError) cause = 'leaderless';
+        // A local port would differ each time, and every change of the status causes a reconcile.
+        contactProblem ||= excerptOf(reasonOf(error).replace(/ - Local \(.*?\)/, ''));
       }
     }
-    return cause;
+    return { database: cause, contactProblem };
   }
 
   /** Undefined if the node does not respond, or does not accept the operator's certificate yet. */
@@ -153,12 +163,21 @@ export class DatabaseClient {
       tls,
       timeoutMs: TIMEOUT_MS,
     });
-    const body: unknown = text === '' ? {} : JSON.parse(text);
+    const body: unknown = parseBody({ status, text });
     if (status >= 400 && status < 500 && status !== 408 && status !== 429) {
       throw new RejectedError(errorTextIn(body) || `The node responded with HTTP ${status}`);
     }
     if (status >= 300 || !isObject(body))
       throw new NodeError(errorTextIn(body) || `${host} responded with HTTP ${status}`);
     return body;
+  }
+}
+
+/** A body that is not JSON comes from something else than a node, such as a service mesh. */
+function parseBody({ status, text }: Awaited<ReturnType<Fetch>>): unknown {
+  try {
+    return text === '' ? {} : JSON.parse(text);
+  } catch {
+    throw new Error(`HTTP ${status} without a JSON body: ${excerptOf(text)}`);
   }
 }

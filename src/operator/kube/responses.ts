@@ -1,5 +1,6 @@
 // Validates and parses the API server's responses: objects and errors.
 
+import { reasonOf } from '../../kernel/error-text.ts';
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import { type Kind, KubeError, type ReadOptions } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';
@@ -32,7 +33,8 @@ export function parseResponse(text: string): JsonObject {
     const value: unknown = JSON.parse(text);
     if (isObject(value)) return value;
   } catch (error) {
-    throw new KubeError("The API server's response is not valid JSON", { status: 0, cause: error });
+    const message = `The API server's response is not valid JSON: ${reasonOf(error)}`;
+    throw new KubeError(message, { status: 0, cause: error });
   }
   throw new KubeError("The API server's response is not a JSON object", { status: 0 });
 }
@@ -61,8 +63,7 @@ export function responseError(
 /** Wraps a transport error. A KubeError is more specific and is returned unchanged. */
 export function transportError(what: string, error: unknown): KubeError {
   if (error instanceof KubeError) return error;
-  const text = error instanceof Error ? error.message : String(error);
-  return new KubeError(`${what} failed: ${text}`, { status: 0, cause: error });
+  return new KubeError(`${what} failed: ${reasonOf(error)}`, { status: 0, cause: error });
 }
 
 /** A watch responds with 200 and reports later errors as a Status object in its stream. */

@@ -42,6 +42,8 @@ export interface World {
   /** The results of recent applies, as `admissionOf` identifies them. */
   readonly admissions: ReadonlySet<string>;
   readonly database: DatabaseView | NoView;
+  /** Why the first request to a node failed, or '' if there is a view. */
+  readonly contactProblem: string;
   /** Undefined if the nodes did not report it, or are too old to restore. */
   readonly restore: RestoreView | undefined;
   /** Undefined unless the cluster has TLS, or is still giving it up. */

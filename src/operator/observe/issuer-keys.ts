@@ -2,7 +2,7 @@
 // issuer is outside the cluster, so requests carry no credentials and use the public authorities.
 
 import type { Clock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { excerptOf, reasonOf } from '../../kernel/error-text.ts';
 import { type JsonObject, objectsIn, parseObject, stringIn } from '../../kernel/json-reader.ts';
 
 /** Short, because tokens fail from a rotation of the key until the nodes have the new one. */
@@ -10,11 +10,12 @@ const AGE_MS_MAX = 60_000;
 const TIMEOUT_MS = 5_000;
 /** Far more than a set of 64 keys needs, and well within the limit of a ConfigMap. */
 const RESPONSE_BYTES_MAX = 256 * 1024;
-const QUOTED_LENGTH_MAX = 200;
 
 export class IssuerKeys {
   readonly #clock: Clock;
-  #last: { readonly issuer: string; readonly at: number; readonly keys: Promise<string> } | undefined;
+  #last:
+    | { readonly issuer: string; readonly at: number; readonly keys: Promise<string> }
+    | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -48,7 +49,7 @@ export class IssuerKeys {
       const response = await fetch(url, { redirect: 'error', signal: abort.signal });
       const text = await readBody(response);
       if (response.ok) return parseObject(text);
-      throw new Error(`status ${response.status}: ${text.trim().slice(0, QUOTED_LENGTH_MAX)}`);
+      throw new Error(`status ${response.status}: ${excerptOf(text)}`);
     } catch (cause) {
       throw new Error(`GET ${url} failed: ${reasonOf(cause)}`, { cause });
     } finally {
@@ -66,11 +67,4 @@ async function readBody({ body }: Response): Promise<string> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();
-}
-
-/** The message of fetch is only "fetch failed", and a host with several addresses adds none. */
-function reasonOf(error: unknown): string {
-  if (error instanceof AggregateError) return reasonOf(error.errors[0]);
-  if (error instanceof Error && error.cause instanceof Error) return reasonOf(error.cause);
-  return MatrixError.from(error).text;
 }

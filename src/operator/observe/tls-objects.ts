@@ -20,6 +20,8 @@ export interface TlsObjects {
   /** The foreign Secrets. `withConflicts` finds the other kinds. */
   readonly conflicts: readonly { readonly name: string; readonly message: string }[];
   readonly hasCertManager: boolean;
+  /** The API server's reason for denying access to Certificates, or '' if it has not. */
+  readonly certificatesDenial: string;
   readonly hasPodMonitors: boolean;
 }
 
@@ -39,16 +41,19 @@ export async function readTlsObjects(
   };
   const readOptional: (
     ...input: Parameters<typeof read>
-  ) => Promise<readonly KubeObject[] | undefined> = async (kind, names) =>
-    (await discovery.serves(kind)) ? read(kind, names).catch(ignoreForbidden) : undefined;
+  ) => Promise<readonly KubeObject[] | KubeError | undefined> = async (kind, names) =>
+    (await discovery.serves(kind)) ? read(kind, names).catch(keepForbidden) : undefined;
   const published = HOLDERS.map((holder) => secretName(cluster, holder));
-  const [maps, secrets, policies, monitors, certificates] = await Promise.all([
+  const [maps, secrets, policies, ...optional] = await Promise.all([
     read(KINDS.configMap, [trustName(cluster)]),
     read(KINDS.secret, [secretName(cluster, 'ca'), ...published]),
     read(KINDS.networkPolicy, [nodesObjectName(cluster)]),
     readOptional(KINDS.podMonitor, [nodesObjectName(cluster)]),
     readOptional(KINDS.certificate, published),
   ]).catch(explainForbidden);
+  const [monitors, certificates] = optional.map((one) =>
+    one instanceof KubeError ? undefined : one,
+  );
   const issuedNames = HOLDERS.map((holder) => issuedSecretName(cluster, holder));
   const issued = await read(KINDS.secret, certificates === undefined ? [] : issuedNames);
   const isOwn = (object: KubeObject): boolean =>
@@ -67,12 +72,14 @@ export async function readTlsObjects(
         message: describeConflict(secret, cluster),
       })),
     hasCertManager: certificates !== undefined,
+    certificatesDenial: optional[1] instanceof KubeError ? optional[1].message : '',
     hasPodMonitors: monitors !== undefined,
   };
 }
 
-function ignoreForbidden(error: unknown): undefined {
+function keepForbidden(error: unknown): KubeError {
   if (!isForbidden(error)) throw error;
+  return error;
 }
 
 function explainForbidden(error: unknown): never {

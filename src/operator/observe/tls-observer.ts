@@ -149,7 +149,8 @@ function issuedLeafOf(
 ): Leaf | string {
   const { cluster, found } = all;
   if (!found.hasCertManager) {
-    return 'spec.tls.issuerRef needs cert-manager, and an operator that may manage its Certificates';
+    const denial = found.certificatesDenial && ` (${found.certificatesDenial})`;
+    return `spec.tls.issuerRef needs cert-manager, and an operator that may manage its Certificates${denial}`;
   }
   const name = issuedSecretName(cluster, holder);
   const leaf = leafNamed(all, { holder, name });

@@ -135,7 +135,8 @@ function describeAvailable(world: World, problems: readonly Problem[]): Finding 
     return no('NoPodsReady', 'no data pod is ready, so the Service has no endpoints');
   }
   if (world.database === 'unreachable') {
-    return unknown({ reason: 'ProphetUnreachable', message: 'no node responds to the operator' });
+    const message = `no node responds to the operator${describeContact(world)}`;
+    return unknown({ reason: 'ProphetUnreachable', message });
   }
   if ((databaseOf(world)?.shardsWithoutLeader ?? 0) > 0) {
     const message = "Prophet's new leader has not received heartbeats from all stores yet";
@@ -147,10 +148,14 @@ function describeAvailable(world: World, problems: readonly Problem[]): Finding 
   return yes(reason, 'every shard has a leader');
 }
 
+function describeContact({ contactProblem }: World): string {
+  return contactProblem && ` (${contactProblem})`;
+}
+
 /** What a new cluster is waiting for, or '' once it serves. */
 function describeBootstrap(world: World): string {
   const { database, spec } = world;
-  if (database === 'unreachable') return 'no node has responded yet';
+  if (database === 'unreachable') return `no node has responded yet${describeContact(world)}`;
   if (database === 'leaderless') {
     return isFounded(world)
       ? 'Prophet has no leader yet: if most of its volumes are lost, see docs/operate/recovery.md'

@@ -55,8 +55,7 @@ export async function writeStatus(
     // With `crds.install=false` the CRD may be older than the operator, which must keep working.
     if (!(error instanceof KubeError) || !error.message.includes('not declared')) throw error;
     await write(withoutNewFields(status));
-    const message =
-      'Upgrade the CRD: the operator cannot replace Prophet members without its new fields';
+    const message = `Upgrade the CRD: the operator cannot replace Prophet members without its new fields (${error.message})`;
     events.record({ about: cluster, type: 'Warning', reason: 'OutdatedCRD', message });
   }
   for (const type of ['Ready', 'TLSReady']) {

@@ -239,6 +239,7 @@ export function worldOf(facts: WorldFacts = {}): World {
     database: facts.database ?? databaseWith(),
     imageRepository: 'matrixkv/matrixkv',
     restore: undefined,
+    contactProblem: '',
     obstacle: '',
     now: facts.now ?? NOW,
   };

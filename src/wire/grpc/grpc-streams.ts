@@ -15,6 +15,7 @@ import type {
   sendUnaryData,
 } from '@grpc/grpc-js';
 import { Client, credentials, status } from '@grpc/grpc-js';
+import { reasonOf } from '../../kernel/error-text.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { parseHostPort } from '../../kernel/quantity.ts';
 import { ERROR_TRAILER } from '../protobuf/status.ts';
@@ -69,7 +70,7 @@ export function dialDuplex<Sent, Received>(
   events: LinkEvents<Received>,
 ): Link<Sent> {
   const client = openClient(target);
-  if (client === undefined) return nowhere(target.address, events);
+  if (client instanceof MatrixError) return failedLink(client, events);
   const { path, requestSerialize, responseDeserialize } = target.method;
   const call: ClientDuplexStream<Sent, Received> = client.makeBidiStreamRequest(
     path,
@@ -101,7 +102,7 @@ export function dialUpload<Sent, Received>(
   events: LinkEvents<Received>,
 ): Link<Sent> {
   const client = openClient(target);
-  if (client === undefined) return nowhere(target.address, events);
+  if (client instanceof MatrixError) return failedLink(client, events);
   const { path, requestSerialize, responseDeserialize } = target.method;
   const call: ClientWritableStream<Sent> = client.makeClientStreamRequest(
     path,
@@ -195,10 +196,10 @@ export function acceptUpload<Received, Sent>(
 }
 
 /**
- * Returns undefined for an invalid address. Peers report their own addresses, so any text is
+ * Returns an error for an invalid address. Peers report their own addresses, so any text is
  * possible.
  */
-function openClient<Sent, Received>(target: DialTarget<Sent, Received>): Client | undefined {
+function openClient<Sent, Received>(target: DialTarget<Sent, Received>): Client | MatrixError {
   const { address, secureContext, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = target;
   const options = { ...DIAL_OPTIONS, 'grpc.keepalive_timeout_ms': keepaliveTimeoutMs };
   try {
@@ -206,8 +207,10 @@ function openClient<Sent, Received>(target: DialTarget<Sent, Received>): Client 
       return new Client(address, credentials.createInsecure(), options);
     }
     return openSecureClient(address, { secureContext, options });
-  } catch {
-    return undefined; // grpc-js cannot parse the address, and has no error code for that.
+  } catch (cause) {
+    // grpc-js has no error code for an address that it cannot parse.
+    const text = `${JSON.stringify(address)} is not a valid address (${reasonOf(cause)})`;
+    return new MatrixError('UNAVAILABLE', text, { cause });
   }
 }
 
@@ -263,12 +266,6 @@ function dialled<Sent>(
       },
     },
   };
-}
-
-/** A link that reports an invalid address and closes. */
-function nowhere<Sent>(address: string, events: Pick<LinkEvents<never>, 'onClose'>): Link<Sent> {
-  const text = `${JSON.stringify(address)} is not a valid address`;
-  return failedLink(new MatrixError('UNAVAILABLE', text), events);
 }
 
 function lost(): MatrixError {

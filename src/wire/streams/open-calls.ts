@@ -136,7 +136,7 @@ export class OpenCalls<Response> {
   }
 
   #lost(cause: MatrixError): MatrixError {
-    const text = `Connection to ${this.#address} was lost before the response arrived`;
+    const text = `Connection to ${this.#address} was lost before the response arrived (${cause.text})`;
     return new MatrixError('UNAVAILABLE', text, { outcome: 'unknown', cause });
   }
 

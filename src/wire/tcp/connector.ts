@@ -2,6 +2,7 @@
 
 import { connect, isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectSecurely, type TLSSocket } from 'node:tls';
+import { reasonOf } from '../../kernel/error-text.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { HostPort } from '../../kernel/quantity.ts';
 
@@ -15,7 +16,8 @@ export const connectPlain: Connector = (place, signal) =>
 export class NotTlsError extends MatrixError {
   constructor() {
     const text =
-      'the address does not accept TLS: start that node with --tls, or connect without TLS';
+      'the address does not accept TLS: start that node with --tls, or connect without TLS ' +
+      '(wrong version number)';
     super('UNAVAILABLE', text);
   }
 }
@@ -66,7 +68,6 @@ function whenOpen(
 function toDialError(error: (Error & { readonly code?: string }) | undefined): MatrixError {
   if (error?.code === 'ERR_SSL_WRONG_VERSION_NUMBER') return new NotTlsError();
   if (error?.code === 'ECONNREFUSED') return new MatrixError('UNAVAILABLE', 'connection refused');
-  // If a name resolves to several addresses, the error has only a code.
-  const text = error?.message || error?.code || 'Connection was lost';
+  const text = error === undefined ? 'Connection was lost' : reasonOf(error);
   return new MatrixError('UNAVAILABLE', text, { cause: error });
 }

@@ -34,5 +34,5 @@ export function verifyingConnector(secureContext: SecureContext, clock: Clock): 
 
 function authorityProblem(socket: TLSSocket): string {
   const issuer = JSON.stringify(socket.getPeerX509Certificate()?.issuer);
-  return `Certificate is signed by ${issuer}, which is not a trusted authority: pass the cluster's ca.crt with --tls-dir, or with the tls.ca option of the client library`;
+  return `Certificate is signed by ${issuer}, which is not a trusted authority: pass the cluster's ca.crt with --tls-dir, or with the tls.ca option of the client library (${socket.authorizationError})`;
 }

@@ -6,6 +6,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { reasonOf } from '../../../kernel/error-text.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Headers, Route, RouteResponse } from './route.ts';
 import { emptyResponse, headerOf, rawResponse, textResponse } from './route.ts';
@@ -66,7 +67,9 @@ export function consoleRoutes(directory: URL = BUILD_DIRECTORY): Route[] {
   const serve = async (name: string, headers: Headers): Promise<RouteResponse> => {
     files ??= loadFiles(directory).catch((cause: unknown) => {
       files = undefined;
-      const text = 'This build does not include the web console: run `npm ci` to build it';
+      // The path follows the comma, and callers without credentials must not learn it.
+      const [reason] = reasonOf(cause).split(',');
+      const text = `This build does not include the web console: run \`npm ci\` to build it (${reason})`;
       throw new MatrixError('UNSUPPORTED', text, { cause });
     });
     const file = (await files).get(name);

@@ -1,0 +1,32 @@
+// Extracts what another system has reported, for a message that adds our own advice to it.
+
+import { MatrixError } from './errors.ts';
+
+const CAUSES_MAX = 4;
+const QUOTED_LENGTH_MAX = 200;
+
+/**
+ * The error's message, followed by those of its causes. Libraries often wrap the actual reason:
+ * fetch reports only "fetch failed", and a host with several addresses reports nothing.
+ */
+export function reasonOf(error: unknown): string {
+  let text = ownText(error);
+  let cause = error instanceof Error ? error.cause : undefined;
+  for (let depth = 0; cause instanceof Error && depth < CAUSES_MAX; depth++) {
+    const inner = ownText(cause);
+    if (!text.includes(inner)) text = `${text}: ${inner}`;
+    cause = cause.cause;
+  }
+  return text;
+}
+
+/** The start of a foreign response, such as a proxy's error page, as one printable line. */
+export function excerptOf(text: string): string {
+  const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
+  return line.length > QUOTED_LENGTH_MAX ? `${line.slice(0, QUOTED_LENGTH_MAX)}...` : line;
+}
+
+function ownText(error: unknown): string {
+  const isSilent = error instanceof AggregateError && error.message === '';
+  return isSilent ? error.errors.map(ownText).join('; ') : MatrixError.from(error).text.trim();
+}
