@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
-import { homedir } from 'node:os';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import type { AddressInfo } from 'node:net';
+import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
+import { connect, createServer } from 'node:tls';
+import { TestAuthority } from '../../tls/testing/test-authority.ts';
 import { parseLocation } from './location.ts';
 import { readS3Environment } from './s3-environment.ts';
 
@@ -76,6 +81,20 @@ test('readS3Environment() trims values, and prefers the most specific endpoint',
   assert.equal((await readS3Environment(environment, 'https://flag')).endpoint, 'https://flag');
   assert.equal((await readS3Environment({}, undefined)).region, undefined);
   assert.equal((await readS3Environment({ AWS_DEFAULT_REGION: 'eu' }, undefined)).region, 'eu');
+});
+
+test('AWS_CA_BUNDLE may hold an intermediate authority', async (t) => {
+  const parent = await TestAuthority.inHierarchy('root');
+  const authority = await TestAuthority.inHierarchy('storage', { parent });
+  const directory = await mkdtemp(join(tmpdir(), 'matrixkv-bundle-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const bundle = join(directory, 'ca.crt');
+  await writeFile(bundle, authority.cert);
+  const { ca } = await readS3Environment({ AWS_CA_BUNDLE: bundle }, undefined);
+  await using server = createServer(await authority.issue('s3://test'), (socket) => socket.end());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(connect({ host: '127.0.0.1', port, ca }).resume(), 'end');
 });
 
 test('readS3Environment() rejects unusable settings', async () => {

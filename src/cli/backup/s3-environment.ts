@@ -5,6 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { S3Credentials, S3Settings } from '../../backup/stores/s3-settings.ts';
+import { trustOptions } from '../../tls/trust-anchors.ts';
 import { CliError } from '../exit-codes.ts';
 import { textOf } from '../file-text.ts';
 import type { Environment } from '../output/terminal.ts';
@@ -60,7 +61,7 @@ async function readBundle(path: string): Promise<string> {
     const pem = textOf(await readFile(path));
     // TLS silently ignores a file without certificates.
     new X509Certificate(pem);
-    return pem;
+    return trustOptions(pem).ca;
   } catch (error) {
     const reason = CliError.from(error).message;
     throw new CliError('usage', `Cannot read a PEM certificate from AWS_CA_BUNDLE: ${reason}`);
