@@ -54,6 +54,12 @@ const restart: Event = ({ cluster }) => cluster.restart('n1');
 const crash: Event = (rig) => rig.crash('n1');
 const crashLeader: Event = async (rig) => rig.crash((await rig.cluster.leader()).name);
 
+const backUp: Event = ({ call }) =>
+  call(async ({ snapshots }, context) => {
+    const { id } = await snapshots.create({ isPerShard: false, pauseMaxMs: 1000 }, context);
+    await snapshots.release(id, context);
+  });
+
 interface Case {
   readonly event: Event;
   readonly nodes?: number;
@@ -84,6 +90,7 @@ const CASES: Readonly<Record<string, Case>> = {
     ttlMs: 12_000,
     lateMsMax: 300,
   },
+  'a backup starts': { event: backUp, everyMs: 500, ttlMs: 4000, lateMsMax: 300 },
   'the leadership moves': { event: transfer, everyMs: 1000, ttlMs: 5000, lateMsMax: 700 },
   'the leader crashes': { event: crashLeader, everyMs: 2000, ttlMs: 9000, lateMsMax: 6000 },
   'the nodes restart in turn': {
