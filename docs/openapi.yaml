@@ -455,6 +455,7 @@ paths:
       operationId: revokeLease
       x-permission: write
       summary: Ends a lease and deletes its keys
+      description: The caller needs `write` on the lease's name and on all its keys.
       responses:
         '204': { description: 'The keys are deleted, or the lease had already ended.' }
         '401': { $ref: '#/components/responses/Unauthenticated' }

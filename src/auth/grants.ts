@@ -40,6 +40,10 @@ export class Grants {
     return this.#ranges[access].at(key) !== undefined;
   }
 
+  prefixes(access: KeyAccess): readonly Uint8Array[] {
+    return this.#ranges[access].overlapping({ start: EMPTY, end: EMPTY }).map(({ start }) => start);
+  }
+
   /** True if the range lies within one granted prefix, or holds no key. */
   coversRange(range: KeyRange, access: KeyAccess = 'read'): boolean {
     const granted = this.#ranges[access].at(range.start);

@@ -13,7 +13,7 @@ interface GrantOptions extends GlobalOptions {
 
 const HELP = `
 A lease ends when it is revoked, or is not renewed within its TTL. Its keys are deleted then.
-All three commands need the permission to write the lease's name.
+All three commands need the permission to write the lease's name, and revoke also its keys.
 
 Examples:
   lease=$(mkv lease grant services/api --ttl 30s)

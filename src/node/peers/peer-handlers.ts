@@ -267,7 +267,9 @@ async function transact(
   deadline: number,
 ): Promise<ShardResponseInit> {
   const store = requireStore(options);
-  const command = checkedCommand(request.command);
+  const decoded = checkedCommand(request.command);
+  const { writablePrefixes } = request;
+  const command = decoded.type === 'revoke' ? { ...decoded, writablePrefixes } : decoded;
   options.priority?.observe(request.time);
   const result = encodeResult(
     await store.transact({ shardId: request.shardId, command }, deadline),

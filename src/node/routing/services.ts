@@ -5,6 +5,7 @@
 import type { Credential } from '../../auth/credential.ts';
 import type { ReadBudget } from '../../kernel/budget.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
+import type { MatrixError } from '../../kernel/errors.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -47,8 +48,17 @@ export interface CallContext {
    * Any other call waits while the node has capacity for that (`stalled-calls.ts`).
    */
   readonly whenStalled?: 'wait' | 'fail';
+  /** Limits a revocation to leases whose keys the caller may write. Absent if it may write all. */
+  readonly writable?: WritableKeys;
   /** Called if the request was forwarded. A client that goes to that node next time saves a hop. */
   readonly onForwarded?: (place: Place) => void;
+}
+
+export interface WritableKeys {
+  /** Never empty. */
+  readonly prefixes: readonly Uint8Array[];
+  /** Logs and returns the denial. */
+  deny(): MatrixError;
 }
 
 export interface KvService {
@@ -87,6 +97,8 @@ export interface PlaceService {
 export interface GrantRequest {
   readonly name: Uint8Array;
   readonly ttlMs: number;
+  /** Makes the id unguessable. */
+  readonly hasSecret?: boolean;
 }
 
 export interface Lease {

@@ -7,7 +7,7 @@ import type { Caller } from '../../auth/caller.ts';
 import type { Credential } from '../../auth/credential.ts';
 import type { KeyAccess } from '../../auth/grants.ts';
 import { describeKey, describeKeyRange, leaseOf } from '../../kernel/batches.ts';
-import { equalBytes, intersectRanges, type KeyRange, keyAfter } from '../../kernel/bytes.ts';
+import { EMPTY, equalBytes, intersectRanges, type KeyRange, keyAfter } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
@@ -17,7 +17,7 @@ import type {
   ScanResult,
   WriteResult,
 } from '../../kernel/kv-types.ts';
-import type { LeaseId } from '../../kernel/lease-id.ts';
+import { type LeaseId, withoutSecret } from '../../kernel/lease-id.ts';
 import { promised } from '../../kernel/promised.ts';
 import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import { checkSessionTime, withoutRandomPart } from '../../kernel/write-session.ts';
@@ -93,7 +93,7 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
     }),
     grant: guarded<GrantRequest, Lease>('grant', {
       check: checkLease,
-      run: (grant, context) => kv.grant(grant, context),
+      run: (grant, context) => kv.grant({ ...grant, hasSecret: true }, context),
     }),
     renew: guarded<LeaseId, Lease>('renew', {
       check: checkLease,
@@ -101,7 +101,7 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
     }),
     revoke: guarded<LeaseId, void>('revoke', {
       check: checkLease,
-      run: (id, context) => kv.revoke(id, context),
+      run: (id, context) => kv.revoke(id, withWritableKeys(id, context)),
     }),
     watch: guarded<WatchRequest, WatchResult>('watch', {
       check: checkRange,
@@ -169,8 +169,17 @@ function checkPut(call: Call, put: PutRequest): void {
 
 function checkLease({ action, credential, caller }: Call, { name }: Pick<LeaseId, 'name'>): void {
   if (caller.grants.coversKey('write', name)) return;
-  const lack = `may not use the leases named ${describeKey(name)}`;
+  const lack = `may not use the leases named ${describeKey(withoutSecret(name))}`;
   throw credential.forbid(action, { lack, flags: '--write PREFIX' });
+}
+
+/** Only the lease's leader knows its keys. The denial names none, because they are not the caller's. */
+function withWritableKeys({ name }: LeaseId, context: CallContext): CallContext {
+  const { action, credential, caller } = authenticate('revoke', context);
+  if (caller.grants.coversKey('write', EMPTY)) return context;
+  const lack = `may not write every key of the lease named ${describeKey(withoutSecret(name))}`;
+  const deny = (): MatrixError => credential.forbid(action, { lack, flags: '--write PREFIX' });
+  return { ...context, writable: { prefixes: caller.grants.prefixes('write'), deny } };
 }
 
 function checkWrite(call: Call, { key }: { readonly key: Uint8Array }): void {

@@ -81,6 +81,10 @@ export class Proposals {
     return this.#queuedBytes;
   }
 
+  get queuedCommands(): readonly Uint8Array[] {
+    return this.#queue.map(({ bytes }) => bytes);
+  }
+
   /** True if the next turn has something to propose. */
   get areQueued(): boolean {
     return this.#queue.length > 0 && this.#options.isPaused?.() !== true;

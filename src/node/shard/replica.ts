@@ -546,6 +546,12 @@ export class Replica {
     return this.#raft.unapplied().length > 0;
   }
 
+  /** The data of the unapplied entries and of the queue. It all precedes the next proposal. */
+  unappliedData(): readonly Uint8Array[] {
+    const entries = this.#raft.unapplied().filter(({ kind }) => kind === 'normal');
+    return [...entries.map(({ data }) => data), ...this.#proposals.queuedCommands];
+  }
+
   /** When this replica last became leader, or was created. Follower downtime counts from here. */
   get leaderSince(): number {
     // A vote response makes it leader immediately, but only its next turn records the time.

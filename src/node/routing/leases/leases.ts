@@ -7,8 +7,8 @@ import { inPart, MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
 import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../kernel/kv-limits.ts';
 import type { ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
-import type { LeaseId } from '../../../kernel/lease-id.ts';
-import type { Binding } from '../../shard/kv/expiry-commands.ts';
+import { type LeaseId, withSecret } from '../../../kernel/lease-id.ts';
+import { type Binding, PENDING_VERSION } from '../../shard/kv/expiry-commands.ts';
 import type { CommandResult } from '../../shard/kv/results.ts';
 import type { LeaseSweeper } from '../../store/local-store.ts';
 import type { CallContext, DeleteRequest, GrantRequest, Lease } from '../services.ts';
@@ -16,7 +16,8 @@ import { leaseNotFound, unexpected } from '../transactions/transact-call.ts';
 import { groupByShard, type TransactionContext } from '../transactions/transaction-context.ts';
 import { visitAll } from '../visit-all.ts';
 
-export interface LeasesOptions extends Pick<TransactionContext, 'clock' | 'send' | 'known'> {
+export interface LeasesOptions
+  extends Pick<TransactionContext, 'clock' | 'random' | 'send' | 'known'> {
   /** Both wait for a lock on the key, whose transaction may be the one that bound it. */
   delete(request: DeleteRequest, call: CallContext): Promise<unknown>;
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
@@ -38,7 +39,9 @@ export class Leases implements LeaseSweeper {
     this.#options = options;
   }
 
-  async grant({ name, ttlMs }: GrantRequest, call: CallContext): Promise<Lease> {
+  async grant(request: GrantRequest, call: CallContext): Promise<Lease> {
+    const { ttlMs, hasSecret } = request;
+    const name = hasSecret === true ? withSecret(request.name, this.#options.random) : request.name;
     return leaseOf(name, await this.#options.send({ type: 'grant', key: name, ttlMs }, call).run());
   }
 
@@ -47,7 +50,7 @@ export class Leases implements LeaseSweeper {
   }
 
   async revoke(lease: LeaseId, call: CallContext): Promise<void> {
-    const result = await this.#options.send({ type: 'revoke', lease }, call).run();
+    const result = await this.#end(lease, call);
     // A lease is dropped only after its keys.
     if (result.type === 'lease-not-found') return;
     if (result.type !== 'lease-ended') throw unexpected(result);
@@ -98,11 +101,9 @@ export class Leases implements LeaseSweeper {
     const stale: Binding[] = [];
     let failure: MatrixError | undefined;
     await visitAll(bindings, async (binding) => {
-      const { key, version } = binding;
-      const scan = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
       try {
-        const { items } = await this.#options.scan(scan, { ...ownCall(call), whenStalled: 'fail' });
-        if (items[0]?.version !== version) stale.push(binding);
+        const isStale = await this.#isStale(binding, { ...ownCall(call), whenStalled: 'fail' });
+        if (isStale) stale.push(binding);
       } catch (error) {
         if (!isStuck(error)) throw error;
         failure = error;
@@ -114,6 +115,35 @@ export class Leases implements LeaseSweeper {
       throw new MatrixError('TOO_LARGE', text);
     }
     await this.#options.send({ type: 'prune', lease, bindings: stale }, ownCall(call)).run();
+  }
+
+  /** Throws the caller's denial if the end would delete a key that the caller may not write. */
+  async #end(lease: LeaseId, call: CallContext): Promise<CommandResult> {
+    const { send } = this.#options;
+    const { writable } = call;
+    for (;;) {
+      const writablePrefixes = writable?.prefixes ?? [];
+      const attempts = send({ type: 'revoke', lease, writablePrefixes }, call);
+      const result = await attempts.run();
+      if (result.type !== 'lease-forbidden' || writable === undefined) return result;
+      // The list keeps the keys that were deleted or written again, which the end leaves alone.
+      const { bindings } = result;
+      const areStale: boolean[] = [];
+      await visitAll(bindings, async (binding) => {
+        areStale.push(await this.#isStale(binding, ownCall(call)));
+      });
+      if (areStale.includes(false)) {
+        throw attempts.mayHaveApplied ? inPart(writable.deny()) : writable.deny();
+      }
+      await send({ type: 'prune', lease, bindings }, ownCall(call)).run();
+    }
+  }
+
+  async #isStale({ key, version }: Binding, call: CallContext): Promise<boolean> {
+    if (version === PENDING_VERSION) return false;
+    const scan = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
+    const { items } = await this.#options.scan(scan, call);
+    return items[0]?.version !== version;
   }
 
   #skip(shardId: ShardId, error: MatrixError): void {

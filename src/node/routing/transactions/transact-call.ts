@@ -37,7 +37,11 @@ export function transactCall(
     runLocally: (store, { shardId, generation }, deadline) =>
       store.transact({ shardId, command: at(generation) }, deadline),
     toRequest: (address) => {
-      const value = { command: encodeShardCommand(at(address.generation)), time: priority.now() };
+      const value = {
+        command: encodeShardCommand(at(address.generation)),
+        time: priority.now(),
+        writablePrefixes: (command.type === 'revoke' && command.writablePrefixes) || [],
+      };
       return { case: 'shard', value: { ...address, operation: { case: 'transact', value } } };
     },
     read: (result) => {

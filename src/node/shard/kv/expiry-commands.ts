@@ -11,10 +11,19 @@ export interface Binding {
   readonly version: number;
 }
 
+/** Stands for the version of a put that is not applied yet. */
+export const PENDING_VERSION = 0;
+
 export type LeaseCommand = { readonly generation: number } & (
   | { readonly type: 'grant'; readonly key: Uint8Array; readonly ttlMs: number }
   /** `expire-lease` ends the lease only if its deadline has passed. `drop` deletes an ended one. */
-  | { readonly type: 'renew' | 'revoke' | 'expire-lease' | 'drop'; readonly lease: LeaseId }
+  | { readonly type: 'renew' | 'expire-lease' | 'drop'; readonly lease: LeaseId }
+  | {
+      readonly type: 'revoke';
+      readonly lease: LeaseId;
+      /** Not in the log. Unless it is empty, the leader first checks the lease's keys against it. */
+      readonly writablePrefixes?: readonly Uint8Array[];
+    }
   /** Removes bindings whose keys have been deleted or written again. */
   | { readonly type: 'prune'; readonly lease: LeaseId; readonly bindings: readonly Binding[] }
 );

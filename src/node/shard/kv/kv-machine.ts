@@ -13,6 +13,7 @@ import { equalBytes, type KeyRange, keyAfter, rangeContains, view } from '../../
 import type { Clock } from '../../../kernel/clock.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
+import type { LeaseId } from '../../../kernel/lease-id.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
 import { machineRange, machineStateKey, sessionRange } from '../../storage/keys.ts';
 import { type RecordReader, WriteBuffer } from '../../storage/write-buffer.ts';
@@ -20,6 +21,7 @@ import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../model/state-machine.ts';
 import { stateRangesOf } from '../model/state-ranges.ts';
 import { deleteKeys } from './delete-keys.ts';
+import type { Binding } from './expiry-commands.ts';
 import { type FastPut, readFastPut } from './fast-put.ts';
 import { History } from './history.ts';
 import { isHistoryCommand } from './history-commands.ts';
@@ -134,6 +136,11 @@ export class KvMachine implements StateMachine {
   /** The record under an engine key, as of the last applied entry. */
   read(key: Uint8Array, flushed: RecordReader): Uint8Array | undefined {
     return this.#records.get(key, flushed);
+  }
+
+  /** The keys of a lease as of the last applied entry. Undefined unless the lease is live. */
+  bindingsOf(lease: LeaseId, flushed: RecordReader): readonly Binding[] | undefined {
+    return this.#leases.bindingsOf(lease, flushed);
   }
 
   /** The result of an applied call, if its session is in memory. */

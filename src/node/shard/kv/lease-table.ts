@@ -74,6 +74,12 @@ export class LeaseTable {
     return this.#read(id, flushed)?.isEnded === false;
   }
 
+  /** Undefined unless the lease is live. */
+  bindingsOf(id: LeaseId, flushed: RecordReader): readonly Binding[] | undefined {
+    const state = this.#read(id, flushed);
+    return state?.isEnded === false ? state.bindings : undefined;
+  }
+
   /** If a live lease cannot take the keys, the result lists its bindings for pruning. */
   rejectionOf({ lease, keys }: LeasedKeys, flushed: RecordReader): CommandResult | undefined {
     const state = this.#read(lease, flushed);

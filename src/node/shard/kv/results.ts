@@ -59,6 +59,8 @@ export type CommandResult =
   | { readonly type: 'lease-not-found' }
   /** The bindings are final. The caller deletes their keys, and then drops the lease. */
   | { readonly type: 'lease-ended'; readonly bindings: readonly Binding[] }
+  /** The leader has not proposed a revocation, because its caller may not write these keys. */
+  | { readonly type: 'lease-forbidden'; readonly bindings: readonly Binding[] }
   /** The lease cannot take the keys of the batch. */
   | { readonly type: 'lease-full'; readonly bindings: readonly Binding[] };
 
@@ -91,6 +93,7 @@ const KINDS = [
   'lease-ended',
   'lease-full',
   'deleted',
+  'lease-forbidden',
 ] as const;
 
 /** The size of `written`, by far the most common result: a kind, two flags and a version. */
@@ -141,6 +144,7 @@ export function encodeResult(result: CommandResult): Uint8Array {
       writer.u64(result.version).u64(result.ttlMs);
       break;
     case 'lease-ended':
+    case 'lease-forbidden':
     case 'lease-full':
       writeBindings(writer, result.bindings);
       break;
@@ -181,6 +185,7 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
     case 'lease':
       return { type: kind, version: reader.u64(), ttlMs: reader.u64() };
     case 'lease-ended':
+    case 'lease-forbidden':
     case 'lease-full':
       return { type: kind, bindings: readBindings(reader) };
     default:

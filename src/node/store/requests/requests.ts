@@ -37,6 +37,7 @@ import { transactionsOf } from '../transactions/lock-waits.ts';
 import type { TurnLoop } from '../turn-loop.ts';
 import { ItemPages } from './item-pages.ts';
 import { countKeys, type KeyCount } from './key-count.ts';
+import { forbiddenBindings } from './lease-keys.ts';
 import { hasLifetime, lifetimeOf, storedItem, withLifetimes } from './lifetimes.ts';
 import { RestoreRequests } from './restore-requests.ts';
 import { pointRange, ShardAccess } from './shard-access.ts';
@@ -44,7 +45,7 @@ import { WriteRequests, type WriteRequestsOptions } from './write-requests.ts';
 
 export interface RequestsOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'recordCorrupted'>,
-    Omit<WriteRequestsOptions, 'access' | 'restores'> {
+    Omit<WriteRequestsOptions, 'access' | 'restores' | 'forbiddenBindings'> {
   readonly loop: Pick<TurnLoop, 'get'>;
   readonly splitter: Pick<Splitter, 'splitAt'>;
   readonly awaitsRestore: boolean;
@@ -71,7 +72,13 @@ export class Requests {
     this.#pages = new ItemPages(options.engine);
     this.#restores = restores;
     this.access = access;
-    this.writes = new WriteRequests({ ...options, access, restores });
+    this.writes = new WriteRequests({
+      ...options,
+      access,
+      restores,
+      forbiddenBindings: (replica, revocation) =>
+        this.checked(replica.shardId, () => forbiddenBindings(replica, revocation, options.loop)),
+    });
   }
 
   /** Reports completed writes. Must be called before any reader can see them. */

@@ -13,8 +13,9 @@ import type {
 import type { Series } from '../../../kernel/observer.ts';
 import type { BatchCommand } from '../../shard/kv/commands.ts';
 import type { DeleteKeysCommand } from '../../shard/kv/delete-keys.ts';
+import type { Binding } from '../../shard/kv/expiry-commands.ts';
 import type { MaintenanceStep } from '../../shard/kv/maintenance-commands.ts';
-import { type CommandResult, decodeResult } from '../../shard/kv/results.ts';
+import { type CommandResult, decodeResult, encodeResult } from '../../shard/kv/results.ts';
 import {
   encodeShardCommand,
   entriesOf,
@@ -32,6 +33,7 @@ import type { ShardWrite } from '../local-store.ts';
 import type { StoreContext } from '../store-context.ts';
 import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
 import { type LockWaits, transactionsOf } from '../transactions/lock-waits.ts';
+import type { Revocation } from './lease-keys.ts';
 import { closedError, type RestoreRequests } from './restore-requests.ts';
 import { type Address, pointRange, type ShardAccess, settleInTurn } from './shard-access.ts';
 import type { WriteAdmission } from './write-admission.ts';
@@ -43,6 +45,7 @@ export interface WriteRequestsOptions extends Pick<StoreContext, 'host' | 'obser
   readonly lockAdmission: LockAdmission;
   readonly access: ShardAccess;
   readonly restores: Pick<RestoreRequests, 'isClosed'>;
+  forbiddenBindings(replica: Replica, revocation: Revocation): readonly Binding[];
 }
 
 /** A command is large if at most this many fit in a message: 1 KiB or more. */
@@ -51,7 +54,7 @@ const LARGE_PER_MESSAGE = 1024;
 const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
   ...(['batch-written', 'keys-apart', 'prepared', 'prepared-before', 'committed'] as const),
   ...(['aborted', 'outcome', 'resolved', 'forgotten', 'done', 'expired'] as const),
-  ...(['lease', 'lease-not-found', 'lease-ended', 'lease-full'] as const),
+  ...(['lease', 'lease-not-found', 'lease-ended', 'lease-full', 'lease-forbidden'] as const),
 ]);
 
 export class WriteRequests {
@@ -182,6 +185,12 @@ export class WriteRequests {
    * Commits are exempt, because those of different transactions can share the client's stamp.
    */
   #propose(replica: Replica, command: ShardCommand, waiter: Waiter<Uint8Array>): void {
+    const bindings =
+      command.type === 'revoke' ? this.#options.forbiddenBindings(replica, command) : [];
+    if (bindings.length > 0) {
+      waiter.resolve(encodeResult({ type: 'lease-forbidden', bindings }));
+      return;
+    }
     const encoded = encodeShardCommand(command);
     const bytes = needsTime(command) ? withTime(replica, encoded) : encoded;
     const isSmall = bytes.length * LARGE_PER_MESSAGE < this.#options.limits.messageBytesMax;
