@@ -25,7 +25,7 @@ info:
 
     **Authentication**: a node with `--auth` requires a bearer token or a client certificate. `x-permission`
     names what an operation needs: `read` or `write` on its keys, `monitor`, `admin`, or only valid credentials
-    (`authenticated`).
+    (`authenticated`). With `read-or-write`, it depends on the request.
 
     **Browsers**: cross-site requests are rejected with 403. To prevent DNS rebinding, a node that listens on
     a loopback address also rejects unknown public names in `Host`. If a proxy forwards its own host name,
@@ -226,14 +226,14 @@ paths:
     post:
       tags: [keys]
       operationId: writeBatch
-      x-permission: write
+      x-permission: read-or-write
       summary: Applies several writes atomically
       description: |
         All preconditions are evaluated against the state before the batch, and all writes get the same version.
         A check is a precondition on a key that the batch does not write. The keys may be in any shards, and applied
         batches are strictly serializable. Keys and values together may be as large as one value.
 
-        A check needs `read` on its key, and a batch of only checks also needs `write` on some prefix. Below cluster
+        A check needs `read` on its key, and a put or delete needs `write`. Below cluster
         version 5, a batch across shards fails with `INVALID_ARGUMENT`, and a check with `UNSUPPORTED`.
       parameters:
         - $ref: '#/components/parameters/timeout'
@@ -314,7 +314,7 @@ paths:
     delete:
       tags: [keys]
       operationId: deleteRange
-      x-permission: write
+      x-permission: read-or-write
       summary: Deletes the keys of a range
       description: |
         Select the keys with `prefix`, with `start` and `end` (or one of them), or with `all=true`. An empty or missing
@@ -326,7 +326,7 @@ paths:
         - $ref: '#/components/parameters/start'
         - $ref: '#/components/parameters/end'
         - { name: all, in: query, description: Selects every key., schema: { type: boolean } }
-        - { name: dryRun, in: query, description: Counts the keys and deletes none., schema: { type: boolean } }
+        - { name: dryRun, in: query, description: Counts the keys and deletes none. It needs only `read`., schema: { type: boolean } }
         - $ref: '#/components/parameters/continue'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'

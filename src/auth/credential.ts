@@ -115,10 +115,11 @@ export class Credential {
     if (requirement === 'none' && !this.#isExposed) return;
     const caller = this.authenticate(action);
     if (caller === undefined || caller.grants.satisfies(requirement)) return;
-    const flag = requirement === 'read' || requirement === 'write' ? ' PREFIX' : '';
+    const types = requirement.split('-or-');
+    const flag = types.includes('read') || types.includes('write') ? ' PREFIX' : '';
     throw this.forbid(action, {
-      lack: `lacks the permission ${requirement}`,
-      flags: `--${requirement}${flag}`,
+      lack: `lacks the permission ${types.join(' or ')}`,
+      flags: types.map((type) => `--${type}${flag}`).join(' '),
     });
   }
 

@@ -23,6 +23,7 @@ export class Grants {
   constructor(permissions: readonly Permission[]) {
     const types = new Set<Requirement>(permissions.map(({ type }) => type));
     if (types.has('admin')) types.add('monitor');
+    if (types.has('read') || types.has('write')) types.add('read-or-write');
     this.permissions = permissions;
     this.#types = types.add('none').add('authenticated');
     this.#ranges = {

@@ -9,8 +9,9 @@ export type Permission =
 /**
  * What a route or an RPC requires of its caller, before its body is read. Any prefix satisfies
  * `read` and `write`, because the keys are checked later, when they are known.
+ * `read-or-write` is for a request whose content decides which one it needs.
  */
-export type Requirement = 'none' | 'authenticated' | Permission['type'];
+export type Requirement = 'none' | 'authenticated' | 'read-or-write' | Permission['type'];
 
 export interface Role {
   readonly name: string;

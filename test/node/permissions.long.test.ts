@@ -17,6 +17,7 @@ import { Peer } from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
 import {
   authority,
   grpcCaller,
+  type HttpCall,
   onPrefix,
   openStream,
   type Presented,
@@ -310,6 +311,29 @@ test('every stream operation requires its permission in both protocols and on bo
           await check({ caller, need, what }, async () => String(await stream.send(request)));
         }
       }
+    }
+  }
+});
+
+test('a batch of checks and a dry run need only the permission to read', async () => {
+  const precondition = { condition: { case: 'absent', value: true } } as const;
+  const checks = { writes: [{ write: { case: 'check', value: { key, precondition } } as const }] };
+  const body = '{"writes":[{"type":"check","key":"a/1","if":"absent"}]}';
+  for (const caller of CALLERS.filter(({ token }) => token !== undefined)) {
+    const http = async (path: string, call: HttpCall): Promise<string> => {
+      const { status } = await node.https(path, { ...caller, ...call });
+      return { 200: 'OK', 412: 'OK', 403: 'PERMISSION_DENIED' }[status] ?? String(status);
+    };
+    const stream = openStream(node.clientAddress, { protocol: 'native' });
+    await stream.send(authenticate(caller.token ?? ''));
+    const { call } = grpcCaller(node.clientAddress, caller);
+    for (const [what, send] of Object.entries({
+      http: () => http('/v1/batch', { method: 'POST', body }),
+      dryRun: () => http('/v1/range?prefix=a/&dryRun=true', { method: 'DELETE' }),
+      grpc: () => call('/matrixkv.v1.KV/Batch', KV.methods.batch.request.encode(checks)),
+      native: async () => String(await stream.send({ case: 'batch', value: checks })),
+    })) {
+      await check({ caller, need: 'read', what }, send);
     }
   }
 });

@@ -110,7 +110,7 @@ test('the key-value service rejects a call that has no credential', async () => 
   await assert.rejects(kv.get(utf8('a/secret'), context()), /has bypassed authentication/);
 });
 
-test('a check needs to read its key, and a batch of checks needs some write permission', async () => {
+test('a check needs only the permission to read its key', async () => {
   const read = { type: 'read', prefix: utf8('a/') } as const;
   const both = await addUser('checker', read, { type: 'write', prefix: utf8('d/') });
   const reader = await addUser('only-reader', read);
@@ -124,11 +124,28 @@ test('a check needs to read its key, and a batch of checks needs some write perm
     [both, [check('a/1')], 'OK'],
     [both, [put('d/1'), check('c/1')], 'PERMISSION_DENIED'],
     [both, [put('a/2'), check('a/1')], 'PERMISSION_DENIED'],
-    [reader, [check('a/1')], 'PERMISSION_DENIED'],
+    [reader, [check('a/1'), check('a/z')], 'OK'],
+    [reader, [check('a/1'), check('c/1')], 'PERMISSION_DENIED'],
+    [reader, [check('a/1'), put('a/2')], 'PERMISSION_DENIED'],
+    [writer, [check('d/1')], 'PERMISSION_DENIED'],
   ] as const;
   for (const [token, writes, expected] of cases) {
     const stream = await streamTo('n1', token);
     const sent = stream.send({ case: 'batch', value: { writes } });
     assert.equal((await cluster.settle(sent))[0]?.split(':')[0], expected);
   }
+});
+
+test('a user who may only read runs a transaction that reads keys of two shards', async () => {
+  const token = await addUser('auditor', { type: 'read', prefix: utf8('c/') });
+  const keys = ['c/1', 'c/z'];
+  for (const key of keys)
+    await cluster.settle(node.kv.put({ key: utf8(key), value: utf8(key) }, context()));
+  const client = cluster.client('auditor', ['n2'], {}, { token });
+  const read = client.transaction((tx) => Promise.all(keys.map((key) => tx.get(key))));
+  const values = (await cluster.settle(read)).map((item) => item && view(item.value).toString());
+  assert.deepEqual(values, keys);
+  const write = client.transaction((tx) => tx.delete('c/1'));
+  await assert.rejects(cluster.settle(write), { code: 'PERMISSION_DENIED' });
+  await cluster.settle(client.close());
 });

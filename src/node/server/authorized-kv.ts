@@ -147,15 +147,9 @@ function authenticate(action: string, { credential }: CallContext): Call {
   });
 }
 
-function isCheck({ type }: BatchEntry): boolean {
-  return type === 'check';
-}
-
 function checkBatch(call: Call, writes: readonly BatchEntry[]): void {
-  // A batch of checks also locks keys, so it is not for a user who may only read.
-  if (writes.every(isCheck)) call.credential.authorize('write', call.action);
   for (const write of writes) {
-    checkKey(call, { access: isCheck(write) ? 'read' : 'write', key: write.key });
+    checkKey(call, { access: write.type === 'check' ? 'read' : 'write', key: write.key });
   }
   // The servers have rejected a batch with more than one lease.
   const lease = leaseOf(writes);

@@ -215,9 +215,9 @@ function kvGuard(options: {
         onCancel: () => intake.release(),
       };
     };
-    const requirement = name !== 'watch' && rpcs[name].isWrite ? 'write' : 'read';
+    const access = name !== 'watch' && rpcs[name].isWrite ? 'write' : 'read';
     return authorizer.guard(call, {
-      requirement,
+      requirement: name === 'batch' ? 'read-or-write' : access,
       admit,
       onDenied: ({ code }) => meter.rejected(code),
     });

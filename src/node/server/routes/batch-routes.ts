@@ -16,7 +16,7 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'POST',
       path: '/v1/batch',
-      permission: 'write',
+      permission: 'read-or-write',
       summary:
         'Applies several writes atomically: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
       kind: 'write',

@@ -59,7 +59,7 @@ export function scanRoutes(kv: KvService, clock: Clock): Route[] {
     {
       method: 'DELETE',
       path: '/v1/range',
-      permission: 'write',
+      permission: 'read-or-write',
       summary:
         'Deletes keys, or counts them in a dry run: ?prefix=&start=&end=&all=&dryRun=&continue=',
       kind: 'write',
