@@ -35,7 +35,7 @@ export interface Group {
 /** Assesses every group that has an intact replica, or that an unapplied split will create. */
 export function assessGroups(
   reports: readonly NodeReport[],
-  { areCopies = false }: { readonly areCopies?: boolean } = {},
+  { areCopies, forced }: Pick<PlanContext, 'areCopies' | 'forced'>,
 ): ReadonlyMap<ShardId, Group> {
   const survivors = survivorsByShard(reports);
   let groups = new Map<ShardId, Group>();
@@ -44,7 +44,7 @@ export function assessGroups(
     const before = groups;
     groups = new Map();
     for (const [shardId, members] of survivors) {
-      groups.set(shardId, assess(shardId, { members, reports, groups: before, areCopies }));
+      groups.set(shardId, assess(shardId, { members, reports, groups: before, areCopies, forced }));
     }
     const count = [...groups.values()].filter(({ canElect }) => canElect).length;
     if (count === electable) break;
@@ -79,6 +79,8 @@ interface PlanContext {
    * lack what a majority acknowledged later. No group then counts as able to elect a leader.
    */
   readonly areCopies: boolean;
+  /** The shards that restart even with a quorum. */
+  readonly forced: ReadonlySet<ShardId>;
 }
 
 function assess(shardId: ShardId, context: PlanContext): Group {
@@ -93,6 +95,7 @@ function assess(shardId: ShardId, context: PlanContext): Group {
   // An unapplied configuration change takes effect after the election, so check both voter sets.
   const canElect =
     !context.areCopies &&
+    !context.forced.has(shardId) &&
     !context.members.some((member) => isMerging(member.replica, applied)) &&
     candidate !== undefined &&
     [candidate.meta, candidate.settled].every((meta) => wins(meta, candidate.last, context));
@@ -158,6 +161,7 @@ function awaitsSplit(voter: ReplicaDescriptor, context: PlanContext): boolean {
 export function pendingChildrenOf({
   newest,
   canElect,
+  applied,
   voters,
   votersLeft,
 }: Group): readonly Group[] {
@@ -182,7 +186,8 @@ export function pendingChildrenOf({
       others: [],
       applied: child.meta,
       voters,
-      votersLeft,
+      // Once a member has applied the split, the parent's quorum says nothing about the child.
+      votersLeft: meta.epoch.generation <= applied.epoch.generation ? 0 : votersLeft,
     };
   });
 }

@@ -4,15 +4,16 @@
 
 import { copiedClusterId, recoveredClusterId } from '../kernel/cluster-lineage.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import { NO_ID, PROPHET_SHARD } from '../kernel/ids.ts';
+import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import type { RecoveryDecision } from '../node/prophet/protocol.ts';
 import type { Epoch } from '../node/shard/model/shard-meta.ts';
-import { assessGroups } from './groups.ts';
+import { assessGroups, type Group } from './groups.ts';
 import { checkReports, type LostStore } from './inventory.ts';
 import type { NodeReport } from './node-report.ts';
 import { type OpenedShard, openedShards } from './opened-shards.ts';
 import { NO_PROPHET, type ProphetPlan, planProphet } from './prophet-plan.ts';
 import { describeRange, planShards, type ShardPlan } from './shard-plan.ts';
+import { withOrphanedSplits } from './shares.ts';
 import { firstVersionOf, UnusedNumbers } from './unused-numbers.ts';
 
 export interface Plan extends ShardPlan {
@@ -52,7 +53,7 @@ export interface PlanRequest {
 
 /** Throws INVALID_ARGUMENT or PRECONDITION_FAILED if the input is incomplete or inconsistent. */
 export function makePlan(reports: readonly NodeReport[], request: PlanRequest): Plan {
-  const groups = assessGroups(reports, { areCopies: request.copyMark !== undefined });
+  const groups = groupsOf(reports, request);
   const group = groups.get(PROPHET_SHARD);
   const known = group?.newest.report.prophet ?? NO_PROPHET;
   const { clusterId: before, lost } = checkReports(reports, { prophet: known, lost: request.lost });
@@ -88,6 +89,21 @@ export function makePlan(reports: readonly NodeReport[], request: PlanRequest): 
     ...(restoredFrom !== undefined && { restoredFrom }),
     opened: openedShards(shards.plan, { groups, restoredFrom }),
   };
+}
+
+/** A restart can cost another group its quorum, which can reveal further orphaned splits. */
+function groupsOf(
+  reports: readonly NodeReport[],
+  { copyMark }: PlanRequest,
+): ReadonlyMap<ShardId, Group> {
+  const forced = new Set<ShardId>();
+  for (;;) {
+    const groups = assessGroups(reports, { areCopies: copyMark !== undefined, forced });
+    const shards = [...groups.values()].filter(({ shardId }) => shardId !== PROPHET_SHARD);
+    const found = withOrphanedSplits(shards);
+    if (found.length === 0) return groups;
+    for (const shardId of found) forced.add(shardId);
+  }
 }
 
 function checkNeeded(

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '../../src/kernel/assert.ts';
-import { utf8, view } from '../../src/kernel/bytes.ts';
+import { rangeContains, utf8, view } from '../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
 import { NO_FACTS } from '../../src/kernel/membership.ts';
 import { encodeIdent } from '../../src/node/identity/ident.ts';
@@ -135,6 +135,55 @@ for (const survivor of ['an older', 'the only']) {
       await kv.put({ key: utf8('d'), value: utf8('new') }, context);
     });
   });
+}
+
+// Shard 30 keeps its quorum, and has split off shard 40, of which no replica exists yet. Its two
+// lagging members would create that shard, with a quorum, over whatever the plan puts there.
+for (const older of ['the split of the parent', 'the whole parent', 'no copy']) {
+  for (const state of ['missed', 'have not applied']) {
+    test(`members that ${state} a split create no second shard beside ${older}`, async () => {
+      const members = ['35@5', '36@6', '37@7'];
+      const before = shardMeta(30, members, { end: 'g', generation: 3 });
+      const after = shardMeta(30, members, { start: 'c', end: 'g', generation: 4 });
+      const range = older === 'no copy' ? { start: 'g', generation: 3 } : {};
+      const parent = shardMeta(20, ['21@1', '22@2', '23@3', '24@4'], range);
+      const one = await diskOf({ name: 'one', storeId: 1, meta: parent, value: 'old' });
+      const disks = new Map([['one', one]]);
+      if (older === 'the split of the parent') await logSplit(disks);
+      const part = { end: utf8('c'), shardId: 40, replicaIds: [45, 46, 47], sizeBytes: 4, keys: 1 };
+      const data = encodeKvCommand({ type: 'split', epoch: before.epoch, parts: [part] });
+      for (const storeId of [6, 5, 7]) {
+        const [name, meta] = [`n${storeId}`, storeId === 5 ? after : before];
+        const keys = storeId === 5 ? [] : ['a'];
+        const engine = await diskOf({ name, storeId, meta, value: 'new', keys });
+        disks.set(name, engine);
+        if (storeId !== 5 && state === 'missed') continue;
+        const batch = new OverlayBatch(engine);
+        const entries = [{ term: 5, index: 6, kind: 'normal', data }] as const;
+        putEntries(batch, 30, { entries, lastOnDisk: 5 });
+        await engine.write(batch.operations());
+      }
+      const collect = () => Promise.all([...disks.values()].map((one) => collectReport(one)));
+      const request = { lost: ['2', '3', '4'], acceptsEmpty: true, now: NOW };
+      const plan = makePlan(await collect(), request);
+      for (const engine of disks.values()) await applyPlan(engine, { plan, now: NOW });
+      let expected = 'new';
+      await restart(disks, plan, async (kv, context) => {
+        const found = await kv.get(utf8('a'), context);
+        assert.equal(found.found && view(found.value).toString(), expected);
+        expected = `${expected}+`;
+        await kv.put({ key: utf8('a'), value: utf8(expected) }, context);
+        await kv.put({ key: utf8('d'), value: utf8('new') }, context);
+      });
+      const metas = (await collect()).flatMap(({ replicas }) => replicas.map(({ meta }) => meta));
+      const holders = metas.filter(
+        (meta) => meta.id !== PROPHET_SHARD && rangeContains(meta, utf8('a')),
+      );
+      assert.equal(new Set(holders.map(({ id }) => id)).size, 1);
+      assert.match(describePlan(plan), /\(first key\) to "c" .* possible/);
+      assert.match(describePlan(plan), /^30 +"c" to "g" .* 3 of 3 +none/m);
+    });
+  }
 }
 
 /** Appends the split of shard 20 at g to every log. Only a replica from before it can apply it. */
@@ -271,6 +320,7 @@ async function diskOf(store: {
   readonly storeId: number;
   readonly meta: ShardMeta;
   readonly value: string;
+  readonly keys?: readonly string[];
 }): Promise<MemoryEngine> {
   const { name, storeId, meta, value } = store;
   const engine = new MemoryEngine();
@@ -286,7 +336,7 @@ async function diskOf(store: {
   };
   batch.put(identKey(), encodeIdent(ident));
   writeFirstState(batch, meta, must(replicaOn(meta, storeId), 'It is a member').replicaId);
-  const keys = KEYS.filter((key) => storeId === 1 || (key >= 'g' && key < 'm'));
+  const keys = store.keys ?? KEYS.filter((key) => storeId === 1 || (key >= 'g' && key < 'm'));
   const counters = { lastVersion: 9, sizeBytes: keys.length * 4, keys: keys.length };
   new KvMachine(meta.id, () => meta).splitOff(meta, counters, batch);
   for (const text of keys) {
