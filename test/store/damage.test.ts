@@ -6,6 +6,7 @@ import { decodeHardState } from '../../src/node/shard/shard-records.ts';
 import {
   applyStateKey,
   dataKey,
+  garbageKey,
   hardStateKey,
   machineStateKey,
   metaCopyKey,
@@ -581,4 +582,27 @@ test('lesson 23: a scan that meets a damaged record fails, and is not just short
   const deadline = next.node.clock.now() + 5000;
   const { items } = await cluster.settle(next.node.store.scan(request, deadline));
   assert.equal(items.length, 3);
+});
+
+test('a store starts although no record of a removed replica can be read, and keeps its other keys', async () => {
+  const cluster = await twoShards();
+  const { storeId, store } = followerOf(cluster, 1);
+  await cluster.put('a', 'kept');
+  await cluster.run(2000);
+  const value = Buffer.from('not a record');
+  const keys = [metaKey(7), metaCopyKey(7), garbageKey(7)];
+  await cluster.settle(store.writeDurably(keys.map((key) => ({ type: 'put', key, value }))));
+  for (let start = 0; start < 2; start += 1) {
+    cluster.kill(storeId);
+    const again = await cluster.add(storeId);
+    await cluster.run(3000);
+    assert.deepEqual(
+      again.store.quarantined().map(({ meta }) => meta.id),
+      [7],
+    );
+    assert.equal(again.store.shard(1)?.replicaId, 9 + storeId);
+    assert.notEqual(again.engine.get(dataKey(Buffer.from('a'))), undefined);
+  }
+  assert.equal(await cluster.get('a'), 'kept');
+  assert.deepEqual(cluster.failures, []);
 });

@@ -23,6 +23,8 @@ test('a replica is deleted, however shortly after the last one it is removed', a
       host,
       observer: NOOP_OBSERVER,
       quarantine: {
+        add: () => assert.fail('No record is corrupt'),
+        get: () => undefined,
         release: (shardId) => {
           deleted.push(shardId);
           if (shardId === 1) void steps(late).then(() => collector.collect(emptyMeta(2)));

@@ -5,7 +5,7 @@ import { CorruptionError } from '../../../kernel/corruption.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../shard/model/state-ranges.ts';
-import { decodeGarbage, readMeta } from '../../shard/shard-records.ts';
+import { decodeGarbage, readTombstone } from '../../shard/shard-records.ts';
 import {
   applyStateKey,
   garbageKey,
@@ -17,13 +17,13 @@ import {
   stagingRange,
 } from '../../storage/keys.ts';
 import type { StoreContext } from '../store-context.ts';
-import type { Quarantine } from './quarantine.ts';
+import { type Quarantine, storedReplica } from './quarantine.ts';
 import { type SweepOptions, sweepRanges } from './range-sweep.ts';
 
 export interface GarbageCollectorOptions
   extends SweepOptions,
     Pick<StoreContext, 'host' | 'observer' | 'failed'> {
-  readonly quarantine: Pick<Quarantine, 'release'>;
+  readonly quarantine: Pick<Quarantine, 'add' | 'get' | 'release'>;
 }
 
 /** Maximum number of markers read at startup, more than a store can have at one time. */
@@ -47,18 +47,24 @@ export class GarbageCollector {
       limit: MARKERS_MAX,
       bytesMax: Number.MAX_SAFE_INTEGER,
     });
-    for (const { key, value } of page.entries) this.collect(this.#markedBy(key, value));
+    for (const { key, value } of page.entries) this.#resumeOne(key, value);
   }
 
-  /** Falls back to the tombstone if the marker is corrupt. Both were written in one batch. */
-  #markedBy(key: Uint8Array, value: Uint8Array): ShardMeta {
+  /**
+   * Falls back to the tombstone if the marker is corrupt, because both were written in one batch.
+   * Without either, it is unknown which keys to delete, so the replica is quarantined.
+   */
+  #resumeOne(key: Uint8Array, value: Uint8Array): void {
+    const { engine, quarantine } = this.#options;
     try {
-      return decodeGarbage(key, value);
+      this.collect(decodeGarbage(key, value));
     } catch (error) {
       if (!(error instanceof CorruptionError)) throw error;
-      const tombstone = readMeta(this.#options.engine, shardIdOfGarbageKey(key));
-      if (tombstone?.state !== 'tombstone') throw error;
-      return tombstone.meta;
+      const shardId = shardIdOfGarbageKey(key);
+      const tombstone = readTombstone(engine, shardId);
+      if (tombstone !== undefined) this.collect(tombstone);
+      else if (quarantine.get(shardId) === undefined)
+        quarantine.add(storedReplica(engine, shardId, error.message));
     }
   }
 
