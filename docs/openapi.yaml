@@ -1324,6 +1324,11 @@ paths:
       summary: Deletes a user and its tokens
       description: |
         Responds with 404 if the user does not exist.
+      parameters:
+        - name: ownRole
+          in: query
+          description: First deletes the role with the user's name, if only this user has it. Repeat the request after a failure.
+          schema: { type: boolean }
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
         '401': { $ref: '#/components/responses/Unauthenticated' }
@@ -1363,12 +1368,19 @@ paths:
       x-permission: admin
       summary: Revokes roles from a user
       description: |
-        If the user lacks one of the roles, the response is 404, and nothing is revoked.
+        `permissions` are first revoked from the role with the user's name, which only this user may have.
+        If the user lacks one of the roles or permissions, the response is 404, and nothing is revoked.
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: '#/components/schemas/RoleNames' }
+            schema:
+              type: object
+              required: [roles]
+              unevaluatedProperties: false
+              properties:
+                roles: { type: array, maxItems: 64, items: { $ref: '#/components/schemas/PolicyName' } }
+                permissions: { type: array, maxItems: 256, items: { $ref: '#/components/schemas/Permission' } }
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
         '401': { $ref: '#/components/responses/Unauthenticated' }

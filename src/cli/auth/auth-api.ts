@@ -1,6 +1,8 @@
 // The routes under /v1/auth.
 
-import type { Role, User } from '../../auth/policy.ts';
+import type { Policy, Role, User } from '../../auth/policy.ts';
+import { hasOwnRole, type UserGrants } from '../../auth/user-changes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
 import { type JsonObject, objectsIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
 import { type CommandContext, callerOf, type GlobalOptions } from '../command-context.ts';
 import { callJson, decode } from '../http/api.ts';
@@ -16,7 +18,7 @@ export async function authApiOf(options: GlobalOptions, context: CommandContext)
 }
 
 /** Every change resolves with the node's response, which has `revision` and `pendingNodes`. */
-class AuthApi {
+export class AuthApi {
   readonly #caller: HttpCaller;
 
   constructor(caller: HttpCaller) {
@@ -43,6 +45,48 @@ class AuthApi {
 
   tokens(user: string | undefined): Promise<readonly JsonObject[]> {
     return this.#list('tokens', user === undefined ? '' : `?user=${encodeURIComponent(user)}`);
+  }
+
+  /** A token's id stands in for its hash, which starts with it. */
+  async policy(): Promise<Policy> {
+    const [users, roles, listed] = await Promise.all([
+      this.users(),
+      this.roles(),
+      this.tokens(undefined),
+    ]);
+    const tokens = decode(() =>
+      listed.map((token) => ({
+        hash: stringIn(token, 'id'),
+        user: stringIn(token, 'user'),
+        description: stringIn(token, 'description'),
+        createdAt: Date.parse(stringIn(token, 'createdAt')),
+        expiresAt: Date.parse(stringIn(token, 'expiresAt')),
+      })),
+    );
+    return { revision: 0, users, roles, tokens };
+  }
+
+  /** Also deletes the user's own role. */
+  deleteUser(name: string, policy: Policy): Promise<JsonObject> {
+    if (!hasOwnRole(policy, name)) return this.delete('users', name);
+    const path = `users/${encodeURIComponent(name)}?ownRole=true`;
+    return this.#call({ method: 'DELETE', path, isIdempotent: true }).catch(async (error) => {
+      if (!isUnknownField(error)) throw error;
+      await this.delete('roles', name);
+      return this.delete('users', name);
+    });
+  }
+
+  revokeFromUser(grants: UserGrants): Promise<JsonObject> {
+    const { name, roles, permissions } = grants;
+    if (permissions.length === 0) return this.changeUser('revoke', grants);
+    if (roles.length === 0) return this.changeRole('revoke', grants);
+    const body = { roles, permissions: permissions.map(permissionToJson) };
+    return this.#change(`users/${encodeURIComponent(name)}/revoke`, body).catch(async (error) => {
+      if (!isUnknownField(error)) throw error;
+      await this.changeRole('revoke', grants);
+      return this.changeUser('revoke', grants);
+    });
   }
 
   changeUser(action: Action, { name, roles }: User): Promise<JsonObject> {
@@ -80,4 +124,9 @@ class AuthApi {
   #call(request: ApiRequest): Promise<JsonObject> {
     return callJson(this.#caller, { ...request, path: `/v1/auth/${request.path}` });
   }
+}
+
+/** A node of an older release cannot change a user and its role in one request. */
+function isUnknownField(error: unknown): boolean {
+  return error instanceof MatrixError && error.code === 'INVALID_ARGUMENT';
 }

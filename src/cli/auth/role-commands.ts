@@ -6,6 +6,7 @@ import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import { type Action, authApiOf } from './auth-api.ts';
 import { reportChange } from './change-report.ts';
+import { warnOfLastAdministrator } from './last-administrator.ts';
 import {
   addPermissionOptions,
   describePermissions,
@@ -89,6 +90,9 @@ async function runChange(
     text = exists
       ? `granted ${named} to the existing role ${name}`
       : `created role ${name} with ${named}`;
+  } else {
+    const changes = [{ type: 'revoke-permissions', role: { name, permissions } }] as const;
+    warnOfLastAdministrator(terminal, { policy: await api.policy(), changes });
   }
   const response = await api.changeRole(action, { name, permissions });
   reportChange(terminal, { ...options, response, text });
@@ -101,6 +105,9 @@ async function runDelete(
   options: GlobalOptions,
   context: CommandContext,
 ): Promise<void> {
-  const response = await (await authApiOf(options, context)).delete('roles', name);
+  const api = await authApiOf(options, context);
+  const changes = [{ type: 'delete-role', name }] as const;
+  warnOfLastAdministrator(context.terminal, { policy: await api.policy(), changes });
+  const response = await api.delete('roles', name);
   reportChange(context.terminal, { ...options, response, text: `deleted role ${name}` });
 }

@@ -8,8 +8,9 @@ import { CliError } from '../exit-codes.ts';
 import { decode } from '../http/api.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { formatTable, toSeconds } from '../output/table.ts';
-import { authApiOf } from './auth-api.ts';
+import { type AuthApi, authApiOf } from './auth-api.ts';
 import { reportChange, warnOfPendingNodes } from './change-report.ts';
+import { warnOfLastAdministrator } from './last-administrator.ts';
 import { toName } from './permissions.ts';
 
 interface CreateOptions extends GlobalOptions {
@@ -96,8 +97,9 @@ async function runCreate(
   const { terminal } = context;
   const { file, description, ttl: ttlSeconds } = options;
   const api = await authApiOf(options, context);
-  const create = () => api.createToken({ user, description, ttlSeconds });
-  const response = file === undefined ? await create() : await createInFile(file, create);
+  if (file !== undefined) await checkNewFile(file);
+  let response = await api.createToken({ user, description, ttlSeconds });
+  if (file !== undefined) response = await saveToken(api, { path: file, response });
   if (options.output === 'json') printJson(terminal, response);
   else {
     const field = (name: string): string => decode(() => stringIn(response, name));
@@ -110,16 +112,45 @@ async function runCreate(
   warnOfPendingNodes(terminal, response);
 }
 
-/** The file is created first, so that a wrong path wastes no token. Returns all but the secret. */
-async function createInFile(path: string, create: () => Promise<JsonObject>): Promise<JsonObject> {
-  const file = await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
+/** Tests the path first, so that a wrong one wastes no token. No file stays to block a retry. */
+async function checkNewFile(path: string): Promise<void> {
+  await (await openNew(path)).close();
+  await rm(path);
+}
+
+function openNew(path: string): Promise<FileHandle> {
+  return open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'EEXIST') throw new CliError('usage', `${path} exists: use another --file`);
     throw new CliError('failed', `Cannot create ${path}: ${error.message}`);
   });
+}
+
+/** Revokes a token that it cannot save. Returns the response without the secret. */
+async function saveToken(
+  api: AuthApi,
+  { path, response }: { readonly path: string; readonly response: JsonObject },
+): Promise<JsonObject> {
+  const [id, secret] = decode(
+    () => [stringIn(response, 'id'), stringIn(response, 'token')] as const,
+  );
   try {
-    const response = await create();
-    await writeSecret(file, response);
-    return { ...response, token: undefined, file: path };
+    await writeSecret(path, `${secret}\n`);
+  } catch (error) {
+    const remedy = await api.delete('tokens', id).then(
+      () => 'it was revoked, so try again',
+      () => `run \`mkv token revoke ${id}\` and try again`,
+    );
+    const reason = CliError.from(error).message;
+    throw new CliError('failed', `Cannot save the new token (${reason}): ${remedy}`);
+  }
+  return { ...response, token: undefined, file: path };
+}
+
+async function writeSecret(path: string, text: string): Promise<void> {
+  const file = await openNew(path);
+  try {
+    await file.writeFile(text);
+    await file.sync();
   } catch (error) {
     await rm(path, { force: true });
     throw error;
@@ -128,24 +159,15 @@ async function createInFile(path: string, create: () => Promise<JsonObject>): Pr
   }
 }
 
-async function writeSecret(file: FileHandle, response: JsonObject): Promise<void> {
-  const secret = decode(() => stringIn(response, 'token'));
-  try {
-    await file.writeFile(`${secret}\n`);
-    await file.sync();
-  } catch (error) {
-    const remedy = `run \`mkv token revoke ${String(response['id'])}\` and try again`;
-    const reason = CliError.from(error).message;
-    throw new CliError('failed', `Cannot save the new token (${reason}): ${remedy}`);
-  }
-}
-
 async function runRevoke(
   id: string,
   options: GlobalOptions,
   context: CommandContext,
 ): Promise<void> {
-  const response = await (await authApiOf(options, context)).delete('tokens', id);
+  const api = await authApiOf(options, context);
+  const changes = [{ type: 'delete-token', id }] as const;
+  warnOfLastAdministrator(context.terminal, { policy: await api.policy(), changes });
+  const response = await api.delete('tokens', id);
   reportChange(context.terminal, { ...options, response, text: `revoked token ${id}` });
 }
 

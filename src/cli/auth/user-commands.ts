@@ -3,11 +3,13 @@
 
 import type { Command } from 'commander';
 import type { Permission, Policy, Role, User } from '../../auth/policy.ts';
+import { deletionOf, hasOwnRole, revocationOf, type UserGrants } from '../../auth/user-changes.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import { authApiOf } from './auth-api.ts';
 import { reportChange } from './change-report.ts';
+import { warnOfLastAdministrator } from './last-administrator.ts';
 import {
   addPermissionOptions,
   append,
@@ -24,11 +26,6 @@ import { addUserArgument, type UserOptions, userOf } from './user-argument.ts';
 
 interface ChangeOptions extends GlobalOptions, UserOptions, PermissionOptions {
   readonly role?: readonly string[];
-}
-
-/** The roles and the direct permissions that a command names. */
-interface Change extends User {
-  readonly permissions: readonly Permission[];
 }
 
 const HELP = `${PERMISSION_HELP}
@@ -89,7 +86,7 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
     permissions: user.roles.flatMap((role) => byName.get(role) ?? []),
   }));
   if (options.output === 'json') {
-    const toJson = (user: Change) => ({
+    const toJson = (user: UserGrants) => ({
       ...user,
       permissions: user.permissions.map(permissionToJson),
     });
@@ -105,7 +102,7 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
 }
 
 async function runAdd(
-  change: Change,
+  change: UserGrants,
   options: ChangeOptions,
   context: CommandContext,
 ): Promise<void> {
@@ -126,7 +123,7 @@ async function runAdd(
 }
 
 async function runGrant(
-  change: Change,
+  change: UserGrants,
   options: ChangeOptions,
   context: CommandContext,
 ): Promise<void> {
@@ -135,7 +132,10 @@ async function runGrant(
 }
 
 /** Nothing is changed if the grant would fail halfway, or give anyone more than it names. */
-function checkDirectGrant(change: Change, { users, roles }: Pick<Policy, 'users' | 'roles'>): void {
+function checkDirectGrant(
+  change: UserGrants,
+  { users, roles }: Pick<Policy, 'users' | 'roles'>,
+): void {
   const { name, permissions } = change;
   const unknown = change.roles.find((role) => role !== name && !findRole(roles, role));
   if (unknown !== undefined) {
@@ -154,22 +154,20 @@ function checkDirectGrant(change: Change, { users, roles }: Pick<Policy, 'users'
 }
 
 async function runRevoke(
-  change: Change,
+  change: UserGrants,
   options: ChangeOptions,
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
   const { name, permissions } = change;
   const api = await authApiOf(options, context);
-  const [users, roles] = await Promise.all([api.users(), api.roles()]);
+  const policy = await api.policy();
+  const { users, roles } = policy;
   const user = findUser(users, name);
   if (permissions.length > 0) rejectSharedRole(users, name);
   checkGranted(change, { user, roles });
-  const direct = permissions.length > 0 ? await api.changeRole('revoke', change) : undefined;
-  const response =
-    direct !== undefined && change.roles.length === 0
-      ? direct
-      : await api.changeUser('revoke', change);
+  warnOfLastAdministrator(terminal, { policy, changes: revocationOf(change) });
+  const response = await api.revokeFromUser(change);
   const text = `revoked ${describeChange(change)} from user ${name}`;
   reportChange(terminal, { ...options, response, text });
   const kept = user.roles.filter((role) => !change.roles.includes(role));
@@ -182,7 +180,7 @@ async function runRevoke(
 
 /** A revocation must name each role and direct permission exactly as it was granted. */
 function checkGranted(
-  change: Change,
+  change: UserGrants,
   { user, roles }: { readonly user: User; readonly roles: readonly Role[] },
 ): void {
   const { name } = user;
@@ -206,7 +204,7 @@ function isSame(a: Permission, b: Permission): boolean {
 }
 
 /** The permissions of the role that outlast the revocation and cover a revoked one. */
-function stillGranted(role: Role, { name, permissions }: Change): readonly Permission[] {
+function stillGranted(role: Role, { name, permissions }: UserGrants): readonly Permission[] {
   const isRevoked = (one: Permission): boolean =>
     role.name === name && permissions.some((other) => isSame(one, other));
   return role.permissions.filter(
@@ -220,11 +218,11 @@ async function runDelete(
   context: CommandContext,
 ): Promise<void> {
   const api = await authApiOf(options, context);
-  const holders = holdersOf(await api.users(), name);
-  let response = await api.delete('users', name);
-  const hasOwnRole = holders.length === 1 && holders[0] === name;
-  if (hasOwnRole) response = await api.delete('roles', name);
-  const text = `deleted user ${name} with its tokens${hasOwnRole ? ' and its own role' : ''}`;
+  const policy = await api.policy();
+  warnOfLastAdministrator(context.terminal, { policy, changes: deletionOf(policy, name) });
+  const response = await api.deleteUser(name, policy);
+  const role = hasOwnRole(policy, name) ? ' and its own role' : '';
+  const text = `deleted user ${name} with its tokens${role}`;
   reportChange(context.terminal, { ...options, response, text });
 }
 
@@ -252,7 +250,7 @@ function rejectSharedRole(users: readonly User[], name: string): void {
 }
 
 /** Says whether the user is new, so that a mistyped name shows. */
-function describeGrant(change: Change, { isNew }: { readonly isNew: boolean }): string {
+function describeGrant(change: UserGrants, { isNew }: { readonly isNew: boolean }): string {
   const { name } = change;
   const granted = describeChange(change);
   if (granted === '') return isNew ? `created user ${name}` : `user ${name} already exists`;
@@ -261,7 +259,7 @@ function describeGrant(change: Change, { isNew }: { readonly isNew: boolean }): 
     : `granted ${granted} to the existing user ${name}`;
 }
 
-function describeChange({ roles, permissions }: Change): string {
+function describeChange({ roles, permissions }: UserGrants): string {
   const parts = [...roles.map((role) => `the role ${role}`), describePermissions(permissions)];
   return parts.filter((part) => part !== '').join(', ');
 }

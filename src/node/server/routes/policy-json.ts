@@ -2,6 +2,7 @@
 
 import { type Permission, type TokenRecord, tokenId } from '../../../auth/policy.ts';
 import type { TokenRequest } from '../../../auth/policy-service.ts';
+import type { UserGrants } from '../../../auth/user-changes.ts';
 import { formatTime } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
@@ -42,6 +43,13 @@ export function parseRoles(body: Uint8Array): readonly string[] {
   const object = parseJsonObject(body);
   allowFields(object, ['roles']);
   return stringsField(object, 'roles');
+}
+
+export function parseRevocation(body: Uint8Array): Omit<UserGrants, 'name'> {
+  const object = parseJsonObject(body);
+  allowFields(object, ['roles', 'permissions']);
+  const direct = Object.hasOwn(object, 'permissions') ? objectsField(object, 'permissions') : [];
+  return { roles: stringsField(object, 'roles'), permissions: direct.map(readPermission) };
 }
 
 export function parseTokenRequest(body: Uint8Array): TokenRequest {

@@ -2,13 +2,17 @@
 // that an administrator can prepare the policy before the nodes enforce it.
 
 import { tokenId } from '../../../auth/policy.ts';
-import { requireUser } from '../../../auth/policy-change.ts';
+import { applyChange, requireUser } from '../../../auth/policy-change.ts';
 import { checkChange, checkName } from '../../../auth/policy-limits.ts';
 import type { PolicyChange, PolicyService } from '../../../auth/policy-service.ts';
+import { deletionOf, hasOwnRole, revocationOf } from '../../../auth/user-changes.ts';
+import { must } from '../../../kernel/assert.ts';
 import { formatTime } from '../../../kernel/clock.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import {
   parsePermissions,
+  parseRevocation,
   parseRoles,
   parseTokenRequest,
   permissionToJson,
@@ -75,10 +79,6 @@ function roleRoutes(service: PolicyService): Route[] {
 }
 
 function userRoutes(service: PolicyService): Route[] {
-  const changing = (type: 'grant-roles' | 'revoke-roles'): Route['handle'] =>
-    changeHandler(service, (request) => {
-      return { type, user: { name: nameOf(request), roles: parseRoles(request.body) } };
-    });
   return [
     {
       ...GET,
@@ -90,19 +90,23 @@ function userRoutes(service: PolicyService): Route[] {
       ...POST,
       path: '/v1/auth/users/{name}/grant',
       summary: 'Creates a user or grants it roles: {"roles":["shop"]}',
-      handle: changing('grant-roles'),
+      handle: changeHandler(service, (request) => {
+        const user = { name: nameOf(request), roles: parseRoles(request.body) };
+        return { type: 'grant-roles', user };
+      }),
     },
     {
       ...POST,
       path: '/v1/auth/users/{name}/revoke',
-      summary: 'Revokes roles from a user',
-      handle: changing('revoke-roles'),
+      summary: 'Revokes roles from a user, and permissions from its own role',
+      handle: (request) => revokeFromUser(service, request),
     },
     {
       ...DELETE,
       path: '/v1/auth/users/{name}',
-      summary: 'Deletes a user and its tokens',
-      handle: changeHandler(service, (request) => ({ type: 'delete-user', name: nameOf(request) })),
+      summary: 'Deletes a user and its tokens, and with ?ownRole=true its own role',
+      query: ['ownRole'],
+      handle: (request) => deleteUser(service, request),
     },
   ];
 }
@@ -137,15 +141,57 @@ function changeHandler(
   service: PolicyService,
   read: (request: RouteRequest) => PolicyChange,
 ): Route['handle'] {
-  return async (request) => {
-    const change = read(request);
-    // Only valid values reach the audit log. An invalid token id may be a secret.
-    checkChange(change);
-    request.audit(auditDetails(change));
-    const result = await service.change(change, request.context);
-    request.audit({ ...result });
-    return jsonResponse(result);
-  };
+  return async (request) => commit(service, request, { changes: [read(request)] });
+}
+
+async function deleteUser(service: PolicyService, request: RouteRequest): Promise<RouteResponse> {
+  const name = nameOf(request);
+  const changes: readonly PolicyChange[] = request.query.flag('ownRole')
+    ? deletionOf(await service.read(request.context), name)
+    : [{ type: 'delete-user', name }];
+  return commit(service, request, { changes, rest: `mkv user delete ${name}` });
+}
+
+async function revokeFromUser(
+  service: PolicyService,
+  request: RouteRequest,
+): Promise<RouteResponse> {
+  const grants = { name: nameOf(request), ...parseRevocation(request.body) };
+  const changes = revocationOf(grants);
+  if (grants.permissions.length > 0) {
+    let policy = await service.read(request.context);
+    if (!hasOwnRole(policy, grants.name)) {
+      throw new MatrixError('NOT_FOUND', 'The user does not exist, or has no role of its own');
+    }
+    // A mistake in the second change must prevent the first. The time affects only tokens.
+    for (const change of changes) policy = applyChange(policy, { change, wallMs: 0 });
+  }
+  const flags = grants.roles.map((role) => `--role ${role}`).join(' ');
+  return commit(service, request, { changes, rest: `mkv user revoke ${grants.name} ${flags}` });
+}
+
+/** `rest` is the command that finishes the work after the first change. */
+async function commit(
+  service: PolicyService,
+  request: RouteRequest,
+  { changes, rest }: { readonly changes: readonly PolicyChange[]; readonly rest?: string },
+): Promise<RouteResponse> {
+  // Only valid values reach the audit log. An invalid token id may be a secret.
+  changes.forEach(checkChange);
+  for (const change of changes) request.audit(auditDetails(change));
+  const [first, ...others] = changes;
+  let result = await service.change(must(first, 'A request makes a change'), request.context);
+  for (const change of others) {
+    // A caller that disconnects does not stop the work halfway.
+    const changed = service.change(change, { deadline: request.context.deadline });
+    result = await changed.catch((error: unknown) => {
+      const { code, text } = MatrixError.from(error);
+      const advice = `The request was applied in part: finish it with \`${rest}\``;
+      throw new MatrixError(code, `${text}. ${advice}`, { outcome: 'unknown', cause: error });
+    });
+  }
+  request.audit({ ...result });
+  return jsonResponse(result);
 }
 
 async function listTokens(service: PolicyService, request: RouteRequest): Promise<RouteResponse> {
