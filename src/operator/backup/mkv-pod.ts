@@ -118,7 +118,8 @@ function bucketAccess(location: S3Location): Access {
     variable('AWS_REGION', region),
     // Missing credentials must fail, instead of falling back to the role of the Node.
     variable('AWS_EC2_METADATA_DISABLED', 'true'),
-    ...(endpoint === undefined ? [] : [variable('AWS_ENDPOINT_URL', endpoint)]),
+    // AWS_ENDPOINT_URL would also redirect STS, which a workload identity needs.
+    ...(endpoint === undefined ? [] : [variable('AWS_ENDPOINT_URL_S3', endpoint)]),
     ...(credentialsSecret === undefined ? [] : credentialsIn(credentialsSecret)),
   ];
   const args = [path === '' ? `s3://${bucket}` : `s3://${bucket}/${path}`];

@@ -7,14 +7,14 @@ import { conditionOf } from '../model/world.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { acceptsRestore } from '../status/restore-status.ts';
-import { describeSuccess, outcomeOf } from './job-outcome.ts';
+import { describeSuccess, outcomeOf, timeOf } from './job-outcome.ts';
 import {
   type MatrixKVRestore,
   type RestoreStatus,
   readRestoreSpec,
   type Success,
 } from './resources.ts';
-import { hadNoEffect } from './restore-effect.ts';
+import { describeApplicable, effectOf } from './restore-effect.ts';
 import {
   blockerOf,
   ownWorkloadOf,
@@ -48,14 +48,12 @@ export function planRestore(world: World): Plan {
 }
 
 const STARTING = no('Starting', 'the Job is being created');
+/** Much longer than the operator takes to observe the end of a restore. */
+const CONFIRMATION_MS = 300_000;
 
 function followJob(job: Job, world: World): Progress {
   const outcome = outcomeOf(job, world);
-  if (outcome.state === 'succeeded') {
-    if (hadNoEffect(job, world)) return alreadyRestored(outcome.success);
-    const complete = yes('Restored', describeSuccess(outcome.success));
-    return { phase: 'Completed', restored: outcome.success, complete };
-  }
+  if (outcome.state === 'succeeded') return conclude(job, { world, success: outcome.success });
   const { state, failure } = outcome;
   const failed = failure && { lastFailure: failure };
   if (state === 'failed') {
@@ -69,9 +67,30 @@ function followJob(job: Job, world: World): Progress {
   return { phase: 'Running', ...failed, complete };
 }
 
-function alreadyRestored({ job, name, completedAt: time }: Success): Progress {
-  const reason = 'AlreadyRestored';
-  const message = `nothing was changed, because the cluster had already been restored from backup ${name}: restore into a new cluster, or copy keys into this one with \`mkv restore --prefix\``;
+function conclude(
+  job: Job,
+  { world, success }: { readonly world: World; readonly success: Success },
+): Progress {
+  const effect = effectOf(job, world);
+  if (effect === 'restored') {
+    const complete = yes('Restored', describeSuccess(success));
+    return { phase: 'Completed', restored: success, complete };
+  }
+  if (effect === 'already-restored') {
+    const message = `nothing was changed, because the cluster had already been restored from backup ${success.name}: restore into a new cluster, or copy keys into this one with \`mkv restore --prefix\``;
+    return failWith(success, no('AlreadyRestored', message));
+  }
+  const lost = `the result of Job ${success.job} is lost`;
+  if (effect === 'unconfirmed' && world.now - timeOf(success.completedAt) < CONFIRMATION_MS) {
+    const complete = no('Confirming', `${lost}: waiting for the cluster to report the restore`);
+    return { phase: 'Running', complete };
+  }
+  const cause =
+    effect === 'unknown' ? 'may have been restored before it' : 'does not report a restore';
+  return failWith(success, no('ResultLost', `${lost}, and the cluster ${cause}`));
+}
+
+function failWith({ job, completedAt: time }: Success, { reason, message }: Finding): Progress {
   return {
     phase: 'Failed',
     lastFailure: { job, time, reason, message },
@@ -87,12 +106,15 @@ function waitFor(cluster: MatrixKVCluster): Finding | undefined {
   return no('WaitingForCluster', `MatrixKVCluster ${cluster.metadata.name}: ${cause}`);
 }
 
-function planWith({ resource, now }: World, { complete, ...fields }: Progress): Plan {
+function planWith(world: World, { complete, ...fields }: Progress): Plan {
+  const { resource, now } = world;
+  const applicable = describeApplicable(world);
+  const findings = { Complete: complete, ...(applicable && { Applicable: applicable }) };
   const status = {
     ...resource.status,
     ...fields,
     observedGeneration: resource.metadata.generation ?? 0,
-    conditions: withTimes({ Complete: complete }, { resource, now }),
+    conditions: withTimes(findings, { resource, now }),
   };
   return { status, requeueAfterMs: isFinal(status) ? undefined : REQUEUE_BUSY_MS };
 }

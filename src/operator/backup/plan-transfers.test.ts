@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import type { JsonObject } from '../../kernel/json-reader.ts';
-import type { ClusterStatus } from '../cluster/custom-resource.ts';
+import type { ClusterStatus, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { selectorOf } from '../cluster/names.ts';
 import { hasLabels, referenceTo } from '../cluster/ownership.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
@@ -13,7 +13,7 @@ import { applied, clusterOf, MINUTE, NOW, worldOf } from '../testing/test-world.
 import { backupGaugesOf } from './backup-gauges.ts';
 import { planBackup } from './plan-backup.ts';
 import { planRestore } from './plan-restore.ts';
-import type { BackupStatus, MatrixKVBackup, MatrixKVRestore } from './resources.ts';
+import type { BackupStatus, MatrixKVBackup, MatrixKVRestore, RestoreStatus } from './resources.ts';
 import type { TransferWorld } from './transfer-world.ts';
 
 type World = TransferWorld<MatrixKVBackup>;
@@ -170,6 +170,15 @@ test("the user's text is one argument, in which the kubelet expands no variable"
   assert.ok(JSON.stringify(env).includes('"http://$$(HOME)"'));
 });
 
+test('the endpoint of the bucket does not redirect other AWS services, such as STS', () => {
+  const spec = { destination: { s3: { ...S3, endpoint: 'https://s3.example.com' } } };
+  const [{ env }] = templateOf(worldAt(0, { spec })).spec.containers;
+  assert.deepEqual(
+    env.filter(({ name }: { name: string }) => name.startsWith('AWS_ENDPOINT_URL')),
+    [{ name: 'AWS_ENDPOINT_URL_S3', value: 'https://s3.example.com' }],
+  );
+});
+
 test('the pod runs the version of the nodes, and that of the spec only until they report one', () => {
   const imageWith = (status: ClusterStatus): string => {
     const cluster = { ...clusterOf({ version: '9.9.9' }), status };
@@ -224,40 +233,97 @@ function exited(exitCode: number, result?: object): Pod {
   return podOf({ terminated: { exitCode, message: JSON.stringify(result) } });
 }
 
-/** The Job was created at minute 5, and its last pod found the cluster restored. */
-function alreadyRestored(failed: number, earlier: readonly Pod[] = []): TransferWorld {
-  const { status } = jobOf(5, { Complete: [6] });
-  const job: Job = { ...objectOf(KINDS.job, 'run', RESTORE, 5), status: { ...status, failed } };
-  const pods = [...earlier, exited(0, { ...GOOD, outcome: 'already-restored' })];
-  return { ...worldAt(7, { workload: job, pods }), resource: RESTORE };
+function clusterIn(state: string): MatrixKVCluster {
+  return applied({ ...worldOf(), restore: { state, isAwaited: false } }).cluster;
 }
 
-const error = { error: 'No' };
-const ALREADY_RESTORED: readonly (readonly [earlier: string, TransferWorld, reason: string])[] = [
-  ['no other pod', alreadyRestored(0), 'AlreadyRestored'],
-  ['rejected pods', alreadyRestored(2, [exited(3, error), exited(8, error)]), 'AlreadyRestored'],
-  ['a pod with an unknown outcome', alreadyRestored(1, [exited(4, error)]), 'Restored'],
-  ['a killed pod', alreadyRestored(1, [exited(137)]), 'Restored'],
-  ['a rejected and a deleted pod', alreadyRestored(2, [exited(3, error)]), 'Restored'],
+interface Run {
+  /** The state of the cluster before the first Job, and after the last one. */
+  readonly before: string;
+  readonly after?: string;
+  /** The pods that still exist, and the number that the Job has counted as failed. */
+  readonly pods: readonly Pod[];
+  readonly failed?: number;
+  readonly hasLostJob?: boolean;
+  readonly minutes?: number;
+}
+
+/** The last Job is created at minute 5, and completes at minute 6. */
+function statusAfter(run: Run): RestoreStatus {
+  const { before, after = 'restored', pods, failed = 0, hasLostJob = false, minutes = 7 } = run;
+  const { status } = jobOf(5, { Complete: [6] });
+  const job: Job = { ...objectOf(KINDS.job, 'run', RESTORE, 5), status: { ...status, failed } };
+  const waiting = worldAt(0, { workload: undefined, cluster: clusterIn(before) });
+  const lost = { ...waiting, workload: objectOf(KINDS.job, 'run', RESTORE) };
+  const last = worldAt(minutes, { workload: job, pods, cluster: clusterIn(after) });
+  let resource: MatrixKVRestore = RESTORE;
+  for (const world of [waiting, ...(hasLostJob ? [lost, waiting] : []), last]) {
+    resource = { ...RESTORE, status: planRestore({ ...world, resource }).status };
+  }
+  return resource.status ?? {};
+}
+
+const DONE = exited(0, { ...GOOD, outcome: 'resumed' });
+const IDLE = exited(0, { ...GOOD, outcome: 'already-restored' });
+const REJECTED = exited(3, { error: 'No' });
+const IN_DOUBT = exited(4, { error: 'No' });
+const EVICTED = podOf({}, { phase: 'Failed', message: 'Low on memory' });
+/** Pods after which only the earlier state of the cluster tells whether they did the work. */
+const UNCLEAR: readonly (readonly [situation: string, Omit<Run, 'before'>])[] = [
+  ['a pod with an unknown outcome', { failed: 1, pods: [IN_DOUBT, IDLE] }],
+  ['a killed pod', { failed: 1, pods: [exited(137), IDLE] }],
+  ['an evicted pod', { failed: 1, pods: [EVICTED, IDLE] }],
+  ['a rejected and a deleted pod', { failed: 2, pods: [REJECTED, IDLE] }],
+  ['a deleted Job', { hasLostJob: true, pods: [IDLE] }],
+  ['the deletion of its last pod', { pods: [] }],
+  ['a pod without a result', { pods: [exited(0)] }],
 ];
 
-for (const [earlier, world, reason] of ALREADY_RESTORED) {
-  test(`a restore that finds its backup restored after ${earlier} ends as ${reason}`, () => {
-    const { status } = planRestore(world);
-    assert.equal(conditionOf({ status }, 'Complete')?.reason, reason);
-    const expected = reason === 'Restored' ? ['Completed', 'a'] : ['Failed', undefined];
-    assert.deepEqual([status.phase, status.restored?.name], expected);
+for (const [situation, run] of UNCLEAR) {
+  test(`after ${situation}, a restore completes only if the cluster was not restored before`, () => {
+    assert.equal(statusAfter({ ...run, before: 'empty' }).phase, 'Completed');
+    assert.equal(statusAfter({ ...run, before: 'restoring' }).phase, 'Completed');
+    const { phase, restored } = statusAfter({ ...run, before: 'restored' });
+    assert.deepEqual([phase, restored], ['Failed', undefined]);
   });
 }
 
-test('a restore completes if its deleted Job may have done the work', () => {
-  const world = alreadyRestored(0);
-  let resource: MatrixKVRestore = RESTORE;
-  for (const workload of [objectOf(KINDS.job, 'run', RESTORE), undefined, world.workload]) {
-    resource = { ...RESTORE, status: planRestore({ ...world, resource, workload }).status };
-  }
-  assert.equal(resource.status?.phase, 'Completed');
-});
+const ENDINGS: readonly (readonly [situation: string, Run, ending: string])[] = [
+  ['its only pod changed nothing', { before: 'empty', pods: [IDLE] }, 'Failed AlreadyRestored'],
+  [
+    'its other pods were rejected',
+    { before: 'empty', failed: 1, pods: [REJECTED, IDLE] },
+    'Failed AlreadyRestored',
+  ],
+  [
+    'a terminating pod finished before its replacement',
+    { before: 'empty', failed: 1, pods: [IDLE, DONE] },
+    'Completed Restored',
+  ],
+  [
+    'its pod reports the work before the cluster does',
+    { before: 'empty', after: 'restoring', pods: [DONE] },
+    'Completed Restored',
+  ],
+  [
+    'neither a pod nor the cluster reports the work yet',
+    { before: 'empty', after: 'restoring', pods: [] },
+    'Running Confirming',
+  ],
+  [
+    'neither a pod nor the cluster ever reports the work',
+    { before: 'empty', after: 'restoring', pods: [], minutes: 11 },
+    'Failed ResultLost',
+  ],
+];
+
+for (const [situation, run, ending] of ENDINGS) {
+  test(`a restore is ${ending} if ${situation}`, () => {
+    const status = statusAfter(run);
+    assert.equal(`${status.phase} ${conditionOf({ status }, 'Complete')?.reason}`, ending);
+    assert.equal(status.restored?.name, status.phase === 'Completed' ? 'a' : undefined);
+  });
+}
 
 test('a restore passes its options to mkv', () => {
   const spec = { ...SPEC, backup: 'a', skipUsers: true, versionsAbove: 2 ** 52 };

@@ -1,23 +1,50 @@
 // Decides whether a completed restore Job has restored anything. With --skip-if-restored, mkv also
 // succeeds on a cluster that was restored from the same backup long ago, and has changed since.
+// Pods can disappear with their results, so the status records the cluster's earlier state.
 
 import { text } from '../cluster/spec-fields.ts';
 import type { Job } from '../kube/objects.ts';
+import { conditionOf } from '../model/world.ts';
+import { type Finding, yes } from '../status/finding.ts';
 import { exitOf, timeOf } from './job-outcome.ts';
 import type { MatrixKVRestore } from './resources.ts';
 import { isControlledBy, type TransferWorld } from './transfer-world.ts';
 
+type World = TransferWorld<MatrixKVRestore>;
+
+/** `unconfirmed`: no pod has a result, and the cluster does not report a restore yet. */
+export type RestoreEffect = 'restored' | 'already-restored' | 'unconfirmed' | 'unknown';
+
 /** mkv's exit codes for a missing backup, bad input, an unreachable server and denied access. */
 const REJECTIONS: ReadonlySet<number> = new Set([1, 2, 3, 8]);
 
-/** True if the last pod found the cluster restored, and no earlier pod can have restored it. */
-export function hadNoEffect(job: Job, { resource, pods }: TransferWorld<MatrixKVRestore>): boolean {
+/** The condition Applicable, which a restore keeps once it has seen its cluster unrestored. */
+export function describeApplicable({ resource, cluster }: World): Finding | undefined {
+  const isApplicable =
+    conditionOf(resource, 'Applicable')?.status === 'True' ||
+    (cluster !== undefined && conditionOf(cluster, 'Restored')?.status === 'False');
+  if (!isApplicable) return undefined;
+  return yes('ClusterNotRestored', 'the cluster had not been restored before this resource');
+}
+
+export function effectOf(job: Job, world: World): RestoreEffect {
+  const { resource, cluster, pods } = world;
   const exits = pods.filter((pod) => isControlledBy(pod, job)).flatMap((pod) => exitOf(pod) ?? []);
-  if (!exits.some(({ result }) => text(result, 'outcome') === 'already-restored')) return false;
+  const outcomes = exits
+    .filter(({ code, result }) => code === 0 && 'name' in result)
+    .map(({ result }) => text(result, 'outcome'));
+  if (outcomes.some((outcome) => outcome !== 'already-restored')) return 'restored';
+  const isApplicable = describeApplicable(world) !== undefined;
+  if (outcomes.length === 0) {
+    if (!isApplicable) return 'unknown';
+    const isRestored = cluster !== undefined && conditionOf(cluster, 'Restored')?.status === 'True';
+    return isRestored ? 'restored' : 'unconfirmed';
+  }
   const { startedAt } = resource.status ?? {};
   const isRecreated =
     startedAt !== undefined && timeOf(startedAt) < timeOf(job.metadata.creationTimestamp);
   const rejected = exits.filter(({ code, result }) => REJECTIONS.has(code) && 'error' in result);
   // The count includes evicted and deleted pods, which may have got to any point.
-  return !isRecreated && rejected.length >= (job.status?.failed ?? 0);
+  const hasLostPod = isRecreated || rejected.length < (job.status?.failed ?? 0);
+  return isApplicable && hasLostPod ? 'restored' : 'already-restored';
 }

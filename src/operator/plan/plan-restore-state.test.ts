@@ -36,3 +36,14 @@ test('removing awaitRestore changes the pod template only if the nodes still rej
   assert.deepEqual(kindsApplied(undefined), ['ConfigMap']);
   assert.deepEqual(kindsApplied(stateOf('empty')), ['ConfigMap', 'StatefulSet']);
 });
+
+test('Restored follows the state of the restore, and stays while the nodes do not report it', () => {
+  const restoredIn = (world: World): unknown => conditionOf(plan(world), 'Restored')?.status;
+  const states = ['empty', 'restoring', 'finishing', 'restored', 'in-use'];
+  assert.deepEqual(
+    states.map((state) => restoredIn({ ...PLAIN, restore: stateOf(state) })),
+    ['False', 'False', 'False', 'True', undefined],
+  );
+  const restored = applied({ ...PLAIN, restore: stateOf('restored') });
+  assert.equal(restoredIn({ ...restored, restore: undefined }), 'True');
+});

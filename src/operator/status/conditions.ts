@@ -21,7 +21,7 @@ import type { Move } from '../policies/policy.ts';
 import { describeMove } from './describe-move.ts';
 import { type Finding, no, unknown, yes } from './finding.ts';
 import { isRoutine, outagesOf, type Problem, problemsOf } from './problems.ts';
-import { acceptsRestore, describeRestore } from './restore-status.ts';
+import { acceptsRestore, describeRestore, describeRestored } from './restore-status.ts';
 import { describeModeChange, describeTls } from './tls-status.ts';
 
 const PROGRESS_REASONS: Readonly<Record<OperationType, string>> = {
@@ -59,12 +59,14 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
     ? no('Paused', 'spec.paused is true: reconciliation is paused')
     : undefined;
   const tls = activeTlsOf(world);
+  const restored = describeRestored(world);
   const findings = {
     Ready: blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded }),
     Available: available,
     Progressing: paused ?? blocked ?? progressing,
     Degraded: degraded,
     ...(tls && { TLSReady: describeTls({ ...world, tls }) }),
+    ...(restored && { Restored: restored }),
   };
   return withTimes(findings, { resource: world.cluster, now: world.now });
 }

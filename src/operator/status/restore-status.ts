@@ -1,8 +1,8 @@
-// Describes a cluster that does not serve clients because of a restore.
+// Describes the state of a cluster's restore, and whether it keeps clients out.
 
 import type { Condition } from '../kube/objects.ts';
 import { conditionOf, type World } from '../model/world.ts';
-import { type Finding, no, unknown } from './finding.ts';
+import { type Finding, no, unknown, yes } from './finding.ts';
 
 const CLOSED_REASONS: ReadonlySet<string> = new Set(['AwaitingRestore', 'Restoring']);
 const UNKNOWN_REASON = 'RestoreStateUnknown';
@@ -22,6 +22,22 @@ export function describeRestore({ cluster, spec, restore }: World): Finding | un
   }
   if (restore.state !== 'empty' || !restore.isAwaited) return undefined;
   return no('AwaitingRestore', 'clients are rejected until a backup is restored');
+}
+
+/** The Restored condition. A cluster that was written to without a restore has none. */
+export function describeRestored({ cluster, restore }: World): Finding | undefined {
+  // The reasons are the names of states, so the last one stands in while no node responds.
+  switch (restore?.state ?? conditionOf(cluster, 'Restored')?.reason?.toLowerCase()) {
+    case 'empty':
+      return no('Empty', 'the cluster has never been written to, so it can take a restore');
+    case 'restoring':
+    case 'finishing':
+      return no('Restoring', 'a restore has begun');
+    case 'restored':
+      return yes('Restored', 'the cluster was restored from a backup');
+    default:
+      return undefined;
+  }
 }
 
 /** Whether a cluster with this Available condition can answer `mkv restore`. */
