@@ -81,6 +81,30 @@ function serveCluster(cluster: object, store: object): void {
   };
 }
 
+test('status is not healthy while the cluster is closed for a restore, or may be', async () => {
+  const cases: readonly (readonly [status: number, restore: object, problem?: RegExp])[] = [
+    [200, { state: 'empty', awaited: true }, /awaits a restore/],
+    [200, { state: 'restoring', backupId: 'b' }, /- the cluster is closed for a restore/],
+    [200, { state: 'finishing', backupId: 'b' }, /- the cluster is closed for a restore/],
+    [504, { code: 'TIMEOUT', error: 'Shard 1 is slow' }, /may be closed .*Shard 1 is slow/],
+    [200, { state: 'empty' }],
+    [200, { state: 'restored', backupId: 'b', awaited: true }],
+    [404, { code: 'NOT_FOUND', error: 'An older node lacks the route' }],
+  ];
+  for (const [status, restore, problem] of cases) {
+    serveCluster(CLUSTER, STORE);
+    const serveRest = handler;
+    handler = (request, response) => {
+      if (request.url !== '/v1/restore') serveRest(request, response);
+      else response.writeHead(status).end(JSON.stringify(restore));
+    };
+    const { code, out } = await mkv(['status']);
+    const { healthy } = JSON.parse((await mkv(['status', '-o', 'json'])).out);
+    assert.deepEqual([code, healthy], problem ? [3, false] : [0, true], out);
+    assert.match(out, problem ?? /^Health: +healthy$/m);
+  }
+});
+
 test('status says that the cluster is healthy, or every reason why not', async () => {
   serveCluster(CLUSTER, STORE);
   const healthy = await mkv(['status']);

@@ -41,6 +41,7 @@ test('a restore over HTTP survives the loss of the serving node', async (t) => {
 
   await restore.begin({ backupId: BACKUP, versionFloor: FLOOR }, soon());
   assert.match(await status(), /^Restore: +backup backup-1 is not complete/m);
+  assert.match(await status(), /^Health: +not healthy$/m);
   const rejected = await fetch(`${url}/v1/kv/a`);
   assert.equal(rejected.status, 503);
   assert.match((await rejected.json()).error, /being restored/);

@@ -17,6 +17,7 @@ import { decode } from '../http/api.ts';
 import { bytesFromJson } from '../output/byte-json.ts';
 import { formatTable } from '../output/table.ts';
 import { corruptReplicasOn, describeDisk, findProblems, formatStatus } from './cluster-status.ts';
+import { checkRestore } from './restore-status.ts';
 import { summarizeSecurity } from './security-status.ts';
 
 export function addClusterCommands(program: Command, context: CommandContext): void {
@@ -230,12 +231,13 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
   const { terminal } = context;
   const api = await apiOf(options, context);
   const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]).catch(explainDenial);
-  const problems = decode(() => findProblems(cluster, stores));
-  const [tlsWarning, settings, restore] = await Promise.all([
+  const found = decode(() => findProblems(cluster, stores));
+  const [tlsWarning, settings, { restore, problems: closures }] = await Promise.all([
     api.tlsWarning(),
     api.authStatus(),
-    api.restoreStatus(),
+    checkRestore(api, { isOtherwiseHealthy: found.length === 0 }),
   ]);
+  const problems = [...closures, ...found];
   const security = settings && decode(() => summarizeSecurity(settings));
   if (options.output === 'json') {
     printJson(terminal, {

@@ -160,7 +160,6 @@ export interface ClusterStatus {
   readonly tlsWarning?: string | undefined;
   /** Older releases do not report it. */
   readonly security?: SecurityStatus | undefined;
-  /** A restore does not make the cluster unhealthy. */
   readonly restore?: JsonObject | undefined;
 }
 

@@ -4,6 +4,7 @@ import type { ApiRequest } from './http-attempt.ts';
 import type { HttpCaller } from './http-caller.ts';
 
 const MEMBERS = '/v1/prophet/members';
+const NO_RESPONSE: ReadonlySet<string> = new Set(['UNAVAILABLE', 'TIMEOUT', 'OVERLOADED']);
 
 export class Api {
   readonly #caller: HttpCaller;
@@ -39,8 +40,22 @@ export class Api {
     }
   }
 
-  /** Undefined if the node does not report it, or cannot reach the shards. */
+  /**
+   * Undefined if the cluster does not support restores. Throws if the shards do not respond in
+   * time, because a restore that keeps them busy must not go unnoticed.
+   */
   async restoreStatus(): Promise<JsonObject | undefined> {
+    try {
+      const json = await this.#json({ method: 'GET', path: '/v1/restore' });
+      return 'state' in json ? json : undefined;
+    } catch (error) {
+      if (NO_RESPONSE.has(CliError.from(error).code)) throw error;
+      return undefined;
+    }
+  }
+
+  /** Like `restoreStatus`, but undefined unless the shards respond at once. */
+  async quickRestoreStatus(): Promise<JsonObject | undefined> {
     try {
       const { status, body } = await this.#caller.followUp('/v1/restore');
       const json = parseObject(Buffer.from(body).toString('utf8'));

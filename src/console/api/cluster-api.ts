@@ -4,10 +4,10 @@ import { type Bytes, toBase64 } from '../model/bytes.ts';
 import { mergeEvents } from '../model/events.ts';
 import { type Topology, topologyOf } from '../model/nodes.ts';
 import type { PollSource } from '../model/poller.ts';
-import type { Cluster, ClusterEvent, Safety, Shard, Stats, Store } from '../model/responses.ts';
+import type { Cluster, ClusterEvent, RestoreStatus, Safety, Shard, Stats, Store } from '../model/responses.ts';
 import { changesBetween, type ReplicaChange } from '../model/shards.ts';
 import { recordTraffic, type Traffic } from '../model/traffic.ts';
-import { request } from './request.ts';
+import { hasCode, request } from './request.ts';
 
 export interface ShardList {
   /** In key order. */
@@ -29,7 +29,8 @@ export const TOPOLOGY: PollSource<Topology> = {
     ]);
     const isElected = previous && previous.cluster.prophet.term !== cluster.prophet.term;
     const electedAtMs = isElected ? Date.now() : previous?.electedAtMs;
-    return { ...topologyOf(cluster, stores), electedAtMs };
+    const restore = await restoreOf(cluster, previous);
+    return { ...topologyOf(cluster, stores), electedAtMs, restore };
   },
   // Prophet visits every shard for both responses.
   intervalMs: (topology) => Math.max(1_000, (topology?.cluster.shards ?? 0) / 2),
@@ -78,6 +79,20 @@ export async function transferLeader(to: { shardId: number; storeId: number }): 
 export function splitAt(key: Bytes): Promise<{ shardId: number; leftShardId?: number }> {
   const body = { key: toBase64(key), encoding: 'base64' };
   return request('shards/split', { method: 'POST', body });
+}
+
+/** The request wakes idle shards, so it is not repeated once the state can no longer change. */
+async function restoreOf(cluster: Cluster, previous?: Topology): Promise<Topology['restore']> {
+  const known = previous?.cluster.clusterId === cluster.clusterId ? previous.restore : undefined;
+  if (typeof known === 'object' && ['in-use', 'restored'].includes(known.state)) return known;
+  // The request would only time out, and delay the report of the outage.
+  if (!cluster.bootstrapped || cluster.shardsWithoutLeader > 0) return known;
+  try {
+    return await request<RestoreStatus>('restore', POLL);
+  } catch (error) {
+    const codes = ['UNAVAILABLE', 'TIMEOUT', 'OVERLOADED', 'UNREACHABLE'];
+    return codes.some((code) => hasCode(error, code)) ? 'unknown' : undefined;
+  }
 }
 
 async function listShards(): Promise<readonly Shard[]> {

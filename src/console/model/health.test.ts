@@ -46,6 +46,23 @@ for (const [changes, tone, causes] of CASES) {
   });
 }
 
+test('healthOf() is critical while the cluster is closed for a restore', () => {
+  const states = [
+    { state: 'empty', awaited: true },
+    { state: 'restoring' },
+    { state: 'finishing' },
+    { state: 'empty' },
+    { state: 'restored', awaited: true },
+    'unknown',
+  ] as const;
+  assert.deepEqual(
+    states.map(
+      (restore) => healthOf({ ...sampleTopology(), restore }, { timeMs: 0, errorShare: 0 }).tone,
+    ),
+    ['critical', 'critical', 'critical', 'good', 'good', 'neutral'],
+  );
+});
+
 test('healthOf() reports failing requests although all nodes are up', () => {
   const { tone, causes } = healthOf(sampleTopology(), { timeMs: 0, errorShare: 0.3 });
   assert.deepEqual([tone, causes], ['warning', '30 % of the requests fail']);

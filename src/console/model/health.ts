@@ -36,6 +36,11 @@ export function healthOf(
     const causes = `it has ${stores} and waits for more`;
     return { tone: 'warning', label: 'Starting', verdict: 'The cluster is starting', causes };
   }
+  const closure = closureOf(topology);
+  if (closure !== undefined) {
+    const causes = `it rejects reads and writes until ${closure}`;
+    return { tone: 'critical', label: 'Closed', verdict: 'The cluster is closed', causes };
+  }
   const errors =
     errorShare >= ERROR_SHARE_MAX ? [`${Math.round(100 * errorShare)} % of the requests fail`] : [];
   const [outages, risks] = [outagesOf(topology), [...risksOf(topology), ...errors]];
@@ -47,6 +52,7 @@ export function healthOf(
   if (risks.length > 0) {
     return { tone: 'warning', label: 'Degraded', verdict: 'The cluster is degraded', causes };
   }
+  if (topology.restore === 'unknown') return unknownHealth('the shards do not respond');
   const verdict = 'The cluster is healthy';
   if (drains.length > 0) return { tone: 'info', label: 'Draining', verdict, causes };
   if (cluster.warnings?.length) {
@@ -88,6 +94,14 @@ export function securityWarnings(
       : [],
   );
   return [...cluster, ...own];
+}
+
+/** What a cluster that is closed for a restore waits for. */
+function closureOf({ restore }: Topology): string | undefined {
+  if (typeof restore !== 'object') return undefined;
+  const { state, awaited } = restore;
+  if (state === 'restoring' || state === 'finishing') return 'its restore has finished';
+  return state === 'empty' && awaited ? 'a backup is restored' : undefined;
 }
 
 /** Problems that can make requests fail. */

@@ -1,6 +1,6 @@
 // Combines the stores and Prophet's members into one list of nodes.
 
-import type { Cluster, Member, Store } from './responses.ts';
+import type { Cluster, Member, RestoreStatus, Store } from './responses.ts';
 
 export type NodeState = Store['state'] | 'unreachable' | 'pending' | 'unknown';
 
@@ -24,6 +24,8 @@ export interface Topology {
   readonly byStoreId: ReadonlyMap<number, ClusterNode>;
   /** When the console last saw Prophet's term change. */
   readonly electedAtMs?: number | undefined;
+  /** `unknown` if the shards did not respond. Undefined if the cluster cannot be restored. */
+  readonly restore?: RestoreStatus | 'unknown' | undefined;
 }
 
 /** Prophet counts a silent store as up for ten seconds. `mkv status` has the same limit as this. */

@@ -127,3 +127,8 @@ export interface AuthStatus {
 export interface NodeHealth {
   readonly checks: readonly { readonly name: string; readonly warning?: string }[];
 }
+
+export interface RestoreStatus {
+  readonly state: 'empty' | 'in-use' | 'restoring' | 'finishing' | 'restored';
+  readonly awaited?: true;
+}
