@@ -44,6 +44,18 @@ describe('restoreBackup()', () => {
       assert.deepEqual(withoutUsers.policy.users, []);
     }));
 
+  it('only checks the cluster and the backup in a dry run', () =>
+    inWorld(async (world) => {
+      await world.create();
+      const target = world.newCluster();
+      const dryRun = { dryRun: true };
+      assert.equal((await world.restoreInto(target, dryRun)).outcome, 'restored');
+      assert.deepEqual([target.status, target.entries()], [{ state: 'empty' }, []]);
+      await assert.rejects(world.restoreInto(world.cluster, dryRun), /already been written/);
+      world.store.objects.delete(world.names('chunks/')[0] ?? '');
+      await assert.rejects(world.restoreInto(target, dryRun), /is missing/);
+    }));
+
   it('divides a large chunk into requests that the cluster accepts', () =>
     inWorld(async (world) => {
       for (let index = 0; index < 30; index += 1) {

@@ -30,6 +30,8 @@ export interface RestoreOptions extends BackupContext {
   readonly skipIfRestored?: boolean;
   /** Names the cluster in the lock that keeps its backup until the restore is complete. */
   readonly target?: string;
+  /** Stops before the first change, with the outcome that the restore would have. */
+  readonly dryRun?: boolean;
 }
 
 export interface RestoreResult extends LoadCounts {
@@ -53,11 +55,16 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
     });
     const begun = await nameOfBegun(options, status);
     let unfinished = status.state === 'restored' ? undefined : begun;
+    const attempt = {
+      target: options.target ?? '',
+      hasBegun: (name: string) => name === unfinished,
+    };
     const choice = {
       ...options,
       name: options.name ?? begun,
       defaultName: status.state === 'empty' ? () => defaultBackupName(options) : undefined,
-      attempt: { target: options.target ?? '', hasBegun: (name: string) => name === unfinished },
+      // The success of a dry run must not release the backup of an unfinished restore.
+      ...(options.dryRun !== true && { attempt }),
     };
     return await withHeldBackup(choice, (manifest) => {
       const onBegin = (): void => {
@@ -75,13 +82,18 @@ async function restoreFrom(job: Restore, { status, begun }: ClusterState): Promi
   let counts = { loadedChunks: 0, skippedChunks: backup.chunks };
   if (status.state === 'restored') return { backup, outcome: 'already-restored', ...counts };
   const isResumed = status.state !== 'empty';
+  const outcome = isResumed ? 'resumed' : 'restored';
+  if (job.dryRun === true) {
+    if (status.state !== 'finishing') await prepare(job, { isResumed });
+    return { backup, outcome, loadedChunks: 0, skippedChunks: 0 };
+  }
   if (status.state !== 'finishing') counts = await fill(job, { isResumed });
   await callWithRetries(job, {
     action: 'open the cluster to clients',
     timeoutMs: ALL_SHARDS_TIMEOUT_MS,
     call: (call) => job.restore.finish(backup.backupId, call),
   });
-  return { backup, outcome: isResumed ? 'resumed' : 'restored', ...counts };
+  return { backup, outcome, ...counts };
 }
 
 /** The backup whose restore the cluster has begun or finished, if the location has it. */
@@ -112,17 +124,24 @@ function rejectionOf(job: Restore, { status, begun }: ClusterState): string | un
   return `The cluster has an unfinished restore of ${source}. ${resume}, or restore into a new cluster`;
 }
 
-async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Promise<LoadCounts> {
-  const { restore, manifest, clock, versionsAbove } = job;
-  const { backupId } = manifest.summary;
+/** The checks that precede the first change. Returns the version floor. */
+async function prepare(job: Restore, attempt: { readonly isResumed: boolean }): Promise<number> {
+  const { manifest, clock, versionsAbove } = job;
   const versionFloor = chooseVersionFloor(manifest, { now: clock.wallNow(), versionsAbove });
-  const resumeAdvice = `The restore is incomplete, and the cluster stays closed to clients. Replace the object with an intact copy and run the restore again, which resumes it. To restore another backup, check it with \`mkv backup verify\` and use a new cluster`;
   // A resumed restore does not need the chunks that it has already loaded.
   if (!attempt.isResumed) {
     await checkPresent(job, chunksOf(manifest)).catch(
       withAdvice('The cluster is unchanged. Choose another backup with --backup'),
     );
   }
+  return versionFloor;
+}
+
+async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Promise<LoadCounts> {
+  const { restore, manifest } = job;
+  const { backupId } = manifest.summary;
+  const versionFloor = await prepare(job, attempt);
+  const resumeAdvice = `The restore is incomplete, and the cluster stays closed to clients. Replace the object with an intact copy and run the restore again, which resumes it. To restore another backup, check it with \`mkv backup verify\` and use a new cluster`;
   job.onBegin();
   await callWithRetries(job, {
     action: 'begin the restore',

@@ -29,6 +29,11 @@ export function addRestoreCommand(program: Command, context: CommandContext): vo
       ).conflicts(['versionsAbove', 'skipUsers', 'skipIfRestored']),
     )
     .option('--overwrite', 'with --prefix, also replace the keys that exist')
+    .addOption(
+      new Option('--dry-run', 'show what would be restored, and change nothing').conflicts(
+        'resultFile',
+      ),
+    )
     .addOption(resultFileOption())
     .addHelpText('after', HELP)
     .action(async (_location: string, _options: unknown, command: Command) => {
@@ -45,10 +50,14 @@ complete. After an interruption, the same command resumes. It needs the permissi
 With --prefix, the cluster keeps serving. The needed data is verified first. Keys that exist are kept
 unless you pass --overwrite, and no key is deleted. It needs write on the prefix.
 
+--dry-run lists the keys that --prefix would create, and those with another value that it would keep
+or overwrite. Without --prefix, it checks that the cluster can take the backup.
+
 If the location holds backups of several clusters, name one with --backup. With --prefix, the default
 is then the newest backup of the live cluster.
 
 Examples:
   mkv restore /var/backups/matrixkv -e new-node0:8080
   mkv restore s3://backups/prod --key-file backup.key -e new-node0:8080
-  mkv restore /var/backups/matrixkv --prefix user: --backup NAME        undo a wrong delete`;
+  mkv restore /var/backups/matrixkv --prefix user: --backup NAME        undo a wrong delete
+  mkv restore /var/backups/matrixkv --prefix user: --overwrite --dry-run`;

@@ -17,6 +17,7 @@ import { withClient } from '../key-client.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { BulkWriter } from '../transfer/bulk-writer.ts';
+import { compareWithLive, describePreview, type Preview, previewToJson } from './preview-prefix.ts';
 import type { CommandResult } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
 import { afterChanges, type StorageSession, toCliError, withStorage } from './storage-session.ts';
@@ -33,32 +34,20 @@ interface Counts {
   readonly kept: number;
 }
 
+interface Target {
+  readonly kv: Client;
+  readonly options: PrefixOptions;
+  readonly terminal: Terminal;
+}
+
 export async function restorePrefix(
   options: PrefixOptions,
   context: CommandContext,
 ): Promise<CommandResult> {
   const { terminal } = context;
-  const result = await withStorage({ options, context, label: 'Verifying' }, async (session) => {
-    const defaultName = (): Promise<string> =>
-      defaultBackupName(session, () => liveClusterId(options, context));
-    return await withHeldBackup({ ...session, name: options.backup, defaultName }, ({ summary }) =>
-      withClient(options, context, (kv) =>
-        // `withClient` would attribute a failure of the storage to the cluster.
-        copyRange(session, { kv, options: { ...options, backup: summary.name }, terminal }).catch(
-          (error: unknown) => {
-            throw toCliError(error, session.signal);
-          },
-        ),
-      ),
-    );
-  });
+  const result = await withBackupAndCluster({ options, context }, copyRange);
   const { backup, written, kept } = result;
-  if (written + kept === 0) {
-    throw new CliError(
-      'notFound',
-      `Backup ${backup.name} has no key that starts with ${JSON.stringify(options.prefix)}. If it was taken after the keys were deleted, choose an older one with --backup`,
-    );
-  }
+  if (written + kept === 0) throw noKeyIn(backup, options);
   if (options.output === 'json') {
     printJson(terminal, { ...backupToJson(backup), written, kept });
   } else {
@@ -66,6 +55,50 @@ export async function restorePrefix(
     if (kept > 0) terminal.note('Pass --overwrite to replace existing keys too');
   }
   return result;
+}
+
+export async function previewPrefix(
+  options: PrefixOptions,
+  context: CommandContext,
+): Promise<CommandResult> {
+  const { terminal } = context;
+  const { backup, preview } = await withBackupAndCluster({ options, context }, compareRange);
+  if (Object.values(preview).every(({ count }) => count === 0)) throw noKeyIn(backup, options);
+  const overwrite = options.overwrite === true;
+  if (options.output === 'json') {
+    printJson(terminal, { ...backupToJson(backup), ...previewToJson(preview, { overwrite }) });
+  } else {
+    terminal.out(describePreview(preview, { overwrite, name: backup.name }));
+  }
+  return { backup };
+}
+
+function withBackupAndCluster<Value>(
+  { options, context }: { readonly options: PrefixOptions; readonly context: CommandContext },
+  work: (session: StorageSession, target: Target) => Promise<Value>,
+): Promise<Value> {
+  const { terminal } = context;
+  return withStorage({ options, context, label: 'Verifying' }, async (session) => {
+    const defaultName = (): Promise<string> =>
+      defaultBackupName(session, () => liveClusterId(options, context));
+    return await withHeldBackup({ ...session, name: options.backup, defaultName }, ({ summary }) =>
+      withClient(options, context, (kv) =>
+        // `withClient` would attribute a failure of the storage to the cluster.
+        work(session, { kv, options: { ...options, backup: summary.name }, terminal }).catch(
+          (error: unknown) => {
+            throw toCliError(error, session.signal);
+          },
+        ),
+      ),
+    );
+  });
+}
+
+function noKeyIn(backup: BackupSummary, { prefix }: PrefixOptions): CliError {
+  return new CliError(
+    'notFound',
+    `Backup ${backup.name} has no key that starts with ${JSON.stringify(prefix)}. If it was taken after the keys were deleted, choose an older one with --backup`,
+  );
 }
 
 /** Undefined without the permission `monitor`, which the restore itself does not need. */
@@ -85,9 +118,20 @@ async function liveClusterId(
   }
 }
 
+async function compareRange(
+  session: StorageSession,
+  { kv, options }: Target,
+): Promise<{ readonly backup: BackupSummary; readonly preview: Preview }> {
+  const prefix = utf8(options.prefix);
+  const range = { start: prefix, end: prefixEnd(prefix) };
+  const { backup, entries } = await readBackupRange({ ...session, name: options.backup, range });
+  const live = kv.scan({ prefix });
+  return { backup, preview: await compareWithLive(entries, { live, signal: session.signal }) };
+}
+
 async function copyRange(
   session: StorageSession,
-  { kv, options, terminal }: { kv: Client; options: PrefixOptions; terminal: Terminal },
+  { kv, options, terminal }: Target,
 ): Promise<Counts & { readonly backup: BackupSummary }> {
   const start = utf8(options.prefix);
   const { backup, sizeBytesMax, entries } = await readBackupRange({

@@ -12,7 +12,7 @@ import { CliError } from '../exit-codes.ts';
 import { Api, decode } from '../http/api.ts';
 import { HttpCaller } from '../http/http-caller.ts';
 import { httpRestoreService } from './http-restore.ts';
-import { restorePrefix } from './restore-prefix.ts';
+import { previewPrefix, restorePrefix } from './restore-prefix.ts';
 import { type CommandResult, withResultFile } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
 import { afterChanges, type StorageSession, toCliError, withStorage } from './storage-session.ts';
@@ -25,6 +25,7 @@ interface RestoreOptions extends StorageOptions {
   readonly skipIfRestored?: boolean;
   readonly prefix?: string;
   readonly overwrite?: boolean;
+  readonly dryRun?: boolean;
   readonly resultFile?: string;
 }
 
@@ -34,7 +35,8 @@ export async function runRestore(options: RestoreOptions, context: CommandContex
     if (prefix === '' && options.overwrite === true) {
       throw new CliError('usage', 'The prefix is empty, so --overwrite would replace every key');
     }
-    if (prefix !== undefined) return await restorePrefix({ ...options, prefix }, context);
+    const run = options.dryRun === true ? previewPrefix : restorePrefix;
+    if (prefix !== undefined) return await run({ ...options, prefix }, context);
     if (options.overwrite !== true) return await restoreCluster(options, context);
     const text = '--overwrite needs --prefix: a complete restore goes only into a new cluster';
     throw new CliError('usage', text);
@@ -57,9 +59,10 @@ async function restoreCluster(
   );
   const { backup, ...figures } = result;
   if (options.output === 'json') {
-    printJson(context.terminal, { ...backupToJson(backup), ...figures });
+    printJson(context.terminal, { ...backupToJson(backup), ...figures, dryRun: options.dryRun });
   } else {
-    const verb = result.outcome === 'already-restored' ? 'Already restored' : 'Restored';
+    const restored = options.dryRun === true ? 'Would restore' : 'Restored';
+    const verb = result.outcome === 'already-restored' ? 'Already restored' : restored;
     context.terminal.out(`${verb} backup ${backup.name}: ${describeContent(backup)}\n`);
   }
   return result;
@@ -92,6 +95,7 @@ async function restore(session: StorageSession, destination: Destination): Promi
       versionsAbove: options.versionsAbove,
       skipUsers: options.skipUsers === true,
       skipIfRestored: options.skipIfRestored === true,
+      dryRun: options.dryRun === true,
     });
   } catch (error) {
     // The message of a BackupError already says how to go on.
