@@ -4,7 +4,15 @@ import { type Bytes, toBase64 } from '../model/bytes.ts';
 import { mergeEvents } from '../model/events.ts';
 import { type Topology, topologyOf } from '../model/nodes.ts';
 import type { PollSource } from '../model/poller.ts';
-import type { Cluster, ClusterEvent, RestoreStatus, Safety, Shard, Stats, Store } from '../model/responses.ts';
+import type {
+  Cluster,
+  ClusterEvent,
+  RestoreStatus,
+  Safety,
+  Shard,
+  Stats,
+  Store,
+} from '../model/responses.ts';
 import { changesBetween, type ReplicaChange } from '../model/shards.ts';
 import { recordTraffic, type Traffic } from '../model/traffic.ts';
 import { hasCode, request } from './request.ts';

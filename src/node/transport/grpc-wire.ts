@@ -23,6 +23,9 @@ import {
   type InstallSnapshotResponseInit,
   Peer,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
+import { CompressionFlags } from '../../wire/grpc/compression-flags.ts';
+import { compressionOf } from '../../wire/grpc/decompress.ts';
+import { DecompressingLink } from '../../wire/grpc/decompressing-link.ts';
 import {
   toMethodDefinition,
   toServiceDefinition,
@@ -44,6 +47,7 @@ import {
   STREAM_OPTIONS,
 } from '../../wire/grpc/grpc-streams.ts';
 import { toUnauthenticatedStatus } from '../../wire/protobuf/status.ts';
+import { MESSAGE_BYTES_MAX } from '../../wire/streams/frame-reader.ts';
 import type { Intake, Link, LinkEvents } from '../../wire/streams/link.ts';
 import type { AnonymousConnections } from '../../wire/tcp/anonymous-connections.ts';
 import { closeServer, listenOn } from './listen.ts';
@@ -56,8 +60,12 @@ const INSTALL = toMethodDefinition(Peer, Peer.methods.installSnapshot);
 
 /** Clients queue further calls until a stream of the connection is free. */
 const SERVER_OPTIONS = { ...STREAM_OPTIONS, 'grpc.max_concurrent_streams': 1024 };
-/** Bounds what grpc-js decompresses: the largest value that can be configured, and its request. */
-const USER_OPTIONS = { ...SERVER_OPTIONS, 'grpc.max_receive_message_length': 9 * 1024 * 1024 };
+/** The largest value that can be configured, and its request. */
+const USER_MESSAGE_BYTES_MAX = 9 * 1024 * 1024;
+const USER_OPTIONS = {
+  ...SERVER_OPTIONS,
+  'grpc.max_receive_message_length': USER_MESSAGE_BYTES_MAX,
+};
 
 export interface GrpcWireOptions {
   /** Registers further services on both ports: the public API. */
@@ -101,10 +109,9 @@ export class GrpcWire implements Wire {
         for (const server of this.#servers) server.drain(graceMs);
       },
     };
-    addOperations(everywhere, {
-      acceptor,
-      allowsCompression: this.#options.anonymous === undefined,
-    });
+    const operations = { acceptor, allowsCompression: this.#options.anonymous === undefined };
+    addOperations(forNodes, { ...operations, messageBytesMax: MESSAGE_BYTES_MAX });
+    addOperations(forUsers, { ...operations, messageBytesMax: USER_MESSAGE_BYTES_MAX });
     this.#options.addServices?.(everywhere);
   }
 
@@ -160,7 +167,12 @@ function addPeer(
     ) => acceptUpload({ call, respond }, (link) => acceptor.onSnapshot(link)),
   };
   // Only the message limit of the server applies to peers.
-  const guard: CallGuard = ({ call, stream, markAuthorized }) => {
+  const guard: CallGuard = ({ call, stream, headers, markAuthorized }) => {
+    // grpc-js would decompress without counting, and no node compresses.
+    if (compressionOf(headers['grpc-encoding']) !== undefined) {
+      const error = new MatrixError('UNSUPPORTED', 'A stream between nodes cannot be compressed');
+      return { onReceiveMetadata: () => call.sendStatus(toServiceError(error)) };
+    }
     if (security === undefined) return undefined;
     // A destroyed stream has no session.
     const socket = stream.session?.socket;
@@ -179,19 +191,23 @@ function addPeer(
   host.addService(toServiceDefinition(Peer), handlers, guard);
 }
 
+interface OperationsOptions {
+  readonly acceptor: Acceptor;
+  readonly allowsCompression: boolean;
+  /** After decompression. */
+  readonly messageBytesMax: number;
+}
+
 function addOperations(
   host: ServiceHost,
-  {
-    acceptor,
-    allowsCompression,
-  }: { readonly acceptor: Acceptor; readonly allowsCompression: boolean },
+  { acceptor, allowsCompression, messageBytesMax }: OperationsOptions,
 ): void {
   // A handler cannot reach the stream of its call, but it shares the metadata with the guard.
   const calls = new WeakMap<Metadata, NewCall>();
   const guard: CallGuard = (opened) => ({
     onReceiveMetadata: (metadata, next) => {
       const { 'grpc-encoding': encoding = 'identity' } = opened.headers;
-      // grpc-js would inflate megabytes, uncounted, before the token in a message can be read.
+      // The node would decompress megabytes before it can read the token in a message.
       if (!allowsCompression && encoding !== 'identity') {
         const text =
           'A stream of operations cannot be compressed with --auth: turn compression off';
@@ -206,7 +222,7 @@ function addOperations(
     const opened = must(calls.get(call.metadata), 'A call bypassed its guard');
     const { stream, headers, markAuthorized } = opened;
     let intake: Intake | undefined;
-    acceptDuplex(call, (link) => {
+    const accept = (link: Link<OperateResponseInit>): LinkEvents<Uint8Array> => {
       const events = acceptor.onOperations({
         ...link,
         isGrpc: true,
@@ -218,8 +234,20 @@ function addOperations(
       });
       intake = events.intake;
       return events;
-    });
-    if (intake !== undefined) limitMessages(stream, intake);
+    };
+    const compression = compressionOf(headers['grpc-encoding']);
+    const compressed = compression && { compression, flags: new CompressionFlags() };
+    acceptDuplex(call, (source) =>
+      compressed === undefined
+        ? accept(source)
+        : new DecompressingLink({
+            ...compressed,
+            source,
+            messageBytesMax,
+            accept: (flow) => accept({ ...source, ...flow }),
+          }),
+    );
+    if (intake !== undefined) limitMessages(stream, { intake, flags: compressed?.flags });
   };
   host.addService(toServiceOfBytes(Operations), { operate }, guard);
 }

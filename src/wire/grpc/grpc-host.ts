@@ -14,7 +14,7 @@ import type {
 import { Server, ServerCredentials, ServerInterceptingCall } from '@grpc/grpc-js';
 import { must } from '../../kernel/assert.ts';
 import type { AnonymousConnections } from '../tcp/anonymous-connections.ts';
-import { limitMessages } from './grpc-intake.ts';
+import { allowSmallMessages } from './grpc-intake.ts';
 import { clampTimeout } from './grpc-timeout.ts';
 import { http2ServersOf, skipClosedStreams } from './server-internals.ts';
 import { widenWindows } from './server-windows.ts';
@@ -130,8 +130,4 @@ export class GrpcHost implements ServiceHost {
   #socketOf({ session }: Http2Stream): Socket | undefined {
     return session && this.#socketBySession.get(session);
   }
-}
-
-function allowSmallMessages({ stream }: NewCall): undefined {
-  limitMessages(stream);
 }

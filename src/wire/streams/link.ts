@@ -62,6 +62,14 @@ export interface Intake {
   onProgress(isComplete: boolean): void;
   /** Called after `reserve` has returned false for this field. */
   onDiscarded(field: DiscardedField): void;
+  /** Counts a message that is being decompressed. Throws OVERLOADED if it does not fit. */
+  hold?(bytes: number): HeldMemory;
+}
+
+export interface HeldMemory {
+  /** Throws OVERLOADED if these further bytes do not fit. */
+  charge(bytes: number): void;
+  release(): void;
 }
 
 export interface DiscardedField {

@@ -23,7 +23,7 @@ import type { Observer } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toServiceError, toServiceOfBytes } from '../../../wire/grpc/grpc.ts';
 import type { CallGuard, ServiceHost } from '../../../wire/grpc/grpc-host.ts';
-import { limitMessages } from '../../../wire/grpc/grpc-intake.ts';
+import { allowSmallMessages } from '../../../wire/grpc/grpc-intake.ts';
 import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/protobuf/service.ts';
 import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
@@ -231,7 +231,7 @@ function reflectionGuard(authorizer: CallAuthorizer): CallGuard {
     authorizer.guard(call, {
       requirement,
       admit: (credential) => {
-        limitMessages(call.stream);
+        allowSmallMessages(call);
         return {
           onReceiveMessage: (message, next) => {
             if (denialOf(call, { credential, requirement }) === undefined) next(message);

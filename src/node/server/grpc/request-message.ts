@@ -2,8 +2,8 @@
 // message is buffered, and bytes count against the budget as they arrive and as they are
 // decompressed.
 
-import { createGunzip, createInflate } from 'node:zlib';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { DecodeError } from '../../../kernel/byte-codec.ts';
+import { compressionOf, decompress } from '../../../wire/grpc/decompress.ts';
 import type { Status } from '../../../wire/protobuf/status.ts';
 import { HEAD_BYTES, MESSAGE_BYTES_MAX } from '../../../wire/streams/frame-reader.ts';
 import type { Ticket } from '../admission.ts';
@@ -82,23 +82,22 @@ export class RequestMessage {
   /** Takes the message without its prefix. */
   async decompress(message: Buffer): Promise<Buffer> {
     const { encoding, limits, ticket } = this.#options;
-    if (encoding !== 'gzip' && encoding !== 'deflate') {
+    const compression = compressionOf(encoding);
+    if (compression === undefined) {
       const text = `Received message compressed with unsupported encoding "${encoding}"`;
       throw new ProtocolError(UNIMPLEMENTED, text);
     }
-    const decompressor = encoding === 'gzip' ? createGunzip() : createInflate();
-    const pieces = new Pieces();
     try {
-      for await (const chunk of decompressor.end(message)) {
-        if (pieces.length + chunk.length > messageBytesMax(limits)) throw messageTooLarge(limits);
-        ticket.grow(chunk.length);
-        pieces.add(chunk);
-      }
+      return await decompress(message, {
+        compression,
+        onOutput: ({ bytes, totalBytes }) => {
+          if (totalBytes > messageBytesMax(limits)) throw messageTooLarge(limits);
+          ticket.grow(bytes);
+        },
+      });
     } catch (error) {
-      if (error instanceof MatrixError) throw error;
-      throw new ProtocolError(INTERNAL, 'Failed to decompress message');
+      throw error instanceof DecodeError ? new ProtocolError(INTERNAL, error.message) : error;
     }
-    return pieces.join();
   }
 
   #addToPrefix(chunk: Buffer): void {

@@ -54,6 +54,10 @@ export class StreamIntake implements Intake {
     this.#options.reject(firstNumber, this.#rejection);
   }
 
+  hold(bytes: number): Ticket {
+    return this.#options.account().enter(bytes);
+  }
+
   release(): void {
     this.#ticket?.release();
     this.#ticket = undefined;
