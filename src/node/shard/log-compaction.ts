@@ -1,7 +1,7 @@
 // Raft log compaction (ADR 0004). The log is a bounded window, with the same entries in memory and
 // on disk. Each replica compacts its own log when it outgrows the window, and further when the logs
 // of the store exceed their shared memory budget. A leader retains the entries that its active
-// followers still need, up to a hard limit.
+// followers still need, up to a hard limit. A shard that is being restored keeps no window.
 
 import type { LogIndex, ShardId } from '../../kernel/ids.ts';
 import type { RaftLimits } from '../raft/core.ts';
@@ -25,6 +25,8 @@ export interface LogLimits extends RaftLimits {
 const KEEP_SHARE = 0.5;
 /** The hard limit, in windows. A follower that lags further gets a snapshot. */
 const HARD_SHARE = 4;
+/** A shard that is being restored keeps a log of this size, such as its splits. */
+const RESTORE_TAIL_BYTES = 16 * 1024;
 
 export interface CompactionInput {
   readonly limits: LogLimits;
@@ -66,9 +68,20 @@ export class LogCompactor {
   compactTo(windowBytes: number, held: CompactionInput['held']): void {
     const { raft } = this.#options;
     const to = shorterPoint(raft.status(), { ...this.#inputOf(held), windowBytes });
-    if (to === undefined || to <= this.#goal) return;
-    this.#goal = to;
-    this.#dueBytes = raft.logBytesBetween(raft.truncated.index, to);
+    if (to !== undefined) this.#schedule(to);
+  }
+
+  /**
+   * Schedules the entries that all members have for removal. A restore writes its data to all logs
+   * at once, so their windows would fill the store's budget and move from the WAL into LevelDB.
+   */
+  compactReplicated(held: CompactionInput['held']): void {
+    const { raft } = this.#options;
+    if (this.bytes <= RESTORE_TAIL_BYTES) return;
+    const { applied, progress } = raft.status();
+    // A follower that only looks inactive would otherwise need a snapshot at once.
+    const matches = [...(progress?.values() ?? [])].map(({ match }) => match);
+    this.#schedule(Math.min(applied, ...matches, ...held));
   }
 
   /**
@@ -88,6 +101,13 @@ export class LogCompactor {
     this.#dueBytes = Math.max(0, this.#dueBytes - bytes);
     turn.effect({ type: 'log-cut', shardId, bytes });
     return true;
+  }
+
+  #schedule(to: LogIndex): void {
+    const { raft } = this.#options;
+    if (to <= Math.max(this.#goal, raft.truncated.index)) return;
+    this.#goal = to;
+    this.#dueBytes = raft.logBytesBetween(raft.truncated.index, to);
   }
 
   #inputOf(held: CompactionInput['held']): CompactionInput {

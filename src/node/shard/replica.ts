@@ -26,6 +26,7 @@ import { Applier, type ReplicaMachine } from './applier.ts';
 import { type ConfChange, committedRemoval, encodeConfChange } from './conf-change.ts';
 import { FlushSchedule } from './flush-schedule.ts';
 import { encodeCommand, type SplitCommand } from './kv/commands.ts';
+import { isRestoring } from './kv/restore-state.ts';
 import { withTimestamp } from './kv/shard-clock.ts';
 import { LogCompactor, type LogLimits } from './log-compaction.ts';
 import type { StoredLog } from './log-store.ts';
@@ -150,7 +151,9 @@ export class Replica {
   // ---- events and requests ---------------------------------------------------------------------
 
   receive(message: SentMessage): void {
-    if (!this.#isReplacing) this.#raft.step(message);
+    if (this.#isReplacing) return;
+    this.#raft.step(message);
+    this.#compactIfRestoring();
   }
 
   /** Offers a staged snapshot to Raft, which decides whether to install it. */
@@ -350,6 +353,7 @@ export class Replica {
     const handedOut = ready?.committed.at(-1)?.index ?? 0;
     if (handedOut > index) this.#raft.redeliver(index);
     this.#raft.pauseApply(this.pendingMerge !== undefined);
+    this.#compactIfRestoring();
     // A change of the range forces a checkpoint.
     this.#durableGeneration = this.meta.epoch.generation;
     for (const message of ready?.messagesAfterPersist ?? []) send(this.shardId, message);
@@ -420,6 +424,12 @@ export class Replica {
     const state = { applied: this.#flushing, truncated: this.#raft.truncated };
     putApplyState(turn.batch, this.shardId, state);
     return true;
+  }
+
+  #compactIfRestoring(): void {
+    const { type, machine } = this.machine;
+    if (type !== 'data' || !isRestoring(machine.phase)) return;
+    this.#log.compactReplicated([...this.#snapshotsSending.values()]);
   }
 
   #isFlushDue(): boolean {
