@@ -220,6 +220,7 @@ export const ENTRY_POINTS: Readonly<Record<string, readonly string[]>> = {
   'node/storage': [
     'engine.ts',
     'level-engine.ts',
+    'buffer-garbage.ts',
     'loss-record.ts',
     'open-storage.ts',
     'overlay-batch.ts',

@@ -67,6 +67,8 @@ export interface NodePorts extends Pick<AccessControlOptions, 'auditLog' | 'veri
   readonly ballast?: Ballast;
   /** Absent with `--tls off`. */
   readonly tlsHealth?: (() => TlsHealth) | undefined;
+  /** Lets the owner of the process collect the garbage of a restore early. */
+  readonly onRestoredBytes?: (bytes: number) => void;
   /** Reports a fatal error. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -411,6 +413,7 @@ export class Node {
       shardCapacityBytes: this.#config.shardCapacityBytes,
       limits: this.#config.replicaLimits ?? {},
       awaitsRestore: this.#config.awaitsRestore,
+      onRestoredBytes: this.#ports.onRestoredBytes,
       clusterVersion: () => this.#identity.facts.clusterVersion,
       space: this.#disk.account,
       ...(prophetMachine && { prophetMachine }),

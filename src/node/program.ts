@@ -21,6 +21,7 @@ import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
 import { budgetMemoryBytes, type ServerLimits, serverLimits } from './server/limits.ts';
 import type { MetricsText } from './server/routes/health-routes.ts';
+import { paceRestoreCollection } from './storage/buffer-garbage.ts';
 import { storeLimitsFor } from './store/space/limits.ts';
 import { NodeTransport } from './transport/node-transport.ts';
 import { TcpWire } from './transport/tcp-wire.ts';
@@ -86,13 +87,20 @@ export async function runNode(
     address: config.advertise,
     prophetMembers: config.prophetMembers,
   });
+  const onRestoredBytes = paceRestoreCollection(host.v8Version ?? '');
   const ports = { clock, random, observer, engine, transport, diskSpace, ballast, onFatal };
   const replicaLimits = { ...storeLimitsFor(capacityBytes), ...config.replicaLimits };
   const tlsMode = config.tls?.mode ?? 'off';
   const version = await readVersion();
   publishIdentity(observer.metrics, { version, roles: config.roles });
   node = await build(
-    { ...ports, verifiers, auditLog: observed.auditLog, tlsHealth: tls && (() => tls.health()) },
+    {
+      ...ports,
+      onRestoredBytes,
+      verifiers,
+      auditLog: observed.auditLog,
+      tlsHealth: tls && (() => tls.health()),
+    },
     { ...config, replicaLimits, isUpgraded, memoryBytes, version, tlsMode },
   );
   const openConnections = new OpenConnections({ ...host, clock, observer });

@@ -427,9 +427,7 @@ export class Replica {
   }
 
   #compactIfRestoring(): void {
-    const { type, machine } = this.machine;
-    if (type !== 'data' || !isRestoring(machine.phase)) return;
-    this.#log.compactReplicated([...this.#snapshotsSending.values()]);
+    if (this.isRestoring) this.#log.compactReplicated([...this.#snapshotsSending.values()]);
   }
 
   #isFlushDue(): boolean {
@@ -580,6 +578,11 @@ export class Replica {
 
   status(): RaftStatus {
     return this.#raft.status();
+  }
+
+  get isRestoring(): boolean {
+    const { type, machine } = this.machine;
+    return type === 'data' && isRestoring(machine.phase);
   }
 
   get pendingProposals(): number {

@@ -41,6 +41,14 @@ export function paceBufferCollection(v8Version: string): (writtenBytes: number) 
 }
 
 /**
+ * The returned callback triggers early collections in the other case, for the data of a restore.
+ * Its garbage would otherwise drive the node to a peak that depends on how long it runs.
+ */
+export function paceRestoreCollection(v8Version: string): (restoredBytes: number) => void {
+  return collectBuffersWithHeap(v8Version) ? collectBuffersEarly() : () => {};
+}
+
+/**
  * With a large heap limit, makes V8 count buffers as part of the heap and collect when their sum
  * has grown. Returns false if it changed nothing.
  */

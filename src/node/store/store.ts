@@ -79,6 +79,8 @@ export interface StoreOptions {
   readonly space?: SpaceAccount;
   /** Rejects clients of shards that were never written. */
   readonly awaitsRestore?: boolean | undefined;
+  /** Reports the data of a restore that has left a log, and is now garbage. */
+  readonly onRestoredBytes?: ((bytes: number) => void) | undefined;
   /** The highest version that this node has learned. Defaults to the first. */
   readonly clusterVersion?: () => number;
   readonly prophetMachine?: StateMachine;
@@ -475,6 +477,7 @@ export class Store implements LocalStore {
       case 'log-cut': {
         const log = logRange(effect.shardId, 0, Number.MAX_SAFE_INTEGER);
         this.#reclaimer.deleted(log, effect.bytes);
+        if (host.get(effect.shardId)?.isRestoring) this.#options.onRestoredBytes?.(effect.bytes);
         return;
       }
       case 'data-deleted': {
