@@ -8,7 +8,7 @@ import { alternativeNames } from './identity.ts';
 import type { KeyPair } from './issue.ts';
 import { certificatesIn, isSignedBy } from './pem.ts';
 
-/** A trust anchor, which is a root or an intermediate authority. Times are milliseconds since 1970. */
+/** A trust anchor: a root or an intermediate. Times are milliseconds since 1970. */
 export interface Authority {
   readonly fingerprint: string;
   readonly pem: string;
