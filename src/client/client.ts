@@ -37,7 +37,8 @@ import {
 } from './item.ts';
 import { type GrantOptions, type Lease, Leases, type Renewal } from './lease.ts';
 import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
-import { acquireLock, type Lock, type LockOptions, type LockPorts } from './lock.ts';
+import { Locks } from './lock/locks.ts';
+import type { Lock, LockOptions } from './lock.ts';
 import { settleAll, settleWrites } from './many-calls.ts';
 import {
   rejectMisnamedCondition,
@@ -145,7 +146,7 @@ export class Client implements AsyncDisposable {
   readonly #pageItems: number;
   readonly #forTransactions: Omit<TransactionPorts, 'kv'>;
   readonly #forWatches: WatchPorts;
-  readonly #forLocks: LockPorts;
+  readonly #locks: Locks;
   readonly #leases: Leases;
 
   /** @internal Takes injected dependencies. Applications call `connect`. */
@@ -169,7 +170,7 @@ export class Client implements AsyncDisposable {
     const send = this.#calls.send.bind(this.#calls);
     const starts = new Semaphore({ clock, callsMax: limits.watchesStarting });
     this.#forWatches = { clock, limits, startTask, starts, polls: new SharedPolls() };
-    this.#forLocks = { clock, startTask, kv: this };
+    this.#locks = new Locks({ clock, startTask, kv: this });
     this.#leases = new Leases({ clock, limits, startTask, send });
   }
 
@@ -357,11 +358,11 @@ export class Client implements AsyncDisposable {
 
   /**
    * Waits until the key is absent, and creates it under a lease that the client keeps alive.
-   * Waiters acquire the lock in no particular order.
+   * Waiters acquire the lock in the order of their arrival.
    */
   async lock(key: Bytes, options: LockOptions = {}): Promise<Lock> {
     rejectMisnamedLockOptions(options);
-    return await acquireLock(this.#forLocks, { ...options, key });
+    return await this.#locks.acquire(key, options);
   }
 
   /** The election that uses this key as its lock. */
@@ -380,6 +381,7 @@ export class Client implements AsyncDisposable {
    * connections. Leases and locks remain until their TTL has passed. Idempotent.
    */
   close(): Promise<void> {
+    this.#locks.close();
     return this.#calls.close();
   }
 

@@ -2,7 +2,8 @@
 // under two versions was applied twice.
 
 import type { Entry } from '../../../src/backup/api/entries.ts';
-import { toMapKey } from '../../../src/kernel/bytes.ts';
+import { QUEUE_MARK } from '../../../src/client/lock/queue.ts';
+import { toMapKey, view } from '../../../src/kernel/bytes.ts';
 import { decodeValue } from '../../../src/node/shard/kv/record.ts';
 import { dataKey } from '../../../src/node/storage/keys.ts';
 import type { WriteSeen } from './stored-machine.ts';
@@ -19,6 +20,8 @@ export class SingleEffects {
 
   written({ machine, values }: WriteSeen): void {
     for (const { userKey, record } of values) {
+      // The waiter for a lock puts its ticket again under each new lease.
+      if (view(userKey).includes(QUEUE_MARK)) continue;
       const { value, version } = decodeValue(dataKey(userKey), record);
       const name = nameOf({ key: userKey, value });
       const known = this.#versions.get(name);

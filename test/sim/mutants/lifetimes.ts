@@ -157,6 +157,6 @@ export const LIFETIMES: readonly Mutant[] = [
       { file: 'client/lease.ts', replace: 'this.ttlMs * TRUSTED_SHARE', by: 'this.ttlMs * 3' },
     ],
     scenario: 'locks',
-    runsMax: 20,
+    runsMax: 60,
   },
 ];

@@ -1,0 +1,30 @@
+// The parts of a client that its locks use.
+
+import type { Clock } from '../../kernel/clock.ts';
+import type { Precondition, WriteResult } from '../../kernel/kv-types.ts';
+import type { Bytes, CallOptions, Item, LifetimeOptions, Range } from '../item.ts';
+import type { GrantOptions, Lease } from '../lease.ts';
+import type { Task } from '../task.ts';
+import type { Watch, WatchedRange, WatchOptions } from '../watch.ts';
+
+export interface LockPorts {
+  readonly clock: Clock;
+  readonly startTask: () => Task;
+  readonly kv: {
+    get(key: Bytes, options: CallOptions): Promise<Item | undefined>;
+    put(
+      key: Bytes,
+      value: Bytes,
+      options: CallOptions & LifetimeOptions & { readonly onlyIf?: Precondition },
+    ): Promise<WriteResult>;
+    delete(
+      key: Bytes,
+      options: CallOptions & { readonly onlyIf?: Precondition },
+    ): Promise<WriteResult>;
+    scan(
+      options: Range & CallOptions & { readonly limit: number; readonly reverse: boolean },
+    ): AsyncIterable<Item>;
+    grant(name: Bytes, options: GrantOptions): Promise<Lease>;
+    watch(options: WatchedRange & WatchOptions): Watch;
+  };
+}
