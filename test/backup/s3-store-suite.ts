@@ -1,13 +1,14 @@
 // The S3 store against SeaweedFS.
 
 import assert from 'node:assert/strict';
-import { describe, test } from 'node:test';
+import { before, describe, test } from 'node:test';
 import type { S3Settings } from '../../src/backup/stores/s3-settings.ts';
 import { type S3Limits, S3Store } from '../../src/backup/stores/s3-store.ts';
 import { describeObjectStore } from '../../src/backup/testing/object-store-suite.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { SystemRandom } from '../../src/kernel/random.ts';
 import { findFreePorts } from '../process/free-ports.ts';
+import { describeOverlaps } from './overlap-suite.ts';
 import { READER, type Seaweed, WRITER } from './seaweed.ts';
 
 /** The server's certificate is from the authority `ca`, for 127.0.0.1 only. */
@@ -23,6 +24,14 @@ export function describeS3Store(server: () => Seaweed, ca: string): void {
   describeObjectStore('S3Store over HTTPS, with small pages', () =>
     open({ endpoint: server().httpsEndpoint, ca }, { pageObjectsMax: 2 }),
   );
+
+  describeOverlaps('S3', () => open({}));
+
+  describe('a bucket with Object Lock', () => {
+    const bucket = 'locked';
+    before(() => server().createLockedBucket(bucket));
+    describeObjectStore('S3Store', () => open({ bucket }));
+  });
 
   describe('S3Store with wrong settings', () => {
     test('open() names the remedy', async () => {

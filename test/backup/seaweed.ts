@@ -7,7 +7,11 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
+import {
+  CreateBucketCommand,
+  PutObjectLockConfigurationCommand,
+  S3Client,
+} from '@aws-sdk/client-s3';
 import type { S3Credentials, S3Settings } from '../../src/backup/stores/s3-settings.ts';
 import { ISOLATED_AWS_ENVIRONMENT, isolateAwsSdk } from '../../src/backup/testing/aws-isolation.ts';
 import { must } from '../../src/kernel/assert.ts';
@@ -121,15 +125,36 @@ export class Seaweed {
     await Promise.all([removeDirectory(this.#directory), giveBackPorts(this.#port)]);
   }
 
-  async #createBucket(): Promise<void> {
+  /** The bucket retains every version of an object for a day. */
+  async createLockedBucket(name: string): Promise<void> {
+    const client = this.#newClient();
+    const Rule = { DefaultRetention: { Mode: 'COMPLIANCE', Days: 1 } } as const;
+    const ObjectLockConfiguration = { ObjectLockEnabled: 'Enabled', Rule } as const;
+    try {
+      await client.send(
+        new CreateBucketCommand({ Bucket: name, ObjectLockEnabledForBucket: true }),
+      );
+      await client.send(
+        new PutObjectLockConfigurationCommand({ Bucket: name, ObjectLockConfiguration }),
+      );
+    } finally {
+      client.destroy();
+    }
+  }
+
+  #newClient(): S3Client {
     isolateAwsSdk();
-    const client = new S3Client({
+    return new S3Client({
       endpoint: this.endpoint,
       region: REGION,
       credentials: { ...WRITER },
       forcePathStyle: true,
       maxAttempts: 1,
     });
+  }
+
+  async #createBucket(): Promise<void> {
+    const client = this.#newClient();
     try {
       await until({ what: 'SeaweedFS creates the bucket', withinMs: 90_000 }, () =>
         client.send(new CreateBucketCommand({ Bucket: BUCKET })).then(

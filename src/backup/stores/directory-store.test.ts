@@ -53,7 +53,7 @@ describe('DirectoryStore', () => {
   it('reports a location that is a file', async (t) => {
     const { store } = await open(t);
     await writeFile(store.location, '');
-    const rejection = { code: 'INVALID_ARGUMENT', message: /not a directory/ };
+    const rejection = { code: 'INVALID_ARGUMENT', message: /not a directory \(ENOTDIR: / };
     await assert.rejects(store.put('a/b', utf8('1')), rejection);
     await assert.rejects(store.list('a/')[Symbol.asyncIterator]().next(), rejection);
   });

@@ -13,12 +13,12 @@ import { throwIfCancelled } from '../tasks/cancellation.ts';
 /** Setgid and group-writable, as Kubernetes makes a volume for a pod with `fsGroup`. */
 const SHARED_BITS = 0o2020;
 
-const PROBLEMS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
+const PROBLEMS: Readonly<Record<string, readonly [ErrorCode, string?]>> = {
   ENOSPC: ['DISK_FULL', 'the disk is full'],
   EDQUOT: ['DISK_FULL', 'the disk quota is used up'],
-  EROFS: ['PERMISSION_DENIED', 'the file system is read-only'],
-  EACCES: ['PERMISSION_DENIED', 'permission denied'],
-  EPERM: ['PERMISSION_DENIED', 'permission denied'],
+  EROFS: ['PERMISSION_DENIED'],
+  EACCES: ['PERMISSION_DENIED'],
+  EPERM: ['PERMISSION_DENIED'],
   ENOTDIR: ['INVALID_ARGUMENT', 'a part of the path is not a directory'],
 };
 
@@ -180,6 +180,8 @@ function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
 
 function translate(error: unknown, action: string): MatrixError {
   if (error instanceof MatrixError) return error;
-  const [code, problem] = PROBLEMS[codeOf(error)] ?? ['UNAVAILABLE', MatrixError.from(error).text];
-  return new MatrixError(code, `Cannot ${action}: ${problem}`, { cause: error });
+  const { text } = MatrixError.from(error);
+  const [code, problem] = PROBLEMS[codeOf(error)] ?? ['UNAVAILABLE'];
+  const reason = problem === undefined ? text : `${problem} (${text})`;
+  return new MatrixError(code, `Cannot ${action}: ${reason}`, { cause: error });
 }

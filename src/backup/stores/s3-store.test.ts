@@ -122,13 +122,16 @@ test('delete() sends no further attempt once its check fails', async (t) => {
   await assert.rejects(store.delete('x', undefined, beforeAttempt), expired);
 });
 
-test('put() sends a plain body, without checksum headers', async (t) => {
+test('put() sends a plain body with Content-MD5, which Object Lock requires', async (t) => {
   let names: string[] = [];
+  let digest: unknown;
   const record: Reply = (response, { headers }) => {
     names = Object.keys(headers);
+    digest = headers['content-md5'];
     response.end();
   };
   await (await open(t, [listing(), record])).put('x', new Uint8Array(3 * 2 ** 20));
+  assert.equal(digest, '0d0hDWsTEss0K1bQK9XmUQ==');
   assert.ok(names.includes('content-length'));
   assert.deepEqual(
     names.filter((name) => /checksum|trailer|encoding|expect/.test(name)),
@@ -160,6 +163,36 @@ test('list() and get() name the remedy for an archived object', async (t) => {
   assert.equal((await list()).length, 1);
   for (const call of [list, list, () => store.get('x/1', 4)]) {
     await assert.rejects(call(), { code: 'UNSUPPORTED', text: /is archived.*lifecycle rule/ });
+  }
+});
+
+test("every rejection keeps the server's own message", async (t) => {
+  const message = `User: arn:aws:sts::1:assumed-role/${'x'.repeat(200)}\nis not authorized to perform: kms:GenerateDataKey`;
+  for (const code of [
+    ...['AccessDenied', 'AllAccessDisabled', 'NoSuchBucket', 'InvalidBucketName', 'InvalidRegion'],
+    ...['InvalidAccessKeyId', 'SignatureDoesNotMatch', 'ExpiredToken', 'InvalidToken', 'Other'],
+    ...['InvalidObjectState', 'RequestTimeTooSkewed', 'RequestTimeout', 'QuotaExceeded'],
+  ]) {
+    const body = `<Error><Code>${code}</Code><Message>${message}</Message><Region>r</Region></Error>`;
+    const store = await open(t, [listing(), send(403, body)], { limits: NO_RETRIES });
+    const text = new RegExp(`^(?!.*allow s3:).*${code}: User: .* perform: kms:GenerateDataKey`);
+    await assert.rejects(store.put('x', new Uint8Array(1)), { text });
+  }
+  for (const page of [
+    'Blocked by rule 7',
+    '<html><body><h1>Blocked by rule 7</h1></body></html>',
+  ]) {
+    for (const status of [403, 502]) {
+      const opening = open(t, [send(status, page)], { limits: NO_RETRIES });
+      await assert.rejects(opening, { text: /Blocked by rule 7/ });
+    }
+  }
+});
+
+test('put() reports a full storage without retries, so that a prune can go on', async (t) => {
+  for (const full of [reject(507, 'XMinioStorageFull'), reject(403, 'QuotaExceeded')]) {
+    const store = await open(t, [listing(), full, send(200, '')]);
+    await assert.rejects(store.put('x', new Uint8Array(1)), { code: 'DISK_FULL' });
   }
 });
 

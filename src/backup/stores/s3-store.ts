@@ -4,6 +4,7 @@
 // The SDK's own retries are off: they last under a second, and they end when the response headers
 // arrive, so they do not cover a body that breaks off (aws-sdk-js-v3#8098).
 
+import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import {
   DeleteObjectCommand,
@@ -23,9 +24,11 @@ import { nextBackoffMs } from '../../retry/backoff.ts';
 import type { ObjectStore, StoredObject } from '../api/object-store.ts';
 import {
   CHECK_ENDPOINT,
+  isExpiredToken,
   printable,
   type S3Action,
   s3Error,
+  translateCredentialsError,
   translateS3Error,
   UNDO_ARCHIVING,
 } from './s3-errors.ts';
@@ -57,6 +60,8 @@ const DEFAULT_LIMITS: S3Limits = {
   pageObjectsMax: 1_000,
 };
 const BACKOFF = { firstMs: 100, maxMs: 2_000 };
+/** How often one request is repeated with new credentials. */
+const RENEWALS_MAX = 2;
 
 interface Call {
   readonly action: S3Action;
@@ -95,7 +100,9 @@ export class S3Store implements ObjectStore {
   }
 
   async put(name: string, bytes: Uint8Array, signal?: AbortSignal): Promise<void> {
-    const object = { ...this.#address(name), Body: bytes };
+    // A bucket with an Object Lock retention rejects an upload without a checksum.
+    const checksum = createHash('md5').update(bytes).digest('base64');
+    const object = { ...this.#address(name), Body: bytes, ContentMD5: checksum };
     await this.#retry({ action: 'PutObject', signal }, (options) =>
       this.#client.send(new PutObjectCommand(object), options),
     );
@@ -211,7 +218,12 @@ export class S3Store implements ObjectStore {
       signal?.throwIfAborted();
       beforeAttempt?.();
       try {
-        return await attempt(signal === undefined ? {} : { abortSignal: signal });
+        return await this.#withCredentials(() => {
+          // Getting the credentials may take long, so the checks follow it.
+          signal?.throwIfAborted();
+          beforeAttempt?.();
+          return attempt(signal === undefined ? {} : { abortSignal: signal });
+        });
       } catch (cause) {
         signal?.throwIfAborted();
         const error = translateS3Error(cause, { settings, action });
@@ -220,6 +232,32 @@ export class S3Store implements ObjectStore {
         if (round === 0) onRetry?.(error);
       }
       await sleep(clock, nextBackoffMs(random, { ...BACKOFF, round }), signal);
+    }
+  }
+
+  /** Repeats the attempt if its token has expired and the source of the credentials has another. */
+  async #withCredentials<Result>(attempt: () => Promise<Result>): Promise<Result> {
+    let token = await this.#sessionToken();
+    for (let renewals = 0; ; renewals += 1) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (!isExpiredToken(error) || renewals === RENEWALS_MAX) throw error;
+        const expired = token;
+        // The SDK or a concurrent request may have renewed it already.
+        token = await this.#sessionToken();
+        if (token === expired) token = await this.#sessionToken({ forceRefresh: true });
+        if (token === expired) throw error;
+      }
+    }
+  }
+
+  /** Gets the credentials apart from the request, so that a failure of STS is not blamed on S3. */
+  async #sessionToken(options: { forceRefresh?: boolean } = {}): Promise<string | undefined> {
+    try {
+      return (await this.#client.config.credentials(options)).sessionToken;
+    } catch (error) {
+      throw translateCredentialsError(error, this.#options.settings);
     }
   }
 }
@@ -232,8 +270,8 @@ function createClient(settings: S3Settings, { idleTimeoutMs }: S3Limits): S3Clie
     // The SDK adds fields to the object.
     ...(credentials !== undefined && { credentials: { ...credentials } }),
     maxAttempts: 1,
-    // Other storages reject the default checksum headers (aws-sdk-js-v3#6810). The signature
-    // covers the SHA-256 of an upload, and the backup format checks every download.
+    // Other storages reject the default checksum headers (aws-sdk-js-v3#6810). An upload has
+    // Content-MD5 instead, and the backup format checks every download.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     // The SDK opens a new connection for every request with this header.

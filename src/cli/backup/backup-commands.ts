@@ -100,7 +100,7 @@ function addCreateCommand(backup: Command, context: CommandContext): void {
 
 const HELP = `
 A location is a directory or s3://BUCKET[/PREFIX]. S3 uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY,
-AWS_REGION, AWS_ENDPOINT_URL and AWS_CA_BUNDLE, or an AWS profile or role. Only \`create\` needs a
+AWS_REGION, AWS_ENDPOINT_URL_S3 and AWS_CA_BUNDLE, or an AWS profile or role. Only \`create\` needs a
 cluster. \`mkv restore\` brings the data back.
 
 Examples:

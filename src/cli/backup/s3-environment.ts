@@ -34,7 +34,7 @@ export async function readS3Environment(
 }
 
 function toEndpoint(text: string): string {
-  const subject = 'The S3 endpoint (--s3-endpoint or AWS_ENDPOINT_URL)';
+  const subject = 'The S3 endpoint (--s3-endpoint, AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL)';
   if (!/^\s*https?:\/\//i.test(text) || !URL.canParse(text)) {
     throw new CliError('usage', `${subject} must be a URL such as https://s3.example.com:9000`);
   }

@@ -12,7 +12,7 @@ export interface StorageOptions extends GlobalOptions {
 export function addLocation(command: Command): Command {
   return command
     .argument('<location>', 'a directory, or s3://BUCKET[/PREFIX]')
-    .option('--s3-endpoint <url>', 'URL of S3-compatible storage (env: AWS_ENDPOINT_URL)');
+    .option('--s3-endpoint <url>', 'URL of S3-compatible storage (env: AWS_ENDPOINT_URL_S3)');
 }
 
 /** Returns the options of a command that `addLocation` has prepared, with its argument. */
