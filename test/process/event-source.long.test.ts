@@ -10,6 +10,8 @@ import { until } from './until.ts';
 const PATIENCE_MS = 90_000;
 const LISTENER = `
   const { parentPort, workerData } = require('node:worker_threads');
+  // The timer for a reconnect does not keep the thread alive.
+  parentPort.on('message', () => {});
   const source = new EventSource(workerData);
   source.onmessage = source.onerror = ({ data }) =>
     parentPort.postMessage(data ?? (source.readyState === EventSource.CLOSED ? 'closed' : 'lost'));
