@@ -38,6 +38,8 @@ export const LIFETIMES: readonly Mutant[] = [
         replace: 'offsetMs = this.timestamp - this.#appliedAt',
         by: 'offsetMs = this.timestamp - this.#local.now()',
       },
+      // The timestamp before a transfer would hide the bug.
+      { file: 'node/shard/replica.ts', replace: 'if (this.saveClock())', by: 'if (false)' },
     ],
     scenario: 'clock-transfers',
     runsMax: 15,
