@@ -18,6 +18,12 @@ const isRepository = existsSync(new URL('../src/cli/main.ts', import.meta.url));
 const NODE_MAJOR_MIN = isRepository ? 24 : 20;
 const argv = process.argv.slice(2);
 const isServer = argv[0] === 'server';
+/** A copy of the list in src/telemetry/signals.ts, which an older Node cannot import. */
+const FORWARDED_SIGNALS = 'TERM INT XCPU USR1 USR2 ALRM VTALRM IO PWR STKFLT PROF HUP QUIT ABRT SYS'
+  .split(' ')
+  .map((name) => `SIG${name}`);
+/** Set for a child whose IPC channel leads to this launcher. */
+const LAUNCHED = 'MKV_LAUNCHED';
 
 /** Node does not strip types under node_modules, so the published package ships JavaScript. */
 function cliModule(name) {
@@ -37,15 +43,28 @@ function findPinnedNode() {
 }
 
 /** Runs a child process, forwards signals to it, and exits with its exit code. */
-function runChild(program, args, options = { stdio: 'inherit' }) {
-  const child = spawn(program, args, options);
+function runChild(program, args, options) {
   // In a terminal, the child also receives Ctrl-C directly. It ignores the duplicate.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
-    process.on(signal, () => child.kill(signal));
-  }
+  for (const signal of FORWARDED_SIGNALS) process.on(signal, () => child.kill(signal));
+  const child = spawn(program, args, options);
   child.on('error', (error) => fail(`Cannot start ${program}: ${error.message}`));
   child.on('exit', (code, signal) => process.exit(code ?? 128 + (constants.signals[signal] ?? 0)));
   return child;
+}
+
+/** The IPC channel closes when this process dies, even from SIGKILL. */
+function runCommand(program, args) {
+  runChild(program, args, {
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+    env: { ...process.env, [LAUNCHED]: 'true' },
+  });
+}
+
+function stopWithLauncher() {
+  delete process.env[LAUNCHED];
+  const stop = () => process.kill(process.pid, 'SIGTERM');
+  if (process.connected === false) stop();
+  process.once('disconnect', stop).channel?.unref();
 }
 
 /**
@@ -73,6 +92,10 @@ function fail(text) {
   process.exitCode = 1;
 }
 
+// Loading the modules takes a while, and until then this signal would open Node's inspector.
+process.on('SIGUSR1', () => {});
+if (LAUNCHED in process.env) stopWithLauncher();
+
 if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
   const pinned = findPinnedNode();
   if (pinned === undefined) {
@@ -81,7 +104,7 @@ if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
       : 'install a newer version.';
     fail(`mkv needs Node ${NODE_MAJOR_MIN} or newer, but this is ${process.version}: ${remedy}`);
   } else {
-    const run = isServer ? runServer : runChild;
+    const run = isServer ? runServer : runCommand;
     run(pinned, [...process.execArgv, fileURLToPath(import.meta.url), ...argv]);
   }
 } else if (!existsSync(cliModule('main'))) {

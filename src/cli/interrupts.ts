@@ -2,7 +2,9 @@
 // one an immediate exit. One key press can arrive several times (from the terminal, npm and
 // bin/mkv.js), so signals within one second count as one.
 
-const SAME_PRESS_MS = 1_000;
+import { STOP_SIGNALS, survivesHangup } from '../telemetry/signals.ts';
+
+export const SAME_PRESS_MS = 1_000;
 
 export interface SignalSource {
   on(signal: NodeJS.Signals, listener: () => void): unknown;
@@ -17,9 +19,8 @@ export interface Interrupts {
   close(): void;
 }
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-
 export function listenForInterrupts(source: SignalSource, now: () => number): Interrupts {
+  const signals = survivesHangup() ? STOP_SIGNALS : [...STOP_SIGNALS, 'SIGHUP' as const];
   const stop = new AbortController();
   const force = new AbortController();
   let firstAt = Number.POSITIVE_INFINITY;
@@ -31,12 +32,12 @@ export function listenForInterrupts(source: SignalSource, now: () => number): In
       force.abort();
     }
   };
-  for (const signal of SIGNALS) source.on(signal, listener);
+  for (const signal of signals) source.on(signal, listener);
   return {
     stop: stop.signal,
     force: force.signal,
     close: () => {
-      for (const signal of SIGNALS) source.off(signal, listener);
+      for (const signal of signals) source.off(signal, listener);
     },
   };
 }

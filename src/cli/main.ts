@@ -6,6 +6,7 @@ import { styleText } from 'node:util';
 import { parseObject, stringIn } from '../kernel/json-reader.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { collectBuffersWithHeap } from '../node/storage/buffer-garbage.ts';
+import { ignoreStraySignals } from '../telemetry/signals.ts';
 import { ProcessOutput } from './output/process-output.ts';
 import type { Terminal } from './output/terminal.ts';
 import { runProgram } from './program.ts';
@@ -15,6 +16,7 @@ import { areTextAsTyped } from './text-arguments.ts';
 /** Time for connections to close gracefully before the process is forced to exit. */
 const EXIT_DELAY_MS = 1_000;
 
+ignoreStraySignals();
 const output = new ProcessOutput();
 const terminal: Terminal = {
   out: (data) => output.out(data),

@@ -7,9 +7,9 @@
 import { SystemClock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NODE_EXIT_CODES, nodeExitCodeOf } from '../kernel/node-exit-codes.ts';
+import { ignoreStraySignals, STOP_SIGNALS } from '../telemetry/signals.ts';
 import { openStandardStreams } from '../telemetry/standard-streams.ts';
 
-const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /** One request can arrive twice: from the terminal or systemd, and from npm or bin/mkv.js. */
 const DUPLICATE_SIGNAL_MS = 1_000;
 
@@ -58,6 +58,7 @@ function readMemoryBytesMax(): number | undefined {
   return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
+ignoreStraySignals();
 for (const signal of STOP_SIGNALS) process.on(signal, onStopSignal);
 process.on('uncaughtException', (error) => die(error));
 process.on('unhandledRejection', (error) => die(error));
@@ -75,7 +76,7 @@ try {
 } catch (error) {
   die(error, NODE_EXIT_CODES.usage);
 }
-// Without TLS, SIGHUP keeps its default action. With TLS, it must not end a node that is starting.
+// With TLS, SIGHUP reloads the certificates, and must not end a node that is starting.
 if (config.tls !== undefined) process.on('SIGHUP', () => {});
 if (config.exitWithParent) {
   // Standard input ends when the supervisor that holds the other end of the pipe exits.

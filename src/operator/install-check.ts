@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util';
 import { SystemClock } from '../kernel/clock.ts';
 import { isObject, type JsonObject } from '../kernel/json-reader.ts';
 import { parseDuration } from '../kernel/quantity.ts';
+import { ignoreStraySignals, STOP_SIGNALS } from '../telemetry/signals.ts';
 import { httpFetch } from './database/http-fetch.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
@@ -43,8 +44,8 @@ async function main(signal: AbortSignal): Promise<void> {
 }
 
 const stop = new AbortController();
-process.once('SIGTERM', () => stop.abort());
-process.once('SIGINT', () => stop.abort());
+ignoreStraySignals();
+for (const signal of STOP_SIGNALS) process.once(signal, () => stop.abort());
 main(stop.signal).catch((error: unknown) => {
   console.error(error instanceof Error ? error.message : error);
   process.exitCode = 1;

@@ -5,6 +5,7 @@
 import { SystemClock } from '../kernel/clock.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { observeProgram, type ProgramObserver } from '../telemetry/program-observer.ts';
+import { ignoreStraySignals, STOP_SIGNALS } from '../telemetry/signals.ts';
 import { openStandardStreams } from '../telemetry/standard-streams.ts';
 import { readVersion } from '../telemetry/version.ts';
 import { TransferOperator } from './backup/transfer-operator.ts';
@@ -97,10 +98,10 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   program.close();
 }
 
-/** Resolves on SIGTERM or SIGINT. Without a handler, PID 1 would ignore these signals. */
+/** Resolves on a stop signal. Without a handler, PID 1 would ignore it. */
 function stopRequested(): Promise<void> {
   return new Promise((resolve) => {
-    for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => resolve());
+    for (const signal of STOP_SIGNALS) process.once(signal, () => resolve());
   });
 }
 
@@ -110,6 +111,7 @@ function die(reason: unknown, code = 1): never {
   return streams.exit(code, text);
 }
 
+ignoreStraySignals();
 const streams = openStandardStreams();
 const argv = process.argv.slice(2);
 if (argv.includes('--help') || argv.includes('-h')) {

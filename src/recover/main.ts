@@ -3,8 +3,10 @@
 
 import { createInterface } from 'node:readline/promises';
 import { ProcessOutput } from '../cli/output/process-output.ts';
+import { ignoreStraySignals } from '../telemetry/signals.ts';
 import { runRecover } from './program.ts';
 
+ignoreStraySignals();
 const terminal = new ProcessOutput();
 
 process.exitCode = await runRecover(process.argv.slice(2), {
