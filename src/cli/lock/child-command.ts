@@ -1,54 +1,139 @@
-// Runs the command of `mkv lock` as a child process, without a shell.
+// Runs the command of `mkv lock` as a child process, without a shell, until none of its processes
+// is left.
 
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { constants } from 'node:os';
-import { isatty } from 'node:tty';
+import { FORWARDED_SIGNALS, isUnderNohup } from '../../telemetry/signals.ts';
 import type { Environment } from '../output/terminal.ts';
+import { CommandProcesses, KILL_DELAY_MS } from './command-processes.ts';
+import { GroupSignals } from './group-signals.ts';
+import { markEnvironment, newMark, withMarkedLimit } from './process-mark.ts';
+import { type ProcessTable, systemProcessTable } from './process-table.ts';
+import { Watchdog } from './watchdog.ts';
 
 export interface ChildOptions {
   readonly environment: Environment;
+  /** The TTL of the lock. */
+  readonly ttlMs: number;
   /** Terminates the command. */
   readonly stop: AbortSignal;
+  readonly note: (line: string) => void;
 }
 
-/** The time between SIGTERM and SIGKILL. */
-const KILL_DELAY_MS = 2_000;
-const FORWARDED = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP', 'SIGUSR2'] as const;
+/** The exit code as a shell reports it, or the reason why the watchdog has killed the command. */
+export type ChildResult = number | 'stopped-too-long';
+
+type CommandLine = readonly [string, ...string[]];
+
+interface Running {
+  readonly child: ChildProcess;
+  readonly table: ProcessTable;
+  readonly processes: CommandProcesses;
+}
+
+/** The time for remaining processes to finish by themselves, such as a `tee` of the output. */
+const LINGER_MS = 1_000;
+/** SIGKILL has had no effect if a process is left this long after SIGTERM. */
+const STUCK_MS = KILL_DELAY_MS + 3_000;
+
+/** Rejects if the command cannot be started. */
+export async function runChild(
+  commandLine: CommandLine,
+  options: ChildOptions,
+): Promise<ChildResult> {
+  const { environment, ttlMs } = options;
+  const table = systemProcessTable();
+  const owner = { mark: newMark(), ownerPid: process.pid };
+  const processes = new CommandProcesses({ table, ...owner });
+  const watchdog = await Watchdog.start({ ...owner, ttlMs });
+  const group = GroupSignals.start();
+  let running: Running | undefined;
+  let following: NodeJS.Timeout | undefined;
+  const onSignal = async (signal: NodeJS.Signals): Promise<void> => {
+    const wasSentToGroup = await group.wasSentToGroup(signal);
+    if (running !== undefined) forward(signal, { ...running, wasSentToGroup });
+  };
+  // Before the start, so that no signal can end `mkv` and leave the command running.
+  for (const signal of FORWARDED_SIGNALS) process.on(signal, onSignal);
+  try {
+    const { started: child, isLimitMarked } = withMarkedLimit(owner.mark, () =>
+      start(commandLine, markEnvironment(environment, owner.mark)),
+    );
+    if (child.pid === undefined) throw (await once(child, 'error'))[0];
+    const { pid } = child;
+    const identity = { pid, startTime: table.find(pid)?.startTime ?? -1 };
+    processes.add(identity);
+    watchdog.watch({ ...identity, isLimitMarked });
+    if (!isLimitMarked) following = processes.follow();
+    running = { child, table, processes };
+    const exitCode = await untilEnded(running, options);
+    return (await watchdog.close()) ? 'stopped-too-long' : exitCode;
+  } finally {
+    clearInterval(following);
+    group.close();
+    await watchdog.close();
+    for (const signal of FORWARDED_SIGNALS) process.off(signal, onSignal);
+  }
+}
+
+function start(commandLine: CommandLine, env: Environment): ChildProcess {
+  // Node resets all signals for a child, which would undo the user's `nohup`.
+  const [program, ...args] = isUnderNohup() ? ['nohup', '--', ...commandLine] : commandLine;
+  return spawn(program, args, { stdio: 'inherit', env });
+}
+
+async function untilEnded(running: Running, { stop, note }: ChildOptions): Promise<number> {
+  const { child, processes } = running;
+  // A failure to send a signal is an error, but the command is still running then.
+  child.on('error', () => {});
+  const exited = new Promise<number>((resolve) => {
+    child.on('exit', (code, signal) =>
+      resolve(code ?? 128 + (signal ? constants.signals[signal] : 0)),
+    );
+  });
+  const stopped = stop.aborted ? Promise.resolve() : once(stop, 'abort');
+  await Promise.race([exited, stopped]);
+  if (!stop.aborted && (await processes.exitWithin(LINGER_MS))) return await exited;
+
+  const pids = (): string => processes.list().reduce((text, { pid }) => `${text} ${pid}`, '');
+  if (!stop.aborted) note(`mkv: Terminating the processes that the command left:${pids()}`);
+  const warning = setTimeout(() => {
+    note(`mkv: Waiting for processes of the command that cannot be killed:${pids()}`);
+  }, STUCK_MS);
+  // On a system that lists no processes, only the command itself can be ended.
+  if (running.table.find(process.pid) === undefined) child.kill('SIGTERM');
+  await processes.end(KILL_DELAY_MS);
+  const killer = setTimeout(() => child.kill('SIGKILL'), KILL_DELAY_MS);
+  const exitCode = await exited;
+  for (const timer of [warning, killer]) clearTimeout(timer);
+  return exitCode;
+}
 
 /**
- * Resolves with the exit code as a shell reports it, when the command has exited. Rejects if it
- * cannot be started.
+ * SIGTERM and SIGINT go to all processes, because a shell does not act on them while it waits for a
+ * program. The other signals have a meaning only for the command itself.
  */
-export async function runChild(
-  [program, ...args]: readonly [string, ...string[]],
-  { environment, stop }: ChildOptions,
-): Promise<number> {
-  const forward = (signal: NodeJS.Signals): void => {
-    // A terminal sends these to the command too, and many programs skip their cleanup on a second.
-    const isFromTerminal = isatty(0) && (signal === 'SIGINT' || signal === 'SIGQUIT');
-    if (!isFromTerminal) child.kill(signal);
-  };
-  let killer: NodeJS.Timeout | undefined;
-  const terminate = (): void => {
-    child.kill('SIGTERM');
-    killer = setTimeout(() => child.kill('SIGKILL'), KILL_DELAY_MS);
-  };
-  let child: ChildProcess;
-  // Before the start, so that no signal can end `mkv` and leave the command running.
-  for (const signal of FORWARDED) process.on(signal, forward);
-  try {
-    child = spawn(program, args, { stdio: 'inherit', env: environment });
-    stop.addEventListener('abort', terminate);
-    return await new Promise<number>((resolve, reject) => {
-      // A failure to send a signal is an error too, but the command is still running then.
-      child.on('error', (error) => child.pid === undefined && reject(error));
-      child.on('exit', (code, signal) =>
-        resolve(code ?? 128 + (signal ? constants.signals[signal] : 0)),
-      );
-    });
-  } finally {
-    clearTimeout(killer);
-    stop.removeEventListener('abort', terminate);
-    for (const signal of FORWARDED) process.off(signal, forward);
+function forward(
+  signal: NodeJS.Signals,
+  { child, table, processes, wasSentToGroup }: Running & { readonly wasSentToGroup: boolean },
+): void {
+  // The console of Windows signals every process, and `kill` would terminate the command.
+  if (process.platform === 'win32') return;
+  const rows = processes.list();
+  const groupId = table.find(process.pid)?.groupId;
+  const isForAll = signal === 'SIGTERM' || signal === 'SIGINT';
+  const targets = isForAll ? rows : rows.filter(({ pid }) => pid === child.pid);
+  if (!wasSentToGroup) {
+    if (groupId === undefined) child.kill(signal);
+    else processes.signal(signal, targets);
+    return;
   }
+  const reached = targets.filter((row) => row.groupId === groupId);
+  processes.noteSignal(signal, reached);
+  // A command with its own group, such as `timeout`, passes the signal on by itself.
+  processes.signal(
+    signal,
+    targets.filter((row) => row.pid === child.pid && row.groupId !== groupId),
+  );
 }

@@ -11,7 +11,7 @@ import { CliError, ProgramEnded } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';
 import { withClient } from '../key-client.ts';
 import { toLeaseTtl, toWait } from '../lifetime-options.ts';
-import { runChild } from './child-command.ts';
+import { type ChildResult, runChild } from './child-command.ts';
 
 interface LockOptions extends GlobalOptions {
   /** Milliseconds, like `wait`. */
@@ -34,9 +34,9 @@ const EXAMPLES = `
 The command runs without a shell, and mkv exits with its exit code. It gets the variables
 MATRIXKV_LOCK_KEY and MATRIXKV_FENCING_TOKEN, a number that is higher for each new holder.
 
-If the lock is lost, the command gets SIGTERM, and SIGKILL 2 s later, and the exit code is 10.
+When the command exits, mkv terminates the processes that it left, and then releases the lock.
+If the lock is lost, all of them get SIGTERM, and SIGKILL 2 s later, and the exit code is 10.
 Another holder may be running by then, so pass the fencing token to whatever the command changes.
-Signals reach only the command itself, and not the processes that it starts.
 
 Examples:
   mkv lock locks/migrate -- ./migrate.sh
@@ -74,12 +74,16 @@ export function addLockCommand(
 async function runLocked(kv: Client, run: LockRun): Promise<number> {
   const lock = await interruptibly((signal) => acquire(kv, { ...run, signal }));
   try {
-    const exitCode = lock.signal.aborted ? undefined : await runCommand(lock, run);
-    if (exitCode !== undefined && !lock.signal.aborted) return exitCode;
-    const reason = MatrixError.from(lock.signal.reason).text;
+    const result = lock.signal.aborted ? undefined : await runCommand(lock, run);
+    if (typeof result === 'number' && !lock.signal.aborted) return result;
+    const reason =
+      result === 'stopped-too-long'
+        ? 'mkv was stopped for too long to renew it'
+        : MatrixError.from(lock.signal.reason).text;
     throw new CliError('lockLost', `The lock was lost, so the command was terminated: ${reason}`);
   } finally {
-    await release(lock, run);
+    // A late copy of the signal that ended the command must not prevent the release.
+    await interruptibly(() => release(lock, run));
   }
 }
 
@@ -99,14 +103,20 @@ async function acquire(kv: Client, run: LockRun & { readonly signal: AbortSignal
   }
 }
 
-async function runCommand(lock: Lock, { name, commandLine, context }: LockRun): Promise<number> {
+async function runCommand(lock: Lock, run: LockRun): Promise<ChildResult> {
+  const { name, commandLine, options, context } = run;
   const environment = {
     ...context.environment,
     MATRIXKV_LOCK_KEY: name,
     MATRIXKV_FENCING_TOKEN: String(lock.fencingToken),
   };
   try {
-    return await runChild(commandLine, { environment, stop: lock.signal });
+    return await runChild(commandLine, {
+      environment,
+      ttlMs: options.ttl,
+      stop: lock.signal,
+      note: (line) => context.terminal.note(line),
+    });
   } catch (error) {
     const isMissing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
     const reason = isMissing ? describeMissing(commandLine[0]) : CliError.from(error).message;

@@ -1,0 +1,58 @@
+// The watchdog of `mkv lock`. It ends the command when `mkv` dies, which closes standard input. It
+// pauses the command while `mkv` is stopped, and kills it before the lock can expire, because `fg`
+// would resume it before `mkv` could intervene.
+
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FORWARDED_SIGNALS } from '../../telemetry/signals.ts';
+import { EXIT_CODES } from '../exit-codes.ts';
+import { CommandProcesses, KILL_DELAY_MS } from './command-processes.ts';
+import { type ProcessRow, PS_TABLE, systemProcessTable } from './process-table.ts';
+import type { StartedCommand, WatchdogOptions } from './watchdog.ts';
+
+/** The client renews after each third of the TTL, so this share of it is left at any time. */
+const SAFE_SHARE = 0.6;
+
+// A service manager signals every process of a service, and `mkv` may still be killed after that.
+for (const signal of FORWARDED_SIGNALS) process.on(signal, () => {});
+
+const { mark, ownerPid, ttlMs }: WatchdogOptions = JSON.parse(process.argv[2] ?? '');
+const table = systemProcessTable();
+const pollMs = table === PS_TABLE ? Math.min(ttlMs / 10, 1_000) : 100;
+const processes = new CommandProcesses({ table, mark, ownerPid });
+let isOwnerAlive = true;
+
+createInterface({ input: process.stdin })
+  .on('line', (line) => {
+    const command: StartedCommand = JSON.parse(line);
+    processes.add(command);
+    if (!command.isLimitMarked) processes.follow();
+  })
+  .on('close', () => {
+    isOwnerAlive = false;
+  });
+
+let safeUntil = performance.now() + ttlMs * SAFE_SHARE;
+let isStopped = false;
+const paused = new Map<number, ProcessRow>();
+while (isOwnerAlive) {
+  const wasStopped = isStopped;
+  isStopped = table.find(ownerPid)?.isStopped === true;
+  if (!isStopped) {
+    // Children first, because a shell would take the terminal from a job that it sees stopped.
+    processes.signal('SIGCONT', [...paused.values()].reverse());
+    paused.clear();
+    safeUntil = performance.now() + ttlMs * SAFE_SHARE;
+  } else if (performance.now() + pollMs < safeUntil) {
+    // The first pass leaves an editor time to restore the terminal after Ctrl-Z.
+    const rows = wasStopped ? processes.list() : [];
+    processes.signal('SIGSTOP', rows);
+    for (const row of rows) paused.set(row.pid, row);
+  } else {
+    await processes.kill();
+    process.exit(EXIT_CODES.lockLost);
+  }
+  await sleep(pollMs);
+}
+await processes.end(Math.min(KILL_DELAY_MS, safeUntil - performance.now() - pollMs));
+process.exit(EXIT_CODES.ok);
