@@ -40,12 +40,7 @@ import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
 import { Locks } from './lock/locks.ts';
 import type { Lock, LockOptions } from './lock.ts';
 import { settleAll, settleWrites } from './many-calls.ts';
-import {
-  rejectMisnamedCondition,
-  rejectMisnamedLifetime,
-  rejectMisnamedLockOptions,
-  rejectMisplacedWatchOptions,
-} from './misnamed-fields.ts';
+import { rejectMisplacedWatchOptions } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
 import {
@@ -61,6 +56,13 @@ import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts'
 import { SharedPolls } from './shared-polls.ts';
 import { runTransaction, type Transaction, type TransactionPorts } from './transaction.ts';
 import { Watch, type WatchedRange, type WatchOptions, type WatchPorts } from './watch.ts';
+import {
+  checkFields,
+  checkOptions,
+  checkRangeSurplus,
+  checkSurplus,
+  WRITE_CALLS,
+} from './write-options.ts';
 
 export interface ClientOptions {
   /**
@@ -193,17 +195,24 @@ export class Client implements AsyncDisposable {
    * Sets the value of a key. If the `onlyIf` condition fails, nothing is written and the result has
    * `applied: false`. A put under a lease that has ended rejects with NOT_FOUND.
    */
-  put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<WriteResult> {
+  put(
+    key: Bytes,
+    value: Bytes,
+    options: PutOptions = {},
+    ...surplus: never[]
+  ): Promise<WriteResult> {
     return promised(() => {
-      rejectMisnamedLifetime(options);
-      const { ttlMs, lease } = options;
-      return this.#write({ type: 'put', key, value, ttlMs, lease }, options);
+      checkOptions(WRITE_CALLS.put, [options, ...surplus]);
+      return this.#put({ key, value }, options);
     });
   }
 
   /** Deletes a key. Deleting a key that does not exist succeeds with `existed: false`. */
-  delete(key: Bytes, options: WriteOptions = {}): Promise<WriteResult> {
-    return promised(() => this.#write({ type: 'delete', key }, options));
+  delete(key: Bytes, options: WriteOptions = {}, ...surplus: never[]): Promise<WriteResult> {
+    return promised(() => {
+      checkOptions(WRITE_CALLS.delete, [options, ...surplus]);
+      return this.#write({ type: 'delete', key }, options);
+    });
   }
 
   /**
@@ -214,10 +223,17 @@ export class Client implements AsyncDisposable {
     key: Bytes,
     change: { readonly version: number; readonly value: Bytes },
     options: CallOptions & LifetimeOptions = {},
+    ...surplus: never[]
   ): Promise<WriteResult> {
-    const { version, value } = change;
-    const onlyIf: Precondition = version === 0 ? { type: 'absent' } : { type: 'version', version };
-    return this.put(key, value, { ...options, onlyIf });
+    return promised(() => {
+      checkOptions(WRITE_CALLS.compareAndSet, [options, ...surplus]);
+      const { version, value } = change;
+      // `{ ...item, value }` has the TTL that the key had.
+      checkFields('key' in change ? { ...change, ttlMs: undefined } : change, WRITE_CALLS.change);
+      const onlyIf: Precondition =
+        version === 0 ? { type: 'absent' } : { type: 'version', version };
+      return this.#put({ key, value }, { ...options, onlyIf });
+    });
   }
 
   /**
@@ -225,7 +241,12 @@ export class Client implements AsyncDisposable {
    * nothing is written and the result has `applied: false`. The result also reports the previous
    * state of each key.
    */
-  async batch(writes: readonly (Write | Check)[], options: CallOptions = {}): Promise<BatchResult> {
+  async batch(
+    writes: readonly (Write | Check)[],
+    options: CallOptions = {},
+    ...surplus: never[]
+  ): Promise<BatchResult> {
+    checkOptions(WRITE_CALLS.batch, [options, ...surplus]);
     return await this.#calls.send(batchRequest(Array.from(writes, toBatchEntry)), options, true);
   }
 
@@ -234,11 +255,12 @@ export class Client implements AsyncDisposable {
    * Otherwise it calls `work` again, so `work` must have no other side effects. Resolves with the
    * value of the call that committed. `timeoutMs` applies to all attempts together.
    */
-  transaction<Value>(
+  async transaction<Value>(
     work: (tx: Transaction) => Value | Promise<Value>,
     options: CallOptions = {},
   ): Promise<Value> {
-    return runTransaction({ ...this.#forTransactions, kv: this }, work, options);
+    checkOptions(WRITE_CALLS.transaction, [options]);
+    return await runTransaction({ ...this.#forTransactions, kv: this }, work, options);
   }
 
   /**
@@ -289,13 +311,14 @@ export class Client implements AsyncDisposable {
 
   /**
    * Deletes the keys in a range and returns how many were deleted. To delete every key, pass `{
-   * all: true }`. Unlike a scan, it has no `limit`: the whole range is deleted.
+   * all: true }`. Unlike a scan, it rejects a `limit`.
    *
    * The call works page by page and is not atomic: keys that are written concurrently may or may
    * not be deleted. If it fails, some keys may already be deleted; call it again. `timeoutMs`
    * applies to each page.
    */
-  async deleteRange(options: DeletedRange & CallOptions): Promise<number> {
+  async deleteRange(options: DeletedRange & CallOptions, ...surplus: never[]): Promise<number> {
+    checkRangeSurplus(surplus);
     const deletion = new RangeDeletion(toDeletedRange(options), {
       deleteRange: (range) => this.#calls.send(deleteRangeRequest(range), options, true),
       scan: (request) => this.#calls.send(scanRequest(request), options),
@@ -317,16 +340,30 @@ export class Client implements AsyncDisposable {
   }
 
   /** Writes several keys independently. If the call fails, some of them may have been written. */
-  putMany(
+  async putMany(
     pairs: readonly (readonly [key: Bytes, value: Bytes])[],
     options: CallOptions & LifetimeOptions = {},
+    ...surplus: never[]
   ): Promise<readonly WriteResult[]> {
-    return settleWrites(pairs.map(([key, value]) => this.put(key, value, options)));
+    checkOptions(WRITE_CALLS.put, [options, ...surplus]);
+    for (const [, , ...rest] of pairs) {
+      for (const element of rest) checkSurplus(element, WRITE_CALLS.put);
+    }
+    return await settleWrites(
+      pairs.map(([key, value]) => promised(() => this.#put({ key, value }, options))),
+    );
   }
 
   /** Deletes several keys independently. If the call fails, some of them may have been deleted. */
-  deleteMany(keys: readonly Bytes[], options: CallOptions = {}): Promise<readonly WriteResult[]> {
-    return settleWrites(keys.map((key) => this.delete(key, options)));
+  async deleteMany(
+    keys: readonly Bytes[],
+    options: CallOptions = {},
+    ...surplus: never[]
+  ): Promise<readonly WriteResult[]> {
+    checkOptions(WRITE_CALLS.delete, [options, ...surplus]);
+    return await settleWrites(
+      keys.map((key) => promised(() => this.#write({ type: 'delete', key }, options))),
+    );
   }
 
   /**
@@ -347,8 +384,13 @@ export class Client implements AsyncDisposable {
   }
 
   /** Starts the TTL of a lease again. Rejects with NOT_FOUND if the lease has ended. */
-  renew(lease: Lease | string, options: CallOptions = {}): Promise<Renewal> {
-    return this.#leases.renew(lease, options);
+  async renew(
+    lease: Lease | string,
+    options: CallOptions = {},
+    ...surplus: never[]
+  ): Promise<Renewal> {
+    checkOptions(WRITE_CALLS.renew, [options, ...surplus]);
+    return await this.#leases.renew(lease, options);
   }
 
   /** Ends a lease, and resolves when its keys are deleted. Succeeds if it has already ended. */
@@ -361,7 +403,12 @@ export class Client implements AsyncDisposable {
    * Waiters acquire the lock in the order of their arrival.
    */
   async lock(key: Bytes, options: LockOptions = {}): Promise<Lock> {
-    rejectMisnamedLockOptions(options);
+    if (typeof options !== 'object') {
+      const text =
+        'A lock takes options, and no callback: await the lock, and release it afterwards';
+      throw new MatrixError('INVALID_ARGUMENT', text);
+    }
+    checkOptions(WRITE_CALLS.lock, [options]);
     return await this.#locks.acquire(key, options);
   }
 
@@ -397,8 +444,12 @@ export class Client implements AsyncDisposable {
     };
   }
 
+  #put({ key, value }: { key: Bytes; value: Bytes }, options: PutOptions): Promise<WriteResult> {
+    const { ttlMs, lease } = options;
+    return this.#write({ type: 'put', key, value, ttlMs, lease }, options);
+  }
+
   #write(write: Write, options: WriteOptions): Promise<WriteResult> {
-    rejectMisnamedCondition(options);
     const { onlyIf } = options;
     return this.#calls.send(writeRequest(toKeyWrite({ ...write, onlyIf })), options, true);
   }

@@ -12,7 +12,8 @@ import type {
   RemainingLifetime,
 } from '../kernel/kv-types.ts';
 import { type LeaseId, parseLeaseId } from '../kernel/lease-id.ts';
-import { rejectMisnamedBounds, rejectMisnamedCondition } from './misnamed-fields.ts';
+import { rejectMisnamedBounds } from './misnamed-fields.ts';
+import { checkFields, isPassedBack, markItemValue, WRITE_CALLS } from './write-options.ts';
 
 export interface CallOptions {
   /** The timeout in milliseconds, including retries. Defaults to the client's `timeoutMs`. */
@@ -49,7 +50,7 @@ export class Item {
 
   constructor(item: { key: Uint8Array; value: Uint8Array; version: number } & RemainingLifetime) {
     this.key = ownCopy(item.key);
-    this.value = ownCopy(item.value);
+    this.value = markItemValue(ownCopy(item.value), item.version);
     this.version = item.version;
     if (item.ttlMs !== undefined) this.ttlMs = item.ttlMs;
     if (item.isLeased === true) this.isLeased = true;
@@ -122,8 +123,8 @@ export function toNumber(name: string, value: number): number {
 
 /** Throws INVALID_ARGUMENT for an invalid write or check. */
 export function toBatchEntry(entry: Write | Check): BatchEntry {
+  checkFields(Object(entry), entry?.type === 'put' ? WRITE_CALLS.putEntry : WRITE_CALLS.otherEntry);
   if (entry?.type !== 'check') return toKeyWrite(entry);
-  rejectMisnamedCondition(entry);
   if ('value' in entry) throw invalid('A check cannot compare a value: check its version instead');
   return { type: 'check', key: toBytes(entry.key), precondition: toPrecondition(entry.onlyIf) };
 }
@@ -136,7 +137,6 @@ export function toKeyWrite(write: Write): KeyWrite {
       "use { type: 'put', key, value }, { type: 'delete', key } or { type: 'check', key, onlyIf }";
     throw invalid(`${describe(write)} is not a valid write: ${remedy}`);
   }
-  rejectMisnamedCondition(write);
   const { key, onlyIf } = write;
   const condition = onlyIf === undefined ? {} : { precondition: toPrecondition(onlyIf) };
   const fields = { key: toBytes(key), ...condition };
@@ -174,12 +174,23 @@ export function toLeaseId(lease: { readonly id: string } | string): LeaseId {
  */
 function toPrecondition(condition: Precondition): Precondition {
   const type = condition?.type;
-  if (type === 'absent' || type === 'present') return condition;
-  if (type === 'version' && Number.isSafeInteger(condition.version) && condition.version >= 0) {
-    return condition;
-  }
+  const isValid =
+    type === 'version'
+      ? Number.isSafeInteger(condition.version) && condition.version >= 0
+      : type === 'absent' || type === 'present';
+  if (isValid && !hasIgnoredField(condition)) return condition;
   const remedy = "use { type: 'absent' }, { type: 'present' } or { type: 'version', version }";
   throw invalid(`${describe(condition)} is not a valid condition: ${remedy}`);
+}
+
+/** Every field of a condition restricts the write, unless it came with an item or a result. */
+function hasIgnoredField(condition: Precondition): boolean {
+  if (isPassedBack(condition)) return false;
+  return Object.entries(condition).some(([name, value]) => {
+    if (value === undefined || ['type', 'applied', 'existed'].includes(name)) return false;
+    if (name !== 'version') return true;
+    return condition.type === 'present' || (condition.type === 'absent' && value !== 0);
+  });
 }
 
 /** Throws INVALID_ARGUMENT for an invalid range, which must not select all keys. */
@@ -205,10 +216,7 @@ export function toDeletedRange(range: DeletedRange): KeyRange {
   if (typeof range !== 'object' || range === null) {
     throw invalid(`${describe(range)} is not a valid range to delete: ${remedy}`);
   }
-  // The HTTP API has this parameter. Ignoring it would look like a successful dry run.
-  if ('dryRun' in range && range.dryRun) {
-    throw invalid('deleteRange has no dryRun: use count() to see how many keys it would delete');
-  }
+  checkFields(range, WRITE_CALLS.deleteRange);
   const bounds = (['prefix', 'start', 'end'] as const).filter((name) => name in range);
   const empty = bounds.find((name) => !range[name]?.length);
   if (empty !== undefined) {

@@ -9,6 +9,7 @@ import { type Bytes, type CallOptions, toBytes, toLeaseId, toTtl } from './item.
 import { type ClientLimits, deadlineAfter } from './limits.ts';
 import { grantRequest, renewRequest, revokeRequest, type TypedRequest } from './requests.ts';
 import type { Task } from './task.ts';
+import { checkFields, checkOptions, WRITE_CALLS } from './write-options.ts';
 
 export interface GrantOptions extends CallOptions {
   /** The lease ends unless it is renewed within this time: from 1 second to 24 hours. */
@@ -65,6 +66,7 @@ export class Leases {
   async grant(name: Bytes, options: GrantOptions): Promise<Lease> {
     const { clock, limits } = this.#ports;
     const ttlMs = toTtl(options?.ttlMs, { min: LEASE_TTL_MS_MIN, max: LEASE_TTL_MS_MAX });
+    checkOptions(WRITE_CALLS.grant, [options]);
     const request = grantRequest({ name: toBytes(name), ttlMs });
     const deadline = deadlineAfter(clock, options.timeoutMs ?? limits.timeoutMs);
     for (;;) {
@@ -81,6 +83,7 @@ export class Leases {
   }
 
   async renew(lease: Pick<Lease, 'id'> | string, options: CallOptions): Promise<Renewal> {
+    checkFields(Object(options), WRITE_CALLS.renew);
     const id = toLeaseId(lease);
     const held = this.#held.get(formatLeaseId(id));
     const sentAt = this.#ports.clock.now();
@@ -95,6 +98,7 @@ export class Leases {
   }
 
   async revoke(lease: Pick<Lease, 'id'> | string, options: CallOptions): Promise<void> {
+    checkFields(Object(options), WRITE_CALLS.revoke);
     const id = toLeaseId(lease);
     // The holder must stop trusting the lease before its keys can go.
     this.#held.get(formatLeaseId(id))?.end(new MatrixError('CANCELLED', 'The lease was revoked'));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rejectMisnamedBounds, rejectMisnamedCondition } from './misnamed-fields.ts';
+import { rejectMisnamedBounds } from './misnamed-fields.ts';
 
 test('a bound with a typo, or under the name that another store gives it, is refused', () => {
   const meant = {
@@ -19,16 +19,8 @@ test('a bound with a typo, or under the name that another store gives it, is ref
   }
 });
 
-test('a condition with a typo, or under the name that HTTP gives it, is refused', () => {
-  for (const name of ['if', 'If-Match', 'ifVersion', 'only_if', 'onlyif', 'onylIf']) {
-    assert.throws(() => rejectMisnamedCondition({ [name]: 7 }), /did you mean "onlyIf"/, name);
-    assert.doesNotThrow(() => rejectMisnamedCondition({ [name]: 7, onlyIf: undefined }), name);
-  }
-});
-
 test('fields that are like none of these are left alone', () => {
   for (const name of ['', 'id', 'name', 'state', 'suffix', 'only', 'ended', 'version']) {
     assert.doesNotThrow(() => rejectMisnamedBounds({ [name]: 'a' }), name);
-    assert.doesNotThrow(() => rejectMisnamedCondition({ [name]: 'a' }), name);
   }
 });

@@ -19,7 +19,7 @@ import {
   type Write,
 } from './item.ts';
 import { deadlineAfter } from './limits.ts';
-import { rejectMisnamedLifetime } from './misnamed-fields.ts';
+import { checkOptions, WRITE_CALLS } from './write-options.ts';
 
 /** The reads and writes of one attempt of `Client.transaction`. It can name up to 1,024 keys. */
 export interface Transaction {
@@ -134,8 +134,8 @@ class Attempt {
     try {
       value = await work({
         get: (key) => this.#get(key),
-        put: (key, bytes, options) => this.#write(key, toBytes(bytes), options),
-        delete: (key, options?: object) => this.#write(key, undefined, options),
+        put: (key, bytes, ...rest) => this.#write(key, toBytes(bytes), rest),
+        delete: (key, ...rest) => this.#write(key, undefined, rest),
       });
     } catch (error) {
       this.#isOver = true;
@@ -170,11 +170,14 @@ class Attempt {
     }
   }
 
-  #write(key: Bytes, value: Uint8Array | undefined, given: LifetimeOptions | undefined): void {
+  #write(
+    key: Bytes,
+    value: Uint8Array | undefined,
+    [given, ...surplus]: readonly (LifetimeOptions | undefined)[],
+  ): void {
     // `keys.forEach(tx.delete)` passes an index.
     const options = typeof given === 'object' && given !== null ? given : {};
     const { ttlMs, lease, ...others } = options;
-    rejectMisnamedLifetime(options);
     const lifetime = toLifetime(options);
     // Ignoring an `onlyIf` would make the write unconditional.
     if (Object.keys(others).length > 0 || (value === undefined && lifetime !== undefined)) {
@@ -183,6 +186,7 @@ class Attempt {
           'read the key to make it a condition',
       );
     }
+    checkOptions(value === undefined ? WRITE_CALLS.delete : WRITE_CALLS.put, [given, ...surplus]);
     this.#use(key).written = { value, ttlMs, lease };
   }
 

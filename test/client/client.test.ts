@@ -316,7 +316,7 @@ describe('Client', () => {
   test('takes objects that have fields of their owner beside its own', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1']);
-    const context = { timeoutMs: 5_000, id: 7, version: 1, state: 'open', to: new Date(0) };
+    const context = { timeoutMs: 5_000, id: 7, version: 'v1', state: 'open', to: new Date(0) };
     await cluster.settle(kv.put('a', '1', context));
     await cluster.settle(Reflect.apply(kv.put, kv, ['a', '1', 'utf8']));
     await cluster.settle(kv.batch([{ ...context, type: 'put', key: 'b', value: '2' }]));
