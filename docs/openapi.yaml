@@ -1621,7 +1621,8 @@ paths:
       description: |
         Differs from the original in two ways: a malformed body writes nothing, and a failure has an error status
         instead of 200. The content type of the request is ignored. `If-Match` and `If-None-Match` work here and on
-        `/delete` as they do for `PUT /v1/kv/{key}`.
+        `/delete` as they do for `PUT /v1/kv/{key}`. Both reject a field or parameter that looks like a condition, a
+        TTL, a lease or a dry run, and ignore other unknown ones.
       requestBody:
         required: true
         content:

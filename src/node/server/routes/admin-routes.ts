@@ -7,6 +7,7 @@ import { NO_ID } from '../../../kernel/ids.ts';
 import type { AdminService, ShardView } from '../../routing/services.ts';
 import { checkBound, checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson, bytesToJson } from './byte-text.ts';
+import { checkAdminBody } from './ignored-restrictions.ts';
 import { allowFields, idField, parseJsonObject } from './json-body.ts';
 import { parseInteger, type Query } from './query.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
@@ -116,6 +117,7 @@ function shardRoutes(admin: AdminService): Route[] {
 /** Responds with 202, because the drain is asynchronous. `GET /v1/stores` shows the progress. */
 async function drain(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   const storeId = idOf(request, 'Store id');
+  checkAdminBody(request.body);
   await admin.drain(storeId, request.context);
   return jsonResponse({ storeId, draining: true }, 202);
 }
@@ -165,6 +167,7 @@ async function split(admin: AdminService, request: RouteRequest): Promise<RouteR
 async function transferLeader(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   const shardId = idOf(request, 'Shard id');
   const storeId = idField(parseJsonObject(request.body), 'storeId');
+  checkAdminBody(request.body);
   request.audit({ storeId });
   await admin.transferLeader({ shardId, storeId }, request.context);
   return jsonResponse({ shardId, storeId });

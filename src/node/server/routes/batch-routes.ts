@@ -7,7 +7,6 @@ import type { KvService } from '../../routing/services.ts';
 import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
 import { parseBatch } from './batch-json.ts';
 import { errorResponse } from './http-errors.ts';
-import { writePrecondition } from './preconditions.ts';
 import type { Route } from './route.ts';
 import { jsonResponse, type RouteResponse } from './route.ts';
 
@@ -23,11 +22,7 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
       operation: 'batch',
       bodyBytesMax: batchBodyBytesMax(limits),
       query: [],
-      handle: async ({ body, headers, context }) => {
-        if (writePrecondition(headers) !== undefined) {
-          const text = 'A batch does not accept precondition headers: set "if" on each write';
-          throw new MatrixError('INVALID_ARGUMENT', text);
-        }
+      handle: async ({ body, context }) => {
         const writes = parseBatch(body);
         checkBatch(writes, limits);
         context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);

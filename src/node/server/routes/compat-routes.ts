@@ -5,11 +5,14 @@
 import { isUtf8 } from 'node:buffer';
 import { utf8, view } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { describeVersion, type WriteResult } from '../../../kernel/kv-types.ts';
+import { rejectIgnoredRestrictions } from '../../../kernel/restrictions.ts';
 import type { AdminService, KvService, ShardView } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
 import { checkKey, checkValue, KEY_BODY_BYTES_MAX, setBodyBytesMax } from '../limits.ts';
 import { bytesToJson } from './byte-text.ts';
+import { LEGACY_WRITE } from './ignored-restrictions.ts';
 import { parseJsonObject, stringField } from './json-body.ts';
 import { preconditionIn } from './preconditions.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
@@ -31,6 +34,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
       summary: 'Writes a key: {"key":"k","value":"v"}',
       kind: 'write',
       operation: 'put',
+      isConditional: true,
       bodyBytesMax: setBodyBytesMax(limits),
       query: 'any',
       handle: (request) => set(kv, limits, request),
@@ -43,6 +47,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
       summary: 'Deletes a key: {"key":"k"}',
       kind: 'write',
       operation: 'delete',
+      isConditional: true,
       bodyBytesMax: KEY_BODY_BYTES_MAX,
       query: 'any',
       handle: (request) => remove(kv, request),
@@ -78,7 +83,7 @@ async function set(
   limits: ServerLimits,
   request: RouteRequest,
 ): Promise<RouteResponse> {
-  const { text, value } = readSetBody(request.body);
+  const { text, value } = readSetBody(request);
   const key = utf8(text);
   checkKey(key);
   checkValue(value, limits);
@@ -89,17 +94,23 @@ async function set(
 }
 
 /** Separate from `set`, which would keep the ignored fields in memory while it waits. */
-function readSetBody(bytes: Uint8Array): { readonly text: string; readonly value: Uint8Array } {
-  const body = parseJsonObject(bytes);
+function readSetBody(request: RouteRequest): { readonly text: string; readonly value: Uint8Array } {
+  const body = readWrite(request);
   return { text: stringField(body, 'key'), value: utf8(stringField(body, 'value')) };
 }
 
 async function remove(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
-  const text = stringField(parseJsonObject(request.body), 'key');
+  const text = stringField(readWrite(request), 'key');
   const key = utf8(text);
   checkKey(key);
   throwUnlessApplied(await kv.delete({ key, ...preconditionIn(request.headers) }, request.context));
   return jsonResponse({ key: text, error: '' });
+}
+
+function readWrite({ query, body }: RouteRequest): JsonObject {
+  const json = parseJsonObject(body);
+  for (const fields of [query.encoded(), json]) rejectIgnoredRestrictions(fields, LEGACY_WRITE);
+  return json;
 }
 
 function throwUnlessApplied({ applied, version }: WriteResult): void {

@@ -46,6 +46,11 @@ export class Query {
     }
   }
 
+  /** The first value of each parameter, still percent-encoded. */
+  encoded(): Readonly<Record<string, string | undefined>> {
+    return Object.fromEntries([...this.#values].map(([name, [value]]) => [name, value]));
+  }
+
   bytes(name: string): Uint8Array | undefined {
     const values = this.#values.get(name);
     const [value] = values ?? [];

@@ -14,6 +14,7 @@ import { toFailure, withinDeadline } from '../failure.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
 import type { RequestMeter, RequestMetrics } from '../request-metrics.ts';
 import { errorResponse } from './http-errors.ts';
+import { checkWriteHeaders } from './ignored-restrictions.ts';
 import { type OwnNames, originRejection } from './origin-check.ts';
 import { parseInteger, Query } from './query.ts';
 import {
@@ -113,7 +114,10 @@ export class RouteRunner {
       if (route.operation === undefined) credential.authorize(route.permission, nameOf(route));
       const query = Query.parse(queryOf(call.rawUrl));
       if (route.query !== 'any') query.allowOnly([...route.query, 'timeout']);
-      if (route.kind === 'write') checkCompleteBody(call.headers, call.body);
+      if (route.kind === 'write') {
+        checkCompleteBody(call.headers, call.body);
+        checkWriteHeaders(route, call.headers);
+      }
       const timeoutMs = timeoutOf(query, call.headers, limits);
       const deadline = startedAt + timeoutMs;
       const budget = ticket?.reads;

@@ -28,6 +28,8 @@ export interface Route {
   readonly bodyBytesMax: number;
   /** The allowed query parameters besides `timeout`. Others are rejected, unless this is `any`. */
   readonly query: readonly string[] | 'any';
+  /** The handler evaluates If-Match and If-None-Match. Other writes reject them. */
+  readonly isConditional?: true;
   /** The handler limits the length of the path parameters, instead of the matcher. */
   readonly hasLongParams?: true;
   /** Skips the origin check, because load balancers send probes with their own host names. */
