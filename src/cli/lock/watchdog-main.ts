@@ -16,21 +16,25 @@ const SAFE_SHARE = 0.6;
 // A service manager signals every process of a service, and `mkv` may still be killed after that.
 for (const signal of FORWARDED_SIGNALS) process.on(signal, () => {});
 
-const { mark, ownerPid, ttlMs }: WatchdogOptions = JSON.parse(process.argv[2] ?? '');
+const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+const { mark, ownerPid, ttlMs }: WatchdogOptions = JSON.parse((await lines.next()).value);
 const table = systemProcessTable();
 const pollMs = table === PS_TABLE ? Math.min(ttlMs / 10, 1_000) : 100;
 const processes = new CommandProcesses({ table, mark, ownerPid });
 let isOwnerAlive = true;
 
-createInterface({ input: process.stdin })
-  .on('line', (line) => {
+async function readUntilOwnerExits(): Promise<void> {
+  for await (const line of lines) {
     const command: StartedCommand = JSON.parse(line);
     processes.add(command);
     if (!command.isLimitMarked) processes.follow();
-  })
-  .on('close', () => {
-    isOwnerAlive = false;
-  });
+  }
+}
+
+const onOwnerExit = (): void => {
+  isOwnerAlive = false;
+};
+readUntilOwnerExits().then(onOwnerExit, onOwnerExit);
 
 let safeUntil = performance.now() + ttlMs * SAFE_SHARE;
 let isStopped = false;

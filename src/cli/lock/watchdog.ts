@@ -6,14 +6,14 @@ import { extname, join } from 'node:path';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { ProcessIdentity } from './command-processes.ts';
 
-/** The only argument of the watchdog, in JSON. */
+/** The first line of the watchdog's input, in JSON. As an argument, `ps` would show the mark. */
 export interface WatchdogOptions {
   readonly mark: string;
   readonly ownerPid: number;
   readonly ttlMs: number;
 }
 
-/** The only line of the watchdog's standard input, in JSON. */
+/** The second line. */
 export interface StartedCommand extends ProcessIdentity {
   readonly isLimitMarked: boolean;
 }
@@ -32,23 +32,29 @@ export class Watchdog {
   }
 
   static async start(options: WatchdogOptions): Promise<Watchdog> {
-    const child = spawn(process.execPath, [PROGRAM, JSON.stringify(options)], {
+    const child = spawn(process.execPath, [PROGRAM], {
       stdio: ['pipe', 'ignore', 'ignore'],
       env: { ...process.env, NODE_OPTIONS: '' },
       // Signals for the process group of `mkv` must not reach it.
       detached: true,
     });
     await new Promise((resolve, reject) => child.once('spawn', resolve).on('error', reject));
-    return new Watchdog(child);
+    const watchdog = new Watchdog(child);
+    watchdog.#send(options);
+    return watchdog;
   }
 
   watch(command: StartedCommand): void {
-    this.#child.stdin?.write(`${JSON.stringify(command)}\n`);
+    this.#send(command);
   }
 
   /** Resolves with whether the watchdog has killed the command. */
   async close(): Promise<boolean> {
     this.#child.kill('SIGKILL');
     return (await this.#exitCode) === EXIT_CODES.lockLost;
+  }
+
+  #send(message: WatchdogOptions | StartedCommand): void {
+    this.#child.stdin?.write(`${JSON.stringify(message)}\n`);
   }
 }
