@@ -80,7 +80,7 @@ export class RealCluster {
     await until({ what: `cluster ${id} is healthy`, withinMs: WITHIN_MS }, async () => {
       const { code, out, notes } = await cluster.mkv(['status']);
       const isUp = flags.includes('--await-restore')
-        ? /: the cluster awaits a restore$/m.test(notes)
+        ? /: the cluster awaits a restore\.$/m.test(notes)
         : code === 0;
       return isUp ? '' : out + notes + nodes.output(0).slice(-1_000);
     });
