@@ -16,8 +16,6 @@ import { forEachConcurrently } from '../tasks/task-group.ts';
 
 /** Each holds one chunk in memory, and has one call in flight. */
 const TASKS_MAX = 8;
-/** Each count holds a page of keys on a node, while its memory is at the peak of the load. */
-const COUNTS_MAX = 4;
 
 export interface Load extends BackupContext {
   readonly restore: RestoreService;
@@ -51,7 +49,7 @@ export async function loadChunks(
 
 /** The shards of the manifest cover all keys, so this also finds keys that should not be there. */
 export function compareCounts(load: Load): Promise<void> {
-  const tasks = { items: load.manifest.shards, tasksMax: COUNTS_MAX, signal: load.signal };
+  const tasks = { items: load.manifest.shards, tasksMax: TASKS_MAX, signal: load.signal };
   return forEachConcurrently(tasks, async (shard, signal) => {
     const expected = shard.chunks.reduce((sum, { keys }) => sum + keys, 0);
     const actual = await countKeys({ ...load, signal }, shard);

@@ -11,8 +11,6 @@ export interface KeyCountOptions {
   readonly snapshot: EngineSnapshot;
   readonly clock: Clock;
   readonly range: KeyRange;
-  /** Keeps the pages small, which is slower. Large ones survive minor GCs and grow the heap. */
-  readonly savesMemory?: boolean;
 }
 
 export interface KeyCount {
@@ -32,13 +30,13 @@ const FIRST_PAGE_KEYS = 256;
  * pages together.
  */
 export async function countKeys(options: KeyCountOptions): Promise<KeyCount> {
-  const { engine, snapshot, clock, range, savesMemory = false } = options;
+  const { engine, snapshot, clock, range } = options;
   const untilMs = clock.now() + COUNT_MS;
   const wanted = { bytesMax: PAGE_BYTES, keysOnly: true, snapshot };
   const { end, ...first } = dataRange(range);
   let { start } = first;
   let count = 0;
-  for (let limit = FIRST_PAGE_KEYS; ; limit *= savesMemory ? 1 : 2) {
+  for (let limit = FIRST_PAGE_KEYS; ; limit *= 2) {
     const { entries, hasMore } = await engine.scan({ ...wanted, start, end, limit });
     count += entries.length;
     const last = entries.at(-1);

@@ -242,8 +242,7 @@ export class Requests {
     const count = backupId === undefined ? machineOf(replica).exactKeys : undefined;
     if (count === 0 || (count !== undefined && rangeCovers(range, replica.meta))) return { count };
     const snapshot = engine.snapshot([dataRange(replica.meta)]);
-    const options = { engine, clock, snapshot, range, savesMemory: backupId !== undefined };
-    return await countKeys(options).finally(() => snapshot.close());
+    return await countKeys({ engine, clock, snapshot, range }).finally(() => snapshot.close());
   }
 
   #decode(shardId: ShardId, key: Uint8Array, record: Uint8Array): StoredValue {
