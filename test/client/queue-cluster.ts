@@ -98,8 +98,12 @@ export class QueueCluster {
   }
 
   async keys(prefix: string): Promise<string[]> {
-    const items = await this.cluster.settle(Array.fromAsync(this.admin.scan({ prefix })));
-    return items.map(({ name }) => name);
+    const names: string[] = [];
+    const scan = async (): Promise<void> => {
+      for await (const { name } of this.admin.scan({ prefix })) names.push(name);
+    };
+    await this.cluster.settle(scan());
+    return names;
   }
 
   async split(key: Uint8Array): Promise<void> {
