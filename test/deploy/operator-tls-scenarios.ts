@@ -52,6 +52,8 @@ export async function enableAndDisableTls(s: Scenario): Promise<void> {
   const { data = {} } = await s.get<ConfigMap>(KINDS.configMap, 'demo-trust');
   assert.equal(data['service-account-issuer'], 'https://kubernetes.default.svc');
   assert.equal(JSON.parse(data['service-account-keys.json'] ?? '').keys[0].alg, 'RS256');
+  const tlsReady = (await s.cluster()).status?.conditions?.find(({ type }) => type === 'TLSReady');
+  assert.equal(tlsReady?.reason, 'CertificatesValid', "The keys verify the operator's own token");
   const certificate = await nodeCertificate(s);
   for (const host of ['demo', `demo-data-7.demo-peers.${s.namespace}.svc`, 'localhost']) {
     assert.ok(certificate.checkHost(host), host);
