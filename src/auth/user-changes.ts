@@ -1,5 +1,5 @@
-// The changes that affect both a user and its own role, which has the user's name. One request makes
-// all of them, because the first may take away the caller's permission for the second.
+// The changes that affect both a user and its own role, which has the user's name. One request
+// makes all of them, because the first may take away the caller's permission for the second.
 
 import type { Permission, Policy, User } from './policy.ts';
 import type { PolicyChange } from './policy-service.ts';

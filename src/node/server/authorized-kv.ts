@@ -167,7 +167,7 @@ function checkLease({ action, credential, caller }: Call, { name }: Pick<LeaseId
   throw credential.forbid(action, { lack, flags: '--write PREFIX' });
 }
 
-/** Only the lease's leader knows its keys. The denial names none, because they are not the caller's. */
+/** Only the lease's leader knows its keys. The denial names none, because they are another's. */
 function withWritableKeys({ name }: LeaseId, context: CallContext): CallContext {
   const { action, credential, caller } = authenticate('revoke', context);
   if (caller.grants.coversKey('write', EMPTY)) return context;

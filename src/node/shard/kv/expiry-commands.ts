@@ -21,7 +21,7 @@ export type LeaseCommand = { readonly generation: number } & (
   | {
       readonly type: 'revoke';
       readonly lease: LeaseId;
-      /** Not in the log. Unless it is empty, the leader first checks the lease's keys against it. */
+      /** Not in the log. If there are any, the leader checks the lease's keys against them. */
       readonly writablePrefixes?: readonly Uint8Array[];
     }
   /** Removes bindings whose keys have been deleted or written again. */
