@@ -135,10 +135,10 @@ test('the end of a lease deletes its other keys, and other leases end, beside st
   );
 });
 
-test('the timeout of a call on a stuck lock names the cause', async () => {
+test('the timeout of a call on a stuck lock names the cause, but no key', async () => {
   const { cluster, within } = await startStuck();
   const kv = cluster.client('app', ['n1', 'n2', 'n4']);
-  const cause = { code: 'TIMEOUT', message: /b\/stuck.* is locked .*a\/0.*quorum/ };
+  const cause = { code: 'TIMEOUT', message: /A key in shard \d+ is locked [^/]*quorum/ };
   await assert.rejects(cluster.settle(kv.put('b/stuck', 'x')), cause);
   await assert.rejects(cluster.settle(kv.get('b/stuck')), cause);
   await assert.rejects(

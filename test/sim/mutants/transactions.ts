@@ -61,8 +61,8 @@ export const TRANSACTIONS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/store/requests/requests.ts',
-        replace: '=> this.scan(request, deadline, onRead);',
-        by: '=> this.scan({ ...request, hasWaited: true }, deadline, onRead);',
+        replace: '=> this.scan(next, deadline, onRead);',
+        by: '=> this.scan({ ...next, hasWaited: true }, deadline, onRead);',
       },
       {
         file: 'node/store/requests/requests.ts',
@@ -71,7 +71,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'late-resolves',
-    runsMax: 15,
+    runsMax: 40,
   },
   {
     name: 'puts-pass-locks',

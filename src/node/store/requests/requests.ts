@@ -15,6 +15,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
 import type { CountResult, GetResult, ScanRequest } from '../../../kernel/kv-types.ts';
 import { decodeValue, type StoredValue } from '../../shard/kv/record.ts';
+import type { Age } from '../../shard/kv/transaction.ts';
 import type { Lock } from '../../shard/kv/transaction-table.ts';
 import { machineOf } from '../../shard/leader-time.ts';
 import type { Replica } from '../../shard/replica.ts';
@@ -33,7 +34,7 @@ import type {
 } from '../local-store.ts';
 import type { SplitAttempt, Splitter } from '../splits/splitter.ts';
 import type { StoreContext } from '../store-context.ts';
-import { transactionsOf } from '../transactions/lock-waits.ts';
+import { transactionsOf, type WaitingRequest } from '../transactions/lock-waits.ts';
 import type { TurnLoop } from '../turn-loop.ts';
 import { ItemPages } from './item-pages.ts';
 import { countKeys, type KeyCount } from './key-count.ts';
@@ -55,6 +56,9 @@ export interface RequestsOptions
 interface Unlocked extends KeyRange {
   readonly lock?: Lock;
 }
+
+/** A read has an age from its first wait on. */
+type Repeated<Request> = Request & { readonly age?: Age };
 
 const NO_ITEMS: ScanPage<never> = { entries: [], hasMore: false };
 
@@ -141,7 +145,7 @@ export class Requests {
     readonly deadline: number;
   }): Promise<GetResult> {
     const { lock, replica, request, deadline } = read;
-    await this.#waitFor(lock, request, deadline);
+    await this.#waitFor(lock, request, { deadline });
     const current = this.access.check({ ...request, range: pointRange(request.key) });
     const isReleased = transactionsOf(replica)?.locksOf(lock.transaction) === undefined;
     if (current === replica && isReleased) return this.#claimValue(replica, request);
@@ -151,22 +155,22 @@ export class Requests {
   #waitFor(
     lock: Lock,
     { shardId, budget }: Pick<ShardGet, 'shardId' | 'budget'>,
-    deadline: number,
+    wait: Omit<WaitingRequest, 'bytes'>,
   ): Promise<void> {
     budget?.unreserve();
-    return this.#options.lockWaits.waitFor(shardId, lock, { deadline, bytes: 0 });
+    return this.#options.lockWaits.waitFor(shardId, lock, { ...wait, bytes: 0 });
   }
 
   /** Reserves the key, because the next transaction would lock it during the second read round. */
-  async #readAgain<Result>(
-    { lock, request, deadline }: { lock: Lock; request: ShardScan | ShardCount; deadline: number },
-    read: () => Promise<Result>,
+  async #readAgain<Request extends ShardScan | ShardCount, Result>(
+    { lock, request, deadline }: { lock: Lock; request: Repeated<Request>; deadline: number },
+    read: (again: Repeated<Request>) => Promise<Result>,
   ): Promise<Result> {
     const { lockWaits } = this.#options;
-    const reservation = lockWaits.reserve([lock.write]);
+    const reservation = lockWaits.reserve([lock.write], request.age);
     try {
-      await this.#waitFor(lock, request, deadline);
-      return await read();
+      await this.#waitFor(lock, request, { deadline, age: request.age });
+      return await read({ ...request, age: reservation.age });
     } finally {
       lockWaits.release(reservation);
     }
@@ -192,7 +196,7 @@ export class Requests {
    * call of `onRead` sees the state that the page shows.
    */
   scan(
-    request: ShardScan,
+    request: Repeated<ShardScan>,
     deadline: number,
     onRead?: (replica: Replica) => void,
   ): Promise<ShardPage> {
@@ -210,7 +214,7 @@ export class Requests {
       const isEmpty = machineOf(replica).exactKeys === 0;
       const { entries, hasMore } = await (isEmpty ? NO_ITEMS : this.#pages.read(wanted, decode));
       if (entries.length === 0 && lock !== undefined) {
-        const again = (): Promise<ShardPage> => this.scan(request, deadline, onRead);
+        const again = (next: ShardScan): Promise<ShardPage> => this.scan(next, deadline, onRead);
         return await this.#readAgain({ lock, request, deadline }, again);
       }
       const found = scan.keysOnly ? entries.map((one) => storedItem(one.key, one, EMPTY)) : entries;
@@ -222,13 +226,13 @@ export class Requests {
   }
 
   /** Takes the snapshot in the turn in which the read is released. Locks end it like a scan. */
-  count(request: ShardCount, deadline: number): Promise<CountResult> {
+  count(request: Repeated<ShardCount>, deadline: number): Promise<CountResult> {
     const scan = { ...request.range, reverse: false };
     return this.access.whenReadable(request, { deadline, wantsEngine: true }, async (replica) => {
       const { lock, ...range } = unlockedPart(replica, scan);
       const { count, last } = await this.#countIn(replica, { ...request, range });
       if (count === 0 && lock !== undefined) {
-        const again = (): Promise<CountResult> => this.count(request, deadline);
+        const again = (next: ShardCount): Promise<CountResult> => this.count(next, deadline);
         return await this.#readAgain({ lock, request, deadline }, again);
       }
       const next = nextStart({ scan, read: range, hasMore: last !== undefined, last });

@@ -176,7 +176,7 @@ export class WriteRequests {
     const takesLocks = command.type === 'prepare';
     const locks = transactionsOf(replica)?.conflictsOf(entries, transaction);
     if (locks === undefined && !takesLocks) return undefined;
-    const write = { entries, transaction, takesLocks, deadline, bytes: bytesOf(entries) };
+    const write = { entries, age: transaction, takesLocks, deadline, bytes: bytesOf(entries) };
     return lockWaits.waitToWrite(replica.shardId, locks ?? [], write);
   }
 

@@ -37,7 +37,7 @@ export class LockAdmission {
     const stuck = this.#options.cleaner.stuckIn(shardId);
     const primary = stuck.locks.length > 0 && this.#options.rangeOf(transaction.primaryKey);
     if (primary && stuck.locks.some((one) => rangeContains(primary, one.transaction.primaryKey)))
-      throw stuckError('The batch would start a transaction', transaction);
+      throw stuckError('The batch would start a transaction');
     const held = machineOf(replica).transactions.lockUsage;
     const proposed = this.#proposed.get(shardId) ?? { count: 0, bytes: 0 };
     const bytes = bytesOf(writes);

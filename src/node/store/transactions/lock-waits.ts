@@ -4,11 +4,10 @@
 // A request waits only for older ones, and aborts a younger holder, which rules out deadlocks. It
 // never waits for a stuck lock, because it would keep its memory and its other keys meanwhile.
 
-import { describeKey } from '../../../kernel/batches.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import { isOlder, nameOf, type Transaction } from '../../shard/kv/transaction.ts';
+import { type Age, isOlder, nameOf, type Transaction } from '../../shard/kv/transaction.ts';
 import type { Lock, TransactionTable } from '../../shard/kv/transaction-table.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type { StoreContext } from '../store-context.ts';
@@ -27,11 +26,12 @@ export interface WaitingRequest {
   readonly deadline: number;
   /** The size of its keys and values. */
   readonly bytes: number;
+  /** Set if the request holds locks or reservations, for which the holder may be waiting. */
+  readonly age?: Age | undefined;
 }
 
 export interface WaitingWrite extends WaitingRequest {
   readonly entries: readonly Keyed[];
-  readonly transaction: Transaction | undefined;
   /** Only a request that takes locks must let older ones go first. */
   readonly takesLocks: boolean;
 }
@@ -57,9 +57,9 @@ export class LockWaits {
   }
 
   /** Keeps younger transactions from locking these keys until `release`. */
-  reserve(entries: readonly Keyed[], transaction?: Transaction): Reservation {
+  reserve(entries: readonly Keyed[], known?: Age): Reservation {
     // Any other request is younger than the transactions that have reached this node.
-    const age = transaction ?? { startedAt: this.#options.priorityTime() + 1, id: EMPTY };
+    const age = known ?? { startedAt: this.#options.priorityTime() + 1, id: EMPTY };
     const reservation = { age, entries };
     this.#reservations.add(reservation);
     return reservation;
@@ -77,13 +77,10 @@ export class LockWaits {
     locks: readonly Lock[],
     write: WaitingWrite,
   ): Promise<void> | undefined {
-    const { entries, transaction: own } = write;
+    const { entries, age } = write;
     for (const lock of locks) this.#checkNotStuck(shardId, lock);
-    for (const { transaction: holder } of locks) {
-      if (own !== undefined && isOlder(own, holder))
-        this.#options.cleaner.abortNow(shardId, holder);
-    }
-    const ahead = own && write.takesLocks ? this.#reservations.aheadOf(own, entries) : undefined;
+    for (const lock of locks) this.#abortIfYounger(shardId, lock, write);
+    const ahead = age && write.takesLocks ? this.#reservations.aheadOf(age, entries) : undefined;
     if (ahead === undefined) return locks[0] && this.waitFor(shardId, locks[0], write);
     const queue = this.#forReservations.get(ahead) ?? new Set();
     this.#forReservations.set(ahead, queue);
@@ -95,6 +92,7 @@ export class LockWaits {
     const { transaction: holder } = lock;
     if (!this.#holdsLocks(shardId, holder)) return Promise.resolve();
     this.#checkNotStuck(shardId, lock);
+    this.#abortIfYounger(shardId, lock, request);
     const queues = this.#forHolders.get(shardId) ?? new Map();
     const name = nameOf(holder);
     const entry = queues.get(name) ?? { holder, queue: new Set() };
@@ -154,9 +152,13 @@ export class LockWaits {
     });
   }
 
-  #checkNotStuck(shardId: ShardId, { transaction, write }: Lock): void {
+  #abortIfYounger(shardId: ShardId, { transaction: holder }: Lock, { age }: WaitingRequest): void {
+    if (age !== undefined && isOlder(age, holder)) this.#options.cleaner.abortNow(shardId, holder);
+  }
+
+  #checkNotStuck(shardId: ShardId, { transaction }: Lock): void {
     if (!this.#options.cleaner.isStuck(shardId, transaction)) return;
-    throw stuckError(`Key ${describeKey(write.key)} is locked by a transaction`, transaction);
+    throw stuckError(`A key in shard ${shardId} is locked by a transaction`);
   }
 
   #holdsLocks(shardId: ShardId, holder: Transaction): boolean {
@@ -169,9 +171,12 @@ function wake(queue: Queue | undefined, error?: MatrixError): void {
   for (const end of queue ?? []) end(error);
 }
 
-/** OVERLOADED, because routers of all versions then back off and ask the same leader again. */
-export function stuckError(subject: string, { primaryKey }: Transaction): MatrixError {
-  const text = `${subject} that cannot finish: the shard of ${describeKey(primaryKey)} does not respond, and may have no quorum`;
+/**
+ * OVERLOADED, because routers of all versions then back off and ask the same leader again. It names
+ * no key, because the caller may have no permission for it.
+ */
+export function stuckError(subject: string): MatrixError {
+  const text = `${subject} that cannot finish: the shard of its first key does not respond, and may have no quorum`;
   return new MatrixError('OVERLOADED', text, { hint: { isStuck: true } });
 }
 
