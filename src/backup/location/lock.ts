@@ -15,7 +15,7 @@ import { LOCKS, type LockName, lockNameOf, lockObject, newLockId } from '../form
 
 export const LOCK_EXPIRY_MS = 300_000;
 /** An interrupted restore can be resumed only from its backup, so its lock lasts longer. */
-export const RESTORE_LOCK_EXPIRY_MS = 24 * 3_600_000;
+const RESTORE_LOCK_EXPIRY_MS = 24 * 3_600_000;
 const REFRESH_MS = 30_000;
 
 export interface LockSurvey {

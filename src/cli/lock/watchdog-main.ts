@@ -17,7 +17,10 @@ const SAFE_SHARE = 0.6;
 for (const signal of FORWARDED_SIGNALS) process.on(signal, () => {});
 
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
-const { mark, ownerPid, ttlMs }: WatchdogOptions = JSON.parse((await lines.next()).value);
+const first = await lines.next();
+// `mkv` was killed before it could start a command.
+if (first.done === true) process.exit(0);
+const { mark, ownerPid, ttlMs }: WatchdogOptions = JSON.parse(first.value);
 const table = systemProcessTable();
 const pollMs = table === PS_TABLE ? Math.min(ttlMs / 10, 1_000) : 100;
 const processes = new CommandProcesses({ table, mark, ownerPid });
