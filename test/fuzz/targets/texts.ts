@@ -173,6 +173,13 @@ export const TEXTS: readonly Target[] = [
     encode: (roles) => JSON.stringify({ roles }),
     isRejection: isInvalid,
   }),
+  textDecoder('revocation-body', {
+    samples: ['{"roles":["shop"],"permissions":[{"type":"read","prefix":"shop/"}]}'],
+    decode: (text) => policyJson.parseRevocation(Buffer.from(text, 'utf8')),
+    encode: ({ roles, permissions }) =>
+      JSON.stringify({ roles, permissions: permissions.map(policyJson.permissionToJson) }),
+    isRejection: isInvalid,
+  }),
   textDecoder('token-body', {
     samples: ['{"user":"app","description":"CI","ttlSeconds":3600}'],
     decode: (text) => policyJson.parseTokenRequest(Buffer.from(text, 'utf8')),
