@@ -30,7 +30,7 @@ const RESTRICTIONS = {
   onlyIf: {
     aliases: new RegExp(
       '^(if|(only|create)?if(not?|none)?(match|exists?|absent|present|missing|new|equals?' +
-        '|version|revision|value|unchanged|unmodified(since)?)|onlywhen|unless' +
+        '|version|revision|value|unchanged|unmodified(since)?)|onlywhen|unless|absent' +
         '|(pre)?conditions?|conditionexpression|compare|cas|nx|xx|(create|update)only' +
         '|must(not)?exist|nooverwrite' +
         '|(expect(ed)?|prev(ious)?|old)(version|revision|index|value|exists?)' +
@@ -66,8 +66,16 @@ const RESTRICTIONS = {
       /^(keys?|where|match|pattern|glob|regexp?|suffix|except|excludes?|keep|olderthan|delimiter|range)$/,
   },
   prefix: { aliases: /^keyprefix$/ },
-  start: { aliases: /^(from|gte?|after|begin|start(key|after|at)|rangestart)$/, isSet: isBound },
-  end: { aliases: /^(to|lte?|before|until|end(key|before|at)|rangeend)$/, isSet: isBound },
+  start: {
+    aliases:
+      /^((from|begin|min|first|low(er)?)(key|bound)?|gte?|after|since|start(key|after|at)|rangestart)$/,
+    isSet: isBound,
+  },
+  end: {
+    aliases:
+      /^((to|stop|max|last|high|upper)(key|bound)?|lte?|before|until|upto|through|end(key|before|at)|rangeend)$/,
+    isSet: isBound,
+  },
   keepAlive: { aliases: /^(auto)?renew$/, isSet: (value) => value === false },
   timeoutMs: { aliases: /^(timeout|wait|waitms)$/, isSet: () => true },
 } as const satisfies Record<string, Meaning>;

@@ -34,6 +34,7 @@ test('every writing method rejects a restriction that it would ignore', async ()
     { ifNotExists: true },
     { precondition: ABSENT },
     { NX: true },
+    { absent: true },
     { overwrite: false },
     { dryRun: true },
     { dry_run: 1 },
@@ -74,6 +75,12 @@ test('every writing method rejects a restriction that it would ignore', async ()
   ];
   calls.push(
     ...inRange.map((fields): Call => ['deleteRange', { prefix: 'a', ...fields }]),
+    ...['stop', 'upperBound', 'through', 'maxKey'].map(
+      (name): Call => ['deleteRange', { start: 'a', [name]: 'a' }],
+    ),
+    ...['since', 'lowerBound', 'min'].map(
+      (name): Call => ['deleteRange', { end: 'z', [name]: 'b' }],
+    ),
     ...[1, 'b', { end: 'a' }].map((second): Call => ['deleteRange', { start: 'a' }, second]),
     ...[ABSENT, 'absent', 'NX', 5000, '5s'].map((third): Call => ['put', 'a', 'new', third]),
     ['delete', 'a', 7],
