@@ -264,6 +264,27 @@ function assertCoversOnce(ranges: readonly KeyRange[]): void {
   assert.ok(sorted.length > 0);
 }
 
+test('split-off keys continue from a replica of their shard, not from its unapplied split', () => {
+  const replicas = '11@1 12@2 13@3 14@4 15@5 16@6 17@7';
+  const [parent, child] = [5, 20].map((id) => ({ id, replicas }));
+  const splitOff = { ...child, range: '-m', generation: 2 };
+  const withVersion = (made: NodeReport, lastVersion: number): NodeReport => ({
+    ...made,
+    replicas: made.replicas.map((one) => ({ ...one, lastVersion })),
+  });
+  const newest = [
+    { ...parent, range: 'm-', generation: 2, last: [6, 99] as const },
+    { ...child, range: 'f-m', generation: 3, last: [6, 99] as const },
+  ];
+  const reports = [
+    report(1, newest),
+    // Its counter includes later writes to the parent's own keys.
+    withVersion(report(2, [{ ...parent, settled: 'm-', created: [shard(splitOff)] }]), 900),
+    withVersion(report(3, [splitOff]), 500),
+  ];
+  assert.ok(shown(plan(reports, 'n4 store-5 store-6 store-7')).includes('20 from n3: -f'));
+});
+
 describe('reports that do not fit', () => {
   const helpless = { replicas: '11@1 13@3 14@4' };
   const good = [report(1, [helpless]), report(2, [])];

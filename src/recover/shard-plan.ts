@@ -133,9 +133,16 @@ function salvage(
       .flatMap(({ isKept, ...range }) => (isKept ? [] : [range]));
     return { group, share, isLocal: electable.has(group.shardId) };
   };
-  for (const parent of older) {
-    const family = [parent, ...pendingChildrenOf(parent)]
-      .map(take)
+  const families = older.map((parent) => [parent, ...pendingChildrenOf(parent)]);
+  // A counter includes writes to other keys, so it only decides between copies of one generation.
+  // A pending child lacks all writes since its split, so it comes after the real replicas.
+  const ranked = [...older, ...families.flatMap((family) => family.slice(1))].sort(
+    (a, b) => b.newest.replica.settled.epoch.generation - a.newest.replica.settled.epoch.generation,
+  );
+  const taken = ranked.map(take);
+  for (const members of families) {
+    const family = members
+      .flatMap((member) => taken.filter(({ group }) => group === member))
       .filter(({ share, isLocal }) => share.length > 0 || !isLocal);
     if (family.some(({ share }) => share.length > 0)) salvaged.push(...family);
   }
