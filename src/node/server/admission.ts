@@ -148,6 +148,21 @@ export class Admission {
     return new Ticket(this, { bytes, account });
   }
 
+  /** Counts memory that belongs to no request yet, and so takes no slot. Throws OVERLOADED. */
+  hold(bytes: number, account: Account): Pick<Ticket, 'charge' | 'release'> {
+    let held = 0;
+    const charge = (more: number): void => {
+      this.takeBytes(more, { total: held + more, account });
+      held += more;
+    };
+    const release = (): void => {
+      this.#bytes -= held;
+      held = 0;
+    };
+    charge(bytes);
+    return { charge, release };
+  }
+
   /** Throws OVERLOADED if an announced body would not fit now, so that it need not be sent. */
   expect(bytes: number): void {
     if (bytes > SMALL_REQUEST_BYTES) this.#check(bytes, 1);
@@ -305,6 +320,10 @@ export class Account implements ConnectionBudget, ReservationHost {
 
   enter(bytes: number): Ticket {
     return this.#admission.enter(bytes, this);
+  }
+
+  hold(bytes: number): Pick<Ticket, 'charge' | 'release'> {
+    return this.#admission.hold(bytes, this);
   }
 
   /** Call this before the request's ticket is released, so that its memory stays counted. */

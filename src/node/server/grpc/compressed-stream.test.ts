@@ -167,3 +167,15 @@ test('a burst of small messages for reflection cannot decompress to megabytes', 
     assert.equal(stream.rstCode, rstCode);
   }
 });
+
+test('a compressed message at the request limit fails its operations, not its stream', async (t) => {
+  const node = await startMemoryNode({ limits: { requestsInFlightMax: 1 } });
+  t.after(() => node.close());
+  const ticket = node.admission.enter(0);
+  const stream = open(t, { address: node.peerAddress });
+  stream.end(framed(gzipSync(putsOf([1], 10))));
+  assert.equal((await resultsOn(stream)).code, status.OK);
+  assert.equal((await node.kv.get(utf8('key1'), soon())).found, false);
+  ticket.release();
+  await untilBudgetIsFree(node);
+});

@@ -2,7 +2,7 @@
 // operations that were discarded without being buffered.
 
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { DiscardedField, Intake } from '../../../wire/streams/link.ts';
+import type { DiscardedField, HeldMemory, Intake } from '../../../wire/streams/link.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 
@@ -54,8 +54,8 @@ export class StreamIntake implements Intake {
     this.#options.reject(firstNumber, this.#rejection);
   }
 
-  hold(bytes: number): Ticket {
-    return this.#options.account().enter(bytes);
+  hold(bytes: number): HeldMemory {
+    return this.#options.account().hold(bytes);
   }
 
   release(): void {
