@@ -12,8 +12,18 @@ import { until } from '../test/process/until.ts';
 
 const BENCH = fileURLToPath(new URL('main.ts', import.meta.url));
 const SMALL = [
-  ...['--keys', '200', '--values', '64B', '--clients', '8', '--rounds', '1', '--seconds', '0.2'],
-  ...['--output', 'json'],
+  '--keys',
+  '200',
+  '--values',
+  '64B',
+  '--clients',
+  '8',
+  '--rounds',
+  '1',
+  '--seconds',
+  '0.2',
+  '--output',
+  'json',
 ];
 const PATIENCE_MS = 60_000;
 
@@ -57,7 +67,13 @@ describe('npm run bench', { timeout: 300_000 }, () => {
       skip: process.env['MATRIXKV_BENCH_ETCD'] !== '1',
     }, async () => {
       const program = startProgram([
-        ...[BENCH, ...SMALL, '--seconds', '1', '--against', 'etcd', ...flags.split(' ')],
+        BENCH,
+        ...SMALL,
+        '--seconds',
+        '1',
+        '--against',
+        'etcd',
+        ...flags.split(' '),
       ]);
       const measurements = objectsIn(await reportOf(program), 'measurements');
       const systems = Object.groupBy(measurements, ({ system }) => String(system));

@@ -65,9 +65,15 @@ function answer(number: number): AnswerInit {
 
 const column = (value: number): number[] => many(() => value);
 const HEARTBEATS = {
-  ...{ shardId: many((number) => number), toStoreId: column(2), term: column(7) },
-  ...{ fromReplicaId: column(1000), toReplicaId: column(2000), commit: column(100_000) },
-  ...{ readSequence: column(0), isResponse: many(() => false), sleep: many(() => false) },
+  shardId: many((number) => number),
+  toStoreId: column(2),
+  term: column(7),
+  fromReplicaId: column(1000),
+  toReplicaId: column(2000),
+  commit: column(100_000),
+  readSequence: column(0),
+  isResponse: many(() => false),
+  sleep: many(() => false),
 };
 
 const requests: Readonly<Record<string, ExchangeRequestInit>> = {

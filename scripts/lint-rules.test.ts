@@ -13,7 +13,6 @@ const GLOBALS = 'noRestrictedGlobals';
 const IMPORTS = 'noRestrictedImports';
 const PROPERTIES = 'noJsRestrictedProperties';
 
-const longFunction = (lines: number) => `export function a() {\n${'  b();\n'.repeat(lines)}}`;
 const importOf = (specifier: string) => `import { a } from '${specifier}';\na();`;
 
 /** Path, content, and the rule that must report it, if any. */
@@ -47,11 +46,6 @@ const CASES: readonly (readonly [string, string, string?])[] = [
     "import type { A } from './one.ts';\nexport type B = A[];",
     'noImportCycles',
   ],
-  ['src/kernel/long.ts', 'a();\n'.repeat(501), 'noExcessiveLinesPerFile'],
-  ['src/kernel/long.test.ts', 'a();\n'.repeat(801), 'noExcessiveLinesPerFile'],
-  ['test/long-function.ts', longFunction(71), 'noExcessiveLinesPerFunction'],
-  ['src/kernel/comments.ts', 'a();\n// Comments do not count.\n'.repeat(490)],
-  ['src/kernel/short-function.ts', longFunction(68)],
   ['src/kernel/clock.ts', 'setTimeout(run, 5);'],
   ['src/node/main.ts', 'process.exit(1);'],
   ['src/cli/print.ts', `${importOf('commander')}\nconsole.log(Date.now());`],

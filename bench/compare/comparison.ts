@@ -96,7 +96,8 @@ async function measureSystem(visit: Visit, stop: AbortSignal): Promise<readonly 
       const load = {
         ...WORKLOADS[cell.workload],
         ...common,
-        ...{ clients: cell.clients, measureMs },
+        clients: cell.clients,
+        measureMs,
       };
       const figures = figuresOf(await runLoad(running, load, stop));
       measurements.push({ system: system.name, round, ...cell, ...figures });
@@ -119,6 +120,8 @@ function figuresOf(run: LoadRun): Omit<Measurement, keyof Cell | 'system' | 'rou
     memberMicroseconds: perOperation(members.cpuSeconds),
     clientMicroseconds: perOperation(cpuSeconds),
     memberBytes: members.residentBytes,
-    ...{ operations, failures, failureSample },
+    operations,
+    failures,
+    failureSample,
   };
 }

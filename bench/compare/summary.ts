@@ -8,8 +8,17 @@ import { type Figures, mediansOf, ratiosOf } from './figures.ts';
 import type { Cell } from './workloads.ts';
 
 const HEADS = [
-  ...['workload', 'value', 'clients', 'system', 'ops/s', 'p50 ms', 'p99 ms', 'p99.9 ms'],
-  ...['servers µs/op', 'client µs/op', 'memory'],
+  'workload',
+  'value',
+  'clients',
+  'system',
+  'ops/s',
+  'p50 ms',
+  'p99 ms',
+  'p99.9 ms',
+  'servers µs/op',
+  'client µs/op',
+  'memory',
 ];
 
 const NOTE = `A scan of 100 keys is one operation, and so is a batch of 16. Server figures are the sum of all three. The ratio is
@@ -70,8 +79,13 @@ function numbersOf(figures: Figures): readonly number[] {
   const { operationsPerSecond, p50Ms, p99Ms, p999Ms } = figures;
   const { memberMicroseconds, clientMicroseconds, memberBytes } = figures;
   return [
-    ...[operationsPerSecond, p50Ms, p99Ms, p999Ms],
-    ...[memberMicroseconds, clientMicroseconds, memberBytes],
+    operationsPerSecond,
+    p50Ms,
+    p99Ms,
+    p999Ms,
+    memberMicroseconds,
+    clientMicroseconds,
+    memberBytes,
   ];
 }
 

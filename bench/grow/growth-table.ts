@@ -5,16 +5,17 @@ import { formatMemory, formatNumber } from '../compare/summary.ts';
 import { type GrowthStage, HEAP_MEGABYTES } from './growth.ts';
 
 export const GROWTH_HEADS = [
-  ...[
-    'data, MB',
-    'loaded, MB/s',
-    'puts/s',
-    'gets/s',
-    'scans/s',
-    'longest call',
-    'disk writes within',
-  ],
-  ...['memory', 'at most', 'disk', 'shards'],
+  'data, MB',
+  'loaded, MB/s',
+  'puts/s',
+  'gets/s',
+  'scans/s',
+  'longest call',
+  'disk writes within',
+  'memory',
+  'at most',
+  'disk',
+  'shards',
 ];
 
 const NOTE = `Values of 4 KiB, 64 clients; a scan has 100 keys. Memory and disk are those of the largest node. Nodes run with

@@ -123,16 +123,25 @@ async function measureListing({ setting }: LargeCluster): Promise<Cost> {
       await meter.pause(); // The read barrier.
       return await call.callLocally(setting.prophet, deadline);
     }),
-    ...{ nodeName: '', version: '', localStore: () => undefined, health: unused },
-    ...{ transport: { call: unused }, router: { split: unused } },
+    nodeName: '',
+    version: '',
+    localStore: () => undefined,
+    health: unused,
+    transport: { call: unused },
+    router: { split: unused },
     reports: { events: unused, stats: unused },
   });
   const route = adminRoutes(admin).find(({ path }) => path === '/v1/shards');
   const { path, handle } = must(route, 'The route must exist');
   await meter.measure(() =>
     handle({
-      ...{ rawPath: path, params: {}, query: Query.EMPTY, headers: {}, body: new Uint8Array() },
-      ...{ context: { deadline: LATER }, audit: unused },
+      rawPath: path,
+      params: {},
+      query: Query.EMPTY,
+      headers: {},
+      body: new Uint8Array(),
+      context: { deadline: LATER },
+      audit: unused,
     }),
   );
   return { ms: meter.totalMs, longestStepMs: meter.longestMs };

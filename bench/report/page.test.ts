@@ -7,9 +7,21 @@ import { type Result, readResult, writeResult } from './result-file.ts';
 
 function measured(system: string, round: number, operationsPerSecond: number): Measurement {
   return {
-    ...{ system, round, workload: 'put', valueBytes: 128, clients: 64, operationsPerSecond },
-    ...{ p50Ms: 1, p99Ms: 2, p999Ms: 3, memberMicroseconds: Number.NaN, clientMicroseconds: 5 },
-    ...{ memberBytes: Number.NaN, operations: 1_000, failures: 0, failureSample: '' },
+    system,
+    round,
+    workload: 'put',
+    valueBytes: 128,
+    clients: 64,
+    operationsPerSecond,
+    p50Ms: 1,
+    p99Ms: 2,
+    p999Ms: 3,
+    memberMicroseconds: Number.NaN,
+    clientMicroseconds: 5,
+    memberBytes: Number.NaN,
+    operations: 1_000,
+    failures: 0,
+    failureSample: '',
   };
 }
 
@@ -19,14 +31,13 @@ function resultOf(measurements: readonly Measurement[]): Result {
   return {
     startedAt: '2026-12-01T10:00:00.000Z',
     machine: {
-      ...{
-        processor: 'a <fast> one',
-        cores: 2,
-        memoryBytes: 2 ** 33,
-        system: 'linux',
-        node: 'v26',
-      },
-      ...{ load: 0, diskSyncsPerSecond: 1_000 },
+      processor: 'a <fast> one',
+      cores: 2,
+      memoryBytes: 2 ** 33,
+      system: 'linux',
+      node: 'v26',
+      load: 0,
+      diskSyncsPerSecond: 1_000,
     },
     options,
     versions: { MatrixKV: '1.0.0', etcd: '3.7.4' },

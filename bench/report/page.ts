@@ -73,7 +73,9 @@ function describeMachine({ machine, versions, startedAt, options, measurements }
 function loadTable(cells: readonly Cell[], measurements: readonly Measurement[]): string {
   const rows = cells.flatMap((cell) =>
     mediansIn(cell, measurements).map(({ system, medians }) => [
-      ...[cell.workload, String(cell.clients), system],
+      cell.workload,
+      String(cell.clients),
+      system,
       ...COLUMNS.map(([figure]) => formatNumber(medians[figure])),
       formatMemory(medians.memberBytes),
     ]),

@@ -72,7 +72,9 @@ export class AccessControl {
     const { clock, verifiers } = this.#options;
     const isEncrypted = socket.encrypted === true;
     const host: CredentialHost = {
-      ...{ clock, audit: this.#audit, address: socket.remoteAddress },
+      clock,
+      audit: this.#audit,
+      address: socket.remoteAddress,
       policy: () => this.#currentPolicy(),
     };
     const ownClaim = this.isEnabled ? (verifiers?.certificate?.(socket) ?? MISSING) : UNCHECKED;

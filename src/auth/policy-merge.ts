@@ -24,7 +24,8 @@ export function mergePolicy(
   const users = mergeItems(policy.users, { added: added.users, idOf: nameOf, join: joinUsers });
   const valid = added.tokens.filter(({ expiresAt }) => expiresAt > wallMs);
   const tokens = mergeItems<TokenRecord>(policy.tokens, {
-    ...{ added: valid, idOf: tokenId },
+    added: valid,
+    idOf: tokenId,
     join: (token, known) => known ?? token,
   });
   requireAll('Role', { names: added.users.flatMap((user) => user.roles), among: roles });

@@ -118,8 +118,14 @@ describe('pruneBackups()', () => {
       const id = 'ab'.repeat(32);
       const suffix = '0123456789abcdef';
       const foreign = [
-        ...['README', 'backups/notes.json', `backups/notes.tmp-${suffix}`, 'locks/door'],
-        ...[`chunks/${id}`, `chunks/cd/${id}`, `chunks/ab/${id}.bak`, `chunks/chunks/ab/${id}`],
+        'README',
+        'backups/notes.json',
+        `backups/notes.tmp-${suffix}`,
+        'locks/door',
+        `chunks/${id}`,
+        `chunks/cd/${id}`,
+        `chunks/ab/${id}.bak`,
+        `chunks/chunks/ab/${id}`,
       ].sort();
       const chunk = `chunks/ab/${id}`;
       const all = [...foreign, chunk, `${chunk}.tmp-${suffix}`, `locks/prune-${suffix}`].sort();

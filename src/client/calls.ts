@@ -98,7 +98,9 @@ export class Calls {
     if (this.#closing !== undefined) throw closedError();
     const { clock, random, limits } = this.#context;
     const task = new Task({
-      ...{ clock, random, limits },
+      clock,
+      random,
+      limits,
       call: (typed, options) => this.#callOfTask(typed, options),
     });
     this.#tasks.add(task);

@@ -15,10 +15,18 @@ function greetedStream() {
   const frames: (number | undefined)[][] = [];
   const link = { isFree: true };
   const stream = new NodeStream({
-    ...{ address: 'node:1', clock, limits: CLIENT_LIMITS, clusterId: '' },
-    ...{ onHandshake() {}, onPlaces() {}, onClose() {} },
+    address: 'node:1',
+    clock,
+    limits: CLIENT_LIMITS,
+    clusterId: '',
+    onHandshake() {},
+    onPlaces() {},
+    onClose() {},
     dial: () => ({
-      ...{ end() {}, destroy() {}, pause() {}, resume() {} },
+      end() {},
+      destroy() {},
+      pause() {},
+      resume() {},
       write: ({ operations }) => {
         if (operations !== undefined) frames.push(operations.map(({ id }) => id));
         return link.isFree;
@@ -38,7 +46,10 @@ function greetedStream() {
     for (let made = 0; made < times; made += 1) stream.call(request, options).catch(() => {});
   };
   return {
-    ...{ stream, link, frames, call },
+    stream,
+    link,
+    frames,
+    call,
     sizes: () => frames.map(({ length }) => length),
     endTurn: () => yieldToEventLoop(clock),
     [Symbol.dispose]: () => stream.onClose(undefined),

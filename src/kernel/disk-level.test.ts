@@ -23,13 +23,27 @@ function levels(before: DiskLevel, ...used: readonly number[]): DiskLevel[] {
 
 test('a disk that fills up rises through the levels at their thresholds', () => {
   assert.deepEqual(levels('roomy', 0, 79.9, 80, 89.9, 90, 96.9, 97, 100), [
-    ...['roomy', 'roomy', 'crowded', 'crowded', 'full', 'full', 'exhausted', 'exhausted'],
+    'roomy',
+    'roomy',
+    'crowded',
+    'crowded',
+    'full',
+    'full',
+    'exhausted',
+    'exhausted',
   ]);
 });
 
 test('a level ends a little below where it began', () => {
   assert.deepEqual(levels('exhausted', 96, 95.1, 94.9, 89, 88.1, 87.9, 78, 77.9), [
-    ...['exhausted', 'exhausted', 'full', 'full', 'full', 'crowded', 'crowded', 'roomy'],
+    'exhausted',
+    'exhausted',
+    'full',
+    'full',
+    'full',
+    'crowded',
+    'crowded',
+    'roomy',
   ]);
   assert.deepEqual(levels('roomy', 89, 79), ['crowded', 'crowded']);
 });

@@ -119,7 +119,9 @@ test('lesson 23: damaged replicas and a damaged member of Prophet warn, and keep
 test('a missing policy makes a data node unready, and an old one is only a warning', () => {
   const checkOf = (isData: boolean, auth: NonNullable<NodeHealthOptions['auth']>) =>
     new NodeHealth({
-      ...{ roles: { isProphet: true, isData }, corrupt: () => [], hasProphetLeader: () => true },
+      roles: { isProphet: true, isData },
+      corrupt: () => [],
+      hasProphetLeader: () => true,
       disk: () => ({ level: 'roomy', space: { capacityBytes: 1000, freeBytes: 900 } }),
       auth,
     })
@@ -129,7 +131,8 @@ test('a missing policy makes a data node unready, and an old one is only a warni
   assert.equal(checkOf(true, missing)?.problem, 'No policy');
   assert.equal(checkOf(false, missing)?.problem, '');
   assert.deepEqual(checkOf(true, { policy: { policy: EMPTY_POLICY, problem: 'Too old' } }), {
-    ...{ name: 'auth', problem: '' },
+    name: 'auth',
+    problem: '',
     warning: 'Too old; users are rejected',
   });
   assert.equal(checkOf(true, {}), undefined);

@@ -77,7 +77,10 @@ export interface NodePorts extends Pick<AccessControlOptions, 'auditLog' | 'veri
  * Heartbeat 150 ms, election 1 to 2 s (ADR 0009). An idle shard hibernates after 3 s (ADR 0018).
  */
 const TIMING = {
-  ...{ tickMs: 50, heartbeatTicks: 3, electionTicks: 20, quietTicks: 60 },
+  tickMs: 50,
+  heartbeatTicks: 3,
+  electionTicks: 20,
+  quietTicks: 60,
   skipsCommitBroadcast: true,
   hasThriftyReads: true,
 };
@@ -149,7 +152,10 @@ export class Node {
     this.#addressBook = addressBook;
     this.#identity = identity;
     this.#introductions = new Introductions({
-      ...{ clock, transport, addressBook, identity },
+      clock,
+      transport,
+      addressBook,
+      identity,
       name: config.name,
       isMember: () =>
         addressBook.memberNamed(config.name) !== undefined &&
@@ -191,7 +197,9 @@ export class Node {
     const reported = { name: config.name, requests: this.requests, prophet: local?.prophet };
     this.#reports = localReports({ clock, ...reported });
     this.admin = new Admin({
-      ...{ ...shared, router, reports: this.#reports },
+      ...shared,
+      router,
+      reports: this.#reports,
       nodeName: config.name,
       version: config.version,
       health: () => this.#health.report(),
@@ -383,7 +391,10 @@ export class Node {
   #buildIdentity(ident: Ident): OwnIdentity {
     const { clock, random, transport } = this.#ports;
     return new OwnIdentity({
-      ...{ ident, clock, random, transport },
+      ident,
+      clock,
+      random,
+      transport,
       write: (operations) => this.#store.writeDurably(operations),
       renewEveryMs: this.#config.renewEveryMs,
     });
@@ -393,7 +404,11 @@ export class Node {
     const { clock, observer, diskSpace, ballast } = this.#ports;
     const { diskThresholds, ballastBytes } = this.#config;
     return new DiskWatch({
-      ...{ clock, observer, diskSpace, ballast, ballastBytes },
+      clock,
+      observer,
+      diskSpace,
+      ballast,
+      ballastBytes,
       thresholds: diskThresholds ?? DEFAULT_DISK_THRESHOLDS,
       onLevel: (level) => this.#diskIsAt(level),
       onOutOfSpace: (isOut) => this.#diskIsOutOfSpace(isOut),
@@ -423,7 +438,8 @@ export class Node {
         onMaybeStale: (shardId) => this.#maintenance.stale.suspect(shardId),
         onFatal: (error) => this.#fatal(error),
       },
-      ...{ resolver: () => this.kv.resolver, sweeper: () => this.kv.leases },
+      resolver: () => this.kv.resolver,
+      sweeper: () => this.kv.leases,
       send: (envelope) => this.#send(envelope),
       streamSnapshot: async (to, snapshot) => {
         const address = this.#addressOf(to.shardId, to.replica);
@@ -437,8 +453,11 @@ export class Node {
   #buildProphet(machine: ProphetMachine): ProphetRole {
     return new ProphetRole({
       ...this.#ports,
-      ...{ config: this.#config, store: this.#store, machine },
-      ...{ addressBook: this.#addressBook, identity: this.#identity },
+      config: this.#config,
+      store: this.#store,
+      machine,
+      addressBook: this.#addressBook,
+      identity: this.#identity,
       versions: () => this.#versions(),
       learn: (facts) => this.#learn(facts),
     });
@@ -509,7 +528,10 @@ export class Node {
     const { hashCheckIntervalMs, isUpgraded, mergeAfterMs = 0, replicaLimits } = this.#config;
     const { hashes, merges } = this.#store;
     return new Maintenance({
-      ...{ ...shared, merges, mergeAfterMs, prophet: this.#client },
+      ...shared,
+      merges,
+      mergeAfterMs,
+      prophet: this.#client,
       checks: { hashes, intervalMs: hashCheckIntervalMs, isUrgent: isUpgraded },
       historyMs: replicaLimits?.historyMs ?? STORE_LIMITS.historyMs,
       send: (command, deadline) => router.propose(command, { deadline }),
@@ -522,7 +544,9 @@ export class Node {
       localStore: () => this.#localStore(),
       prophet: () => this.#prophet?.service,
       addressBook: this.#addressBook,
-      ...{ hashes: this.#store.hashes, backups: this.#store.backups, priority: this.kv.priority },
+      hashes: this.#store.hashes,
+      backups: this.#store.backups,
+      priority: this.kv.priority,
       merges: this.#store.merges,
       reports: this.#reports,
       authReports: this.#authReports,
@@ -537,7 +561,8 @@ export class Node {
         clusterOptions: this.#prophet?.clusterOptions ?? {},
       }),
       disks: new MemberDisks({
-        ...{ clusterId: this.#config.clusterId, engine: this.#ports.engine },
+        clusterId: this.#config.clusterId,
+        engine: this.#ports.engine,
         write: (operations) => this.#store.writeDurably(operations),
       }),
     };

@@ -59,7 +59,9 @@ export async function runNode(
   };
   let node: Node | undefined;
   const security = await startSecurity(config, {
-    ...{ clock, observer, host },
+    clock,
+    observer,
+    host,
     onPlaintextCredentials: (socket, header) => node?.access.auditExposure(socket, header),
   });
   const { tls, verifiers } = security ?? {};
@@ -81,7 +83,10 @@ export async function runNode(
     },
   });
   const transport = new NodeTransport({
-    ...{ wire, clock, random, observer },
+    wire,
+    clock,
+    random,
+    observer,
     clusterId: config.clusterId,
     listenAddress: formatHostPort(await anyAddressOf(config.listen)),
     address: config.advertise,
@@ -109,7 +114,10 @@ export async function runNode(
     ...(await anyAddressOf(config.http)),
     httpAdvertise: config.httpAdvertise,
     httpNames: config.httpNames ?? [],
-    ...{ ...node, clock, observer, limits },
+    ...node,
+    clock,
+    observer,
+    limits,
     metricsText: () => metricsOf(observed, { node, tls }),
     detect: tls?.detectOnClientPort,
     openConnections,

@@ -47,7 +47,9 @@ export class ProphetRole {
     this.clusterOptions = clusterOptionsOf(prophetConfigOf(config));
     this.#group = new ProphetGroup(store, (id) => addressBook.mayActAs(id, identity.nonce));
     this.service = new Prophet({
-      ...{ clock, observer, machine },
+      clock,
+      observer,
+      machine,
       group: this.#group,
       clusterId: config.clusterId,
       local: {

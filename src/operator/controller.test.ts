@@ -37,8 +37,13 @@ const HEALTHY: Answers = {
   },
   '/v1/stores': {
     stores: [0, 1, 2, 3].map((n) => ({
-      ...{ id: n + 1, name: `demo-data-${n}`, state: 'up', leaders: n, blockedBy: '' },
-      ...{ damagedReplicas: 0, address: 'somewhere:9080' },
+      id: n + 1,
+      name: `demo-data-${n}`,
+      state: 'up',
+      leaders: n,
+      blockedBy: '',
+      damagedReplicas: 0,
+      address: 'somewhere:9080',
     })),
   },
 };
@@ -69,13 +74,15 @@ async function setUp(t: TestContext, cluster: MatrixKVCluster = clusterOf()): Pr
   const urls: string[] = [];
   const controllerWith: Stage['controllerWith'] = (answers, caches = liveSource(api)) =>
     new Controller({
-      ...{ clock, random: new SeededRandom(1), observer: NOOP_OBSERVER, kube: api, caches },
-      ...{
-        imageRepository: 'matrixkv/matrixkv',
-        mayReadNodes: false,
-        platformAssignsUserIds: false,
-        tlsOptions: TLS_OPTIONS,
-      },
+      clock,
+      random: new SeededRandom(1),
+      observer: NOOP_OBSERVER,
+      kube: api,
+      caches,
+      imageRepository: 'matrixkv/matrixkv',
+      mayReadNodes: false,
+      platformAssignsUserIds: false,
+      tlsOptions: TLS_OPTIONS,
       events: { record: (happening) => events.push(happening) },
       database: new DatabaseClient((url) => {
         urls.push(url);

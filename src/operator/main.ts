@@ -55,7 +55,10 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     },
   });
   const watches = new Watches({
-    ...{ ...common, api, namespaces, mayReadNodes },
+    ...common,
+    api,
+    namespaces,
+    mayReadNodes,
     // The standby watches too, so that it can take over immediately.
     onChange: (key) => {
       if (lease.isLeader) queue.add(formatKey(key));
@@ -64,7 +67,12 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   });
   const events = new EventRecorder({ ...common, api, identity: config.lease.identity });
   const controller = new Controller({
-    ...{ ...common, kube: api, caches: watches, events, imageRepository, mayReadNodes },
+    ...common,
+    kube: api,
+    caches: watches,
+    events,
+    imageRepository,
+    mayReadNodes,
     platformAssignsUserIds: config.platformAssignsUserIds,
     tlsOptions: config.tlsOptions,
     database: new DatabaseClient(httpFetch(clock)),

@@ -45,8 +45,12 @@ class World {
 
   options(more: Partial<SmokeTest> = {}): SmokeTest {
     return {
-      ...{ namespace: 'kv', name: 'trial', timeoutMs: 60_000 },
-      ...{ clock: new LeapClock(), signal: new AbortController().signal, spec: { version: '1' } },
+      namespace: 'kv',
+      name: 'trial',
+      timeoutMs: 60_000,
+      clock: new LeapClock(),
+      signal: new AbortController().signal,
+      spec: { version: '1' },
       kube: {
         get: async () => this.#look(),
         list: async () => ({ items: this.claims, resourceVersion: '1' }),

@@ -55,7 +55,9 @@ async function useCluster(test: SmokeTest): Promise<void> {
   const wait = { until: clock.now() + timeoutMs, signal };
   if (spec !== undefined) {
     const object: KubeObject & { spec: JsonObject } = {
-      ...{ apiVersion, kind, metadata: { namespace, name } },
+      apiVersion,
+      kind,
+      metadata: { namespace, name },
       spec,
     };
     await retryStep(

@@ -56,7 +56,8 @@ export async function applyPlan(
       key: identKey(),
       // Skip ahead, so that the node can start even if peers remember a later incarnation.
       value: encodeIdent({
-        ...{ ...owner, ...startAfterLoss(owner) },
+        ...owner,
+        ...startAfterLoss(owner),
         clusterId: plan.decision.clusterId,
         // A recreated Prophet group consists of the configured members.
         facts: plan.prophet === undefined ? owner.facts : { ...owner.facts, membership: undefined },

@@ -227,7 +227,9 @@ describe('who holds which keys', () => {
         const helpless = pieces
           .filter(({ start, end }) => end === '' || start < end)
           .map(({ start, end, generation }, at) => ({
-            ...{ id: 10 + at, range: `${start}-${end}`, generation },
+            id: 10 + at,
+            range: `${start}-${end}`,
+            generation,
             replicas: `${30 + at}@2 ${50 + at}@3 ${70 + at}@4`,
           }));
         // Ranges on one store never overlap: each shard has a store of its own here.

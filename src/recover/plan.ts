@@ -70,7 +70,9 @@ export function makePlan(reports: readonly NodeReport[], request: PlanRequest): 
   const { restoredFrom } = replicas.find((replica) => 'restoredFrom' in replica) ?? {};
   return {
     ...shards.plan,
-    ...{ before, lost, prophet },
+    before,
+    lost,
+    prophet,
     decision: {
       clusterId,
       lostStoreIds: lost.map(({ id }) => id).filter((id) => id !== NO_ID),

@@ -7,8 +7,13 @@ import { encodeFile } from './checksummed-file.ts';
 import { runRecover } from './program.ts';
 
 const REPORT = encodeFile('report', {
-  ...{ clusterId: 'demo', node: 'node0', storeId: 1, nonce: Uint8Array.of(7), incarnation: 3 },
-  ...{ replicas: [], damaged: [] },
+  clusterId: 'demo',
+  node: 'node0',
+  storeId: 1,
+  nonce: Uint8Array.of(7),
+  incarnation: 3,
+  replicas: [],
+  damaged: [],
 });
 
 test('a report is read alike however it was saved on its way', async (context) => {

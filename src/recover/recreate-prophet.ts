@@ -30,7 +30,8 @@ export async function recreateProphet(draft: Draft, plan: Plan, node: string): P
   putMeta(batch, {
     state: 'normal',
     meta: prophetGroupOf(prophet, epoch),
-    ...{ replicaId, minReplicaId: replicaId },
+    replicaId,
+    minReplicaId: replicaId,
   });
   putHardState(batch, PROPHET_SHARD, { term: first.term, vote: NO_ID, commit: first.index });
   putApplyState(batch, PROPHET_SHARD, { applied: first, truncated: first });

@@ -78,7 +78,9 @@ export async function checkCredentials(
   );
   if (problem !== undefined) reject(`tls.crt would be rejected by other nodes. ${problem}`);
   return {
-    ...{ files, options, context: createSecureContext(options) },
+    files,
+    options,
+    context: createSecureContext(options),
     notBefore: parseTime(own.validFrom) ?? 0,
     notAfter: parseTime(own.validTo) ?? 0,
     authorityNotAfter: signersNotAfter(chain, { anchors: authorities }),
@@ -147,7 +149,9 @@ async function handshakeProblem(
   const near: Duplex = pipeEnd(() => far);
   const far: Duplex = pipeEnd(() => near);
   const client = connect({
-    ...{ ...options, socket: near, rejectUnauthorized: false },
+    ...options,
+    socket: near,
+    rejectUnauthorized: false,
     checkServerIdentity: () => undefined,
   });
   server.emit('connection', far);

@@ -57,7 +57,13 @@ const time = fc.tuple(
 const operation: fc.Arbitrary<Operation> = fc
   .tuple(number, text, call, time)
   .map(([process, key, [action, ending], [startNs, tookNs, isOpen]]) => ({
-    ...{ id: 0, process, key, action, start: 0, end: undefined, ending },
+    id: 0,
+    process,
+    key,
+    action,
+    start: 0,
+    end: undefined,
+    ending,
     startMs: startNs / 1e6,
     endMs: isOpen && ending.type !== 'ok' ? undefined : (startNs + tookNs) / 1e6,
   }));
@@ -130,8 +136,14 @@ describe('a history in a file', () => {
 });
 
 const GOOD = {
-  ...{ process: 1, key: 'k', operation: 'put', arguments: { value: 'a' } },
-  ...{ result: { applied: true, existed: false, version: 1 }, start: 10, end: 20, outcome: 'ok' },
+  process: 1,
+  key: 'k',
+  operation: 'put',
+  arguments: { value: 'a' },
+  result: { applied: true, existed: false, version: 1 },
+  start: 10,
+  end: 20,
+  outcome: 'ok',
 };
 const GET = { operation: 'get', arguments: {}, result: { found: false } };
 

@@ -72,8 +72,14 @@ export class RealCluster {
       flags: index === 0 ? [] : ['--roles', 'data'],
     }));
     const nodes = PlainNodes.at(places, [
-      ...['--cluster-id', id, '--initial-prophet', `node0=127.0.0.1:${port + PEER_OFFSET}`],
-      ...['--auth', '--tls-dir', nodeDirectory, ...flags],
+      '--cluster-id',
+      id,
+      '--initial-prophet',
+      `node0=127.0.0.1:${port + PEER_OFFSET}`,
+      '--auth',
+      '--tls-dir',
+      nodeDirectory,
+      ...flags,
     ]);
     await Promise.all(places.map((_, index) => nodes.start(index)));
     const cluster = new RealCluster({ nodes, port, adminDirectory }, admin);

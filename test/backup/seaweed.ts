@@ -175,10 +175,17 @@ export class Seaweed {
   #masterArguments(): string[] {
     const { http, grpc } = this.#portsOf('master');
     return [
-      ...['master', `-mdir=${join(this.#directory, 'master')}`, '-telemetry=false'],
-      ...[`-ip=${LOOPBACK}`, `-ip.bind=${LOOPBACK}`, `-port=${http}`, `-port.grpc=${grpc}`],
+      'master',
+      `-mdir=${join(this.#directory, 'master')}`,
+      '-telemetry=false',
+      `-ip=${LOOPBACK}`,
+      `-ip.bind=${LOOPBACK}`,
+      `-port=${http}`,
+      `-port.grpc=${grpc}`,
       // The default election takes many seconds, although there is only one master.
-      ...['-raftHashicorp', '-electionTimeout=300ms', '-heartbeatInterval=100ms'],
+      '-raftHashicorp',
+      '-electionTimeout=300ms',
+      '-heartbeatInterval=100ms',
     ];
   }
 
@@ -187,18 +194,25 @@ export class Seaweed {
     const directory = this.#directory;
     const master = this.#portsOf('master');
     return [
-      ...['server', '-s3', `-dir=${join(directory, 'data')}`, '-master=false'],
+      'server',
+      '-s3',
+      `-dir=${join(directory, 'data')}`,
+      '-master=false',
       `-master.peers=${LOOPBACK}:${master.http}.${master.grpc}`,
-      ...[`-ip=${LOOPBACK}`, `-ip.bind=${LOOPBACK}`, `-s3.ip.bind=${host}`],
+      `-ip=${LOOPBACK}`,
+      `-ip.bind=${LOOPBACK}`,
+      `-s3.ip.bind=${host}`,
       ...SERVICES.flatMap((service) => [
         `-${service}.port=${this.#portsOf(service).http}`,
         `-${service}.port.grpc=${this.#portsOf(service).grpc}`,
       ]),
-      ...['-s3.port.iceberg=0', `-s3.config=${join(directory, 's3.json')}`],
+      '-s3.port.iceberg=0',
+      `-s3.config=${join(directory, 's3.json')}`,
       `-s3.localSocket=${join(directory, 's3.sock')}`,
       `-filer.localSocket=${join(directory, 'filer.sock')}`,
       // The disk usage of the test machine must not affect the tests.
-      ...['-volume.max=100', '-volume.minFreeSpace=0'],
+      '-volume.max=100',
+      '-volume.minFreeSpace=0',
       ...(tls === undefined
         ? []
         : [

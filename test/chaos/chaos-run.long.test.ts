@@ -84,7 +84,11 @@ describe('a chaos run', () => {
     const liar = await startStaleHttpProxy(honest[1] ?? '');
     closers.push(() => liar.close());
     const options = {
-      ...{ durationMs: 5_000, seed: SEED, nodes: 3, kinds, isKept: false },
+      durationMs: 5_000,
+      seed: SEED,
+      nodes: 3,
+      kinds,
+      isKept: false,
       ...({ network: 'proxies', history: undefined, transfers: undefined } as const),
     };
     const report = await new ChaosRun({

@@ -67,13 +67,19 @@ const MEMORY_MS = 600_000;
 const FLAGS = [
   // Small shards force splits, short logs force snapshots to lagging replicas, and stores count as
   // down quickly.
-  ...['--shard-capacity', `${SHARD_BYTES / 1024}KiB`],
-  ...['--log-entries-max', '50'],
-  ...['--store-down-after', '10s'],
-  ...['--prepare-after', '1s'],
-  ...['--merge-after', '1s'],
+  '--shard-capacity',
+  `${SHARD_BYTES / 1024}KiB`,
+  '--log-entries-max',
+  '50',
+  '--store-down-after',
+  '10s',
+  '--prepare-after',
+  '1s',
+  '--merge-after',
+  '1s',
   // Detect diverged replicas within seconds instead of a day.
-  ...['--hash-check-interval', '10s'],
+  '--hash-check-interval',
+  '10s',
 ];
 
 export class ChaosRun {

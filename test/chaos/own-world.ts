@@ -14,9 +14,7 @@ export interface World {
   readonly missing: string;
 }
 
-const UNSHARE = [
-  ...['unshare', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'],
-] as const;
+const UNSHARE = ['unshare', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'] as const;
 const AS_ROOT = ['--user', '--map-root-user'] as const;
 /** Probes the features that `namespace-network.ts` needs. */
 const TRY_NETWORK = [

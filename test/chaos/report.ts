@@ -44,8 +44,13 @@ function describeBulk({ bulk }: ChaosReport): string {
 
 function invariantTable({ invariants }: ChaosReport): string {
   const rows = invariants.map(({ name, verdict, rounds, acknowledged, calls }) => [
-    ...[name, verdict.type, rounds, acknowledged],
-    ...[calls.ok, calls.fail, calls.unknown],
+    name,
+    verdict.type,
+    rounds,
+    acknowledged,
+    calls.ok,
+    calls.fail,
+    calls.unknown,
   ]);
   return formatTable(
     ['WORKLOAD', 'VERDICT', 'ROUNDS', 'ACKNOWLEDGED', 'OK', 'FAILED', 'UNKNOWN'],

@@ -14,10 +14,14 @@ import { ProxyNetwork } from './network/proxy-network.ts';
 
 /** Nodes without a tmpfs share the host's disk, whose usage is unrelated to the run. */
 const SHARED_DISK_FLAGS = [
-  ...['--disk-crowded-percent', '97'],
-  ...['--disk-full-percent', '98'],
-  ...['--disk-exhausted-percent', '99'],
-  ...['--ballast', '0'],
+  '--disk-crowded-percent',
+  '97',
+  '--disk-full-percent',
+  '98',
+  '--disk-exhausted-percent',
+  '99',
+  '--ballast',
+  '0',
 ];
 
 /**

@@ -82,8 +82,13 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
   async function start(index: number, ...flags: readonly string[]): Promise<void> {
     await nodes.start(
       index,
-      ...['--initial-prophet', `node0=${nodes.peerAddress(0)}`, '--max-replicas', '1'],
-      ...['--tls-dir', join(directory, 'tls'), ...flags],
+      '--initial-prophet',
+      `node0=${nodes.peerAddress(0)}`,
+      '--max-replicas',
+      '1',
+      '--tls-dir',
+      join(directory, 'tls'),
+      ...flags,
     );
   }
 

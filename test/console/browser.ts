@@ -14,8 +14,12 @@ import { findProgram } from '../deploy/programs.ts';
 
 const CHROMIUM = findProgram('chromium');
 const FLAGS = [
-  ...['--disable-gpu', '--disable-quic', '--no-first-run'],
-  ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
 ];
 /** Only guards against a hang. */
 export const PATIENCE_MS = 60_000;

@@ -161,7 +161,9 @@ export class ApiServer {
       'certificate-authority-data': Buffer.from(this.#certificate).toString('base64'),
     };
     return {
-      ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'test' },
+      apiVersion: 'v1',
+      kind: 'Config',
+      'current-context': 'test',
       clusters: [{ name: 'test', cluster }],
       users: [{ name: 'test', user: { token: TOKEN } }],
       contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],

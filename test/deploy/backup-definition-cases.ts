@@ -11,8 +11,12 @@ export const RESTORE = { cluster: 'demo', source: { persistentVolumeClaim: { cla
 
 /** A CronJob must accept each of these too. */
 export const SCHEDULES: readonly string[] = [
-  ...['* * * * *', '*/15 0-6/2 1,15 JAN-jun mon-FRI', '5/20 23 31 12 6', '00 03 01 01 0'],
-  ...['@hourly', '@midnight'],
+  '* * * * *',
+  '*/15 0-6/2 1,15 JAN-jun mon-FRI',
+  '5/20 23 31 12 6',
+  '00 03 01 01 0',
+  '@hourly',
+  '@midnight',
 ];
 
 export const ACCEPTED: readonly JsonObject[] = [

@@ -235,7 +235,8 @@ async function open(t: TestContext): Promise<Scenario> {
 /** The API server then rejects every pod that violates the restricted Pod Security Standard. */
 async function restrict({ namespace }: Scenario): Promise<void> {
   const { status } = await plane().server.call({
-    ...{ method: 'PATCH', path: `/api/v1/namespaces/${namespace}` },
+    method: 'PATCH',
+    path: `/api/v1/namespaces/${namespace}`,
     body: { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
     contentType: 'application/merge-patch+json',
   });

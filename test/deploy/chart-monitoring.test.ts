@@ -136,7 +136,10 @@ suite('relabeling', { skip: helm.skip || promtool.skip, concurrency: true }, () 
       [{ ...OPERATOR_TARGET, pod: 'operator-0', container: 'operator', endpoint: 'http' }],
       [
         {
-          ...{ ...NODE_TARGET, pod: 'demo-data-0', container: 'node', endpoint: 'http' },
+          ...NODE_TARGET,
+          pod: 'demo-data-0',
+          container: 'node',
+          endpoint: 'http',
           app_kubernetes_io_instance: 'demo',
           app_kubernetes_io_component: 'data',
         },

@@ -84,12 +84,46 @@ const ACCEPTED: readonly JsonObject[] = [
 
 /** A pod is the reference for which of these are valid. */
 const QUANTITIES: readonly unknown[] = [
-  ...[0, 2, 0.5, 0.0001, 1e3, 1e12, -1, -0.5, true, [], ['1'], {}, { value: 1 }],
-  ...['0.5', '.5', '5.', '+1', ' 1Gi ', '007', '1e3', '1E+3', '1e-3', '1.5Gi', '-1', '-1Mi'],
+  0,
+  2,
+  0.5,
+  0.0001,
+  1e3,
+  1e12,
+  -1,
+  -0.5,
+  true,
+  [],
+  ['1'],
+  {},
+  { value: 1 },
+  '0.5',
+  '.5',
+  '5.',
+  '+1',
+  ' 1Gi ',
+  '007',
+  '1e3',
+  '1E+3',
+  '1e-3',
+  '1.5Gi',
+  '-1',
+  '-1Mi',
   ...['n', 'u', 'm', 'k', 'M', 'G', 'T', 'P', 'E', 'Ki', 'Mi', 'Ti', 'Pi', 'Ei'].map(
     (s) => `1${s}`,
   ),
-  ...['', '200MB', '1K', '1ki', '1gi', '1 Gi', '1,5', '1.2.3', '1e', '1e1.5', '1e3Mi', 'much'],
+  '',
+  '200MB',
+  '1K',
+  '1ki',
+  '1gi',
+  '1 Gi',
+  '1,5',
+  '1.2.3',
+  '1e',
+  '1e1.5',
+  '1e3Mi',
+  'much',
 ];
 
 /** Of a cluster that exists. */
@@ -112,7 +146,9 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     started = await ApiServer.start(kube);
     const definition = parse(await readFile(join(DEPLOY, 'crds/matrixkvclusters.yaml'), 'utf8'));
     const { status, body } = await server().call({
-      ...{ method: 'POST', path: DEFINITIONS, body: definition },
+      method: 'POST',
+      path: DEFINITIONS,
+      body: definition,
     });
     assert.equal(status, 201, complaintIn(body));
     await until({ what: 'clusters are served', withinMs: SERVED_MS_MAX }, async () => {
@@ -141,7 +177,9 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
       prophet: { replicas: 3, storage: { size: '2Gi' } },
       failover: { mode: 'Automatic', downAfter: '5m', replaceAfter: '15m' },
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Delete' },
-      ...{ deletionProtection: false, suspend: false, paused: false },
+      deletionProtection: false,
+      suspend: false,
+      paused: false,
     });
   });
 
@@ -167,7 +205,8 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
       const resources = { [list]: { memory } };
       const containers = [{ name: 'node', image: 'matrixkv', resources }];
       const pod = await server().call({
-        ...{ method: 'POST', path: '/api/v1/namespaces/default/pods?dryRun=All' },
+        method: 'POST',
+        path: '/api/v1/namespaces/default/pods?dryRun=All',
         body: { metadata: { name: 'reference' }, spec: { containers } },
       });
       const spec = overlay(SMALLEST, { [component]: { resources } });
@@ -212,7 +251,9 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     assert.equal((await make('moving', { ...SMALLEST, tls: { mode: 'Prefer' } })).status, 201);
     const change = (networkPolicy: JsonObject) =>
       server().call({
-        ...{ method: 'PATCH', path: `${CLUSTERS}/moving?dryRun=All`, contentType: MERGE },
+        method: 'PATCH',
+        path: `${CLUSTERS}/moving?dryRun=All`,
+        contentType: MERGE,
         body: { spec: { tls: { mode: 'Require', networkPolicy } } },
       });
     assert.match(complaintIn((await change({})).body), /blocks other namespaces/);

@@ -81,12 +81,21 @@ export class Scenario {
   readonly admin: ReturnType<typeof connectApiServer>;
   /** Prophet's stores. Drains complete only when a test sets `removed`. */
   readonly stores = [0, 1, 2, 3].map((n) => ({
-    ...{ id: n + 1, name: `demo-data-${n}`, state: 'up', address: `demo-data-${n}:9080` },
-    ...{ leaders: 0, blockedBy: '', damagedReplicas: 0 },
+    id: n + 1,
+    name: `demo-data-${n}`,
+    state: 'up',
+    address: `demo-data-${n}:9080`,
+    leaders: 0,
+    blockedBy: '',
+    damagedReplicas: 0,
   }));
   /** Prophet's members, which change only when a test changes them. */
   readonly members = [0, 1, 2].map((n) => ({
-    ...{ id: n + 1, name: `demo-prophet-${n}`, state: 'voter', isUp: true, isCaughtUp: true },
+    id: n + 1,
+    name: `demo-prophet-${n}`,
+    state: 'voter',
+    isUp: true,
+    isCaughtUp: true,
   }));
   /** Every Ready reason that the operator reported in an event, and the reasons of its actions. */
   readonly events: string[] = [];
@@ -132,19 +141,31 @@ export class Scenario {
     const images = { imageRepository: 'matrixkv/matrixkv', platformAssignsUserIds: false };
     const warn = (_: object, message: string): void => void this.warnings.push(message);
     const transfers = new TransferOperator({
-      ...{ ...common, ...images, api, events, namespaces: [this.namespace] },
+      ...common,
+      ...images,
+      api,
+      events,
+      namespaces: [this.namespace],
       observer: { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } },
       gauges: { replace: () => {} },
     });
     let isListed = false;
     const watches = new Watches({
-      ...{ ...common, api, namespaces: [this.namespace], mayReadNodes: true },
+      ...common,
+      api,
+      namespaces: [this.namespace],
+      mayReadNodes: true,
       onChange: (key) => isListed && queue.add(formatKey(key)),
       onClusterChange: (key) => transfers.clusterChanged(key),
     });
     const controller = new Controller({
-      ...{ ...common, kube: api, caches: watches, events, ...images },
-      ...{ mayReadNodes: true, tlsOptions: TLS_OPTIONS },
+      ...common,
+      kube: api,
+      caches: watches,
+      events,
+      ...images,
+      mayReadNodes: true,
+      tlsOptions: TLS_OPTIONS,
       database: new DatabaseClient(async (url) => {
         const { pathname } = new URL(url);
         const isHealth = pathname === '/v1/health';

@@ -30,7 +30,9 @@ export async function installDefinition(
   await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
     metadata: { name: `${plural}.${group}` },
     spec: {
-      ...{ group, scope: 'Namespaced', names: { kind, plural } },
+      group,
+      scope: 'Namespaced',
+      names: { kind, plural },
       versions: [{ name, served: true, storage: true, schema }],
     },
   });

@@ -340,7 +340,9 @@ async function startWebhook(s: Scenario, t: TestContext): Promise<{ readonly cal
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const resources = { apiGroups: ['apps'], apiVersions: ['v1'], resources: ['statefulsets'] };
   const hook = {
-    ...{ name: 'resources.example.com', admissionReviewVersions: ['v1'], sideEffects: 'None' },
+    name: 'resources.example.com',
+    admissionReviewVersions: ['v1'],
+    sideEffects: 'None',
     clientConfig: { url, caBundle: btoa(certificate.cert) },
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': s.namespace } },
     rules: [{ ...resources, operations: ['CREATE', 'UPDATE'] }],

@@ -134,7 +134,8 @@ function clusterObjects(): readonly (readonly [path: string, body: JsonObject])[
     [
       '/apis/matrixkv.io/v1alpha1/namespaces/default/matrixkvclusters',
       {
-        ...{ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVCluster' },
+        apiVersion: 'matrixkv.io/v1alpha1',
+        kind: 'MatrixKVCluster',
         metadata: { name: 'demo' },
         spec: { version: '0.1.0', data: { storage: { size: '1Gi' } }, deletionProtection: true },
       },

@@ -41,8 +41,14 @@ suite('A host without IPv6', { skip }, () => {
     const [peers, users] = [new URL(`http://${nodes.peerAddress(0)}`), new URL(nodes.url(0))];
     await nodes.start(
       0,
-      ...['--listen', `[::]:${peers.port}`, '--advertise', peers.host],
-      ...['--http', `[::]:${users.port}`, '--http-advertise', users.host],
+      '--listen',
+      `[::]:${peers.port}`,
+      '--advertise',
+      peers.host,
+      '--http',
+      `[::]:${users.port}`,
+      '--http-advertise',
+      users.host,
     );
     await nodes.untilReady([0], START_MS_MAX);
     const socket = connect(Number(peers.port), peers.hostname);
@@ -74,7 +80,9 @@ suite('A host without IPv6', { skip }, () => {
 
 function kubeconfigFor(server: string): object {
   return {
-    ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'test' },
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': 'test',
     clusters: [{ name: 'test', cluster: { server, 'insecure-skip-tls-verify': true } }],
     users: [{ name: 'test', user: { token: 'sesame' } }],
     contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],

@@ -47,8 +47,13 @@ export async function getFrom(pod: string, { path, ca, token }: Request): Promis
   // kubectl ends a forward when a connection is reset, so each request has its own.
   await using undo = new AsyncDisposableStack();
   const options = {
-    ...{ host: '127.0.0.1', port: await forward(pod, undo), path, agent: false },
-    ...{ ca, servername: `${NAME}.${NAMESPACE}.svc`, signal: AbortSignal.timeout(CALL_MS) },
+    host: '127.0.0.1',
+    port: await forward(pod, undo),
+    path,
+    agent: false,
+    ca,
+    servername: `${NAME}.${NAMESPACE}.svc`,
+    signal: AbortSignal.timeout(CALL_MS),
     headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
   };
   const request = (ca === undefined ? plainRequest : tlsRequest)(options).end();

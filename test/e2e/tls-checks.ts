@@ -94,9 +94,12 @@ export async function definePodMonitors(undo: AsyncDisposableStack): Promise<voi
   if (await exists(`/apis/${apiVersion}/customresourcedefinitions/${POD_MONITORS}`)) return;
   const openAPIV3Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
   await apply({
-    ...{ apiVersion, kind: 'CustomResourceDefinition', metadata: { name: POD_MONITORS } },
+    apiVersion,
+    kind: 'CustomResourceDefinition',
+    metadata: { name: POD_MONITORS },
     spec: {
-      ...{ group: 'monitoring.coreos.com', scope: 'Namespaced' },
+      group: 'monitoring.coreos.com',
+      scope: 'Namespaced',
       names: { kind: 'PodMonitor', plural: 'podmonitors' },
       versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }],
     },

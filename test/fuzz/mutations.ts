@@ -95,8 +95,16 @@ function unitsOf(text: string): readonly number[] {
 
 /** Boundary values of 32-bit, 64-bit and safe integers. */
 const BORDERS = [
-  ...[0n, 1n, 2n ** 31n - 1n, 2n ** 31n, 2n ** 32n - 1n, 2n ** 32n],
-  ...[2n ** 53n - 1n, 2n ** 53n, 2n ** 63n, 2n ** 64n - 1n],
+  0n,
+  1n,
+  2n ** 31n - 1n,
+  2n ** 31n,
+  2n ** 32n - 1n,
+  2n ** 32n,
+  2n ** 53n - 1n,
+  2n ** 53n,
+  2n ** 63n,
+  2n ** 64n - 1n,
 ];
 
 const BYTE_MORSELS = [
@@ -107,18 +115,48 @@ const BYTE_MORSELS = [
     ...new Uint8Array(Float64Array.of(double).buffer),
   ]),
   // Invalid UTF-8: a lone surrogate, an overlong zero and a truncated character.
-  ...[
-    [0xed, 0xa0, 0x80],
-    [0xc0, 0x80],
-    [0xf0, 0x9f, 0x98],
-  ],
+  [0xed, 0xa0, 0x80],
+  [0xc0, 0x80],
+  [0xf0, 0x9f, 0x98],
 ];
 
 const TEXT_MORSELS = [
   ...BORDERS.map(String),
-  ...['-1', '1e999', 'NaN', 'null', '0x10', '1.5', '\ud83d', '\udc00', '\0', '\r\n', '\ufeff'],
-  ...['%', '%zz', '%00', '%FF', '%ED%A0%80', '"', '\\', '\\ud800', '{', '[', ',', '=', ':', '&'],
-  ...['__proto__', 'constructor', '..', '/', '?', '#', '@', '[::1]', '{"a":', '[[[['],
+  '-1',
+  '1e999',
+  'NaN',
+  'null',
+  '0x10',
+  '1.5',
+  '\ud83d',
+  '\udc00',
+  '\0',
+  '\r\n',
+  '\ufeff',
+  '%',
+  '%zz',
+  '%00',
+  '%FF',
+  '%ED%A0%80',
+  '"',
+  '\\',
+  '\\ud800',
+  '{',
+  '[',
+  ',',
+  '=',
+  ':',
+  '&',
+  '__proto__',
+  'constructor',
+  '..',
+  '/',
+  '?',
+  '#',
+  '@',
+  '[::1]',
+  '{"a":',
+  '[[[[',
 ];
 
 function bigEndian(number: bigint): readonly number[] {

@@ -78,7 +78,10 @@ export class DashboardView {
     if (type !== 'timeseries') return (await prometheus.query(query)).map(({ value }) => value);
     const end = Date.now() / 1000;
     const { result } = await prometheus.get<{ result: { values: Sample[] }[] }>('query_range', {
-      ...{ query, start: String(end - RANGE_SECONDS), end: String(end), step: '2' },
+      query,
+      start: String(end - RANGE_SECONDS),
+      end: String(end),
+      step: '2',
     });
     return result.flatMap(({ values }) => values);
   }

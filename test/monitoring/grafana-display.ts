@@ -38,8 +38,11 @@ export async function installGrafanaDisplay(directory: string): Promise<Display>
         fields: [
           { name: 'Time', type: 'time', values: [seconds * 1000] },
           {
-            ...{ name: 'Value', type: 'number', values: [Number(value)] },
-            ...{ labels, config: fieldConfig.defaults },
+            name: 'Value',
+            type: 'number',
+            values: [Number(value)],
+            labels,
+            config: fieldConfig.defaults,
           },
         ],
       }),

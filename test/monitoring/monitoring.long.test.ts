@@ -227,9 +227,18 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
       /^MatrixKVShardWithoutLeader critical: At least \d+ shards of cluster kv\/demo /,
     ]);
     const unknown = [
-      ...['Stores up', 'Stores unreachable', 'Stores draining', 'Shards', 'Keys', 'Data size'],
-      ...['Leaderless shards', 'Under-replicated shards', 'Corrupt replicas'],
-      ...['Operations in progress', 'Re-replication', 'Prophet members down'],
+      'Stores up',
+      'Stores unreachable',
+      'Stores draining',
+      'Shards',
+      'Keys',
+      'Data size',
+      'Leaderless shards',
+      'Under-replicated shards',
+      'Corrupt replicas',
+      'Operations in progress',
+      'Re-replication',
+      'Prophet members down',
     ];
     await untilShown({
       ...allOf(unknown, NO_DATA),

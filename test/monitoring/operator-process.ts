@@ -38,7 +38,8 @@ export class OperatorProcess {
     await post(server, '/api/v1/namespaces', { metadata: { name: 'kv' } });
     await until({ what: 'the CRD is served', withinMs: WAIT_MS_MAX }, async () => {
       await post(server, '/apis/matrixkv.io/v1alpha1/namespaces/kv/matrixkvclusters', {
-        ...{ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVCluster' },
+        apiVersion: 'matrixkv.io/v1alpha1',
+        kind: 'MatrixKVCluster',
         metadata: { name: 'demo' },
         spec: { version: '0.1.0', data: { replicas: 4, storage: { size: '1Gi' } } },
       });
@@ -51,7 +52,8 @@ export class OperatorProcess {
     const path = '/apis/matrixkv.io/v1alpha1/namespaces/kv/matrixkvbackups';
     const destination = { persistentVolumeClaim: { claimName: 'backups' } };
     await post(this.#server, path, {
-      ...{ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVBackup' },
+      apiVersion: 'matrixkv.io/v1alpha1',
+      kind: 'MatrixKVBackup',
       metadata: { name: 'nightly' },
       spec: { cluster: 'demo', destination, schedule: '0 0 30 2 *' },
     });

@@ -102,30 +102,46 @@ export async function startAuthNode({ isAuth = true, anonymousLimits = ANONYMOUS
   const serviceAccounts = { keysFile, issuer: ISSUER, audience: AUDIENCE };
   const opened = await openSecurity(
     {
-      ...{ clusterId: 'demo', name: 'node0' },
+      clusterId: 'demo',
+      name: 'node0',
       tls: { mode: isAuth ? 'require' : 'prefer', directory },
       ...(isAuth && { auth: { maxAgeMs: DAY_MS, serviceAccounts } }),
     },
     {
-      ...{ clock, observer: NOOP_OBSERVER },
+      clock,
+      observer: NOOP_OBSERVER,
       onPlaintextCredentials: (socket, header) => access.auditExposure(socket, header),
     },
   );
   const security = must(opened, 'TLS is on');
   const policy = new MemoryPolicy(clock);
   const access = new AccessControl({
-    ...{ clock, observer: NOOP_OBSERVER, auditLog, verifiers: security.verifiers },
+    clock,
+    observer: NOOP_OBSERVER,
+    auditLog,
+    verifiers: security.verifiers,
     policy: isAuth ? policy : undefined,
   });
   const node = await startMemoryNode({
-    ...{ tls: security.tls, policy, access, anonymousLimits },
+    tls: security.tls,
+    policy,
+    access,
+    anonymousLimits,
     onPeerStream: (link) => ({ ...NOOP_EVENTS, onFrame: () => link.end() }),
   });
   after(() => node.close());
   const clientAddress = `127.0.0.1:${node.port}`;
   return {
-    ...{ ...node, clientAddress, security, policy, clock, signer, auditLines },
-    ...{ directory, keysFile, nodeFiles },
+    ...node,
+    clientAddress,
+    security,
+    policy,
+    clock,
+    signer,
+    auditLines,
+    directory,
+    keysFile,
+    nodeFiles,
     addresses: [clientAddress, node.peerAddress],
     https: (path: string, call: HttpCall = {}) => https({ port: node.port, path }, call),
     /** Gives the user a role of the same name, and returns a new API token. */
@@ -192,7 +208,9 @@ export function openStream(
     if (protocol === 'grpc') return dialOperations({ address, secureContext }, events);
     return dialTcp(
       {
-        ...{ address, clock: new SystemClock(), prefaceTimeoutMs: 60_000 },
+        address,
+        clock: new SystemClock(),
+        prefaceTimeoutMs: 60_000,
         stream: toStreamMethod<OperateRequestInit, OperateResponse>(
           Operations,
           Operations.methods.operate,

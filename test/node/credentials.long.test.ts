@@ -409,7 +409,10 @@ test('whoami describes the caller, and the probes show details only to a monitor
   const whoami = async (presented: Presented) =>
     JSON.parse((await node.https('/v1/auth/whoami', presented)).body);
   assert.deepEqual(await whoami({ token }), {
-    ...{ authEnabled: true, user: 'alice', method: 'token', roles: ['alice'] },
+    authEnabled: true,
+    user: 'alice',
+    method: 'token',
+    roles: ['alice'],
     permissions: [{ type: 'read', prefix: 'shop/' }, { type: 'monitor' }],
     expiresAt: new Date(node.clock.wallNow() + DAY_MS / 2).toISOString(),
   });
@@ -433,12 +436,12 @@ test('the audit log records changes, superusers and a limited number of denials'
   await node.https('/v1/shards/split', { token, method: 'POST', body: '{"key":"m"}' });
   assert.deepEqual(node.auditLines.splice(0), [
     {
-      ...{
-        ...who,
-        tokenId: tokenId({ hash: hashToken(token) }),
-        message: 'Administrative request',
-      },
-      ...{ action: 'POST /v1/shards/split', path: '/v1/shards/split', details: { key: '"m"' } },
+      ...who,
+      tokenId: tokenId({ hash: hashToken(token) }),
+      message: 'Administrative request',
+      action: 'POST /v1/shards/split',
+      path: '/v1/shards/split',
+      details: { key: '"m"' },
       result: 'OK',
     },
   ]);

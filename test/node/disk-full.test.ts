@@ -106,7 +106,9 @@ test('lesson 16: a node without any space stands aside, and comes back by itself
     'not ready: 100 % of the disk is used: the node has stopped writing until space is freed',
   );
   assert.deepEqual((await cluster.diskLevels(other.name)).toSorted(), [
-    ...['exhausted', 'roomy', 'roomy'],
+    'exhausted',
+    'roomy',
+    'roomy',
   ]);
   assert.equal(exhausted.node.admin.health().isLive, true);
   exhausted.usedPercent = 50;

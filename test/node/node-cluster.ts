@@ -258,8 +258,13 @@ export class NodeCluster {
     const overrides = this.#options.configOf?.(name);
     const transport = new NodeTransport({
       supportedVersion: overrides?.supportedVersion,
-      ...{ wire, clock, random, observer },
-      ...{ clusterId: 'test', listenAddress: name, address: name },
+      wire,
+      clock,
+      random,
+      observer,
+      clusterId: 'test',
+      listenAddress: name,
+      address: name,
     });
     const send = transport.send.bind(transport);
     transport.send = (address, envelope) => {
@@ -267,7 +272,11 @@ export class NodeCluster {
     };
     const node = await build(
       {
-        ...{ clock, random, observer, engine: disk.engine, transport },
+        clock,
+        random,
+        observer,
+        engine: disk.engine,
+        transport,
         diskSpace: async () => {
           const used = Math.min(100, space.usedPercent + space.ballastPercent);
           return {
@@ -279,15 +288,22 @@ export class NodeCluster {
         onFatal: (error) => this.failures.push(error),
       },
       {
-        ...{ name, clusterId: 'test', advertise: name, httpAdvertise: name },
+        name,
+        clusterId: 'test',
+        advertise: name,
+        httpAdvertise: name,
         roles: { isProphet: prophets.includes(name), isData: true },
         prophetMembers: prophets.map((member) => ({ name: member, address: member })),
-        ...{ maxReplicas: prophets.length, bootstrapExpect: prophets.length },
+        maxReplicas: prophets.length,
+        bootstrapExpect: prophets.length,
         shardCapacityBytes: this.#options.shardCapacityBytes ?? 2 ** 20,
         ballastBytes: ((this.#options.ballastPercent ?? 0) * CAPACITY_BYTES) / 100,
         storeDownAfterMs: this.#options.storeDownAfterMs ?? 300_000,
         hashCheckIntervalMs: 0,
-        ...{ prepareAfterMs: 10_000, labels: {}, requestsMax: 1000, valueBytesMax: 2 ** 20 },
+        prepareAfterMs: 10_000,
+        labels: {},
+        requestsMax: 1000,
+        valueBytesMax: 2 ** 20,
         version: 'test',
         ...overrides,
       },

@@ -27,8 +27,13 @@ test('a number that may not be on the disk is told to nobody, and nothing older 
   const told: number[] = [];
   const identity = new OwnIdentity({
     ident: {
-      ...{ clusterId: 'c', name: 'a', nonce: Buffer.alloc(16, 1), facts: NO_FACTS, storeId: 1 },
-      ...{ incarnation: 5, earlier: [4] },
+      clusterId: 'c',
+      name: 'a',
+      nonce: Buffer.alloc(16, 1),
+      facts: NO_FACTS,
+      storeId: 1,
+      incarnation: 5,
+      earlier: [4],
     },
     clock: new SimulatedClock({ scheduler: new Scheduler() }),
     random: new SeededRandom(1),
@@ -55,8 +60,13 @@ test('an id that comes while the next number is on its way to the disk is kept w
   const written: Uint8Array[] = [];
   const identity = new OwnIdentity({
     ident: {
-      ...{ clusterId: 'c', name: 'a', nonce: Buffer.alloc(16, 1), facts: NO_FACTS, storeId: 0 },
-      ...{ incarnation: 5, earlier: [4] },
+      clusterId: 'c',
+      name: 'a',
+      nonce: Buffer.alloc(16, 1),
+      facts: NO_FACTS,
+      storeId: 0,
+      incarnation: 5,
+      earlier: [4],
     },
     clock: new SimulatedClock({ scheduler: new Scheduler() }),
     random: new SeededRandom(1),

@@ -96,8 +96,11 @@ test('founders that never joined block no change, and can still join later', asy
 
 test('three members that are reported as voters survive the immediate loss of the leader', async () => {
   const configOf = (name: string): Partial<NodeConfig> => ({
-    ...{ roles: { isProphet: true, isData: name === 'n1' }, isJoining: name !== 'n1' },
-    ...{ prophetMembers: [{ name: 'n1', address: 'n1' }], maxReplicas: 1, bootstrapExpect: 1 },
+    roles: { isProphet: true, isData: name === 'n1' },
+    isJoining: name !== 'n1',
+    prophetMembers: [{ name: 'n1', address: 'n1' }],
+    maxReplicas: 1,
+    bootstrapExpect: 1,
   });
   // With these timings of an intermittent link, a status request overlaps the last promotion.
   for (const [slow, offset] of [

@@ -116,7 +116,9 @@ function exchangeAs(files: Partial<TestCredentials>, address: string): Promise<s
   return endOf((events) =>
     dialTcp(
       {
-        ...{ address, clock: system, prefaceTimeoutMs: 60_000 },
+        address,
+        clock: system,
+        prefaceTimeoutMs: 60_000,
         stream: toStreamMethod(Peer, Peer.methods.exchange),
         connect: (place, signal) => connectTls(place, { options, signal, verify: () => undefined }),
         dialGrpc: () => assert.fail('The node did not respond in the native protocol'),
@@ -239,8 +241,13 @@ test('require rejects plain text in the protocol of the caller, and prefer serve
 test('a node without TLS names the peer that requires it, and the flag', async () => {
   const { peerAddress } = await startNode('require');
   const transport = new NodeTransport({
-    ...{ wire: new TcpWire({ clock: system }), clock: system, random: new SeededRandom(1) },
-    ...{ observer: NOOP_OBSERVER, clusterId: 'demo', listenAddress: '127.0.0.1:0', address: 'n1' },
+    wire: new TcpWire({ clock: system }),
+    clock: system,
+    random: new SeededRandom(1),
+    observer: NOOP_OBSERVER,
+    clusterId: 'demo',
+    listenAddress: '127.0.0.1:0',
+    address: 'n1',
   });
   after(() => transport.close());
   const request = { case: 'cluster', value: {} } as const;

@@ -46,9 +46,16 @@ test('the operator manages a real node with TLS, and replaces its authority', as
   const fetch: Fetch = (url, request) =>
     httpFetch(clock)(url.replace(':8080', `:${port}`), request);
   const controller = new Controller({
-    ...{ clock, random: new SeededRandom(1), observer: NOOP_OBSERVER, kube },
-    ...{ caches: liveSource(kube), database: new DatabaseClient(fetch), events: { record() {} } },
-    ...{ imageRepository: 'matrixkv', mayReadNodes: false, platformAssignsUserIds: false },
+    clock,
+    random: new SeededRandom(1),
+    observer: NOOP_OBSERVER,
+    kube,
+    caches: liveSource(kube),
+    database: new DatabaseClient(fetch),
+    events: { record() {} },
+    imageRepository: 'matrixkv',
+    mayReadNodes: false,
+    platformAssignsUserIds: false,
     tlsOptions: TLS_OPTIONS,
   });
   const reconcile = async (): Promise<ClusterStatus> =>
@@ -73,9 +80,14 @@ test('the operator manages a real node with TLS, and replaces its authority', as
   const node = startProgram([
     NODE_MAIN,
     ...args.map((flag) => flag.replace('/etc/matrixkv/tls', tlsDirectory)),
-    ...[`--name=${POD}`, '--cluster-id=demo-id', '--roles=prophet,data', '--max-replicas=1'],
-    ...[`--data-dir=${join(root, 'data')}`, `--initial-prophet=${POD}=127.0.0.1:${port + 1}`],
-    ...[`--http=127.0.0.1:${port}`, `--listen=127.0.0.1:${port + 1}`],
+    `--name=${POD}`,
+    '--cluster-id=demo-id',
+    '--roles=prophet,data',
+    '--max-replicas=1',
+    `--data-dir=${join(root, 'data')}`,
+    `--initial-prophet=${POD}=127.0.0.1:${port + 1}`,
+    `--http=127.0.0.1:${port}`,
+    `--listen=127.0.0.1:${port + 1}`,
   ]);
   t.after(async () => {
     node.signal('SIGKILL');
@@ -84,7 +96,8 @@ test('the operator manages a real node with TLS, and replaces its authority', as
   });
   const pod = podOf(cluster, POD);
   const running: Pod = {
-    ...{ ...pod, metadata: { ...keyOf(POD), labels: template.metadata.labels } },
+    ...pod,
+    metadata: { ...keyOf(POD), labels: template.metadata.labels },
     status: { ...pod.status, podIP: '127.0.0.1' },
   };
   fake.objects.put(running);
@@ -104,7 +117,8 @@ test('the operator manages a real node with TLS, and replaces its authority', as
 
   const get = (ca: string, clusterId: string) =>
     fetch('https://127.0.0.1:8080/v1/health', {
-      ...{ method: 'GET', timeoutMs: WAIT.withinMs },
+      method: 'GET',
+      timeoutMs: WAIT.withinMs,
       tls: { clusterId, secureContext: createSecureContext({ ca }) },
     });
   const ca = await mount();

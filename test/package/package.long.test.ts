@@ -230,7 +230,9 @@ describe('The packed package', () => {
     // The SDK rejects this region before it connects.
     const environment = {
       ...ISOLATED_AWS_ENVIRONMENT,
-      ...{ AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret', AWS_REGION: 'no region' },
+      AWS_ACCESS_KEY_ID: 'id',
+      AWS_SECRET_ACCESS_KEY: 'secret',
+      AWS_REGION: 'no region',
     };
     const s3 = ['s3://backups', '--s3-endpoint', cluster.url(0)];
     const list = startCommand([...mkv, 'list', ...s3], { environment });

@@ -47,8 +47,15 @@ test('a node loads service account keys at SIGHUP, and audits at every log level
   const keysFile = join(directory, 'keys.json');
   const node = await nodes.start(
     0,
-    ...['--auth', '--tls-dir', directory, '--log-level', 'error'],
-    ...['--service-account-keys', keysFile, '--service-account-issuer', ISSUER],
+    '--auth',
+    '--tls-dir',
+    directory,
+    '--log-level',
+    'error',
+    '--service-account-keys',
+    keysFile,
+    '--service-account-issuer',
+    ISSUER,
   );
   const call = async (path: string, options: object = {}, body?: string): Promise<string> => {
     const url = nodes.url(0).replace('http', 'https') + path;

@@ -156,7 +156,12 @@ describe('a backup during ordered writes to many shards', () => {
   });
 
   const create = (location: string, ...flags: readonly string[]): readonly string[] => [
-    ...['backup', 'create', location, '--endpoint', source.urls().join(), ...flags],
+    'backup',
+    'create',
+    location,
+    '--endpoint',
+    source.urls().join(),
+    ...flags,
   ];
 
   test('can have a later counter ahead of an earlier one with --per-shard', TIME, async (t) => {

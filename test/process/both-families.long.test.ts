@@ -26,8 +26,14 @@ describe('nodes on both IP families', { skip: !HAS_IPV6, timeout: 60_000 }, () =
       const everywhere = (address: string): string => address.replace('127.0.0.1', '[::]');
       await cluster.start(
         index,
-        ...['--listen', everywhere(peers), '--advertise', peers],
-        ...['--http', everywhere(users), '--http-advertise', users],
+        '--listen',
+        everywhere(peers),
+        '--advertise',
+        peers,
+        '--http',
+        everywhere(users),
+        '--http-advertise',
+        users,
       );
     }
     // Ready with two replicas each: they have found each other at their IPv4 addresses.

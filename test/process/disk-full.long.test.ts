@@ -18,17 +18,29 @@ const PATIENCE_MS = 60_000;
 const VOLUME_BYTES = 192 * 2 ** 20;
 /** On volumes as small as these LevelDB needs a larger part to work in. */
 const EARLY = [
-  ...['--disk-crowded-percent', '30', '--disk-full-percent', '35'],
-  ...['--disk-exhausted-percent', '90'],
+  '--disk-crowded-percent',
+  '30',
+  '--disk-full-percent',
+  '35',
+  '--disk-exhausted-percent',
+  '90',
 ];
 const USUAL = [
-  ...['--disk-crowded-percent', '80', '--disk-full-percent', '90'],
-  ...['--disk-exhausted-percent', '97'],
+  '--disk-crowded-percent',
+  '80',
+  '--disk-full-percent',
+  '90',
+  '--disk-exhausted-percent',
+  '97',
 ];
 /** Most of the volume can be filled before the node reacts. */
 const LATE = [
-  ...['--disk-crowded-percent', '90', '--disk-full-percent', '92'],
-  ...['--disk-exhausted-percent', '94'],
+  '--disk-crowded-percent',
+  '90',
+  '--disk-full-percent',
+  '92',
+  '--disk-exhausted-percent',
+  '94',
 ];
 const MIB = 2 ** 20;
 const BALLAST_BYTES = 8 * 2 ** 20;

@@ -20,9 +20,12 @@ const SUCCESSES = 20;
 const DOWN_MS_MAX = 600;
 const FLAGS = [
   // Small shards and an early "down", so that splits and moves meet the kills.
-  ...['--shard-capacity', '16KiB'],
-  ...['--store-down-after', '10s'],
-  ...['--prepare-after', '1s'],
+  '--shard-capacity',
+  '16KiB',
+  '--store-down-after',
+  '10s',
+  '--prepare-after',
+  '1s',
 ];
 
 interface Round {

@@ -56,8 +56,12 @@ async function untilSums(sums: Readonly<Record<string, number>>): Promise<readon
 
 async function scrapeOperatorRegistry(): Promise<string> {
   const program = observeProgram({
-    ...{ level: 'error', format: 'json', fields: {}, metrics: OPERATOR_METRICS },
-    ...{ loopDelayMetric: LOOP_DELAY, droppedLinesMetric: DROPPED_LOG_LINES },
+    level: 'error',
+    format: 'json',
+    fields: {},
+    metrics: OPERATOR_METRICS,
+    loopDelayMetric: LOOP_DELAY,
+    droppedLinesMetric: DROPPED_LOG_LINES,
     output: new LogOutput(process.stderr.fd, new SystemClock()),
   });
   return await program.metricsText().finally(program.close);
@@ -95,15 +99,27 @@ test('a request counts on the node that the client called, and not on the leader
 test('the metrics of Raft, the storage and Prophet describe the cluster', async () => {
   assert.equal(await http(nodes.url(0), 'PUT /v1/kv/blob', 'v'.repeat(10_000)), 'OK');
   const samples = await untilSums({
-    ...{ build_info: 3, node_ready: 3, node_role: 6 },
-    ...{ prophet_is_leader: 1, prophet_members: 3, prophet_store_liveness: 3 },
-    ...{ store_replicas: 3, store_keys: 3, store_data_bytes: 3 * 10_004, raft_followers: 4 },
+    build_info: 3,
+    node_ready: 3,
+    node_role: 6,
+    prophet_is_leader: 1,
+    prophet_members: 3,
+    prophet_store_liveness: 3,
+    store_replicas: 3,
+    store_keys: 3,
+    store_data_bytes: 3 * 10_004,
+    raft_followers: 4,
   });
   assert.equal(sumOf(samples, 'matrixkv_store_keys', { role: 'follower' }), 2);
   for (const name of [
-    ...['raft_elections_total', 'raft_commit_seconds_sum', 'raft_apply_seconds_sum'],
-    ...['storage_wal_fsync_seconds_sum', 'storage_wal_bytes', 'storage_checkpoint_seconds_sum'],
-    ...['admission_requests_limit', 'prophet_elections_won_total'],
+    'raft_elections_total',
+    'raft_commit_seconds_sum',
+    'raft_apply_seconds_sum',
+    'storage_wal_fsync_seconds_sum',
+    'storage_wal_bytes',
+    'storage_checkpoint_seconds_sum',
+    'admission_requests_limit',
+    'prophet_elections_won_total',
   ]) {
     assert.ok(sumOf(samples, `matrixkv_${name}`) > 0, name);
   }

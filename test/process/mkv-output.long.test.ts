@@ -22,7 +22,13 @@ const SMALL_DISK = 'ulimit -f 1; export NODE_DISABLE_COMPILE_CACHE=1;';
 const NO_SPACE = /^mkv: Cannot write to standard output \(ENOSPC/m;
 /** A read of a value that nobody wrote. */
 const BAD_HISTORY = `${headerLine()}\n${JSON.stringify({
-  ...{ process: 1, key: 'k', operation: 'get', arguments: {}, start: 1, end: 2, outcome: 'ok' },
+  process: 1,
+  key: 'k',
+  operation: 'get',
+  arguments: {},
+  start: 1,
+  end: 2,
+  outcome: 'ok',
   result: { found: true, value: 'v', version: 1 },
 })}\n`;
 

@@ -21,9 +21,20 @@ export async function startServer({ mkv, directory, ...rest }: ServerOptions): P
   const port = await findFreePorts(2);
   const [http, peers] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
   const flags = [
-    ...['--name', 'solo', '--cluster-id', 'test', '--data-dir', join(directory, `solo-${port}`)],
-    ...['--listen', peers, '--http', http, '--initial-prophet', `solo=${peers}`],
-    ...['--ballast', '0'],
+    '--name',
+    'solo',
+    '--cluster-id',
+    'test',
+    '--data-dir',
+    join(directory, `solo-${port}`),
+    '--listen',
+    peers,
+    '--http',
+    http,
+    '--initial-prophet',
+    `solo=${peers}`,
+    '--ballast',
+    '0',
   ];
   const environment = { MATRIXKV_ROLES: 'prophet,data', MATRIXKV_MAX_REPLICAS: '1' };
   const server = startCommand([...mkv, 'server', ...flags], { environment, ...rest });

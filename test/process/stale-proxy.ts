@@ -37,8 +37,12 @@ export async function startStaleProxy(node: string): Promise<StaleProxy> {
   const access = openAccess();
   const streams = {
     access,
-    ...{ clusterId: await clusterIdOf(node), clock, observer: NOOP_OBSERVER, limits },
-    ...{ kv: new GrpcKv({ kv: liar, access, clock, limits }), admission: new Admission(limits) },
+    clusterId: await clusterIdOf(node),
+    clock,
+    observer: NOOP_OBSERVER,
+    limits,
+    kv: new GrpcKv({ kv: liar, access, clock, limits }),
+    admission: new Admission(limits),
     requests: new RequestMetrics(NOOP_OBSERVER.metrics),
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };
@@ -58,7 +62,8 @@ export async function startStaleProxy(node: string): Promise<StaleProxy> {
     incoming.pipe(outgoing);
   });
   const port = new SharedPort({
-    ...{ server, clock },
+    server,
+    clock,
     acceptHttp2: (socket, protocol) => wire.accept(socket, protocol),
   });
   await new Promise<void>((resolve) => server.listen({ host: '127.0.0.1', port: 0 }, resolve));

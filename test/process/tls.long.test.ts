@@ -29,7 +29,8 @@ const [first, second] = await Promise.all([TestAuthority.create(), TestAuthority
 const both = first.cert + second.cert;
 const root = await makeDirectory();
 const nodes = await PlainNodes.prepare({
-  ...{ nodes: 3, flags: ['--log-entries-max', '50'] },
+  nodes: 3,
+  flags: ['--log-entries-max', '50'],
   // Starting the processes takes most of the time of these tests.
   start: { environment: { NODE_COMPILE_CACHE: join(root, 'compiled') } },
 });

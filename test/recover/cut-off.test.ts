@@ -241,8 +241,13 @@ for (const state of [
 /** Appends to shard 30 the merge of `left`, and writes to g and z. */
 function logMerge(batch: OverlayBatch, left: ShardMeta): void {
   const source = {
-    ...{ shardId: 20, start: left.start, generation: 7, startGeneration: 0 },
-    ...{ lastVersion: 12, historyBytesMax: 0, sessions: { floor: clientId(0), sessions: [] } },
+    shardId: 20,
+    start: left.start,
+    generation: 7,
+    startGeneration: 0,
+    lastVersion: 12,
+    historyBytesMax: 0,
+    sessions: { floor: clientId(0), sessions: [] },
   };
   const entries = [
     { type: 'merge', generation: 2, key: left.end, source } as const,

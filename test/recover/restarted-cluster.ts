@@ -48,11 +48,21 @@ export async function restart(
   const fail = (error: unknown): void => scheduler.fail(error);
   const nodes = [...disks].map(([name, engine]): SimulatedNode => {
     const node = makeNode({
-      ...{ name, names: [...disks.keys()], version: '1.0.0', clock, random: fork(random) },
+      name,
+      names: [...disks.keys()],
+      version: '1.0.0',
+      clock,
+      random: fork(random),
       openEngine: async () => engine,
-      ...{ diskSpace: () => DISK, wire: wires.wire(name), lossiness: () => NOTHING_LOST },
-      ...{ onSend: () => {}, onSnapshot: () => {}, record: () => {} },
-      ...{ fail, ended: fail, retire: () => fail('A store was removed') },
+      diskSpace: () => DISK,
+      wire: wires.wire(name),
+      lossiness: () => NOTHING_LOST,
+      onSend: () => {},
+      onSnapshot: () => {},
+      record: () => {},
+      fail,
+      ended: fail,
+      retire: () => fail('A store was removed'),
     });
     node.start().catch(fail);
     return node;

@@ -72,9 +72,14 @@ async function drawLosses(seed: number): Promise<readonly Loss[]> {
   const settings = { ...drawSettings(random), drains: false, shardCapacityBytes: 60, mergeAfterMs };
   const losses: Loss[] = [];
   await simulate({
-    ...{ prophets: EVERY_RUN.prophets, calmMsMax: EVERY_RUN.calmMsMax },
-    ...{ seed, nodes: FIVE, makeNode: makeRealNode(settings) },
-    ...{ faultsMs: FAULTS_MS, clients: 8, keys: 12 },
+    prophets: EVERY_RUN.prophets,
+    calmMsMax: EVERY_RUN.calmMsMax,
+    seed,
+    nodes: FIVE,
+    makeNode: makeRealNode(settings),
+    faultsMs: FAULTS_MS,
+    clients: 8,
+    keys: 12,
     ...(mergeAfterMs > 0 && MERGING),
     onBegin: ({ scheduler, world }) => {
       const clock = new SimulatedClock({ scheduler });

@@ -175,8 +175,10 @@ async function runDrawn(
     // Corruption that is never read persists, so inject it only if consistency checks run.
     mayDamage: settings.hashCheckIntervalMs > 0 ? DAMAGE : undefined,
     ...(deployment && {
-      ...{ deployment, prophets: deployment.candidates },
-      ...{ mayLose: maySpareMember(MAX_REPLICAS), mayDamage: maySpareProphetRecords },
+      deployment,
+      prophets: deployment.candidates,
+      mayLose: maySpareMember(MAX_REPLICAS),
+      mayDamage: maySpareProphetRecords,
     }),
     plan: (plan) => {
       const wipes = reduction.wipes === true ? drawWipes(seed, drawn) : [];

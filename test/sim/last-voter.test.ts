@@ -38,7 +38,11 @@ test('the last voter of Prophet learns from the removed member that it is the la
     assert.ok(seed <= 20, 'No crash lost the removal');
     let script = Promise.resolve(false);
     const { prophet } = await runScene({
-      ...{ seed, nodes: PROPHETS, clients: 1, pauseMsMax: 1_000, faultsMs: 15_000 },
+      seed,
+      nodes: PROPHETS,
+      clients: 1,
+      pauseMsMax: 1_000,
+      faultsMs: 15_000,
       faults: [once({ type: 'slow-disk', node: 'one', factor: 30, forMs: 5_000 }, SLOW_FROM_MS)],
       onBegin: (run) => {
         script = shrinkAndCrash(run);

@@ -337,7 +337,10 @@ describe('disks: a simulated cluster', () => {
 
   test('makes up for a wiped store at once, and refuses its old disk when that comes back', async () => {
     const seen = await runScene({
-      ...{ nodes: SIX, rolesApart: true, keys: 5, faultsMs: 20_000 },
+      nodes: SIX,
+      rolesApart: true,
+      keys: 5,
+      faultsMs: 20_000,
       faults: [once({ type: 'wipe', node: 'six', downMs: 500, returnsMs: 7_000 }, 6_000)],
       onBegin: watchSuccessors('one'),
     });
@@ -349,7 +352,10 @@ describe('disks: a simulated cluster', () => {
 
   test('takes the old disk back while replicas on it count, and the newer one after it', async () => {
     const seen = await runScene({
-      ...{ nodes: SIX, rolesApart: true, keys: 5, faultsMs: 16_000 },
+      nodes: SIX,
+      rolesApart: true,
+      keys: 5,
+      faultsMs: 16_000,
       faults: [once({ type: 'wipe', node: 'six', downMs: 500, returnsMs: 1 }, 6_000)],
     });
     assert.equal(seen.faults['old-disk'], 1);

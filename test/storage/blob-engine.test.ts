@@ -50,7 +50,9 @@ class Disk {
       return commit({ apply, tear });
     };
     return BlobEngine.open({
-      ...{ name: 'test', clock: new SystemClock(), limits },
+      name: 'test',
+      clock: new SystemClock(),
+      limits,
       database: new MemoryEngine({ state, commit: commitBatch }),
       files: new SimulatedBlobFiles({ contents, random, commit }),
       onLoss: async (reason) => void this.losses.push(reason),
@@ -82,8 +84,11 @@ function draw(random: Random, keys: number): WriteOperation[] {
 function drawScan(random: Random): ScanOptions {
   const bound = (): Uint8Array => (chance(random, 1, 2) ? EMPTY : keyOf(random.below(400)));
   return {
-    ...{ start: bound(), end: bound(), reverse: chance(random, 1, 2) },
-    ...{ limit: 1 + random.below(400), bytesMax: 1 + random.below(40_000) },
+    start: bound(),
+    end: bound(),
+    reverse: chance(random, 1, 2),
+    limit: 1 + random.below(400),
+    bytesMax: 1 + random.below(40_000),
     keysOnly: chance(random, 1, 5),
   };
 }

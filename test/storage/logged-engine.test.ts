@@ -20,7 +20,11 @@ for (const checkpointBytes of [50, 1_000_000]) {
     const files = new PowerlessFiles(random);
     const open = () =>
       LoggedEngine.open({
-        ...{ name: 'test', files, random, checkpointBytes, segmentBytes: 4096 },
+        name: 'test',
+        files,
+        random,
+        checkpointBytes,
+        segmentBytes: 4096,
         database: new MemoryEngine({ state }),
         clock: new SystemClock(),
         onLoss: async (reason) => assert.fail(reason),
@@ -95,7 +99,11 @@ async function liveThrough(seed: number): Promise<void> {
       files.requirePower();
     };
     const engine = await LoggedEngine.open({
-      ...{ name: 'test', files, random, checkpointBytes: 2_000, segmentBytes: 4_096 },
+      name: 'test',
+      files,
+      random,
+      checkpointBytes: 2_000,
+      segmentBytes: 4_096,
       database: new MemoryEngine({ state: memory, commit }),
       clock: new SystemClock(),
       onLoss: async (reason) => assert.fail(reason),
@@ -153,7 +161,11 @@ test('a log that gets nothing but probes of the disk is written over, too', asyn
   const state = new MemoryState();
   const open = () =>
     LoggedEngine.open({
-      ...{ name: 'test', files, random, clock, segmentBytes: 4_096 },
+      name: 'test',
+      files,
+      random,
+      clock,
+      segmentBytes: 4_096,
       database: new MemoryEngine({ state }),
       onLoss: async (reason) => assert.fail(reason),
     });
@@ -177,8 +189,12 @@ const SEGMENT_BYTES = 4_096;
 
 function openSmall(files: PowerlessFiles, database: MemoryEngine, segmentBytes = SEGMENT_BYTES) {
   return LoggedEngine.open({
-    ...{ name: 'test', files, database, segmentBytes },
-    ...{ random: new SeededRandom(1), clock: new HandClock() },
+    name: 'test',
+    files,
+    database,
+    segmentBytes,
+    random: new SeededRandom(1),
+    clock: new HandClock(),
     onLoss: async (reason) => assert.fail(reason),
   });
 }
@@ -219,8 +235,13 @@ test('the metrics time the WAL, the checkpoints, and the writes that wait for th
   const random = new SeededRandom(1);
   const databaseWrite = Promise.withResolvers<void>();
   const engine = await LoggedEngine.open({
-    ...{ name: 'test', files: new PowerlessFiles(random), random, clock, metrics },
-    ...{ checkpointBytes: 10, segmentBytes: SEGMENT_BYTES },
+    name: 'test',
+    files: new PowerlessFiles(random),
+    random,
+    clock,
+    metrics,
+    checkpointBytes: 10,
+    segmentBytes: SEGMENT_BYTES,
     database: new MemoryEngine({ commit: (apply) => databaseWrite.promise.then(apply) }),
     onLoss: async (reason) => assert.fail(reason),
   });
@@ -273,7 +294,10 @@ test('many small writes start a checkpoint before their size would', async (t) =
   const random = new SeededRandom(1);
   const database = new MemoryEngine();
   const engine = await LoggedEngine.open({
-    ...{ name: 'test', files: new PowerlessFiles(random), random, database },
+    name: 'test',
+    files: new PowerlessFiles(random),
+    random,
+    database,
     clock: new HandClock(),
     onLoss: async (reason) => assert.fail(reason),
   });

@@ -24,7 +24,10 @@ async function open(files: LogFiles, { from = 1, seed = 1 } = {}): Promise<Opene
   const records = new Map<number, string>();
   const losses: string[] = [];
   const log = await SegmentLog.open({
-    ...{ name: 'test', files, from, segmentBytes: SEGMENT_BYTES },
+    name: 'test',
+    files,
+    from,
+    segmentBytes: SEGMENT_BYTES,
     random: new SeededRandom(seed),
     onRecord: (content, { sequence }) => records.set(sequence, Buffer.from(content).toString()),
     onLoss: async (reason) => {

@@ -19,7 +19,9 @@ const GIB = 2 ** 30;
 async function open(context: TestContext, options: Partial<StorageOptions>) {
   const directory = await makeDirectory();
   const engine = await openStorage({
-    ...{ directory, clock: new SystemClock(), observer: NOOP_OBSERVER },
+    directory,
+    clock: new SystemClock(),
+    observer: NOOP_OBSERVER,
     tuning: { beforeImageBytes: 1000, fileBytes: 2 ** 20 },
     ...options,
   });

@@ -59,7 +59,9 @@ function prophetTiles(): readonly Panel[] {
 function prophetGraphs(): Lines {
   const operations = (result: string): Record<string, string> => ({
     '{{kind}}': rate('matrixkv_prophet_operations_total', {
-      ...{ scope: CLUSTER, where: `result="${result}"`, by: 'kind' },
+      scope: CLUSTER,
+      where: `result="${result}"`,
+      by: 'kind',
     }),
   });
   return [

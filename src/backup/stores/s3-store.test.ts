@@ -169,9 +169,20 @@ test('list() and get() name the remedy for an archived object', async (t) => {
 test("every rejection keeps the server's own message", async (t) => {
   const message = `User: arn:aws:sts::1:assumed-role/${'x'.repeat(200)}\nis not authorized to perform: kms:GenerateDataKey`;
   for (const code of [
-    ...['AccessDenied', 'AllAccessDisabled', 'NoSuchBucket', 'InvalidBucketName', 'InvalidRegion'],
-    ...['InvalidAccessKeyId', 'SignatureDoesNotMatch', 'ExpiredToken', 'InvalidToken', 'Other'],
-    ...['InvalidObjectState', 'RequestTimeTooSkewed', 'RequestTimeout', 'QuotaExceeded'],
+    'AccessDenied',
+    'AllAccessDisabled',
+    'NoSuchBucket',
+    'InvalidBucketName',
+    'InvalidRegion',
+    'InvalidAccessKeyId',
+    'SignatureDoesNotMatch',
+    'ExpiredToken',
+    'InvalidToken',
+    'Other',
+    'InvalidObjectState',
+    'RequestTimeTooSkewed',
+    'RequestTimeout',
+    'QuotaExceeded',
   ]) {
     const body = `<Error><Code>${code}</Code><Message>${message}</Message><Region>r</Region></Error>`;
     const store = await open(t, [listing(), send(403, body)], { limits: NO_RETRIES });

@@ -41,8 +41,16 @@ test('parseLocation() accepts the usual spellings of a directory', () => {
 
 test('parseLocation() never takes a mistyped URL for a directory, and repeats no secret', () => {
   const urls = [
-    ...['s3:', 's3:backups', 's3:/backups', 's3//backups', 's3:\\\\backups', '"s3://backups"'],
-    ...['./s3://backups', 'gs://backups', 'https://id:hunter2@host/backups', 'host:/backups'],
+    's3:',
+    's3:backups',
+    's3:/backups',
+    's3//backups',
+    's3:\\\\backups',
+    '"s3://backups"',
+    './s3://backups',
+    'gs://backups',
+    'https://id:hunter2@host/backups',
+    'host:/backups',
   ];
   const cases: (readonly [string, RegExp])[] = [
     ...urls.map((url) => [url, /URL that is not supported/] as const),

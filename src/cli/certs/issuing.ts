@@ -110,7 +110,11 @@ export async function writeCertificate(
     { cert: certificate.toString(), key: authority.key },
     {
       commonName: commonName.slice(0, COMMON_NAME_LENGTH_MAX),
-      ...{ uris: [uri], hosts, key, notBefore: Date.now() - BACKDATE_MS, notAfter },
+      uris: [uri],
+      hosts,
+      key,
+      notBefore: Date.now() - BACKDATE_MS,
+      notAfter,
       isClientOnly: hosts.length === 0,
     },
   );

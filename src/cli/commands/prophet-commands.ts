@@ -108,9 +108,17 @@ async function runAdd(
   const state = staying.find((member) => member.name === name)?.state ?? 'pending';
   const listed = [...staying.filter((member) => member.name !== name), { name, address }];
   const nodeOptions = [
-    ...['--name', name, '--cluster-id', decode(() => stringIn(cluster, 'clusterId'))],
-    ...['--roles', 'prophet,data', '--join', '--advertise', address],
-    ...['--initial-prophet', listed.map((member) => `${member.name}=${member.address}`).join(',')],
+    '--name',
+    name,
+    '--cluster-id',
+    decode(() => stringIn(cluster, 'clusterId')),
+    '--roles',
+    'prophet,data',
+    '--join',
+    '--advertise',
+    address,
+    '--initial-prophet',
+    listed.map((member) => `${member.name}=${member.address}`).join(','),
   ];
   if (options.output === 'json') {
     return printJson(terminal, { action: 'add', name, address, state, nodeOptions });

@@ -19,7 +19,10 @@ test('what is waited for is told in one short line, however many nodes there are
     const told = Promise.withResolvers<string>();
     const stop = new AbortController();
     const nodes = Array.from({ length: count }, (_, index) => ({
-      ...{ name: `node${index}`, httpPort: address.port, peerPort: 1, isProphet: true },
+      name: `node${index}`,
+      httpPort: address.port,
+      peerPort: 1,
+      isProphet: true,
     }));
     const waiting = waitUntilReady(nodes, { signal: stop.signal, onProgress: told.resolve });
     const problem = await told.promise;

@@ -174,8 +174,13 @@ export class LiveNodes implements NodeSource {
     if (this.#members.some((member) => member.endpoint === endpoint)) return;
     if (this.#members.length >= NODES_MAX) return;
     this.#members.push({
-      ...{ endpoint, node: undefined, pausedUntil: 0 },
-      ...{ failuresInRow: 0, answered: 0, failed: 0, lastError: '' },
+      endpoint,
+      node: undefined,
+      pausedUntil: 0,
+      failuresInRow: 0,
+      answered: 0,
+      failed: 0,
+      lastError: '',
     });
   }
 }

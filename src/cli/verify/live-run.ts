@@ -149,9 +149,12 @@ class LiveRun {
     const { request, nodes, runId, history } = this.#options;
     return checkRun({
       ...this.#common(),
-      ...{ nodes, availability: this.#availability, counters: new Counters() },
+      nodes,
+      availability: this.#availability,
+      counters: new Counters(),
       prefix: prefixOf(runId),
-      ...{ keys: request.keys, durationMs: request.durationMs },
+      keys: request.keys,
+      durationMs: request.durationMs,
       startedMs: this.#startedMs,
       isStopped: () => this.#isStopped() || history?.failure !== undefined,
       record: async (operations) => await history?.write(operations),
@@ -165,7 +168,9 @@ class LiveRun {
     availability?.resume(this.#now());
     const results = await runInvariants(this.#invariants, {
       ...this.#common(),
-      ...{ kv, prefixes: prefixesOf(runId), force: ports.interrupts.force },
+      kv,
+      prefixes: prefixesOf(runId),
+      force: ports.interrupts.force,
       patienceMs: Math.max(PATIENCE_MS_MIN, SWEEP_TIMEOUTS * request.timeoutMs),
       isStopped: () => this.#isStopped() || ports.clock.now() >= untilMs,
       count: (outcome) => availability?.count(outcome, this.#now()),

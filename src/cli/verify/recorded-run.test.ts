@@ -6,12 +6,24 @@ import { after, before, test } from 'node:test';
 import { checkFile } from './recorded-run.ts';
 
 const PUT = {
-  ...{ process: 1, key: 'ключ', operation: 'put', arguments: { value: 'Zürich' } },
-  ...{ result: { applied: true, existed: false, version: 1 }, start: 1, end: 2, outcome: 'ok' },
+  process: 1,
+  key: 'ключ',
+  operation: 'put',
+  arguments: { value: 'Zürich' },
+  result: { applied: true, existed: false, version: 1 },
+  start: 1,
+  end: 2,
+  outcome: 'ok',
 };
 const GET = {
-  ...{ process: 1, key: 'ключ', operation: 'get', arguments: {} },
-  ...{ result: { found: true, value: 'Zürich', version: 1 }, start: 3, end: 4, outcome: 'ok' },
+  process: 1,
+  key: 'ключ',
+  operation: 'get',
+  arguments: {},
+  result: { found: true, value: 'Zürich', version: 1 },
+  start: 3,
+  end: 4,
+  outcome: 'ok',
 };
 /** Longer than what is read at once, so that characters are cut. */
 const LINES = [

@@ -72,7 +72,11 @@ function invariantToJson({ name, verdict, rounds, acknowledged, calls }: Invaria
     name,
     verdict: verdict.type,
     ...(verdict.type === 'passed' ? {} : { explanation: verdict.explanation }),
-    ...{ rounds, acknowledged, answered: calls.ok, refused: calls.fail, unknown: calls.unknown },
+    rounds,
+    acknowledged,
+    answered: calls.ok,
+    refused: calls.fail,
+    unknown: calls.unknown,
   };
 }
 

@@ -7,8 +7,13 @@ export function sampleTopology(
   changes: { cluster?: Partial<Cluster>; stores?: readonly Partial<Store>[] } = {},
 ): Topology {
   const cluster: Cluster = {
-    ...{ clusterId: 'test', version: '0.1.0', bootstrapped: true, maxReplicas: 3 },
-    ...{ shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 },
+    clusterId: 'test',
+    version: '0.1.0',
+    bootstrapped: true,
+    maxReplicas: 3,
+    shards: 1,
+    shardsUnderReplicated: 0,
+    shardsWithoutLeader: 0,
     prophet: {
       leader: 'node1',
       term: 1,
@@ -19,16 +24,20 @@ export function sampleTopology(
   const stores = Array.from(
     { length: Math.max(changes.stores?.length ?? 0, 3) },
     (_, at): Store => ({
-      ...{
-        id: at + 1,
-        name: `node${at + 1}`,
-        address: '',
-        httpAddress: '',
-        version: '',
-        labels: {},
-      },
-      ...{ shards: 1, leaders: 0, sizeBytes: 0, lastHeartbeatMs: 0, blockedBy: '' },
-      ...{ capacityBytes: 100, freeBytes: 50, damagedReplicas: 0 },
+      id: at + 1,
+      name: `node${at + 1}`,
+      address: '',
+      httpAddress: '',
+      version: '',
+      labels: {},
+      shards: 1,
+      leaders: 0,
+      sizeBytes: 0,
+      lastHeartbeatMs: 0,
+      blockedBy: '',
+      capacityBytes: 100,
+      freeBytes: 50,
+      damagedReplicas: 0,
       state: 'up',
       diskLevel: 'roomy',
       ...changes.stores?.[at],
@@ -40,7 +49,12 @@ export function sampleTopology(
 /** A shard with voters on `voters`, of which the first one leads. */
 export function sampleShard(voters: readonly number[], changes: Partial<Shard> = {}): Shard {
   return {
-    ...{ id: 5, start: '', end: '', sizeBytes: 0, keys: 0, leaderStoreId: voters[0] ?? 0 },
+    id: 5,
+    start: '',
+    end: '',
+    sizeBytes: 0,
+    keys: 0,
+    leaderStoreId: voters[0] ?? 0,
     epoch: { generation: 1, confVersion: 1 },
     replicas: voters.map((storeId) => ({ replicaId: 10 + storeId, storeId, role: 'voter' })),
     ...changes,

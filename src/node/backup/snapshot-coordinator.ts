@@ -100,7 +100,11 @@ export class SnapshotCoordinator implements SnapshotService {
     const { stores, instanceId } = await prophet.stores({}, deadline);
     const storeIds = stores.filter(({ state }) => state !== 'removed').map((one) => one.id);
     const attempt = new Attempt({
-      ...{ ...request, clock, storeIds, deadline, ...(signal && { signal }) },
+      ...request,
+      clock,
+      storeIds,
+      deadline,
+      ...(signal && { signal }),
       localStoreId: store.storeId,
       participant: (storeId) => this.#participant(storeId, clock.now() + CALL_MS),
     });
@@ -137,7 +141,9 @@ export class SnapshotCoordinator implements SnapshotService {
     const { clock } = this.#options;
     const deadline = clock.now() + Math.min(BROADCAST_WAIT_MS, (callerDeadline - clock.now()) / 2);
     await pollStores({
-      ...{ clock, storeIds, deadline },
+      clock,
+      storeIds,
+      deadline,
       call: (storeId) => call(this.#participant(storeId, clock.now() + CALL_MS)),
       awaited: { storeIds: awaitedStoreIds, deadline },
     });

@@ -9,8 +9,13 @@ function shardWith(downMs: number): LocalShard {
   const epoch = { generation: 1, confVersion: 1 };
   return {
     meta: { id: 1, start: EMPTY, end: EMPTY, epoch, replicas: [replica] },
-    ...{ isLeader: true, term: 1, replicaId: 11, leaderReplicaId: 11, leaderlessMs: 0 },
-    ...{ sizeBytes: 0, keys: 0 },
+    isLeader: true,
+    term: 1,
+    replicaId: 11,
+    leaderReplicaId: 11,
+    leaderlessMs: 0,
+    sizeBytes: 0,
+    keys: 0,
     health: [{ replicaId: 12, downMs, isPending: false }],
   };
 }

@@ -21,8 +21,11 @@ test('the leader of Prophet shows how stores and shards are, and nothing once it
   await setting.tick();
   const thin = { ...READY, shards_under_replicated: 1, 'store_liveness draining disconnected': 1 };
   assert.deepEqual(shown(setting), {
-    ...{ 'stores up': 1, 'stores disconnected': 3, 'stores draining': 1 },
-    ...{ 'store_liveness serving up': 1, 'store_liveness serving disconnected': 3 },
+    'stores up': 1,
+    'stores disconnected': 3,
+    'stores draining': 1,
+    'store_liveness serving up': 1,
+    'store_liveness serving disconnected': 3,
     ...thin,
   });
   setting.clock.pass(10_000);
@@ -31,8 +34,10 @@ test('the leader of Prophet shows how stores and shards are, and nothing once it
   assert.deepEqual(shown(setting), {
     ...lost,
     ...READY,
-    ...{ shards_under_replicated: 1, shards_without_leader: 1 },
-    ...{ 'store_liveness serving disconnected': 1, 'store_liveness serving down': 3 },
+    shards_under_replicated: 1,
+    shards_without_leader: 1,
+    'store_liveness serving disconnected': 1,
+    'store_liveness serving down': 3,
     'store_liveness draining down': 1,
   });
   setting.group.isLeading = false;
@@ -77,9 +82,13 @@ test('a new leader stops waiting for stores and shards that never report', async
   await setting.heartbeat(3);
   await setting.tick();
   assert.deepEqual(shown(setting), {
-    ...{ ...READY, shards_under_replicated: 1, shards_without_leader: 1 },
-    ...{ 'stores up': 1, 'store_liveness serving up': 1 },
-    ...{ 'stores disconnected': 2, 'store_liveness serving disconnected': 2 },
+    ...READY,
+    shards_under_replicated: 1,
+    shards_without_leader: 1,
+    'stores up': 1,
+    'store_liveness serving up': 1,
+    'stores disconnected': 2,
+    'store_liveness serving disconnected': 2,
   });
 });
 

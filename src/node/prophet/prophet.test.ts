@@ -504,8 +504,14 @@ test('after a recovery nothing is answered before the group has learned of it', 
     prophetMembers: [],
   };
   const prophet = new Prophet({
-    ...{ clock, machine, group, clusterId, recovery },
-    ...{ observer: NOOP_OBSERVER, config: DEFAULT_PROPHET_CONFIG, local: LOCAL },
+    clock,
+    machine,
+    group,
+    clusterId,
+    recovery,
+    observer: NOOP_OBSERVER,
+    config: DEFAULT_PROPHET_CONFIG,
+    local: LOCAL,
   });
   await assert.rejects(prophet.allocateIds({ count: 1 }, LATER), refusedWith('UNAVAILABLE'));
   prophet.tick();
@@ -523,11 +529,20 @@ test('a member that was left behind before it knew its cluster learns of the rec
   const clusterId = 'c1-recovered-1';
   const store = { id: 9, name: 'n9', nonce: utf8('disk of n9') };
   const prophet = new Prophet({
-    ...{ clock, machine, group, clusterId, local: LOCAL },
-    ...{ observer: NOOP_OBSERVER, config: DEFAULT_PROPHET_CONFIG },
+    clock,
+    machine,
+    group,
+    clusterId,
+    local: LOCAL,
+    observer: NOOP_OBSERVER,
+    config: DEFAULT_PROPHET_CONFIG,
     recovery: {
-      ...{ clusterId, nextId: 5_000, lostStoreIds: [], goneShardIds: [] },
-      ...{ storesLeft: [store], prophetMembers: [] },
+      clusterId,
+      nextId: 5_000,
+      lostStoreIds: [],
+      goneShardIds: [],
+      storesLeft: [store],
+      prophetMembers: [],
     },
   });
   prophet.tick();

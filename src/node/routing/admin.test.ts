@@ -50,8 +50,15 @@ class TestAdmin {
           {
             ...descriptorOf(1),
             state: 'up',
-            ...{ shards: 2, leaders: 1, sizeBytes: 3, lastHeartbeatMs: 4, blockedBy: '' },
-            ...{ capacityBytes: 5, freeBytes: 6, diskLevel: 'crowded', damagedReplicas: 1 },
+            shards: 2,
+            leaders: 1,
+            sizeBytes: 3,
+            lastHeartbeatMs: 4,
+            blockedBy: '',
+            capacityBytes: 5,
+            freeBytes: 6,
+            diskLevel: 'crowded',
+            damagedReplicas: 1,
             incarnation: 6,
           },
         ],
@@ -59,15 +66,23 @@ class TestAdmin {
       cluster: async () => ({
         clusterId: 'test',
         bootstrapped: true,
-        ...{ maxReplicas: 3, prophetLeaderReplicaId: 2, prophetTerm: 9, stores: 3, storesUp: 2 },
-        ...{ shards: 1, shardsUnderReplicated: 1, shardsWithoutLeader: 0 },
+        maxReplicas: 3,
+        prophetLeaderReplicaId: 2,
+        prophetTerm: 9,
+        stores: 3,
+        storesUp: 2,
+        shards: 1,
+        shardsUnderReplicated: 1,
+        shardsWithoutLeader: 0,
         underReplicatedShardIds: [1],
         damagedReplicas: [{ shardId: 1, replicaId: 12, storeId: 2, blockedBy: 'it waits' }],
         prophetMembers: [
           { replicaId: 1, isUp: true, isCaughtUp: false, isLearner: true },
           { replicaId: 2, isUp: true, isCaughtUp: true, isLearner: false },
         ],
-        ...{ clusterVersion: 2, clusterVersionBlockedBy: '', warnings: [] },
+        clusterVersion: 2,
+        clusterVersionBlockedBy: '',
+        warnings: [],
         isRepairPaused: false,
       }),
       safety: async () => {
@@ -133,7 +148,11 @@ describe('Admin', () => {
     const safety = await new TestAdmin().admin().safety(3, { deadline: 1000 });
     const blockers = ['it is needed'];
     assert.deepEqual(safety, {
-      ...{ storeId: 3, canRestart: true, canForget: false, blockers, warnings: [] },
+      storeId: 3,
+      canRestart: true,
+      canForget: false,
+      blockers,
+      warnings: [],
     });
   });
 

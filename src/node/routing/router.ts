@@ -133,7 +133,11 @@ export class Router implements KvService, PlaceService {
     const priority = new PriorityClock(clock);
     this.priority = priority;
     this.#transactions = {
-      ...{ clock, random, observer, priority, session: this.#session },
+      clock,
+      random,
+      observer,
+      priority,
+      session: this.#session,
       known: (key) => this.#context.finder.known(key),
       send: (command, context) => this.#attempts(transactCall(command, priority), context),
     };
@@ -144,7 +148,10 @@ export class Router implements KvService, PlaceService {
       scan: (request, context) => scanRange(request, this.rangeContext(context)),
     });
     this.#watches = new Watches({
-      ...{ clock, random, observer, clusterId: options.clusterId ?? '' },
+      clock,
+      random,
+      observer,
+      clusterId: options.clusterId ?? '',
       find: (key, deadline) => this.#context.finder.find(key, deadline),
       known: (key) => this.#context.finder.known(key),
       send: (call, context, waitMs) =>

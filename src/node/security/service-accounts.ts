@@ -109,7 +109,10 @@ export class ServiceAccounts implements ServiceAccountVerifier {
   async #verifyWith(key: SigningKey, token: string): Promise<Proof | Denial> {
     const { issuer, audience, clock } = this.#options;
     const { payload } = await jwtVerify(token, key.select, {
-      ...{ issuer, audience, algorithms: ALGORITHMS, requiredClaims: ['exp', 'sub'] },
+      issuer,
+      audience,
+      algorithms: ALGORITHMS,
+      requiredClaims: ['exp', 'sub'],
       clockTolerance: CLOCK_TOLERANCE_SECONDS,
       currentDate: new Date(clock.wallNow()),
     });

@@ -222,7 +222,8 @@ function throwWithoutHints(error: unknown): never {
   const { code, text, retry, outcome, retryAfterMs } = error;
   const { sessionFloor } = error.hint;
   throw new MatrixError(code, text, {
-    ...{ retry, outcome },
+    retry,
+    outcome,
     ...(retryAfterMs !== undefined && { retryAfterMs }),
     ...(sessionFloor && { hint: { sessionFloor: withoutRandomPart(sessionFloor) } }),
   });

@@ -62,7 +62,8 @@ export class SharedPort {
     this.#undecided.add(socket);
     const { clock, detect = detectProtocol } = this.#options;
     detect(socket, {
-      ...{ clock, idleTimeoutMs: PREFACE_TIMEOUT_MS },
+      clock,
+      idleTimeoutMs: PREFACE_TIMEOUT_MS,
       decide: (protocol, connection) => {
         this.#undecided.delete(socket);
         if (protocol === 'http1') this.#giveToHttp1(connection);

@@ -495,7 +495,8 @@ test('a change of members lies on disk with the commit index of the one before',
     encodeConfChange({
       type: 'add-learner',
       epoch: TRIO_SHARD.epoch,
-      ...{ replicaId, storeId: replicaId },
+      replicaId,
+      storeId: replicaId,
     });
   const entries = [20, 21].map((replicaId, at): Entry => {
     const index = lastIndex + 1 + at;

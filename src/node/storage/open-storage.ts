@@ -68,7 +68,11 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
   const opened: { close(): Promise<void> }[] = [level];
   try {
     const database = await BlobEngine.open({
-      ...{ name: directory, database: level, clock, onLoss, onFailure },
+      name: directory,
+      database: level,
+      clock,
+      onLoss,
+      onFailure,
       files: new DiskBlobFiles(directory, clock, onBuffers),
       limits: blobLimitsFor(capacityBytes),
     });
@@ -78,15 +82,13 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
     const files = await openLogFiles(directory);
     opened.unshift(files);
     const engine = await LoggedEngine.open({
-      ...{
-        name: directory,
-        database,
-        files,
-        writeCounter,
-        clock,
-        random: new SystemRandom(),
-        onLoss,
-      },
+      name: directory,
+      database,
+      files,
+      writeCounter,
+      clock,
+      random: new SystemRandom(),
+      onLoss,
       onLogged: onBuffers,
       metrics: options.observer.metrics,
       ...(freeBytes !== undefined && { freeBytes }),

@@ -176,8 +176,14 @@ export class Store implements LocalStore {
     this.#admission = admission;
     const awaitsRestore = options.awaitsRestore === true;
     this.#leaders = new LeaderServices({
-      ...{ ...context, awaitsRestore, limits, admission, splitter, loop },
-      ...{ resolver: options.resolver, sweeper: options.sweeper },
+      ...context,
+      awaitsRestore,
+      limits,
+      admission,
+      splitter,
+      loop,
+      resolver: options.resolver,
+      sweeper: options.sweeper,
       clusterVersion: options.clusterVersion ?? (() => FIRST_CLUSTER_VERSION),
       isBackingUp: () => this.backups.isActive,
     });
@@ -492,7 +498,10 @@ export class Store implements LocalStore {
   #connect(engine: Engine): StoreContext {
     const { clock, observer, listener } = this.#options;
     return {
-      ...{ engine, clock, observer, host: this.#host },
+      engine,
+      clock,
+      observer,
+      host: this.#host,
       storeId: () => this.#storeId,
       allocateIds: (count) => listener.allocateIds(count),
 

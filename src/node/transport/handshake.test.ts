@@ -23,7 +23,9 @@ function factsOf(names: string, revision = 1): ClusterFacts {
 function nodeOf(list: string, facts = NO_FACTS, supportedVersion = 2) {
   const heard: ClusterFacts[] = [];
   const handshake = new Handshake({
-    ...{ clusterId: 'c', address: `release-${supportedVersion}:1`, supportedVersion },
+    clusterId: 'c',
+    address: `release-${supportedVersion}:1`,
+    supportedVersion,
     prophetMembers: listOf(list),
     newestStartOf: () => undefined,
     onLeftBehind: () => assert.fail('No cluster was recovered'),

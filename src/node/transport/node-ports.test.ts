@@ -43,7 +43,8 @@ async function start(): Promise<{ nodes: string; users: string }> {
   const nodes = await wire.listen('127.0.0.1:0', acceptor);
   const door = createServer();
   new SharedPort({
-    ...{ server: door, clock },
+    server: door,
+    clock,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
   door.listen(0, '127.0.0.1');

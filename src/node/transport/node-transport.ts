@@ -90,7 +90,10 @@ export class NodeTransport implements Transport {
       observer,
       limits: { ...TRANSPORT_LIMITS, ...options.limits },
       handshake: new Handshake({
-        ...{ clusterId, address, prophetMembers, onLeftBehind },
+        clusterId,
+        address,
+        prophetMembers,
+        onLeftBehind,
         supportedVersion: options.supportedVersion,
         onFacts: (facts) => this.#handlers?.onFacts?.(facts),
         newestStartOf: (storeId) => this.#handlers?.newestStartOf?.(storeId),

@@ -21,14 +21,21 @@ test('a release without cluster versions receives nothing after the version is r
         if (hello) link.write({ hello: { clusterId: 'c', protocolVersion: 1 } });
         received += envelopes.length;
       },
-      ...{ onDrain() {}, onEnd() {}, onClose() {} },
+      onDrain() {},
+      onEnd() {},
+      onClose() {},
     }),
     onSnapshot: () => assert.fail(),
     onOperations: () => assert.fail(),
   });
   const transport = new NodeTransport({
-    ...{ wire: network.wire('new'), clock, random: new SeededRandom(1), observer: NOOP_OBSERVER },
-    ...{ clusterId: 'c', listenAddress: 'new', address: 'new' },
+    wire: network.wire('new'),
+    clock,
+    random: new SeededRandom(1),
+    observer: NOOP_OBSERVER,
+    clusterId: 'c',
+    listenAddress: 'new',
+    address: 'new',
   });
   transport.send('old', append(0, 10));
   await scheduler.run({ untilMs: 100 });

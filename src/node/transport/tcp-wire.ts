@@ -145,7 +145,8 @@ export class TcpWire implements Wire {
     this.#undecided.add(socket);
     const detect = this.#security?.detectOnPeerPort ?? detectProtocol;
     detect(socket, {
-      ...{ clock: this.#clock, idleTimeoutMs: FIRST_BYTES_TIMEOUT_MS },
+      clock: this.#clock,
+      idleTimeoutMs: FIRST_BYTES_TIMEOUT_MS,
       decide: (protocol, connection) => {
         this.#undecided.delete(socket);
         if (protocol === 'frames') this.#serve(connection, this.#peerPortStreams(connection));

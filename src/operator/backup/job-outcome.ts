@@ -92,7 +92,8 @@ function causeOf(pod: Pod, now: number): Cause | undefined {
   const { terminated, waiting, running } = stateOf(pod) ?? {};
   const time = terminated?.finishedAt ?? createdAt(pod);
   const cause = (reason: string, message: string): Cause => ({
-    ...{ time, reason },
+    time,
+    reason,
     message: message.slice(0, MESSAGE_LENGTH_MAX),
   });
   if (running !== undefined || terminated?.exitCode === 0) return undefined;

@@ -22,8 +22,13 @@ type World = TransferWorld<MatrixKVBackup>;
 const at = (minutes: number): string => formatTime(NOW + minutes * MINUTE);
 const S3 = { bucket: 'backups', region: 'us-east-1', credentialsSecret: 's3' };
 const SPEC = {
-  ...{ cluster: 'demo', destination: { s3: S3 }, source: { s3: S3 } },
-  ...{ schedule: '0 * * * *', timeZone: 'Etc/UTC', keep: 7, timeout: '30m' },
+  cluster: 'demo',
+  destination: { s3: S3 },
+  source: { s3: S3 },
+  schedule: '0 * * * *',
+  timeZone: 'Etc/UTC',
+  keep: 7,
+  timeout: '30m',
 };
 const GOOD = { job: 'old', completedAt: at(5), name: 'a', takenAt: at(1), keys: 3, sizeBytes: 9 };
 
@@ -38,7 +43,11 @@ const CRON_JOB = objectOf(KINDS.cronJob, 'nightly-backup', RESOURCE);
 
 function jobOf(minutes: number, conditions: Record<string, [number, string?]> = {}): Job {
   const list = Object.entries(conditions).map(([type, [time, reason = 'DeadlineExceeded']]) => ({
-    ...{ type, status: 'True' as const, reason, message: 'too late', lastTransitionTime: at(time) },
+    type,
+    status: 'True' as const,
+    reason,
+    message: 'too late',
+    lastTransitionTime: at(time),
   }));
   return { ...objectOf(KINDS.job, 'run', CRON_JOB, minutes), status: { conditions: list } };
 }
@@ -54,14 +63,14 @@ function worldAt(
 ): World {
   return {
     resource: { ...RESOURCE, spec: { ...SPEC, ...facts.spec }, status: facts.status ?? {} },
-    ...{
-      cluster: applied(worldOf()).cluster,
-      workload: CRON_JOB,
-      jobs: [],
-      pods: [],
-      obstacle: '',
-    },
-    ...{ imageRepository: 'matrixkv', platformAssignsUserIds: false, now: NOW + minutes * MINUTE },
+    cluster: applied(worldOf()).cluster,
+    workload: CRON_JOB,
+    jobs: [],
+    pods: [],
+    obstacle: '',
+    imageRepository: 'matrixkv',
+    platformAssignsUserIds: false,
+    now: NOW + minutes * MINUTE,
     ...facts,
   };
 }
@@ -162,8 +171,13 @@ test("the user's text is one argument, in which the kubelet expands no variable"
   assert.deepEqual(
     [...command, ...args],
     [
-      ...['mkv', 'backup', 'create', 's3://backups/a b;$$(AWS_SECRET_ACCESS_KEY)'],
-      ...['--key-file=/mnt/encryption/key', '--keep=7', '--rate=5MB'],
+      'mkv',
+      'backup',
+      'create',
+      's3://backups/a b;$$(AWS_SECRET_ACCESS_KEY)',
+      '--key-file=/mnt/encryption/key',
+      '--keep=7',
+      '--rate=5MB',
       '--result-file=/dev/termination-log',
     ],
   );
@@ -330,7 +344,9 @@ test('a restore passes its options to mkv', () => {
   const world = { ...worldAt(0, { workload: undefined }), resource: { ...RESTORE, spec } };
   const [{ args }] = Object(planRestore(world).write).spec.template.spec.containers;
   assert.deepEqual(args.slice(2, -1), [
-    ...['--skip-if-restored', '--backup=a'],
-    ...['--versions-above=4503599627370496', '--skip-users'],
+    '--skip-if-restored',
+    '--backup=a',
+    '--versions-above=4503599627370496',
+    '--skip-users',
   ]);
 });

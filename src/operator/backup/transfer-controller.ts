@@ -41,8 +41,15 @@ export async function reconcileTransfer(
   if (resource === undefined || resource.metadata.deletionTimestamp !== undefined) return undefined;
   const plan = kind === KINDS.backup ? planBackup : planRestore;
   let world: TransferWorld = {
-    ...{ resource, cluster: undefined, workload: undefined, jobs: [], pods: [], obstacle: '' },
-    ...{ imageRepository, platformAssignsUserIds, now: clock.wallNow() },
+    resource,
+    cluster: undefined,
+    workload: undefined,
+    jobs: [],
+    pods: [],
+    obstacle: '',
+    imageRepository,
+    platformAssignsUserIds,
+    now: clock.wallNow(),
   };
   let planned: TransferPlan;
   try {

@@ -4,8 +4,11 @@ import { DatabaseClient } from './database-client.ts';
 import { readDatabase } from './database-view.ts';
 
 const CLUSTER = {
-  ...{ clusterId: 'demo', bootstrapped: true },
-  ...{ shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 },
+  clusterId: 'demo',
+  bootstrapped: true,
+  shards: 1,
+  shardsUnderReplicated: 0,
+  shardsWithoutLeader: 0,
 };
 
 test('the members of an older release are voters, with their positions as ids', () => {

@@ -68,7 +68,8 @@ async function newAuthority(
     ...validity(clock, AUTHORITY_LIFETIME_MS),
   });
   return {
-    ...{ holder: 'ca', pair },
+    holder: 'ca',
+    pair,
     more: previous
       ? { [TLS_KEYS.previousCert]: previous.cert, [TLS_KEYS.previousKey]: previous.key }
       : {},

@@ -4,7 +4,7 @@ import type { KubeObject } from '../kube/objects.ts';
 import { isCovered } from './is-covered.ts';
 
 function service(spec: unknown): KubeObject {
-  return { apiVersion: 'v1', kind: 'Service', metadata: { name: 'demo' }, ...{ spec } };
+  return { apiVersion: 'v1', kind: 'Service', metadata: { name: 'demo' }, spec };
 }
 
 test('an object is covered by itself with the defaults and notes of the API server', () => {

@@ -52,7 +52,8 @@ function flagsOf({ cluster, mode, accountIssuer }: Input): readonly string[] {
   if (mode !== 'Require') return tls;
   if (accountIssuer === undefined) return [...tls, '--auth'];
   return [
-    ...[...tls, '--auth'],
+    ...tls,
+    '--auth',
     `--service-account-keys=${DIRECTORY}/${TLS_KEYS.accountKeys}`,
     `--service-account-issuer=${accountIssuer}`,
     `--service-account-audience=${audienceOf(cluster)}`,

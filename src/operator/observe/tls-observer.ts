@@ -81,7 +81,12 @@ export class TlsObserver {
     const endpoints = endpointsOf(input, nodeTlsOf(all, { trusted, published }));
     const needsReports = trusted.length > 1 || !usesTls(input);
     const tls: TlsState = {
-      ...{ spec, options, trusted, published, hasCertManager, hasPodMonitors },
+      spec,
+      options,
+      trusted,
+      published,
+      hasCertManager,
+      hasPodMonitors,
       own: ownAuthoritiesIn(secretNamed(found, secretName(cluster, 'ca'))),
       issued: leavesOf(issuedLeaf),
       issuerProblem: issuerProblems.find((result) => typeof result === 'string') ?? '',
@@ -97,7 +102,8 @@ export class TlsObserver {
       ({ kind, metadata }) => kind !== KINDS.configMap.kind || metadata.name !== trustName(cluster),
     );
     return {
-      ...{ tls, endpoints },
+      tls,
+      endpoints,
       owned: [...cached, ...(trust === undefined ? [] : [trust]), ...found.others],
       conflicts: conflictsOf(all, spec),
     };

@@ -54,7 +54,10 @@ export function desiredOf(world: World): DesiredObjects {
   const templatesOf = (component: Component): ReturnType<typeof claimTemplatesOf> =>
     claimTemplatesOf(setOf(world, component));
   const desired = desiredObjects({
-    ...{ cluster, spec, imageRepository, platformAssignsUserIds },
+    cluster,
+    spec,
+    imageRepository,
+    platformAssignsUserIds,
     clusterId: clusterIdOf(world),
     replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
     members: memberCountOf(world),

@@ -111,7 +111,9 @@ describe('no volume is given away that is needed', () => {
     const pod = podOf(worldOf().cluster, 'demo-data-0', { isReady: false });
     const terminated = { exitCode: NODE_EXIT_CODES.storeRemoved };
     const sidecar = {
-      ...{ name: 'sidecar', ready: false, restartCount: 9 },
+      name: 'sidecar',
+      ready: false,
+      restartCount: 9,
       state: { waiting: { reason: 'CrashLoopBackOff' } },
       lastState: { terminated },
     };

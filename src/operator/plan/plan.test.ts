@@ -254,7 +254,10 @@ test('lesson 13: whatever the world is like, at most one act disrupts, and no vo
         claims: (claims) => claims.map((claim) => ({ ...claim, status: { phase: drawn.phase } })),
         status: {
           stores: stores.map(({ id, name, state }) => ({
-            ...{ id: String(id), pod: name, state, since: ago(drawn.downMs) },
+            id: String(id),
+            pod: name,
+            state,
+            since: ago(drawn.downMs),
           })),
         },
       });

@@ -7,12 +7,21 @@ import { problemsOf } from './problems.ts';
 /** The problems that precede those of the single stores. */
 function summaryOf(cluster: { down: number; of: number; isRepairPaused?: boolean }): string[] {
   const stores = Array.from({ length: cluster.of }, (_, n) => ({
-    ...{ id: n + 1, name: `demo-data-${n}`, state: n < cluster.down ? 'down' : 'up' },
-    ...{ address: 'a:1', leaders: 0, blockedBy: '', damagedReplicas: 0 },
+    id: n + 1,
+    name: `demo-data-${n}`,
+    state: n < cluster.down ? 'down' : 'up',
+    address: 'a:1',
+    leaders: 0,
+    blockedBy: '',
+    damagedReplicas: 0,
   }));
   const response = {
-    ...{ clusterId: 'demo', bootstrapped: true, prophet: { leader: 'a', members: [] } },
-    ...{ shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 },
+    clusterId: 'demo',
+    bootstrapped: true,
+    prophet: { leader: 'a', members: [] },
+    shards: 1,
+    shardsUnderReplicated: 0,
+    shardsWithoutLeader: 0,
     isRepairPaused: cluster.isRepairPaused,
   };
   const database = databaseWith(readDatabase(response, stores));

@@ -43,7 +43,9 @@ export class MembershipModel {
   spec: Record<string, unknown> = {};
   isUnresponsive = false;
   members: Member[] = [0, 1, 2].map((n) => ({
-    ...{ id: n + 1, name: `demo-prophet-${n}`, state: 'Voter' },
+    id: n + 1,
+    name: `demo-prophet-${n}`,
+    state: 'Voter',
     disk: `uid-of-claim-demo-prophet-${n}`,
   }));
   readonly pods = new Map<string, ModelPod>(
@@ -68,8 +70,13 @@ export class MembershipModel {
     });
     const pods = [...this.pods].map(([name, pod]) => podFrom(name, pod));
     return {
-      ...{ ...BASE, cluster, spec: readSpec(cluster), now: this.#now },
-      ...{ owned: this.#owned, claims: this.claims, pods: [...pods, ...podsOf(BASE, 'data')] },
+      ...BASE,
+      cluster,
+      spec: readSpec(cluster),
+      now: this.#now,
+      owned: this.#owned,
+      claims: this.claims,
+      pods: [...pods, ...podsOf(BASE, 'data')],
       database:
         this.isUnresponsive || !this.hasMajority() ? 'leaderless' : databaseWith({ members }),
     };

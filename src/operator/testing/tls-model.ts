@@ -139,7 +139,10 @@ export class TlsModel {
     const template = this.#templates.get(name.includes('prophet') ? 'prophet' : 'data');
     if (template === undefined) return;
     const pod = this.pods.get(name) ?? {
-      ...{ mode: modeOf(template), revision: hashOf(template), isDown: false, files: undefined },
+      mode: modeOf(template),
+      revision: hashOf(template),
+      isDown: false,
+      files: undefined,
       supportsAuth: !template.spec?.containers?.[0]?.image?.endsWith(OLD_VERSION),
     };
     this.pods.set(name, pod);
@@ -190,14 +193,20 @@ export class TlsModel {
     const isIssued = HOLDERS.every((holder) => this.issued[holder] !== undefined);
     const ca = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'demo-ca' } };
     return {
-      ...{ spec, options: TLS_OPTIONS, own: this.own, reports: this.#reports() },
-      ...{ published: { ...this.published }, issued: { ...this.issued } },
+      spec,
+      options: TLS_OPTIONS,
+      own: this.own,
+      reports: this.#reports(),
+      published: { ...this.published },
+      issued: { ...this.issued },
       trusted: this.trusted.map((name) => must(this.#authorities.get(name), 'It was created')),
       issuerProblem: spec.issuerRef === undefined || isIssued ? '' : 'nothing was issued',
       secrets: this.own === undefined ? [] : [ca],
-      ...{ accounts: { issuer: 'https://issuer.test', keys: '{}' }, accountsProblem: '' },
+      accounts: { issuer: 'https://issuer.test', keys: '{}' },
+      accountsProblem: '',
       ownTokenProblem: '',
-      ...{ hasCertManager: true, hasPodMonitors: true },
+      hasCertManager: true,
+      hasPodMonitors: true,
       ...this.observed,
     };
   }
@@ -262,7 +271,8 @@ export class TlsModel {
     const observed = this.#templates.get(component);
     const isObserved = observed === this.#templateOf(component);
     const set: StatefulSet = {
-      ...{ ...object, metadata: { ...object.metadata, generation: 1 } },
+      ...object,
+      metadata: { ...object.metadata, generation: 1 },
       status: isObserved ? { observedGeneration: 1, updateRevision: hashOf(observed) } : {},
     };
     return set;

@@ -72,8 +72,11 @@ export class TestAuthority {
   /** By default, the certificate is currently valid for the loopback addresses. */
   async issue(uri: string, changes: Partial<CertificateRequest> = {}): Promise<TestCredentials> {
     const pair = await issueCertificate(this.#pair, {
-      ...{ commonName: 'test', uris: [uri], hosts: ['localhost', '127.0.0.1', '::1'] },
-      ...{ notBefore: Date.now() - DAY_MS, notAfter: Date.now() + DAY_MS },
+      commonName: 'test',
+      uris: [uri],
+      hosts: ['localhost', '127.0.0.1', '::1'],
+      notBefore: Date.now() - DAY_MS,
+      notAfter: Date.now() + DAY_MS,
       ...changes,
     });
     return { ...pair, ca: this.cert };

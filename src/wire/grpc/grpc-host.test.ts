@@ -19,7 +19,8 @@ test('an invalid call that is reset in the first packet does not crash the serve
   const host = new GrpcHost({});
   const server = createServer((socket) =>
     detectProtocol(socket, {
-      ...{ clock: new SystemClock(), idleTimeoutMs: 60_000 },
+      clock: new SystemClock(),
+      idleTimeoutMs: 60_000,
       decide: () => host.accept(socket),
     }),
   );

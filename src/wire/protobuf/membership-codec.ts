@@ -24,7 +24,9 @@ export function fromMembership(wire: WireMembership | undefined): Membership | u
     revision: checkedId(wire.revision, 'revision'),
     members: wire.members.map(({ replicaId, name, address, nonce, isLeaving }) => ({
       replicaId: checkedId(replicaId, 'replica_id'),
-      ...{ name, address, isLeaving },
+      name,
+      address,
+      isLeaving,
       nonce: Uint8Array.from(nonce),
     })),
     founders: wire.founders.map(({ name, address }) => ({ name, address })),

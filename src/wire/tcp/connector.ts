@@ -35,7 +35,9 @@ export async function connectTls(
   { options, verify, signal }: TlsDial & { readonly signal: AbortSignal },
 ): Promise<TLSSocket> {
   const socket = connectSecurely({
-    ...{ ...place, ...options, minVersion: 'TLSv1.3' },
+    ...place,
+    ...options,
+    minVersion: 'TLSv1.3',
     ...(isIP(place.host) === 0 && { servername: place.host }),
     // Node's own rejection would discard the certificate, which the error message describes.
     rejectUnauthorized: false,

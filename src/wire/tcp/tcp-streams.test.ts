@@ -207,7 +207,9 @@ describe('dialTcp()', () => {
       const grpc: Link<OperateRequest> = {
         write: ({ clusterId }) => written.push(clusterId) > 0,
         end: ended.resolve,
-        ...{ destroy: () => {}, pause: () => {}, resume: () => {} },
+        destroy: () => {},
+        pause: () => {},
+        resume: () => {},
       };
       const link = dial(address, listener(), { clock, dialGrpc: () => grpc });
       assert.equal(link.write({ clusterId: 'one' }), false);

@@ -86,7 +86,10 @@ function openStream<Sent, Received>(
   frames.write(smallFrame(FRAME_KINDS.open, utf8(stream.path)));
   const { request, response } = stream;
   return new TcpLink({
-    ...{ frames, sent: request, received: response, side: 'dialled' },
+    frames,
+    sent: request,
+    received: response,
+    side: 'dialled',
     accept: () => events,
   });
 }

@@ -77,11 +77,16 @@ describe('who is to blame for a gap', () => {
     const none = { count: 0, skipped: 0 };
     assert.deepEqual(log.figures(), [
       {
-        ...{ ...none, label: 'kill', count: 1, longestAfterMs: 2_000 },
+        ...none,
+        label: 'kill',
+        count: 1,
+        longestAfterMs: 2_000,
         longest: { slot: 2, fromMs: 2_500, toMs: 4_500 },
       },
       {
-        ...{ ...none, label: 'no fault', longestAfterMs: 400 },
+        ...none,
+        label: 'no fault',
+        longestAfterMs: 400,
         longest: { slot: 1, fromMs: 500, toMs: 900 },
       },
     ]);

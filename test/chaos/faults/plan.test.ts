@@ -68,8 +68,14 @@ describe('the options of a chaos run', () => {
     const options = parse();
     assert.ok(options !== 'help');
     assert.deepEqual(options, {
-      ...{ durationMs: 60_000, seed: 77, nodes: 4, kinds: FAULT_KINDS, network: 'auto' },
-      ...{ history: undefined, transfers: undefined, isKept: false },
+      durationMs: 60_000,
+      seed: 77,
+      nodes: 4,
+      kinds: FAULT_KINDS,
+      network: 'auto',
+      history: undefined,
+      transfers: undefined,
+      isKept: false,
     });
     for (const durationMs of [60_000, 90_000, 12_345]) {
       const command: string = commandFor({ ...options, durationMs }).replace(

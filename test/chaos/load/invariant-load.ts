@@ -81,8 +81,14 @@ export class InvariantLoad {
   async #run(name: InvariantName): Promise<InvariantResult> {
     const { random, transfersPath, onFinding } = this.#options;
     const result = await runInvariant({
-      ...{ ...LOAD, name, prefixes: PREFIXES, stores: this.#stores, patienceMs: PATIENCE_MS },
-      ...{ clock: new SystemClock(), random: fork(random), force: this.#closed.signal },
+      ...LOAD,
+      name,
+      prefixes: PREFIXES,
+      stores: this.#stores,
+      patienceMs: PATIENCE_MS,
+      clock: new SystemClock(),
+      random: fork(random),
+      force: this.#closed.signal,
       isStopped: () => this.#isStopped,
       count: () => {},
       onRound: (keys) => this.#liveKeys.set(name, keys),

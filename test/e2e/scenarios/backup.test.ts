@@ -111,7 +111,8 @@ async function restore(s3: Seaweed, token: string): Promise<void> {
 
 async function backUpToVolume(): Promise<void> {
   await apply({
-    ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim' },
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
     metadata: { name: 'backups', namespace: NEW },
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   });
@@ -144,10 +145,14 @@ async function createCluster(namespace: string, spec: object): Promise<void> {
   const { repository, version } = readSession().image;
   const each = { storage: { size: '1Gi' }, config: CONFIG };
   await apply({
-    ...{ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVCluster' },
+    apiVersion: 'matrixkv.io/v1alpha1',
+    kind: 'MatrixKVCluster',
     metadata: { name: 'demo', namespace },
     spec: {
-      ...{ version, image: { repository }, tls: {}, ...spec },
+      version,
+      image: { repository },
+      tls: {},
+      ...spec,
       prophet: { replicas: 1, ...each },
       data: { replicas: 3, ...each },
     },

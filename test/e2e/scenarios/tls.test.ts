@@ -82,7 +82,9 @@ test('TLS is turned on, rotated and turned off', async (context) => {
 
 function startLoad(scheme: 'http' | 'https'): Promise<LoadPod> {
   return LoadPod.start({
-    ...{ namespace: NAMESPACE, name: `load-${scheme}`, image: readSession().image },
+    namespace: NAMESPACE,
+    name: `load-${scheme}`,
+    image: readSession().image,
     service: `${scheme}://${NAME}:8080`,
     ...(scheme === 'https' ? { access: ACCESS } : {}),
   });

@@ -26,8 +26,13 @@ const CONTENT = encodeEntries([
   { key: utf8('b'), value: utf8('value'), ttlMs: 30_000 },
 ]);
 const CHUNK = {
-  ...{ id: chunkIdFor(CONTENT, undefined), start: utf8('a'), end: utf8('m') },
-  ...{ keys: 2, sizeBytes: CONTENT.length, storedBytes: 50, hasTtls: true },
+  id: chunkIdFor(CONTENT, undefined),
+  start: utf8('a'),
+  end: utf8('m'),
+  keys: 2,
+  sizeBytes: CONTENT.length,
+  storedBytes: 50,
+  hasTtls: true,
 };
 
 const isRejection = (error: unknown): boolean => error instanceof BackupError;

@@ -128,7 +128,10 @@ export const DISK_RECORDS: readonly Target[] = [
     key: machineKey,
     samples: (['exact', 'counting'] as const).map((accuracy) =>
       encodeMachineRecord(machineKey, {
-        ...{ lastVersion: 9, size: { keys: 2, sizeBytes: 30 }, accuracy, floor: CLIENT_ID },
+        lastVersion: 9,
+        size: { keys: 2, sizeBytes: 30 },
+        accuracy,
+        floor: CLIENT_ID,
         restore: { phase: 'finished', backupId: 'backup' },
         merge: accuracy === 'counting' ? { phase: 'unconfirmed', startGeneration: 3 } : undefined,
       }),

@@ -50,9 +50,11 @@ const writes = [
   { type: 'put', key: utf8('key2'), value: key, lease },
 ] as const;
 const STAMPED = [
-  ...[...HISTORY.slice(0, 1), ...EXPIRY.slice(0, 1)],
+  ...HISTORY.slice(0, 1),
+  ...EXPIRY.slice(0, 1),
   { type: 'batch', generation, session, writes } as const,
-  ...[...EXPIRY.slice(1), ...HISTORY.slice(1)],
+  ...EXPIRY.slice(1),
+  ...HISTORY.slice(1),
 ].map((command, at) => withTimestamp(1000 * at, encodeShardCommand(command)));
 
 export const EXPIRY_AND_WATCH: readonly Target[] = [

@@ -30,7 +30,11 @@ const CLUSTER = JSON.stringify({
 });
 const RUN = JSON.stringify({ supervisorPid: 17, nodes: { node0: 18, node1: 19 } });
 const REPORT = encodeFile('report', {
-  ...{ clusterId: 'demo', node: 'node0', storeId: 1, nonce: Uint8Array.of(7), incarnation: 3 },
+  clusterId: 'demo',
+  node: 'node0',
+  storeId: 1,
+  nonce: Uint8Array.of(7),
+  incarnation: 3,
   replicas: [],
   damaged: [],
 });

@@ -151,8 +151,13 @@ async function startServer(): Promise<() => Promise<void>> {
   });
   const closers: (() => void)[] = [];
   const transport = new NodeTransport({
-    ...{ wire, clock, observer, random: new SeededRandom(1) },
-    ...{ clusterId: HELLO.clusterId, listenAddress: address, address },
+    wire,
+    clock,
+    observer,
+    random: new SeededRandom(1),
+    clusterId: HELLO.clusterId,
+    listenAddress: address,
+    address,
   });
   await transport.start({
     onEnvelope: () => {},

@@ -67,8 +67,11 @@ const WRITES: readonly Command[] = [
   },
 ];
 const transaction = {
-  ...{ id: transactionIdOf({ ...session, sequence: 9 }), primaryKey: utf8('key') },
-  ...{ acknowledgedBelow: 5, startedAt: 1000, lockTimeoutMs: 1000 },
+  id: transactionIdOf({ ...session, sequence: 9 }),
+  primaryKey: utf8('key'),
+  acknowledgedBelow: 5,
+  startedAt: 1000,
+  lockTimeoutMs: 1000,
 };
 const step = { transaction, generation: EPOCH.generation };
 const held = { conditionHeld: true, existed: true, version: 2 };
@@ -76,14 +79,19 @@ const held = { conditionHeld: true, existed: true, version: 2 };
 const TRANSACTION_STEPS: readonly Uint8Array[] = (
   [
     {
-      ...{ type: 'prepare', ...step, session: { ...session, sequence: 8 } },
+      type: 'prepare',
+      ...step,
+      session: { ...session, sequence: 8 },
       writes: [
         { type: 'put', key: utf8('l'), value: utf8('value') },
         { type: 'check', key: utf8('ll'), precondition: { type: 'absent' } },
       ],
     },
     {
-      ...{ type: 'commit', ...step, session, versionFloor: 4 },
+      type: 'commit',
+      ...step,
+      session,
+      versionFloor: 4,
       writes: [{ type: 'delete', key: utf8('key') }],
       prepared: [{ position: 1, key: utf8('l'), isCheck: false, ...held }],
     },
@@ -135,8 +143,11 @@ const PROPHET: readonly ProphetCommand[] = [
   { type: 'extend-ids', count: 100 },
   { type: 'claim-member', name: 'node0', nonce: new Uint8Array(16).fill(4) },
   {
-    ...{ type: 'recover', clusterId: 'cluster-recovered-1', nextId: 900 },
-    ...{ lostStoreIds: [2, 3], goneShardIds: [9] },
+    type: 'recover',
+    clusterId: 'cluster-recovered-1',
+    nextId: 900,
+    lostStoreIds: [2, 3],
+    goneShardIds: [9],
     storesLeft: [{ id: 1, name: 'node0', nonce: new Uint8Array(16).fill(4) }],
     prophetMembers: [{ name: 'node0', nonce: new Uint8Array(16).fill(4) }],
   },

@@ -16,8 +16,12 @@ const address = { generation: 3, key: utf8('key') };
 const results = new SessionResults();
 results.add(7, utf8('result'));
 const source = {
-  ...{ shardId: 9, start: utf8('a'), generation: 4, startGeneration: 2 },
-  ...{ lastVersion: 12, historyBytesMax: 100 },
+  shardId: 9,
+  start: utf8('a'),
+  generation: 4,
+  startGeneration: 2,
+  lastVersion: 12,
+  historyBytesMax: 100,
   sessions: { floor: clientId(1), sessions: [{ clientId: clientId(2), results }] },
 };
 const STEPS: readonly MaintenanceStep[] = [

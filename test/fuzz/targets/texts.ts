@@ -39,24 +39,35 @@ const isInvalid = refusesWith('INVALID_ARGUMENT');
 const never = (): boolean => false;
 
 const CONFIG = [
-  ...['--name=node0', '--data-dir=/data', '--cluster-id=demo', '--roles=prophet,data'],
-  ...['--initial-prophet=node0=127.0.0.1:9080', '--max-replicas=1', '--labels=zone=a,rack=r1'],
-  ...['--shard-capacity=1MiB', '--store-down-after=10s', '--listen=[::1]:9080', '--ballast=0'],
+  '--name=node0',
+  '--data-dir=/data',
+  '--cluster-id=demo',
+  '--roles=prophet,data',
+  '--initial-prophet=node0=127.0.0.1:9080',
+  '--max-replicas=1',
+  '--labels=zone=a,rack=r1',
+  '--shard-capacity=1MiB',
+  '--store-down-after=10s',
+  '--listen=[::1]:9080',
+  '--ballast=0',
 ].join('\n');
 
 const OPERATOR = [
-  ...['--watch-namespaces=kv,other', '--image-repository=matrixkv/matrixkv', '--http=[::]:8080'],
-  ...['--lease-namespace=kv', '--identity=operator-1', '--watch-nodes=true', '--log-level=info'],
+  '--watch-namespaces=kv,other',
+  '--image-repository=matrixkv/matrixkv',
+  '--http=[::]:8080',
+  '--lease-namespace=kv',
+  '--identity=operator-1',
+  '--watch-nodes=true',
+  '--log-level=info',
 ].join('\n');
 
 const HISTORY = [
   headerLine(),
-  ...[
-    '{"process":1,"key":"k","operation":"put","arguments":{"value":"v","if":3},' +
-      '"result":{"applied":true,"existed":false,"version":4},"start":10,"end":20,"outcome":"ok"}',
-    '{"process":2,"key":"k","operation":"get","arguments":{},"result":null,"start":10,"end":null,' +
-      '"outcome":"unknown"}',
-  ],
+  '{"process":1,"key":"k","operation":"put","arguments":{"value":"v","if":3},' +
+    '"result":{"applied":true,"existed":false,"version":4},"start":10,"end":20,"outcome":"ok"}',
+  '{"process":2,"key":"k","operation":"get","arguments":{},"result":null,"start":10,"end":null,' +
+    '"outcome":"unknown"}',
 ].join('\n');
 
 export const TEXTS: readonly Target[] = [

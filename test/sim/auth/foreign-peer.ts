@@ -15,8 +15,13 @@ const INTERVAL_MS = 1_000;
 
 export function foreignPeer({ world, scheduler, clock, random }: ActorContext): Actor {
   const transport = new NodeTransport({
-    ...{ wire: world.wireAt(ADDRESS), clock, random, observer: NOOP_OBSERVER },
-    ...{ clusterId: 'another', listenAddress: ADDRESS, address: ADDRESS },
+    wire: world.wireAt(ADDRESS),
+    clock,
+    random,
+    observer: NOOP_OBSERVER,
+    clusterId: 'another',
+    listenAddress: ADDRESS,
+    address: ADDRESS,
   });
   let isLeaving = false;
   let isDone = false;
@@ -56,6 +61,10 @@ export function foreignPeer({ world, scheduler, clock, random }: ActorContext): 
 const contacted = (): never => violated('A node contacted a peer of another cluster');
 
 const SERVES_NOTHING = {
-  ...{ onEnvelope: contacted, onCall: contacted, onSnapshot: contacted, onClient: contacted },
-  ...{ onUnreachable: () => {}, onLeftBehind: contacted },
+  onEnvelope: contacted,
+  onCall: contacted,
+  onSnapshot: contacted,
+  onClient: contacted,
+  onUnreachable: () => {},
+  onLeftBehind: contacted,
 };

@@ -87,7 +87,9 @@ export class BackupAdministrator implements Actor {
     });
     const spans: Span[] = [];
     const command = createBackup({
-      ...{ store: this.store, clock: process.clock, random: fork(random) },
+      store: this.store,
+      clock: process.clock,
+      random: fork(random),
       snapshots: this.#timed(process.snapshots, spans),
       chunkBytes: CHUNK_BYTES,
       // The clocks of the nodes are skewed.

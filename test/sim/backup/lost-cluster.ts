@@ -29,8 +29,15 @@ export const BACKUP_SHARD_BYTES = 30;
 export async function runLostCluster(seed: number): Promise<LostCluster> {
   let started: { context: ActorContext; administrator: BackupAdministrator } | undefined;
   const { simulatedMs } = await simulate({
-    ...{ seed, nodes: THREE, prophets: PROPHETS, clients: 3, keys: BACKUP_KEYS },
-    ...{ faultsMs: 3_000, calmMsMax: 20_000, valuePrefix: 'old', settings: 'the first cluster' },
+    seed,
+    nodes: THREE,
+    prophets: PROPHETS,
+    clients: 3,
+    keys: BACKUP_KEYS,
+    faultsMs: 3_000,
+    calmMsMax: 20_000,
+    valuePrefix: 'old',
+    settings: 'the first cluster',
     makeNode: makeRealNode({ ...USUAL_SETTINGS, shardCapacityBytes: BACKUP_SHARD_BYTES }),
     plan: (plan) => ({ ...plan, faults: [], network: CALM_NETWORK, lossiness: NOTHING_LOST }),
     actors: [

@@ -109,12 +109,16 @@ export class RestoreAdministrator implements Actor {
     const { random, scheduler, world } = this.#context;
     const { store, backup, ageMs } = this.#lost;
     const process = new CommandProcess({
-      ...{ ...this.#context, ageMs },
+      ...this.#context,
+      ageMs,
       isFaulty: () => !this.#isLeaving,
       killAtCall: chance(random, 2, 3) ? between(random, 1, KILL_CALLS_MAX) : undefined,
     });
     const command = restoreBackup({
-      ...{ store, name: backup.name, clock: process.clock, random: fork(random) },
+      store,
+      name: backup.name,
+      clock: process.clock,
+      random: fork(random),
       restore: this.#watched(process.restore),
       skipIfRestored: true,
       onProgress: (event) => {

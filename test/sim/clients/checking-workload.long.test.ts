@@ -57,11 +57,22 @@ async function run(settings: RunSettings): Promise<Ran> {
   const nodes = [store.node('one'), store.node('two')];
   const availability = new Availability();
   const workload = new Workload({
-    ...{ clock, random, availability, operationsMax, unknownMax, keys: KEYS, prefix: PREFIX },
+    clock,
+    random,
+    availability,
+    operationsMax,
+    unknownMax,
+    keys: KEYS,
+    prefix: PREFIX,
     nodes: { pick: (draws) => nodes[draws.below(nodes.length)], report: () => {} },
     counters: new Counters(),
-    ...{ clients: 5, pauseMsMax: 20, timeoutMsMin: 100, timeoutMsMax: 500 },
-    ...{ startedMs: clock.now(), untilMs: clock.now() + 30 * SECOND, isStopped: () => false },
+    clients: 5,
+    pauseMsMax: 20,
+    timeoutMsMin: 100,
+    timeoutMsMax: 500,
+    startedMs: clock.now(),
+    untilMs: clock.now() + 30 * SECOND,
+    isStopped: () => false,
   });
   during?.(store);
   await finish(scheduler, workload.run());
@@ -165,10 +176,20 @@ describe('a checking run', () => {
     const node = store.node('one');
     const recorded: (readonly Operation[])[] = [];
     const work = checkRun({
-      ...{ clock, random, availability: new Availability(), counters: new Counters() },
+      clock,
+      random,
+      availability: new Availability(),
+      counters: new Counters(),
       nodes: { pick: () => node, report: () => {} },
-      ...{ prefix: 'run/', keys: 4, clients: 5, durationMs: 30 * SECOND, startedMs: 0 },
-      ...{ pauseMsMax: 20, timeoutMsMin: 100, timeoutMsMax: 500, isStopped: () => false },
+      prefix: 'run/',
+      keys: 4,
+      clients: 5,
+      durationMs: 30 * SECOND,
+      startedMs: 0,
+      pauseMsMax: 20,
+      timeoutMsMin: 100,
+      timeoutMsMax: 500,
+      isStopped: () => false,
       record: async (operations) => void recorded.push(operations),
       remove: async (keys) => store.remove(keys),
       ...changes,
@@ -224,7 +245,9 @@ describe('a checking run', () => {
     const node = store.node('one');
     let lastUnknownMs = 0;
     const work = checkRun({
-      ...{ clock, random: new SeededRandom(3), availability: new Availability() },
+      clock,
+      random: new SeededRandom(3),
+      availability: new Availability(),
       counters: new Counters(),
       nodes: {
         pick: () => node,
@@ -232,8 +255,15 @@ describe('a checking run', () => {
           if (error?.outcome === 'unknown') lastUnknownMs = clock.now();
         },
       },
-      ...{ prefix: 'run/', keys: 4, clients: 5, durationMs: 10 * SECOND, startedMs: 0 },
-      ...{ pauseMsMax: 20, timeoutMsMin: 2_000, timeoutMsMax: 2_000, isStopped: () => false },
+      prefix: 'run/',
+      keys: 4,
+      clients: 5,
+      durationMs: 10 * SECOND,
+      startedMs: 0,
+      pauseMsMax: 20,
+      timeoutMsMin: 2_000,
+      timeoutMsMax: 2_000,
+      isStopped: () => false,
       record: async () => {},
       remove: async () => {
         removedMs = clock.now();

@@ -21,8 +21,11 @@ export interface Load {
 }
 
 export const STEADY: Load = {
-  ...{ largePercent: 0, burstPercent: 0, retryPercent: 0 },
-  ...{ restMs: 0, batchPercent: 0 },
+  largePercent: 0,
+  burstPercent: 0,
+  retryPercent: 0,
+  restMs: 0,
+  batchPercent: 0,
 };
 
 const LARGE_PERCENT_MAX = 20;

@@ -275,10 +275,17 @@ describe('the removal of a replica whose shard merges', () => {
   const source = shardMeta(2, ['20@1', '21@2', '22@3'], { end: 'm', generation: 2 });
   const target = { ...META, start: source.end, epoch: source.epoch };
   const data = encodeMaintenanceCommand({
-    ...{ type: 'merge', generation: 2, key: source.end },
+    type: 'merge',
+    generation: 2,
+    key: source.end,
     source: {
-      ...{ shardId: 2, start: EMPTY, generation: 2, startGeneration: 0, lastVersion: 0 },
-      ...{ historyBytesMax: 0, sessions: { floor: new Uint8Array(16), sessions: [] } },
+      shardId: 2,
+      start: EMPTY,
+      generation: 2,
+      startGeneration: 0,
+      lastVersion: 0,
+      historyBytesMax: 0,
+      sessions: { floor: new Uint8Array(16), sessions: [] },
     },
   });
   const entries = [{ term: TERM, index: 6, kind: 'normal', data }] as const;

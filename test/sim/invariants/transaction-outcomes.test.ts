@@ -24,13 +24,19 @@ type Step = readonly [Key, ...TransactionCommand[]];
 
 const session = { clientId: new Uint8Array(CLIENT_ID_BYTES), sequence: 1, acknowledgedBelow: 0 };
 const transaction = {
-  ...{ id: transactionIdOf(session), acknowledgedBelow: 0, primaryKey: utf8('a') },
-  ...{ startedAt: 0, lockTimeoutMs: 1000 },
+  id: transactionIdOf(session),
+  acknowledgedBelow: 0,
+  primaryKey: utf8('a'),
+  startedAt: 0,
+  lockTimeoutMs: 1000,
 };
 const HEADER = { transaction, generation: 1 };
 const FOUND = { isCheck: false, conditionHeld: true, existed: false, version: 0 };
 const COMMIT: TransactionCommand = {
-  ...{ type: 'commit', ...HEADER, session, versionFloor: 0 },
+  type: 'commit',
+  ...HEADER,
+  session,
+  versionFloor: 0,
   writes: [{ type: 'delete', key: utf8('a') }],
   prepared: ['b', 'c'].map((key, at) => ({ ...FOUND, position: at + 1, key: utf8(key) })),
 };

@@ -10,8 +10,12 @@ import type { TargetedScenario } from './targeted-scenario.ts';
 import { NOBODY } from './watch-scenarios.ts';
 
 const MERGING: Scene = {
-  ...{ keys: 6, clients: 3, scanPercent: 10, deletePercent: 30 },
-  ...{ mergeAfterMs: 20, faultsMs: 8_000 },
+  keys: 6,
+  clients: 3,
+  scanPercent: 10,
+  deletePercent: 30,
+  mergeAfterMs: 20,
+  faultsMs: 8_000,
   errands: { splitsAmongKeys: 6, pauseMsMax: 100 },
 };
 
@@ -52,7 +56,9 @@ export const MERGE_SCENARIOS = {
   /** A shard changes and merges between two polls. */
   'watched-merges': {
     scene: {
-      ...{ ...MERGING, clients: 1, pauseMsMax: 250 },
+      ...MERGING,
+      clients: 1,
+      pauseMsMax: 250,
       watches: { ...NOBODY, watchers: 8, pauseMs: 2_500, limits: { historyMs: 1_000 } },
     },
     strikes: DISCONNECTS,
@@ -60,7 +66,9 @@ export const MERGE_SCENARIOS = {
   },
   'leased-merges': {
     scene: {
-      ...{ ...MERGING, keys: 1, clients: 1 },
+      ...MERGING,
+      keys: 1,
+      clients: 1,
       watches: { ...NOBODY, leaseHolders: 2 },
       errands: { splitsAmongKeys: 1 + EXTRA_KEYS, pauseMsMax: 100 },
     },

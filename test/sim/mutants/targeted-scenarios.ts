@@ -20,7 +20,11 @@ import { WATCH_SCENARIOS } from './watch-scenarios.ts';
 const BUSIEST = { role: 'busiest-leader' } as const;
 const FROM_MS = 500;
 const TRANSACTIONS = {
-  ...{ keys: 4, clients: 8, pauseMsMax: 20, batchPercent: 60, checkPercent: 50 },
+  keys: 4,
+  clients: 8,
+  pauseMsMax: 20,
+  batchPercent: 60,
+  checkPercent: 50,
   errands: { splitsAmongKeys: 4, pauseMsMax: 200 },
 };
 
@@ -79,7 +83,10 @@ const SCENARIOS = {
   /** Batches lock keys in opposite orders. Nothing fails, but some commands arrive twice. */
   'transaction-conflicts': {
     scene: {
-      ...{ ...TRANSACTIONS, clients: 4, batchPercent: 100, faultsMs: 2_000 },
+      ...TRANSACTIONS,
+      clients: 4,
+      batchPercent: 100,
+      faultsMs: 2_000,
       lossiness: { ...NOTHING_LOST, repeatsTransactionCalls: true },
       onBegin: forbidLockTimeouts,
     },
@@ -101,8 +108,13 @@ const SCENARIOS = {
   /** Scans meet several locks in one large shard, while the resolves of some are delayed. */
   'late-resolves': {
     scene: {
-      ...{ keys: 12, clients: 12, pauseMsMax: 10, scanPercent: 80, batchPercent: 100 },
-      ...{ checkPercent: 0, faultsMs: 3_000 },
+      keys: 12,
+      clients: 12,
+      pauseMsMax: 10,
+      scanPercent: 80,
+      batchPercent: 100,
+      checkPercent: 0,
+      faultsMs: 3_000,
       lossiness: { ...NOTHING_LOST, delaysResolves: true },
       errands: { splitsAmongKeys: 5, transfers: true, pauseMsMax: 100 },
     },
@@ -112,9 +124,15 @@ const SCENARIOS = {
   /** The library repeats a committed batch at another node, where its conditions now fail. */
   'transaction-retries': {
     scene: {
-      ...{ ...TRANSACTIONS, checkPercent: undefined, clients: 12, keys: 24, pauseMsMax: 5 },
+      ...TRANSACTIONS,
+      checkPercent: undefined,
+      clients: 12,
+      keys: 24,
+      pauseMsMax: 5,
       errands: { splitsAmongKeys: 12, pauseMsMax: 20 },
-      ...{ programs: true, called: [], faultsMs: 4_000 },
+      programs: true,
+      called: [],
+      faultsMs: 4_000,
     },
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 400,
@@ -122,7 +140,10 @@ const SCENARIOS = {
   /** Shards split between the commands of transactions. */
   'transaction-splits': {
     scene: {
-      ...{ ...TRANSACTIONS, keys: 12, clients: 12, faultsMs: 2_000 },
+      ...TRANSACTIONS,
+      keys: 12,
+      clients: 12,
+      faultsMs: 2_000,
       errands: { splitsAmongKeys: 12, pauseMsMax: 50 },
     },
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
@@ -131,8 +152,12 @@ const SCENARIOS = {
   /** Shards split while late resolves and dead coordinators leave commit records in them. */
   'commit-splits': {
     scene: {
-      ...{ keys: 48, clients: 12, pauseMsMax: 10, batchPercent: 100 },
-      ...{ checkPercent: 0, faultsMs: 3_000 },
+      keys: 48,
+      clients: 12,
+      pauseMsMax: 10,
+      batchPercent: 100,
+      checkPercent: 0,
+      faultsMs: 3_000,
       lossiness: { ...NOTHING_LOST, delaysResolves: true },
       errands: { splitsAmongKeys: 48, pauseMsMax: 50 },
     },
@@ -206,7 +231,11 @@ const SCENARIOS = {
   /** Many calls wait for each new leader, whose first entry is often lost or late. */
   'new-leaders': {
     scene: {
-      ...{ keys: 6, clients: 16, pauseMsMax: 100, oneByOne: true, faultsMs: 10_000 },
+      keys: 6,
+      clients: 16,
+      pauseMsMax: 100,
+      oneByOne: true,
+      faultsMs: 10_000,
       lossiness: { lostPerMille: 100, repeatedPerMille: 0, delayedPerMille: 300, delayMsMax: 100 },
     },
     strikes: [[{ type: 'crash', node: BUSIEST, downMs: 200 }]],
@@ -232,7 +261,11 @@ const SCENARIOS = {
   /** All machines repeatedly lose power during writes. */
   blackouts: {
     scene: {
-      ...{ keys: 8, clients: 10, pauseMsMax: 20, logEntriesMax: 16, splits: true },
+      keys: 8,
+      clients: 10,
+      pauseMsMax: 20,
+      logEntriesMax: 16,
+      splits: true,
       faultsMs: 12_000,
     },
     strikes: [[{ type: 'blackout', downMs: 200 }]],
@@ -323,7 +356,11 @@ const SCENARIOS = {
   /** A store comes back with a new disk, and much later with the old one. */
   'new-disks': {
     scene: {
-      ...{ nodes: SIX, rolesApart: true, keys: 2, clients: 4, faultsMs: 18_000 },
+      nodes: SIX,
+      rolesApart: true,
+      keys: 2,
+      clients: 4,
+      faultsMs: 18_000,
       onBegin: watchSuccessors('one'),
     },
     strikes: [[{ type: 'wipe', node: 'six', downMs: 300, returnsMs: 7_000 }]],
@@ -346,7 +383,11 @@ const SCENARIOS = {
   /** One of three stores is down at times, while a client keeps asking which others may restart. */
   'restarts-asked-for': {
     scene: {
-      ...{ nodes: SIX, rolesApart: true, keys: 2, clients: 4, faultsMs: 15_000 },
+      nodes: SIX,
+      rolesApart: true,
+      keys: 2,
+      clients: 4,
+      faultsMs: 15_000,
       onBegin: watchSafety('one'),
     },
     strikes: [[{ type: 'crash', node: 'six', downMs: 8_000 }]],
@@ -377,7 +418,12 @@ const SCENARIOS = {
   /** Leaders change and messages are late while snapshots of a few shards are taken. */
   backups: {
     scene: {
-      ...{ backups: true, splits: true, keys: 5, clients: 6, pauseMsMax: 20, faultsMs: 5_000 },
+      backups: true,
+      splits: true,
+      keys: 5,
+      clients: 6,
+      pauseMsMax: 20,
+      faultsMs: 5_000,
       lossiness: { ...NOTHING_LOST, delaysBackupCalls: true },
       errands: { transfers: true, pauseMsMax: 60 },
     },

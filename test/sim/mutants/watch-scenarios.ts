@@ -29,7 +29,10 @@ export const WATCH_SCENARIOS = {
   /** Shards split while watchers follow them, and batches span the shards. */
   watches: {
     scene: {
-      ...{ keys: 8, clients: 4, batchPercent: 40, faultsMs: 3_000 },
+      keys: 8,
+      clients: 4,
+      batchPercent: 40,
+      faultsMs: 3_000,
       watches: { ...NOBODY, watchers: 8 },
       errands: { splitsAmongKeys: 8, pauseMsMax: 400 },
     },
@@ -39,7 +42,9 @@ export const WATCH_SCENARIOS = {
   /** Shards split several times between two polls, so that no feed has the changes. */
   'slow-watches': {
     scene: {
-      ...{ keys: 8, clients: 4, faultsMs: 3_000 },
+      keys: 8,
+      clients: 4,
+      faultsMs: 3_000,
       watches: { ...NOBODY, watchers: 8, pauseMs: 2_500 },
       errands: { splitsAmongKeys: 8, pauseMsMax: 400 },
     },
@@ -66,7 +71,8 @@ export const WATCH_SCENARIOS = {
   'locked-leases': {
     scene: {
       ...clientsOf({ leaseHolders: 3, readers: 16 }),
-      ...{ errands: { splitsAmongKeys: 1 + EXTRA_KEYS, pauseMsMax: 100 }, faultsMs: 4_000 },
+      errands: { splitsAmongKeys: 1 + EXTRA_KEYS, pauseMsMax: 100 },
+      faultsMs: 4_000,
     },
     strikes: [slowDisks(4)],
     gapMsMax: 20_000,
@@ -100,7 +106,8 @@ export const WATCH_SCENARIOS = {
   'clock-restarts': {
     scene: {
       ...clientsOf({ watchers: 2, ttlWriters: 2 }),
-      ...{ errands: { transfers: true, pauseMsMax: 500 }, faultsMs: 10_000 },
+      errands: { transfers: true, pauseMsMax: 500 },
+      faultsMs: 10_000,
     },
     strikes: [[{ type: 'crash', node: BUSIEST, downMs: 200 }]],
     fromMs: 2_000,
@@ -110,7 +117,8 @@ export const WATCH_SCENARIOS = {
   'clock-transfers': {
     scene: {
       ...clientsOf({ ttlWriters: 1, readers: 2, lateMsMax: 300 }),
-      ...{ errands: { transfers: true, pauseMsMax: 200 }, faultsMs: 10_000 },
+      errands: { transfers: true, pauseMsMax: 200 },
+      faultsMs: 10_000,
     },
     strikes: [[]],
     gapMsMax: 10_000,

@@ -202,7 +202,10 @@ export class WatchClients implements Actor {
     const bounds = `${describeBytes(range.start)} to ${describeBytes(range.end)}`;
     const name = `Watch ${this.#views.length + 1} (${bounds}${initial ? ', initial' : ''})`;
     const opened = new WatchView({
-      ...{ name, range, initial, known: this.#known },
+      name,
+      range,
+      initial,
+      known: this.#known,
       record: (line) => scheduler.record(line),
       onDeleted: (put) => {
         world.count('watch saw a delete');

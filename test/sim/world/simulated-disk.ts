@@ -148,7 +148,10 @@ export class SimulatedDisk {
       },
     });
     const engine = await LoggedEngine.open({
-      ...{ name: 'simulated disk', files, clock, random: fork(random) },
+      name: 'simulated disk',
+      files,
+      clock,
+      random: fork(random),
       database: await this.#withBlobs(database, clock, onFailure),
       onFailure,
       segmentBytes: SEGMENT_BYTES,
@@ -181,7 +184,10 @@ export class SimulatedDisk {
     const valueBytesMin = BLOBS_BYTES_MIN[random.below(BLOBS_BYTES_MIN.length)] ?? 0;
     const commit = (write: LateWrite): Promise<void> => this.#commit(write, clock);
     return BlobEngine.open({
-      ...{ name: 'simulated disk', database, clock, limits: { ...BLOB_LIMITS, valueBytesMin } },
+      name: 'simulated disk',
+      database,
+      clock,
+      limits: { ...BLOB_LIMITS, valueBytesMin },
       files: new SimulatedBlobFiles({ contents: this.#content.blobs, random, commit }),
       onLoss: async (reason) => assert(false, reason),
       onFailure,

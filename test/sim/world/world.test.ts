@@ -25,8 +25,12 @@ const NAMES = ['one', 'two'];
 
 const refuse = (): Promise<never> => Promise.reject(new MatrixError('UNSUPPORTED', 'No data here'));
 const NO_DATA: KeyService = {
-  ...{ get: refuse, put: refuse, delete: refuse },
-  ...{ batch: refuse, scan: refuse, count: refuse },
+  get: refuse,
+  put: refuse,
+  delete: refuse,
+  batch: refuse,
+  scan: refuse,
+  count: refuse,
 };
 
 /** A heartbeat whose commit is its number. */

@@ -79,8 +79,13 @@ export class EventLog {
   record(term: Term, event: NewEvent): void {
     this.#sequence += 1;
     this.#events.push({
-      ...{ term, sequence: this.#sequence, wallMs: Math.floor(this.#clock.wallNow()) },
-      ...{ isWarning: WARNINGS.has(event.type), reason: '', shardId: NO_ID, storeId: NO_ID },
+      term,
+      sequence: this.#sequence,
+      wallMs: Math.floor(this.#clock.wallNow()),
+      isWarning: WARNINGS.has(event.type),
+      reason: '',
+      shardId: NO_ID,
+      storeId: NO_ID,
       ...event,
     });
     if (this.#events.length > EVENTS_MAX) this.#events.shift();

@@ -14,13 +14,18 @@ function groupOf(...described: string[]): GroupView {
     leader: 1,
     nextId: 100,
     members: all.map(({ name, replicaId, is }) => ({
-      ...{ name, replicaId, address: `${name}:1`, isLeaving: is('leaving') },
+      name,
+      replicaId,
+      address: `${name}:1`,
+      isLeaving: is('leaving'),
       nonce: is('pending') ? EMPTY : utf8(name),
     })),
     replicas: all
       .filter(({ is }) => !is('pending') && !is('outside'))
       .map(({ replicaId, is }) => ({
-        ...{ replicaId, isUp: !is('down'), isLearner: is('learner') },
+        replicaId,
+        isUp: !is('down'),
+        isLearner: is('learner'),
         isCaughtUp: !is('down') && !is('behind'),
       })),
   };

@@ -41,11 +41,18 @@ const PREFIX = 0x20;
 const RECORD_VERSION = 1;
 
 export const RECORD_KINDS = {
-  ...{ cluster: 1, store: 2, shard: 3, member: 4 },
+  cluster: 1,
+  store: 2,
+  shard: 3,
+  member: 4,
   // These records require cluster version 2.
-  ...{ version: 5, membership: 6 },
+  version: 5,
+  membership: 6,
   // These require cluster version 3, and are defined in policy-records.ts.
-  ...{ policyRevision: 7, role: 8, user: 9, token: 10 },
+  policyRevision: 7,
+  role: 8,
+  user: 9,
+  token: 10,
 } as const;
 
 export const PROPHET_RANGE: KeyRange = {

@@ -30,8 +30,16 @@ function reportOf(shard: ShardMeta, changes: Partial<ShardReport> = {}): ShardRe
 
 function storeOf(id: number): StoreRecord {
   return {
-    ...{ id, name: `node${id}`, address: `node${id}:1`, httpAddress: '', version: '', labels: {} },
-    ...{ isProphetMember: false, nonce: EMPTY, incarnation: 1, state: 'serving' },
+    id,
+    name: `node${id}`,
+    address: `node${id}:1`,
+    httpAddress: '',
+    version: '',
+    labels: {},
+    isProphetMember: false,
+    nonce: EMPTY,
+    incarnation: 1,
+    state: 'serving',
   };
 }
 
@@ -127,7 +135,8 @@ function changeSomething(
   };
   const report = () => {
     const replicas = STORES.filter((id) => id === store.id || random.below(2) === 0).map((id) => ({
-      ...{ replicaId: replicaIdOn(id), storeId: id },
+      replicaId: replicaIdOn(id),
+      storeId: id,
       role: oneOf('voter', 'voter', 'voter', 'voter', 'learner'),
     }));
     const health = [{ replicaId: replicaIdOn(oneOf(...STORES)), downSeconds: 1, isPending: false }];
@@ -135,7 +144,11 @@ function changeSomething(
     heartbeats.takeReport(store.id, reportOf({ ...shardOf(shardId, step), replicas }, changes));
   };
   oneOf<() => unknown>(
-    ...[heartbeat, heartbeat, heartbeat, report, report],
+    heartbeat,
+    heartbeat,
+    heartbeat,
+    report,
+    report,
     () => edit({ state: oneOf('serving', 'serving', 'serving', 'draining', 'removed') }),
     () => edit({ labels: { ...store.labels, [oneOf('zone', 'host')]: oneOf('', '', 'a', 'b') } }),
     () => Object.assign(state, { cluster: { ...state.cluster, maxReplicas: oneOf(2, 3, 3) } }),

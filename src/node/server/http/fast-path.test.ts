@@ -121,8 +121,14 @@ test('a body of many chunks arrives complete on both paths, also after a half-cl
   const count = 30_000;
   const boundary = (id: number) => Buffer.from(id % count === 0 ? '' : `é${100_000 + id}`);
   node.admin.shardViews = Array.from({ length: count }, (_, id) => ({
-    ...{ id, start: boundary(id), end: boundary(id + 1), replicas: [] },
-    ...{ epoch: { generation: 1, confVersion: 1 }, leaderStoreId: 0, sizeBytes: 0, keys: 0 },
+    id,
+    start: boundary(id),
+    end: boundary(id + 1),
+    replicas: [],
+    epoch: { generation: 1, confVersion: 1 },
+    leaderStoreId: 0,
+    sizeBytes: 0,
+    keys: 0,
   }));
   const shardsIn = (text: string) => JSON.parse(text.slice(text.indexOf('\r\n\r\n'))).shards.length;
   for (const url of ['/v1/shards', 'http://a/v1/shards']) {

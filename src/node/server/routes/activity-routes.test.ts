@@ -6,8 +6,12 @@ test('events omit the fields that do not apply, and can be selected', async () =
   const { fetch } = await startTestServer();
   const select = async (query: string) => (await fetch(`/v1/events${query}`)).json();
   const down = {
-    ...{ id: '4-2', time: '1970-01-01T00:00:00.000Z', type: 'store-down', severity: 'warning' },
-    ...{ message: 'Store 7 (node1) is down', reason: 'It has sent no heartbeat for 10 s' },
+    id: '4-2',
+    time: '1970-01-01T00:00:00.000Z',
+    type: 'store-down',
+    severity: 'warning',
+    message: 'Store 7 (node1) is down',
+    reason: 'It has sent no heartbeat for 10 s',
     storeId: 7,
   };
   assert.equal((await select('')).events.length, 2);

@@ -63,8 +63,10 @@ test('the shard list is paged only on request', async () => {
   assert.ok(shard !== undefined);
   const bounds = [[], [0x61], [0xff, 0x00], [0xff, 0x01], []].map((key) => Uint8Array.from(key));
   admin.shardViews = [1, 2, 3, 4].map((id) => ({
-    ...{ ...shard, id },
-    ...{ start: bounds[id - 1] ?? shard.start, end: bounds[id] ?? shard.end },
+    ...shard,
+    id,
+    start: bounds[id - 1] ?? shard.start,
+    end: bounds[id] ?? shard.end,
   }));
   const list = async (query: string) => (await fetch(`/v1/shards${query}`)).json();
   assert.deepEqual(Object.keys(await list('')), ['shards']);

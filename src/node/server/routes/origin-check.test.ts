@@ -87,9 +87,20 @@ test('on loopback a name that others can point there opens nothing', async () =>
 test('on loopback it is served under every name that is its own, or that no stranger can give', async () => {
   const server = await startTestServer({ httpAdvertise: 'kv.example.com:8080' });
   const hosts = [
-    ...['localhost', 'LocalHost:18080', 'localhost.', 'demo.localhost:8080'],
-    ...['127.0.0.1:9', '127.1', '[::1]:8080', '10.0.0.7:8080', '[fe80::1]'],
-    ...['kv.example.com', 'KV.example.com.:443', 'node', 'host.docker.internal:8080', ''],
+    'localhost',
+    'LocalHost:18080',
+    'localhost.',
+    'demo.localhost:8080',
+    '127.0.0.1:9',
+    '127.1',
+    '[::1]:8080',
+    '10.0.0.7:8080',
+    '[fe80::1]',
+    'kv.example.com',
+    'KV.example.com.:443',
+    'node',
+    'host.docker.internal:8080',
+    '',
   ];
   for (const host of hosts) {
     assert.equal((await ask(server, SET[0], { host }, SET[1])).status, 200, host);

@@ -101,7 +101,10 @@ function stepsOf(service: RestoreService): readonly Step[] {
 function stepRoute({ run, ...step }: Step): Route {
   return {
     ...step,
-    ...{ method: 'POST', permission: 'admin', kind: 'write', query: ['backupId'] },
+    method: 'POST',
+    permission: 'admin',
+    kind: 'write',
+    query: ['backupId'],
     handle: async (request) => {
       const backupId = backupIdOf(request);
       await run(backupId, request);

@@ -8,8 +8,16 @@ test('a part of a value does not become the whole value', async () => {
   const { fetch, kv } = await startTestServer();
   await fetch('/v1/kv/k', { method: 'PUT', body: '0123456789' });
   const parts = [
-    ...['bytes 4-9/10', 'bytes 0-5/10', 'bytes 0-5/*', 'bytes 2-7/6', 'bytes 0-9/10'],
-    ...['bytes 0-3/6', 'bytes */6', 'lines 0-5/6', 'BYTES 4-9/10', 'x'],
+    'bytes 4-9/10',
+    'bytes 0-5/10',
+    'bytes 0-5/*',
+    'bytes 2-7/6',
+    'bytes 0-9/10',
+    'bytes 0-3/6',
+    'bytes */6',
+    'lines 0-5/6',
+    'BYTES 4-9/10',
+    'x',
   ];
   for (const part of parts) {
     const headers = { 'content-range': part };

@@ -26,7 +26,10 @@ async function start(changes: Partial<ServerLimits> = {}) {
   const open = (query: string, options: RequestOptions = {}, body?: string) =>
     openHttpWatch(request(`${server.url}/v1/watch${query}`, { agent, ...options }), body);
   return {
-    ...{ ...server, clock, admission, open },
+    ...server,
+    clock,
+    admission,
+    open,
     post: (body: object) => open('', { method: 'POST' }, JSON.stringify(body)),
     put: (key: string, body = 'v') => server.fetch(`/v1/kv/${key}`, { method: 'PUT', body }),
     waiting: (polls: number) => eventually(() => server.kv.history.waiting === polls),

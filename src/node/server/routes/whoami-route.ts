@@ -19,7 +19,10 @@ export const WHOAMI_ROUTE: Route = {
     if (caller === undefined) return jsonResponse({ authEnabled: false });
     const { user, method, roles, grants, expiresAt } = caller;
     return jsonResponse({
-      ...{ authEnabled: true, user, method, roles },
+      authEnabled: true,
+      user,
+      method,
+      roles,
       permissions: grants.permissions.map(permissionToJson),
       expiresAt: formatTime(expiresAt),
     });

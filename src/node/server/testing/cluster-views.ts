@@ -74,7 +74,12 @@ const EVENT = { term: 4, wallMs: 0, isWarning: false, reason: '', shardId: 0, st
 export const EVENTS: readonly ClusterEvent[] = [
   { ...EVENT, sequence: 1, type: 'shard-split', message: 'Shard 9 was split off', shardId: 9 },
   {
-    ...{ ...EVENT, sequence: 2, type: 'store-down', isWarning: true, storeId: 7 },
-    ...{ message: 'Store 7 (node1) is down', reason: 'It has sent no heartbeat for 10 s' },
+    ...EVENT,
+    sequence: 2,
+    type: 'store-down',
+    isWarning: true,
+    storeId: 7,
+    message: 'Store 7 (node1) is down',
+    reason: 'It has sent no heartbeat for 10 s',
   },
 ];

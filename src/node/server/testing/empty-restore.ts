@@ -7,5 +7,9 @@ const accept = async (): Promise<void> => {};
 export const EMPTY_RESTORE: RestoreService = {
   status: async () => ({ state: 'empty' }),
   count: async () => ({ count: 0 }),
-  ...{ begin: accept, split: accept, load: accept, loadPolicy: accept, finish: accept },
+  begin: accept,
+  split: accept,
+  load: accept,
+  loadPolicy: accept,
+  finish: accept,
 };

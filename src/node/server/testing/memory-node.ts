@@ -78,8 +78,14 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   });
   const requests = new RequestMetrics(metrics);
   const services = {
-    ...{ kv: before(kv), admin, access, admission, requests },
-    ...{ clock, observer: NOOP_OBSERVER, limits },
+    kv: before(kv),
+    admin,
+    access,
+    admission,
+    requests,
+    clock,
+    observer: NOOP_OBSERVER,
+    limits,
   };
   const closers: (() => Promise<void>)[] = [];
   const wire = new TcpWire({
@@ -92,7 +98,12 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     },
   });
   const streams = {
-    ...{ clusterId: 'c-1', clock, observer: NOOP_OBSERVER, limits, admission, requests },
+    clusterId: 'c-1',
+    clock,
+    observer: NOOP_OBSERVER,
+    limits,
+    admission,
+    requests,
     kv: new GrpcKv(services),
     access,
     // One shard with an unknown leader.
@@ -104,7 +115,10 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     onOperations: (link) => new ClientStream(link, streams),
   });
   const http = await startHttpServer({
-    ...{ ...services, host: '127.0.0.1', port: 0, clock: changes.httpClock ?? clock },
+    ...services,
+    host: '127.0.0.1',
+    port: 0,
+    clock: changes.httpClock ?? clock,
     policyAdmin: changes.policy ?? new MemoryPolicy(),
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
     restore: EMPTY_RESTORE,
@@ -114,7 +128,13 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   });
   admin.httpAddress = `127.0.0.1:${http.port}`;
   return {
-    ...{ port: http.port, peerAddress, kv, admin, admission, requests, http },
+    port: http.port,
+    peerAddress,
+    kv,
+    admin,
+    admission,
+    requests,
+    http,
     close: async () => {
       await Promise.all([http.close(), ...closers.map((close) => close())]);
       await wire.close();

@@ -13,7 +13,11 @@ export class MemorySnapshots implements SnapshotService {
   async create(): Promise<ClusterSnapshot> {
     const shard = { shardId: 1, start: EMPTY, end: EMPTY, lastVersion: 1, sizeBytes: 8 };
     return {
-      ...{ id: '0'.repeat(32), clusterId: 'c-1', takenAt: 1, pauseMs: 1, policy: EMPTY_POLICY },
+      id: '0'.repeat(32),
+      clusterId: 'c-1',
+      takenAt: 1,
+      pauseMs: 1,
+      policy: EMPTY_POLICY,
       instanceId: '0'.repeat(16),
       shards: [{ ...shard, storeIds: [1], tags: ['tag'] }],
     };

@@ -115,8 +115,12 @@ export function encodeHistoryState(key: Uint8Array, state: HistoryState): Uint8A
 /** Throws CorruptRecordError. */
 export function readHistoryState(key: Uint8Array, record: Uint8Array): HistoryState {
   return readRecord(key, record, (reader, version) => ({
-    ...{ isKept: reader.bool(), floor: reader.u64(), first: reader.u64(), next: reader.u64() },
-    ...{ bytes: reader.u64(), bytesMax: reader.u64() },
+    isKept: reader.bool(),
+    floor: reader.u64(),
+    first: reader.u64(),
+    next: reader.u64(),
+    bytes: reader.u64(),
+    bytesMax: reader.u64(),
     merged: version === MERGED_VERSION ? readMerged(reader) : [],
     originEnd: reader.bool() ? Uint8Array.from(reader.rest()) : undefined,
   }));

@@ -36,8 +36,11 @@ test('a plain put on the fast path removes the timer', async () => {
 test('a locked key expires only after its transaction', async () => {
   const rig = new MachineRig();
   const transaction = {
-    ...{ id: transactionIdOf(stampOf(2, 1)), acknowledgedBelow: 0, primaryKey: utf8('other') },
-    ...{ startedAt: 0, lockTimeoutMs: 1000 },
+    id: transactionIdOf(stampOf(2, 1)),
+    acknowledgedBelow: 0,
+    primaryKey: utf8('other'),
+    startedAt: 0,
+    lockTimeoutMs: 1000,
   };
   const writes = [{ type: 'check', key, precondition: { type: 'present' } }] as const;
   await rig.turn(at(1000, put), {

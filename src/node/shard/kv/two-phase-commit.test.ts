@@ -31,7 +31,8 @@ function transactionOf(number: number) {
       }) as const,
     commit: {
       ...({ type: 'commit', ...step, session: stampOf(2, number), versionFloor: 40 } as const),
-      ...{ writes: [put('a')], prepared: [{ ...other, existed: false, version: 0 }] },
+      writes: [put('a')],
+      prepared: [{ ...other, existed: false, version: 0 }],
     },
     abort: { type: 'abort', ...step } as const,
     forget: { type: 'forget', ...step } as const,
@@ -108,8 +109,12 @@ test('aborts do not accumulate in the primary', async () => {
 
 test('the stored state does not depend on when a replica flushes', async () => {
   const commands = [
-    ...[FIRST.prepare(put('x')), SECOND.commit, FIRST.resolve(0), SECOND.forget],
-    ...[transactionOf(3).prepare(put('z')), transactionOf(4).commit],
+    FIRST.prepare(put('x')),
+    SECOND.commit,
+    FIRST.resolve(0),
+    SECOND.forget,
+    transactionOf(3).prepare(put('z')),
+    transactionOf(4).commit,
   ];
   const [eager, lazy] = [new MachineRig(), new MachineRig()];
   for (const command of commands) await eager.one(command);

@@ -177,8 +177,10 @@ export class SegmentLog {
     const [spare] = at === -1 ? [] : this.#spare.splice(at, 1);
     const file = spare ?? (await this.#create(wanted));
     const segment = {
-      ...{ number: file.number, bytes: file.bytes },
-      ...{ salt: random.below(SALTS), firstSequence },
+      number: file.number,
+      bytes: file.bytes,
+      salt: random.below(SALTS),
+      firstSequence,
     };
     await files.write(segment.number, 0, [encodeHeader(segment)]);
     this.#segments.push(segment);

@@ -71,7 +71,9 @@ export class PageReader {
       const { shard, snapshot, committed, stamp } = this.#requirePin(id, shardId);
       const { entries: records, hasMore } = await this.#options.engine.scan({
         ...dataRange({ start, end: shard.end }),
-        ...{ limit: SCAN_ENTRIES, bytesMax: PAGE_BYTES - bytes, snapshot },
+        limit: SCAN_ENTRIES,
+        bytesMax: PAGE_BYTES - bytes,
+        snapshot,
       });
       const stored = records
         .map((record) => entryOf(record, stamp))

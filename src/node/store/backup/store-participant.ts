@@ -263,7 +263,12 @@ function reportOf(replica: Replica): ShardReport {
   const { start, end, epoch } = meta;
   const table = transactionsOf(replica);
   return {
-    ...{ shardId, generation: epoch.generation, lastVersion, start, end, sizeBytes },
+    shardId,
+    generation: epoch.generation,
+    lastVersion,
+    start,
+    end,
+    sizeBytes,
     lockedBy: table?.allLocks().map(({ transaction }) => transaction.id) ?? [],
     commits: table?.allCommits().map(({ transaction }) => transaction.id) ?? [],
   };

@@ -11,7 +11,11 @@ async function snapshotsAfterRemovalOf(replicaId: number): Promise<[number, numb
   const rig = await ReplicaRig.open(TRIO_SHARD);
   const data = encodeConfChange({ type: 'remove', epoch: TRIO_SHARD.epoch, replicaId });
   rig.replica.receive({
-    ...{ type: 'append', from: 11, to: 10, term: 6, commit: 6 },
+    type: 'append',
+    from: 11,
+    to: 10,
+    term: 6,
+    commit: 6,
     previous: { term: 5, index: 5 },
     entries: [{ term: 6, index: 6, kind: 'conf', data }],
   });
