@@ -88,8 +88,12 @@ describe('lock ends all processes of the command', { ...LINUX_ONLY, concurrency:
 
   test('when mkv stays stopped', async (t) => {
     const { holder, pids } = await startWorkers(t, { options: ['stopped'] });
+    const children = table.all().filter(({ parentPid }) => parentPid === holder.pid);
     holder.signal('SIGSTOP');
-    await untilTrue('the processes have exited', () => running(pids).length === 0);
+    const wait = { what: 'the processes have exited', withinMs: 60_000, pollMs: 1 };
+    await until(wait, () => running(pids).join());
+    // mkv must know the reason even if the watchdog gets no CPU time to exit.
+    for (const { pid } of children) kill(pid, 'SIGSTOP');
     holder.signal('SIGCONT');
     assert.equal((await holder.ended).code, 10);
   });

@@ -56,6 +56,8 @@ while (isOwnerAlive) {
     processes.signal('SIGSTOP', rows);
     for (const row of rows) paused.set(row.pid, row);
   } else {
+    // Reported first, because `mkv` may continue and end the watchdog as soon as the command dies.
+    await new Promise((resolve) => process.stdout.on('error', resolve).write('killed', resolve));
     await processes.kill();
     process.exit(EXIT_CODES.lockLost);
   }

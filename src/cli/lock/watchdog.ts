@@ -3,7 +3,6 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { extname, join } from 'node:path';
-import { EXIT_CODES } from '../exit-codes.ts';
 import type { ProcessIdentity } from './command-processes.ts';
 
 /** The first line of the watchdog's input, in JSON. As an argument, `ps` would show the mark. */
@@ -22,18 +21,22 @@ const PROGRAM = join(import.meta.dirname, `watchdog-main${extname(import.meta.fi
 
 export class Watchdog {
   readonly #child: ChildProcess;
-  readonly #exitCode: Promise<number | null>;
+  readonly #closed: Promise<void>;
+  #hasKilled = false;
 
   private constructor(child: ChildProcess) {
     this.#child = child;
-    this.#exitCode = new Promise((resolve) => child.once('exit', resolve));
+    this.#closed = new Promise((resolve) => child.once('close', () => resolve()));
+    child.stdout?.on('data', () => {
+      this.#hasKilled = true;
+    });
     // The pipe fails if somebody kills the watchdog, and `mkv` then carries on alone.
     child.stdin?.on('error', () => {});
   }
 
   static async start(options: WatchdogOptions): Promise<Watchdog> {
     const child = spawn(process.execPath, [PROGRAM], {
-      stdio: ['pipe', 'ignore', 'ignore'],
+      stdio: ['pipe', 'pipe', 'ignore'],
       env: { ...process.env, NODE_OPTIONS: '' },
       // Signals for the process group of `mkv` must not reach it.
       detached: true,
@@ -51,7 +54,8 @@ export class Watchdog {
   /** Resolves with whether the watchdog has killed the command. */
   async close(): Promise<boolean> {
     this.#child.kill('SIGKILL');
-    return (await this.#exitCode) === EXIT_CODES.lockLost;
+    await this.#closed;
+    return this.#hasKilled;
   }
 
   #send(message: WatchdogOptions | StartedCommand): void {
