@@ -1,4 +1,4 @@
-// Runs the programs of docs/recipes.md against a real node. Their comments give the expected
+// Runs the programs of docs/develop/recipes.md against a real node. Their comments give the expected
 // output.
 
 import assert from 'node:assert/strict';
@@ -12,7 +12,7 @@ import { call } from './http-calls.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import { until } from './until.ts';
 
-const PAGE = new URL('../../docs/recipes.md', import.meta.url);
+const PAGE = new URL('../../docs/develop/recipes.md', import.meta.url);
 const CLIENT = new URL('../../src/client/connect.ts', import.meta.url);
 const PAGE_ENDPOINT = '127.0.0.1:8080';
 const PATIENCE_MS = 60_000;
