@@ -8,8 +8,8 @@
 # The first start builds the image. Set MATRIXKV_IMAGE to use an existing image instead.
 #
 # The nodes serve HTTP and gRPC on 127.0.0.1:8080 to 8083, without TLS or authentication: every user of this
-# machine, and every container on the Compose network, has full access. docs/security.md shows how to protect a
-# cluster. The file also works with `docker-compose` 1.29.
+# machine, and every container on the Compose network, has full access. docs/operate/security.md shows how to
+# protect a cluster. The file also works with `docker-compose` 1.29.
 
 x-node: &node
   image: ${MATRIXKV_IMAGE:-matrixkv/matrixkv:0.1.0}
