@@ -1,5 +1,5 @@
-// Runs the programs of docs/develop/recipes.md against a real node. Their comments give the expected
-// output.
+// Runs the programs of docs/develop/recipes.md against a real node. Their comments give the
+// expected output.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
