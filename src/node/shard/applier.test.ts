@@ -94,7 +94,7 @@ const SPLIT: SplitCommand = {
   ],
 };
 
-test('lesson 1: every kind of entry moves the applied position, and is answered', () => {
+test('lesson 1: every kind of entry advances the applied position and has a result', () => {
   const rig = new ApplierRig();
   rig.apply(
     { kind: 'empty', data: new Uint8Array() },
@@ -114,7 +114,7 @@ test('lesson 1: every kind of entry moves the applied position, and is answered'
   assert.ok(rig.has(sessionKey(1, clientId(1))));
 });
 
-test('lesson 7: the core hears of every change of members, also of nonsense', () => {
+test('lesson 7: Raft is notified of every configuration change, even an invalid one', () => {
   const rig = new ApplierRig();
   const { epoch } = WHOLE_SHARD;
   rig.apply({ kind: 'conf', data: Uint8Array.of(1, 2, 3) });
@@ -132,7 +132,7 @@ test('lesson 7: the core hears of every change of members, also of nonsense', ()
   assert.equal(rig.meta(1).meta.epoch.confVersion, 2);
 });
 
-test('lesson 8: a split writes the whole first state of each new shard in its own turn', () => {
+test('lesson 8: a split writes the complete initial state of each new shard in the same turn', () => {
   const rig = new ApplierRig();
   rig.apply(put('a', 1), put('z', 2), command(SPLIT), put('z', 3, 1), put('z', 4, 3));
   assert.deepEqual(rig.answers, ['written', 'written', 'split-done', 'epoch-not-match', 'written']);
@@ -167,7 +167,7 @@ test('lesson 8: a split writes the whole first state of each new shard in its ow
   );
 });
 
-test('lesson 8: a split keeps the vote that the new replica gave before', () => {
+test('lesson 8: a split keeps the vote that the new replica has already cast', () => {
   const rig = new ApplierRig();
   putHardState(rig.batch, 100, { term: 9, vote: 102, commit: 0 });
   putHardState(rig.batch, 200, { term: 3, vote: 202, commit: 0 });
@@ -178,7 +178,7 @@ test('lesson 8: a split keeps the vote that the new replica gave before', () => 
   assert.deepEqual(hard(200), { term: 5, vote: 0, commit: 5 }, 'a vote of an older term is void');
 });
 
-test('lesson 8: a new replica that was removed before the split came here is not made', () => {
+test('lesson 8: a split does not create a replica that was already removed from this store', () => {
   const rig = new ApplierRig();
   const meta = { ...WHOLE_SHARD, id: 100, end: utf8('g') };
   putMeta(rig.batch, { state: 'tombstone', meta, replicaId: 108, minReplicaId: 109 });
@@ -197,7 +197,7 @@ test('lesson 8: a new replica that was removed before the split came here is not
   assert.equal(rig.meta(1).meta.epoch.generation, 3);
 });
 
-test('a split that does not fit changes nothing, and later entries go on', () => {
+test('an invalid split changes nothing, and later entries are still applied', () => {
   const rig = new ApplierRig();
   rig.apply(command({ ...SPLIT, epoch: { generation: 1, confVersion: 2 } }), put('a', 1));
   assert.deepEqual(rig.answers, ['epoch-not-match', 'written']);
@@ -206,7 +206,7 @@ test('a split that does not fit changes nothing, and later entries go on', () =>
   assert.equal(rig.has(metaKey(100)), false);
 });
 
-test('lesson 7: nothing is applied behind the removal of this very replica', () => {
+test('lesson 7: a replica applies nothing after its own removal', () => {
   const rig = new ApplierRig();
   const { epoch } = WHOLE_SHARD;
   const remove = encodeConfChange({ type: 'remove', epoch, replicaId: 10 });
@@ -221,7 +221,7 @@ test('lesson 7: nothing is applied behind the removal of this very replica', () 
   );
 });
 
-test('the removal of another replica is a change like any other', () => {
+test('the removal of another replica is applied like any other change', () => {
   const rig = new ApplierRig({ replicaId: 11 });
   const { epoch } = WHOLE_SHARD;
   const remove = encodeConfChange({ type: 'remove', epoch, replicaId: 10 });

@@ -21,7 +21,7 @@ function after(change: ConfChange, meta = WHOLE_SHARD): ShardMeta | undefined {
   return result.type === 'changed' ? result.meta : undefined;
 }
 
-test('decodeConfChange() gives back every change that was encoded', () => {
+test('decodeConfChange() round-trips every change', () => {
   const changes: ConfChange[] = [
     { type: 'add-learner', epoch: EPOCH, replicaId: 20, storeId: 4 },
     { type: 'promote', epoch: { generation: 0, confVersion: 2 ** 50 }, replicaId: 12 },
@@ -32,7 +32,7 @@ test('decodeConfChange() gives back every change that was encoded', () => {
   }
 });
 
-test('decodeConfChange() answers garbage with DecodeError and nothing else', () => {
+test('decodeConfChange() throws only DecodeError on random bytes', () => {
   const good = encodeConfChange({ type: 'add-learner', epoch: EPOCH, replicaId: 20, storeId: 4 });
   const head = fc.constantFrom([], [1], [1, 0], [1, 1], [1, 2], [1, 3], [2, 0]);
   fc.assert(
@@ -53,7 +53,7 @@ test('decodeConfChange() answers garbage with DecodeError and nothing else', () 
   assert.throws(() => decodeConfChange(Uint8Array.of(...good, 0)), DecodeError);
 });
 
-test('a learner comes, becomes a voter and goes, one version at a time', () => {
+test('adding, promoting and removing a learner each increment confVersion', () => {
   const added = after({ type: 'add-learner', epoch: EPOCH, replicaId: 20, storeId: 4 });
   assert.ok(added);
   assert.deepEqual(confStateOf(added.replicas), { voters: [10, 11], learners: [12, 20] });
@@ -70,7 +70,7 @@ test('a learner comes, becomes a voter and goes, one version at a time', () => {
   assert.deepEqual(removed?.epoch, { generation: 1, confVersion: 4 });
 });
 
-test('lesson 7: a change that does not fit the members is refused', () => {
+test('lesson 7: a change that is invalid for the current members is rejected', () => {
   const refused: ConfChange[] = [
     { type: 'add-learner', epoch: { ...EPOCH, confVersion: 0 }, replicaId: 20, storeId: 4 },
     { type: 'add-learner', epoch: { ...EPOCH, confVersion: 2 }, replicaId: 20, storeId: 4 },
@@ -86,7 +86,7 @@ test('lesson 7: a change that does not fit the members is refused', () => {
   assert.ok(after({ type: 'remove', epoch: generation, replicaId: 12 }));
 });
 
-test('lesson 7: the last voter is never removed, a learner beside it is', () => {
+test('lesson 7: the last voter cannot be removed, but a learner of its group can', () => {
   const meta = { ...WHOLE_SHARD, replicas: WHOLE_SHARD.replicas.slice(1) };
   assert.equal(after({ type: 'remove', epoch: EPOCH, replicaId: 11 }, meta), undefined);
   const left = after({ type: 'remove', epoch: EPOCH, replicaId: 12 }, meta);
@@ -115,14 +115,14 @@ const remove = (replicaId: number, epoch = BEFORE): ConfChange => ({
 });
 const REMOVAL = entry(22, remove(11));
 
-test('the next change in the log of the last voter is the one that its list of members tells of', () => {
+test('committedRemoval() finds the pending entry that leaves this replica as the only voter', () => {
   const stale = entry(21, remove(11, { generation: 3, confVersion: 7 }));
   const unapplied = [entry(20), stale, REMOVAL, entry(23)];
   const own = { meta: shard([10, 11]), replicaId: 10, unapplied };
   assert.equal(committedRemoval(shard([10], NEXT), own), 22);
 });
 
-test('a list of members proves no other entry', () => {
+test('committedRemoval() finds nothing unless the member list proves that the entry committed', () => {
   const two = { meta: shard([10, 11]), replicaId: 10 };
   const cases: [string, ShardMeta, Parameters<typeof committedRemoval>[1]][] = [
     ['not there', shard([10], NEXT), { ...two, unapplied: [entry(20)] }],

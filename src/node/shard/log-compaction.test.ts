@@ -71,23 +71,23 @@ function pointOf(one: Situation, input: Partial<CompactionInput> = {}): number |
   return compactionPoint(statusOf(one), { ...inputOf(one), ...input });
 }
 
-test('a long log is cut to half of its window', () => {
+test('a long log is truncated to half of its window', () => {
   assert.equal(pointOf({ truncated: 0, last: 101 }), 51);
   assert.equal(pointOf({ truncated: 1000, last: 1200 }), 1150);
 });
 
-test('a log of large entries is cut by its bytes', () => {
+test('a log of large entries is truncated by size', () => {
   // Entries of 1000 bytes: ten of them fill the window.
   assert.equal(pointOf({ truncated: 0, last: 20, bytes: 20_000 }), 15);
   assert.equal(pointOf({ truncated: 0, last: 2, bytes: 2_000_000 }), 2, 'larger than the window');
 });
 
-test('an empty log and one within half of its window are left alone', () => {
+test('an empty log and one within half of its window are not truncated', () => {
   assert.equal(pointOf({ truncated: 7, last: 7, bytes: 0 }), undefined);
   assert.equal(pointOf({ truncated: 60, last: 101 }), undefined);
 });
 
-test('what a live follower still needs is kept, what a silent one needs is not', () => {
+test('entries are kept for an active follower, but not for an unreachable one', () => {
   const matches = [{ match: 101 }, { match: 20 }];
   assert.equal(pointOf({ truncated: 0, last: 101, matches }), 20);
   const silent = [{ match: 101 }, { match: 20, isRecentlyActive: false }];
@@ -97,12 +97,12 @@ test('what a live follower still needs is kept, what a silent one needs is not',
   assert.equal(pointOf({ truncated: 20, last: 121, matches: [{ match: 20 }] }), undefined);
 });
 
-test('lesson 20: the log stays behind a snapshot that is on its way', () => {
+test('lesson 20: the log is not truncated past the index of an in-flight snapshot', () => {
   assert.equal(pointOf({ truncated: 0, last: 101 }, { held: [30, 40] }), 30);
   assert.equal(pointOf({ truncated: 30, last: 131 }, { held: [30] }), undefined);
 });
 
-test('beyond four windows nobody is waited for', () => {
+test('the log keeps at most four windows for a lagging follower or a snapshot', () => {
   assert.equal(pointOf({ truncated: 0, last: 400, matches: [{ match: 0 }] }), undefined);
   assert.equal(pointOf({ truncated: 0, last: 450, matches: [{ match: 0 }] }), 50);
   assert.equal(pointOf({ truncated: 0, last: 450 }, { held: [0] }), 50);
@@ -113,7 +113,7 @@ test('one turn removes a bounded number of entries', () => {
   assert.equal(pointOf({ truncated: 5, last: 500 }, { limits }), 15);
 });
 
-test('where memory is short a log is cut to a smaller window at once, behind live snapshots', () => {
+test('under memory pressure a log is truncated to a smaller window, but not past a snapshot', () => {
   const shorter = (one: Situation, held: readonly number[] = []): number | undefined => {
     const limits = { ...LIMITS, cutEntriesMax: 1 };
     return shorterPoint(statusOf(one), { ...inputOf(one), held, limits, windowBytes: 20 });
@@ -128,7 +128,7 @@ test('where memory is short a log is cut to a smaller window at once, behind liv
   assert.equal(shorter({ ...large, matches: [{ match: 97 }] }), 97, 'the last few are waited for');
 });
 
-test('a log is spare when nobody lacks an entry, whether they are there or not', () => {
+test('isFullyReplicated() requires every follower, active or not, to have all entries', () => {
   const isSpare = (...matches: number[]): boolean =>
     isFullyReplicated(
       statusOf({
@@ -142,7 +142,7 @@ test('a log is spare when nobody lacks an entry, whether they are there or not',
   assert.equal(isFullyReplicated({ ...statusOf({ truncated: 0, last: 9 }), applied: 8 }), false);
 });
 
-test('compactionPoint() never goes above what is applied, nor below what is cut', () => {
+test('compactionPoint() stays between the truncated index and the applied index', () => {
   fc.assert(
     fc.property(
       fc.nat(1000),

@@ -76,7 +76,7 @@ class LogRig {
   }
 }
 
-test('a shard without records starts from nothing', async () => {
+test('a shard without records starts with an empty log', async () => {
   assert.deepEqual(await readLog(new MemoryEngine(), SHARD), {
     hardState: { term: 0, vote: 0, commit: 0 },
     applied: { term: 0, index: 0 },
@@ -85,7 +85,7 @@ test('a shard without records starts from nothing', async () => {
   });
 });
 
-test('readLog() gives back entries of every kind, and none of another shard', async () => {
+test('readLog() returns entries of every kind, and none of another shard', async () => {
   const rig = new LogRig();
   const entries = [
     entryOf(1, 1, '', 'empty'),
@@ -116,7 +116,7 @@ test('readLog() reads a log of several pages', async () => {
   assert.equal(entries.at(-1)?.index, 2505);
 });
 
-test('a shorter rewritten suffix leaves no old tail (Raft 5.3)', async () => {
+test('overwriting a suffix with a shorter one leaves no stale entries (Raft 5.3)', async () => {
   const rig = new LogRig();
   await rig.put(entriesOf(1, 1, 9));
   await rig.put(entriesOf(2, 4, 5), 9);
@@ -138,7 +138,7 @@ test('deleteEntries() removes both ends of its range', async () => {
   assert.deepEqual(await rig.indexes(), [1, 5, 6]);
 });
 
-test('a gap in the log is refused, at its start and inside', async () => {
+test('a gap at the start or in the middle of the log is rejected', async () => {
   for (const index of [1, 3]) {
     const rig = new LogRig();
     await rig.put(entriesOf(1, 1, 5));
@@ -148,7 +148,7 @@ test('a gap in the log is refused, at its start and inside', async () => {
   }
 });
 
-test('a lost tail is refused when it was committed, accepted when it was not', async () => {
+test('a lost tail is rejected if it was committed, and accepted otherwise', async () => {
   const rig = new LogRig();
   await rig.put(entriesOf(1, 1, 5));
   await rig.state({ commit: 4 });
@@ -158,7 +158,7 @@ test('a lost tail is refused when it was committed, accepted when it was not', a
   assert.match(await rig.refusal(), /Commit index 4/);
 });
 
-test('lesson 23: a flipped byte in an entry or in a state record is refused', async () => {
+test('lesson 23: a flipped byte in an entry or in a state record is rejected', async () => {
   for (const key of [logKey(SHARD, 2), hardStateKey(SHARD), applyStateKey(SHARD)]) {
     const rig = new LogRig();
     await rig.put(entriesOf(1, 1, 3));
@@ -168,7 +168,7 @@ test('lesson 23: a flipped byte in an entry or in a state record is refused', as
   }
 });
 
-test('lesson 1: marks that contradict each other are refused', async () => {
+test('lesson 1: inconsistent terms and commit, applied or truncated indexes are rejected', async () => {
   const cases = [
     { state: { commit: 3, applied: 6 }, reason: /Commit index 6/ },
     { state: { commit: 6 }, reason: /Commit index 6/ },
@@ -184,14 +184,14 @@ test('lesson 1: marks that contradict each other are refused', async () => {
   }
 });
 
-test('what is applied is committed, though the commit index on disk is older', async () => {
+test('the commit index is raised to the applied index if the stored one is lower', async () => {
   const rig = new LogRig();
   await rig.put(entriesOf(1, 1, 5));
   await rig.state({ commit: 3, applied: 4 });
   assert.equal((await readLog(rig.engine, SHARD)).hardState.commit, 4);
 });
 
-test('a log whose every entry was cut away stands at its last one', async () => {
+test('a fully truncated log keeps the term and index of its last entry', async () => {
   const rig = new LogRig();
   await rig.state({ commit: 8, applied: 8, truncated: 8 });
   const log = await readLog(rig.engine, SHARD);
@@ -199,7 +199,7 @@ test('a log whose every entry was cut away stands at its last one', async () => 
   assert.deepEqual(log.entries, []);
 });
 
-test('an entry of an unknown kind is refused', async () => {
+test('an entry of an unknown kind is rejected', async () => {
   const rig = new LogRig();
   await rig.put([{ term: 1, index: 1, kind: 'normal', data: EMPTY }]);
   const { checksummedRecord } = await import('../storage/checksum.ts');

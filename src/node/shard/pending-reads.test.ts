@@ -18,7 +18,7 @@ class Heard {
   }
 }
 
-test('readers go when their round is confirmed and its index applied', () => {
+test('reads are served once their round is confirmed and its index is applied', () => {
   const heard = new Heard();
   const reads = new PendingReads();
   reads.add(heard.waiter('a'));
@@ -43,7 +43,7 @@ test('readers go when their round is confirmed and its index applied', () => {
   assert.equal(reads.size, 0);
 });
 
-test('who reads the disk waits for it, and nobody else does', () => {
+test('only reads that use the storage engine wait for the flush', () => {
   const heard = new Heard();
   const reads = new PendingReads();
   reads.add({ ...heard.waiter('pages'), wantsEngine: true });
@@ -56,7 +56,7 @@ test('who reads the disk waits for it, and nobody else does', () => {
   assert.deepEqual(heard.said, ['record: go', 'pages: go']);
 });
 
-test('two rounds may share a number', () => {
+test('two rounds may share a sequence number', () => {
   const heard = new Heard();
   const reads = new PendingReads();
   reads.add(heard.waiter('a'));
@@ -68,7 +68,7 @@ test('two rounds may share a number', () => {
   assert.deepEqual(heard.said, ['a: go', 'b: go']);
 });
 
-test('all readers are turned away together, asked or on their way, once', () => {
+test('abandon() rejects both queued and in-flight reads, exactly once', () => {
   const heard = new Heard();
   const reads = new PendingReads();
   reads.add(heard.waiter('a'));
@@ -83,7 +83,7 @@ test('all readers are turned away together, asked or on their way, once', () => 
   assert.equal(reads.size, 0);
 });
 
-test('readers expire at their own deadlines, the others of their round go on', () => {
+test('a read expires at its own deadline without affecting the others in its round', () => {
   const heard = new Heard();
   const reads = new PendingReads();
   reads.add(heard.waiter('a', 10));

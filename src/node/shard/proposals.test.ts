@@ -46,7 +46,7 @@ class Rig {
   }
 }
 
-test('a writer gets the answer of its own entry, once', () => {
+test('a write receives the result of its own entry, exactly once', () => {
   const rig = new Rig();
   const { proposals } = rig;
   rig.write({ term: 2, index: 5 }, [rig.waiter('a')]);
@@ -60,7 +60,7 @@ test('a writer gets the answer of its own entry, once', () => {
   assert.equal(proposals.size, 0);
 });
 
-test('writers of one entry get their own answers, and leave at their own deadlines', () => {
+test('writes that share an entry have their own results and deadlines', () => {
   const rig = new Rig();
   const { proposals } = rig;
   const writers = [rig.waiter('a'), rig.waiter('b', 10)];
@@ -73,7 +73,7 @@ test('writers of one entry get their own answers, and leave at their own deadlin
   assert.equal(proposals.size, 0);
 });
 
-test('lesson 4: a writer whose place another term took was not applied', () => {
+test('lesson 4: a write is not applied if an entry of another term commits at its index', () => {
   const rig = new Rig();
   const { proposals } = rig;
   rig.write({ term: 2, index: 5 }, [rig.waiter('a')]);
@@ -81,7 +81,7 @@ test('lesson 4: a writer whose place another term took was not applied', () => {
   assert.deepEqual(rig.said, ['a: NOT_LEADER not-applied']);
 });
 
-test('lesson 4: a writer whose place is only proposed anew does not know its fate', () => {
+test('lesson 4: a write has an unknown outcome if another entry is only proposed at its index', () => {
   const rig = new Rig();
   const { proposals } = rig;
   rig.write({ term: 2, index: 5 }, [rig.waiter('a')]);
@@ -92,7 +92,7 @@ test('lesson 4: a writer whose place is only proposed anew does not know its fat
   assert.deepEqual(rig.said.slice(1), ['b: done']);
 });
 
-test('lesson 4: writers do not know their fate when leadership is lost', () => {
+test('lesson 4: pending writes have an unknown outcome when leadership is lost', () => {
   const rig = new Rig();
   const { proposals } = rig;
   let told: MatrixError | undefined;
@@ -109,7 +109,7 @@ test('lesson 4: writers do not know their fate when leadership is lost', () => {
   assert.equal(told?.retry, 'elsewhere');
 });
 
-test('writers expire at their own deadlines', () => {
+test('writes expire at their own deadlines', () => {
   const rig = new Rig();
   const { proposals } = rig;
   rig.write({ term: 2, index: 5 }, [rig.waiter('a', 10)]);

@@ -24,7 +24,7 @@ function isOnDisk(rig: ReplicaRig, key: string): boolean {
   return rig.engine.get(dataKey(utf8(key))) !== undefined;
 }
 
-test('a lone replica leads, applies a write and answers it', async () => {
+test('a single replica becomes leader, applies a write and acknowledges it', async () => {
   const rig = await ReplicaRig.open(LONE_SHARD);
   await rig.lead();
   assert.equal(rig.replica.hasAppliedOwnTerm, true);
@@ -37,7 +37,7 @@ test('a lone replica leads, applies a write and answers it', async () => {
   assert.ok(isOnDisk(rig, 'a'));
 });
 
-test('lesson 1: a turn that is lost loses data, applied index and session together', async () => {
+test('lesson 1: a lost turn loses data, applied index and session together', async () => {
   const rig = await ReplicaRig.open(LONE_SHARD);
   await rig.lead();
   rig.propose(put('a'));
@@ -64,7 +64,7 @@ test('lesson 1: a turn that is lost loses data, applied index and session togeth
   assert.equal(machine.counters.lastVersion, 2);
 });
 
-test('lesson 1: entries that change nothing move the applied index too', async () => {
+test('lesson 1: entries that change nothing also advance the applied index', async () => {
   const rig = await ReplicaRig.open(LONE_SHARD);
   assert.deepEqual(rig.applyState().applied, { term: 5, index: 5 });
   await rig.lead();
@@ -83,7 +83,7 @@ test('lesson 1: entries that change nothing move the applied index too', async (
   assert.equal(rig.replica.flushed.index, 9);
 });
 
-test('no answer that an entry is stored leaves before the disk has it', async () => {
+test('an append is not acknowledged before the entry is on disk', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   const vote = { type: 'vote', from: 11, to: 10, term: 9, isTransfer: true } as const;
   rig.replica.receive({ ...vote, last: { term: 8, index: 8 } });
@@ -95,7 +95,7 @@ test('no answer that an entry is stored leaves before the disk has it', async ()
   assert.equal(rig.replica.status().vote, 11);
 });
 
-test('a reader waits until what was committed before is applied and on disk', async () => {
+test('a read waits until all previously committed entries are applied and on disk', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   await rig.lead();
   rig.propose(put('a'));
@@ -129,7 +129,7 @@ test('a reader waits until what was committed before is applied and on disk', as
   assert.ok(isOnDisk(rig, 'b'));
 });
 
-test('lesson 2: a new leader serves no read before something of its term is committed', async () => {
+test('lesson 2: a new leader serves no read until an entry of its term is committed', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   rig.replica.campaign();
   await rig.settle();
@@ -148,7 +148,7 @@ test('lesson 2: a new leader serves no read before something of its term is comm
   assert.equal(wordOf(told), 'answered');
 });
 
-test('a reader waits for its index also when it is applied in slices', async () => {
+test('a read waits for its index even if entries are applied over several turns', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD, { applyBytesMax: 1 });
   await rig.lead();
   for (const key of ['a', 'b', 'c']) {
@@ -171,7 +171,7 @@ test('a reader waits for its index also when it is applied in slices', async () 
   assert.equal(wordOf(told), 'answered');
 });
 
-test('a reader who waits for a new leader to get ready is turned away when it is deposed', async () => {
+test('a read that waits for a new leader to become ready is rejected if the leader steps down', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   rig.replica.campaign();
   await rig.settle();
@@ -184,7 +184,7 @@ test('a reader who waits for a new leader to get ready is turned away when it is
   assert.equal(wordOf(told), 'NOT_LEADER not-applied');
 });
 
-test('lesson 4: a deposed leader does not know the fate of its writes, and turns readers away', async () => {
+test('lesson 4: a deposed leader reports an unknown outcome for its writes, and rejects its reads', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   await rig.lead();
   const write = rig.propose(put('a'));
@@ -212,7 +212,7 @@ test('a leader that steps down without a successor tells the store to end its jo
   assert.deepEqual(rig.effects, [{ type: 'changed', shardId: TRIO_SHARD.id }]);
 });
 
-test('lesson 18: writes beyond the limit are refused, those within it are answered', async () => {
+test('lesson 18: writes beyond the limit are rejected, and those within it complete', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD, { proposalsMax: 3 });
   await rig.lead();
   const first = [rig.propose(put('a')), rig.propose(put('b'))];
@@ -233,7 +233,7 @@ test('lesson 18: writes beyond the limit are refused, those within it are answer
   assert.equal(wordOf(next), 'answered');
 });
 
-test('lesson 18: reads beyond the limit are refused', async () => {
+test('lesson 18: reads beyond the limit are rejected', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD, { readsMax: 2 });
   await rig.lead();
   const first = rig.read();
@@ -266,7 +266,7 @@ test('lesson 18: the bytes of waiting writes are bounded while the disk is busy'
   assert.deepEqual(small.map(wordOf), ['answered', 'answered'], 'what was taken counts no more');
 });
 
-test('lesson 9: a learner that hears nothing any more counts the time without a leader', async () => {
+test('lesson 9: a learner that receives no messages tracks how long it has had no leader', async () => {
   const rig = await ReplicaRig.open({
     ...TRIO_SHARD,
     replicas: TRIO_SHARD.replicas.map((replica) =>
@@ -285,7 +285,7 @@ test('lesson 9: a learner that hears nothing any more counts the time without a 
   assert.ok(rig.replica.leaderlessMs > 500, `${rig.replica.leaderlessMs} ms`);
 });
 
-test('waiters hear of their deadline once and of nothing after it', async () => {
+test('a waiting request times out once, and receives no result afterwards', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   await rig.lead();
   const write = rig.propose(put('a'), 100);
@@ -302,7 +302,7 @@ test('waiters hear of their deadline once and of nothing after it', async () => 
   assert.equal(wordOf(read), 'TIMEOUT not-applied');
 });
 
-test('a write that no turn has taken before its deadline was not begun', async () => {
+test('a write that times out before it is proposed is reported as not applied', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   await rig.lead();
   const [late, patient] = [rig.propose(put('a'), 100), rig.propose(put('b'), 200)];
@@ -314,7 +314,7 @@ test('a write that no turn has taken before its deadline was not begun', async (
   assert.deepEqual([late, patient].map(wordOf), ['TIMEOUT not-applied', 'answered']);
 });
 
-test('close() turns everybody away and takes nothing more', async () => {
+test('close() rejects all pending requests and accepts no new ones', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   await rig.lead();
   const proposed = rig.propose(put('a'));
@@ -330,7 +330,7 @@ test('close() turns everybody away and takes nothing more', async () => {
   assert.equal(rig.replica.hasWork(), false);
 });
 
-test('writes of one turn share an entry, and each has its own answer', async () => {
+test('writes of one turn share an entry, and each has its own result', async () => {
   const rig = await ReplicaRig.open(LONE_SHARD);
   await rig.lead();
   const before = rig.replica.status().lastIndex;
@@ -349,7 +349,7 @@ test('writes of one turn share an entry, and each has its own answer', async () 
   assert.deepEqual(answers, [written(false, 1), written(false, 2), written(true, 3)]);
 });
 
-test('the log is cut when it is long, and what is left is a whole log', async () => {
+test('a long log is truncated, and the remaining log is intact', async () => {
   const rig = await ReplicaRig.open(LONE_SHARD, { logEntriesMax: 20, cutEntriesMax: 7 });
   await rig.lead();
   for (let n = 0; n < 60; n += 1) {
@@ -367,7 +367,7 @@ test('the log is cut when it is long, and what is left is a whole log', async ()
   assert.equal(rig.replica.hasAppliedOwnTerm, true);
 });
 
-test('lesson 1: the log is not cut above what is applied on disk', async () => {
+test('lesson 1: the log is not truncated past the applied index on disk', async () => {
   const rig = await ReplicaRig.open(LONE_SHARD, { logEntriesMax: 1 });
   await rig.lead();
   for (let n = 0; n < 20; n += 1) {
@@ -382,7 +382,7 @@ test('lesson 1: the log is not cut above what is applied on disk', async () => {
   assert.equal(rig.applyState().applied.index, 26);
 });
 
-test('a follower whose tail was rewritten shorter has no old tail on disk', async () => {
+test('a follower whose tail is overwritten by a shorter one keeps no stale entries on disk', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   const entry = (term: number, index: number): object => ({
     term,
@@ -411,7 +411,7 @@ test('a follower whose tail was rewritten shorter has no old tail on disk', asyn
   assert.equal(rig.replica.status().lastIndex, 6);
 });
 
-test('lesson 7: a replica that applies its own removal leaves a tombstone and does nothing more', async () => {
+test('lesson 7: a replica that applies its own removal writes a tombstone and stops', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   const { encodeConfChange } = await import('./conf-change.ts');
   const { epoch } = rig.replica.meta;
@@ -441,7 +441,7 @@ test('lesson 7: a replica that applies its own removal leaves a tombstone and do
   assert.equal(rig.replica.hasWork(), false);
 });
 
-test('lesson 1: a replica without members gives no vote that a newer term keeps from the disk', async () => {
+test('lesson 1: an uninitialized replica grants no vote that a newer term keeps it from persisting', async () => {
   const rig = await ReplicaRig.uninitialised();
   const envelope = { to: 10, last: { term: 5, index: 9 }, isTransfer: false } as const;
   rig.replica.receive({ type: 'vote', from: 11, term: 6, ...envelope });
@@ -453,7 +453,7 @@ test('lesson 1: a replica without members gives no vote that a newer term keeps 
   assert.ok(!rig.sent.some((message) => message.type === 'vote-response' && message.granted));
 });
 
-test('what a snapshot says is committed becomes durable with the snapshot, not before', async () => {
+test('the commit index of a snapshot becomes durable with the snapshot, not before', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD);
   const snapshot = { last: { term: 7, index: 90 }, conf: confStateOf(TRIO_SHARD.replicas) };
   const message = { type: 'snapshot', from: 11, to: 10, term: 7, snapshot } as const;
@@ -464,7 +464,7 @@ test('what a snapshot says is committed becomes durable with the snapshot, not b
   assert.equal(hardState?.inLog, false);
 });
 
-test('what is applied stays in memory for a second, and the entries that lead there in the log', async () => {
+test('applied writes are flushed after a second, and are replayed from the log after a crash', async () => {
   const rig = await ReplicaRig.open(LONE_SHARD);
   await rig.lead();
   rig.isWatched = false;
@@ -486,7 +486,7 @@ test('what is applied stays in memory for a second, and the entries that lead th
   assert.equal(rig.applyState().applied.index, rig.replica.status().lastIndex);
 });
 
-test('a change of members lies on disk with the commit index of the one before', async () => {
+test('a configuration change is persisted with the commit index of the previous one', async () => {
   const rig = await ReplicaRig.open(TRIO_SHARD, { applyBytesMax: 1 });
   rig.isWatched = false;
   const { lastIndex } = rig.replica.status();

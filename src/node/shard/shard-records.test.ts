@@ -43,7 +43,7 @@ function plain(value: unknown): string {
   ).replaceAll(/\{"type":"Buffer","data":(\[[\d,]*\])\}/g, '$1');
 }
 
-test('the record of a replica comes back as it was written, in each of its states', () => {
+test('a replica record round-trips in each of its states', () => {
   const records: MetaRecord[] = [
     { state: 'normal', meta: META, replicaId: 10, minReplicaId: 10 },
     { state: 'tombstone', meta: META, replicaId: 10, minReplicaId: 11 },
@@ -56,13 +56,13 @@ test('the record of a replica comes back as it was written, in each of its state
   }
 });
 
-test('a state that this program does not know is no tombstone', () => {
+test('an unknown replica state is not treated as a tombstone', () => {
   const key = metaKey(META.id);
   const payload = encodeShardMeta(new ByteWriter().u8(3).u64(1).u64(1), META).bool(false).finish();
   assert.throws(() => decodeMeta(key, checksummedRecord(1, key, payload)), CorruptRecordError);
 });
 
-test('hard state and apply state come back as they were written', () => {
+test('hard state and apply state round-trip', () => {
   const hardKey = hardStateKey(9);
   const hard = { term: 2 ** 50, vote: 3, commit: 7 };
   assert.deepEqual(
@@ -83,7 +83,7 @@ test('hard state and apply state come back as they were written', () => {
   );
 });
 
-test('lesson 23: each flipped byte of a record is noticed, and a record of another shard', () => {
+test('lesson 23: every flipped byte of a record is detected, and so is a record of another shard', () => {
   const cases: [Uint8Array, Uint8Array, (key: Uint8Array, bytes: Uint8Array) => unknown][] = [
     [
       metaKey(9),
@@ -120,7 +120,7 @@ test('lesson 23: each flipped byte of a record is noticed, and a record of anoth
   }
 });
 
-test('lesson 9: a removed replica leaves a tombstone above its id, and garbage', () => {
+test('lesson 9: a removed replica leaves a garbage record and a tombstone with minReplicaId above its id', () => {
   const target = batch();
   putTombstone(target, { meta: META, replicaId: 10 });
   const record = decodeMeta(metaKey(9), target.get(metaKey(9)) ?? new Uint8Array());
@@ -129,7 +129,7 @@ test('lesson 9: a removed replica leaves a tombstone above its id, and garbage',
   assert.equal(plain(garbage), plain(META));
 });
 
-test('lesson 9: the tombstone of an older replica does not let later ones come back', () => {
+test('lesson 9: the tombstone of an older replica does not lower minReplicaId', () => {
   const target = batch();
   putTombstone(target, { meta: META, replicaId: 20 });
   putTombstone(target, { meta: META, replicaId: 10 });
@@ -137,7 +137,7 @@ test('lesson 9: the tombstone of an older replica does not let later ones come b
   assert.equal(record.minReplicaId, 21);
 });
 
-test('a shard meta survives its encoding and does not hold on to the record', () => {
+test('shard metadata round-trips and does not retain the record buffer', () => {
   const number = fc.maxSafeNat();
   const replica = fc.record(
     {

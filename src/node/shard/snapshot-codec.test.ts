@@ -16,7 +16,7 @@ const PART = {
   ],
 } as const;
 
-test('header and parts come back as they were encoded, also empty values', () => {
+test('the header and parts round-trip, including empty values', () => {
   const header = decodeHeader(encodeHeader(HEADER));
   assert.deepEqual(
     { ...header, meta: { ...header.meta, start: EMPTY, end: EMPTY } },
@@ -40,7 +40,7 @@ test('header and parts come back as they were encoded, also empty values', () =>
   });
 });
 
-test('lesson 23: a flipped byte or a cut of a snapshot is noticed', () => {
+test('lesson 23: a flipped byte or a truncation in a snapshot is detected', () => {
   for (const [bytes, decode] of [
     [encodeHeader(HEADER), decodeHeader],
     [encodePart(PART), decodePart],
@@ -55,12 +55,12 @@ test('lesson 23: a flipped byte or a cut of a snapshot is noticed', () => {
   }
 });
 
-test('a header is no part and a part is no header', () => {
+test('a header does not decode as a part, nor a part as a header', () => {
   assert.throws(() => decodePart(encodeHeader(HEADER)), CorruptRecordError);
   assert.throws(() => decodeHeader(encodePart(PART)), CorruptRecordError);
 });
 
-test('a sealed header or part that says nonsense is refused', () => {
+test('a malformed header or part is rejected even if its checksum is valid', () => {
   const chunk = utf8('snapshot chunk');
   assert.throws(
     () => decodePart(checksummedRecord(1, chunk, Uint8Array.of(9, 0, 0, 0, 0))),
@@ -73,7 +73,7 @@ test('a sealed header or part that says nonsense is refused', () => {
   assert.throws(() => decodeHeader(checksummedRecord(1, header, EMPTY)), DecodeError);
 });
 
-test('a part of a version that this program does not know is refused', () => {
+test('a part with an unknown version is rejected', () => {
   const payload = Uint8Array.of(2, 0, 0, 0, 0, 0, 0, 0, 0);
   const chunk = utf8('snapshot chunk');
   assert.equal(decodePart(checksummedRecord(1, chunk, payload)).type, 'end');

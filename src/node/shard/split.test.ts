@@ -18,7 +18,7 @@ function commandOf(...parts: SplitPart[]): SplitCommand {
   return { type: 'split', epoch: META.epoch, parts };
 }
 
-test('splitShard() cuts the new shards off on the left and keeps the id on the right', () => {
+test('splitShard() creates the new shards on the left, and the rightmost part keeps the id', () => {
   const result = splitShard(META, commandOf(partOf('f', 100), partOf('m', 200)));
   assert.ok(result);
   const epoch = { generation: 3, confVersion: 1 };
@@ -38,7 +38,7 @@ test('splitShard() cuts the new shards off on the left and keeps the id on the r
   ]);
 });
 
-test('splitShard() refuses what does not fit the shard any more', () => {
+test('splitShard() rejects a split that no longer matches the shard', () => {
   const part = partOf('f', 100);
   const fits = (command: SplitCommand, meta = META): boolean =>
     splitShard(meta, command) !== undefined;
@@ -100,7 +100,7 @@ function checkParts(
   }
 }
 
-test('SplitPlanner measures ascending parts inside the shard, each of even weight', () => {
+test('SplitPlanner plans ascending parts of similar size inside the shard', () => {
   fc.assert(
     fc.property(keySizes, fc.integer({ min: 1, max: 3000 }), (entries, targetBytes) => {
       const sizeBytes = sumOf(entries);
@@ -122,14 +122,14 @@ test('SplitPlanner measures ascending parts inside the shard, each of even weigh
   );
 });
 
-test('SplitPlanner cuts a shard whose weight lies in its last key before that key', () => {
+test('SplitPlanner splits before the last key if that key holds most of the data', () => {
   const planner = new SplitPlanner({ start: EMPTY, sizeBytes: 1100, targetBytes: 1024 });
   planner.add({ key: utf8('a'), bytes: 10 });
   planner.add({ key: utf8('b'), bytes: 1090 });
   assert.deepEqual(planner.parts(), [{ end: utf8('b'), sizeBytes: 10, keys: 1 }]);
 });
 
-test('SplitPlanner cuts off a single key, but not at the very start of its shard', () => {
+test('SplitPlanner splits off a single key, but not at the start key of the shard', () => {
   const planner = (start: string): SplitPlanner => {
     const one = new SplitPlanner({ start: utf8(start), sizeBytes: 1100, targetBytes: 1024 });
     one.add({ key: utf8('k'), bytes: 1100 });
@@ -141,7 +141,7 @@ test('SplitPlanner cuts off a single key, but not at the very start of its shard
   assert.deepEqual(empty.parts(), []);
 });
 
-test('SplitPlanner does not cut what is smaller than its counters say', () => {
+test('SplitPlanner does not split a shard that is smaller than its counters report', () => {
   // After a split the counters are an estimate; a shard that is small must not be cut to pieces.
   const planner = new SplitPlanner({ start: EMPTY, sizeBytes: 5000, targetBytes: 1024 });
   planner.add({ key: utf8('a'), bytes: 100 });
@@ -149,13 +149,13 @@ test('SplitPlanner does not cut what is smaller than its counters say', () => {
   assert.deepEqual(planner.parts(), []);
 });
 
-test('SplitPlanner cuts off no more than a split may, however small its counters were', () => {
+test('SplitPlanner plans at most SPLIT_PARTS_MAX parts, even if the counters were too low', () => {
   const planner = new SplitPlanner({ start: EMPTY, sizeBytes: 100, targetBytes: 10 });
   for (let n = 100; n < 200; n += 1) planner.add({ key: utf8(`${n}`), bytes: 10 });
   assert.equal(planner.parts().length, SPLIT_PARTS_MAX);
 });
 
-test('KeyPlanner cuts at the given keys, also where no key lies between or behind them', () => {
+test('KeyPlanner splits at the given keys, even if that creates empty shards', () => {
   fc.assert(
     fc.property(keySizes, fc.uniqueArray(hexText(3)), (entries, texts) => {
       const cuts = texts.map(utf8).sort(compareBytes);

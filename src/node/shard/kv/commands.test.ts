@@ -63,7 +63,7 @@ const split: fc.Arbitrary<Command> = fc.record(
   plain,
 );
 
-test('decodeCommand() gives back every command that was encoded', () => {
+test('decodeCommand() round-trips every command', () => {
   fc.assert(
     fc.property(fc.oneof(put, remove, split, batch), (command) => {
       const decoded = decodeCommand(encodeCommand(command));
@@ -73,7 +73,7 @@ test('decodeCommand() gives back every command that was encoded', () => {
   );
 });
 
-test('decodeCommand() answers garbage with DecodeError and nothing else', () => {
+test('decodeCommand() throws only DecodeError on random bytes', () => {
   const start = fc.constantFrom([], [1], [1, 1], [1, 2], [1, 3], [1, 4], [2, 1], [0xff]);
   fc.assert(
     fc.property(start, fc.uint8Array({ maxLength: 120 }), (head, rest) => {
@@ -87,7 +87,7 @@ test('decodeCommand() answers garbage with DecodeError and nothing else', () => 
   );
 });
 
-test('decodeCommand() refuses a command that is cut short or goes on behind its end', () => {
+test('decodeCommand() rejects a truncated command and trailing bytes', () => {
   const whole = encodeCommand(putOf('key', 'value', { session: stampOf(1, 1) }));
   for (let length = 0; length < whole.length; length += 1) {
     assert.throws(() => decodeCommand(whole.subarray(0, length)), DecodeError);
@@ -95,7 +95,7 @@ test('decodeCommand() refuses a command that is cut short or goes on behind its 
   assert.throws(() => decodeCommand(Buffer.concat([whole, Buffer.alloc(1)])), DecodeError);
 });
 
-test('decodeCommand() refuses a version, a kind and a precondition that it does not know', () => {
+test('decodeCommand() rejects an unknown version, kind or precondition', () => {
   const bytesOf = (): Uint8Array =>
     Uint8Array.from(encodeCommand(deleteOf('key', { session: stampOf(1, 1) })));
   const changed = (at: number, value: number): Uint8Array => {
@@ -110,7 +110,7 @@ test('decodeCommand() refuses a version, a kind and a precondition that it does 
   assert.equal(decodeCommand(changed(preconditionAt, 2)).type, 'delete');
 });
 
-test('decodeCommand() refuses a batch that writes a key twice, or does to one what it does not know', () => {
+test('decodeCommand() rejects a batch with a duplicate key or an unknown operation', () => {
   const [session, key] = [stampOf(1, 1), utf8('key')];
   const batchOf = (...keys: readonly Uint8Array[]): Uint8Array => {
     const deletes = keys.map((one) => ({ type: 'delete', key: one }) as const);
@@ -124,7 +124,7 @@ test('decodeCommand() refuses a batch that writes a key twice, or does to one wh
   assert.throws(() => decodeCommand(bytes), /Unknown write kind 3 in a batch/);
 });
 
-test('isSplit() takes a split of an unknown version for no split', () => {
+test('isSplit() returns false for a split of an unknown version', () => {
   assert.equal(isSplit(Uint8Array.of(1, 3)), true);
   assert.equal(isSplit(Uint8Array.of(2, 3)), false);
   assert.equal(isSplit(Uint8Array.of()), false);
@@ -151,7 +151,7 @@ function plainPutIn(bytes: Uint8Array): Command | undefined {
   }
 }
 
-test('readFastPut() finds what decodeCommand() finds, in commands and in damaged ones', () => {
+test('readFastPut() agrees with decodeCommand() on valid and corrupt commands', () => {
   const change = fc.option(fc.tuple(fc.nat(), fc.nat(255)), { freq: 1 });
   const length = fc.option(fc.nat(), { freq: 1 });
   let found = 0;

@@ -19,7 +19,7 @@ const SPLIT = encodeCommand({
   parts: [],
 });
 
-test('commands come back in order, and one alone is no batch', () => {
+test('an entry batch round-trips in order, and a single command is not a batch', () => {
   const commands = ['one', '', 'three'].map(utf8);
   const data = encodeEntryBatch(commands);
   assert.ok(isEntryBatch(data));
@@ -33,13 +33,13 @@ test('commands come back in order, and one alone is no batch', () => {
   );
 });
 
-test('an entry that ends early is refused', () => {
+test('a truncated entry batch is rejected', () => {
   const data = encodeEntryBatch([utf8('one'), utf8('two')]);
   assert.throws(() => decodeEntryBatch(data.subarray(0, -1)), DecodeError);
   assert.throws(() => decodeEntryBatch(utf8('no')), DecodeError);
 });
 
-test('entries stay below their size, and what concerns the replica itself has one of its own', () => {
+test('splitIntoEntries() limits entry size, and gives split and hash commands their own entry', () => {
   const item = (bytes: number | Uint8Array): { bytes: Uint8Array } => ({
     bytes: typeof bytes === 'number' ? new Uint8Array(bytes) : bytes,
   });

@@ -23,7 +23,7 @@ const commands: fc.Arbitrary<HashCommand> = fc.oneof(
   }),
 );
 
-test('a hash command is read as it was written, and is told apart from all others', () => {
+test('a hash command round-trips, and is distinguished from all other commands', () => {
   fc.assert(
     fc.property(commands, (command) => {
       const bytes = encodeHashCommand(command);
@@ -38,7 +38,7 @@ test('a hash command is read as it was written, and is told apart from all other
   assert.ok(!isHashCommand(encodeCommand({ type: 'delete', generation: 1, session, key })));
 });
 
-test('bytes that are no hash command are refused with a DecodeError', () => {
+test('a malformed hash command is rejected with a DecodeError', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
@@ -50,7 +50,7 @@ test('bytes that are no hash command are refused with a DecodeError', () => {
   );
 });
 
-test('the result names the index of the entry', () => {
+test('the result of a hash command contains the index of its entry', () => {
   fc.assert(
     fc.property(indexes, (index) => {
       assert.equal(decodeHashResult(encodeHashResult(index)), index);

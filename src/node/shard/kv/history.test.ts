@@ -32,7 +32,7 @@ test('a strict read ends before a record that exceeds its size', async () => {
   assert.deepEqual([read(true).position, read(false).position], [1, 2]);
 });
 
-test('one large record pushes out as many small ones as the size limit needs', async () => {
+test('one large record evicts as many small ones as the size limit requires', async () => {
   const rig = await watched(400_000, [...Array(1500).fill('x'), 'x'.repeat(390_000)]);
   const { bytes, first, next, floor } = rig.machine.history.state;
   assert.ok(bytes <= 400_000 && floor > 1400 && !rig.machine.history.covers(floor - 1));

@@ -25,7 +25,7 @@ test('a key expires once a stamp is past its deadline, also after a restart', as
   assert.equal(rig.engine.get(timerKey(key)), undefined);
 });
 
-test('a plain put on the fast path removes the timer', async () => {
+test('a put without a TTL on the fast path removes the timer', async () => {
   const rig = new MachineRig();
   await rig.one(at(1000, put));
   await rig.one(putOf('k', 'kept', { session: stampOf(1, 2) }));
@@ -56,7 +56,7 @@ test('a locked key expires only after its transaction', async () => {
   assert.deepEqual(await rig.one(at(2001, expire)), expired(1));
 });
 
-test('a leader counts on from when it applied the last stamp, and ignores its own', () => {
+test('a leader advances the clock from when it applied the last stamp, and ignores its own', () => {
   let now = 500;
   const clock = new ShardClock({ now: () => now });
   clock.advance(9000);

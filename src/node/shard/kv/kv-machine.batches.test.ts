@@ -59,7 +59,7 @@ test('a batch writes all its keys as one version, and counts each', async () => 
   assert.deepEqual(rig.machine.counters, { lastVersion: 2, sizeBytes: 6, keys: 2 });
 });
 
-test('a batch of which one precondition fails writes nothing, and says what is there', async () => {
+test('a batch with one failed precondition writes nothing, and returns the state of its keys', async () => {
   const rig = new MachineRig();
   await rig.one(batchOf(stampOf(1, 1), put('a', '1'), put('b', '1')));
   const before = rig.machine.counters;
@@ -77,7 +77,7 @@ test('a batch of which one precondition fails writes nothing, and says what is t
   assert.deepEqual(rig.machine.counters, before);
 });
 
-test('lesson 4: a repeated batch gets its first answer, and is not applied twice', async () => {
+test('lesson 4: a retried batch returns its first result, and is not applied twice', async () => {
   const rig = new MachineRig();
   const batch = batchOf(stampOf(9, 1), put('a', '1', { type: 'absent' }), put('b', '1'));
   const refused = batchOf(stampOf(9, 2), put('a', '9'), put('c', '9', { type: 'present' }));
@@ -89,7 +89,7 @@ test('lesson 4: a repeated batch gets its first answer, and is not applied twice
   assert.deepEqual(stored(reopened, 'a', 'b', 'c'), ['a=2@2', 'c=2@2']);
 });
 
-test('a batch of which one key lies elsewhere is refused whole, and not remembered', async () => {
+test('a batch with one key outside the range is rejected entirely, and not recorded', async () => {
   const rig = new MachineRig({ meta: { ...WHOLE_SHARD, end: utf8('m') } });
   const batch = batchOf(stampOf(9, 1), put('a', '1'), put('m', '1'));
   assert.deepEqual(await rig.one(batch), { type: 'keys-apart' });
@@ -103,7 +103,7 @@ test('a batch of which one key lies elsewhere is refused whole, and not remember
   );
 });
 
-test('lesson 4: a split between the keys of a batch does not hide its answer', async () => {
+test('lesson 4: a retried batch returns its result after a split separated its keys', async () => {
   const rig = new MachineRig();
   const batch = batchOf(stampOf(9, 1), put('a', '1'), put('m', '1'));
   const first = await rig.one(batch);
@@ -114,14 +114,14 @@ test('lesson 4: a split between the keys of a batch does not hide its answer', a
   assert.deepEqual(await rig.one({ ...later, generation: 2 }), { type: 'keys-apart' });
 });
 
-test('a batch that writes a key twice is answered, and changes nothing', async () => {
+test('a batch that writes a key twice is rejected, and changes nothing', async () => {
   const rig = new MachineRig();
   const batch = batchOf(stampOf(1, 1), put('a', '1'), put('a', '2'));
   assert.deepEqual(await rig.one(batch), { type: 'bad-command' });
   assert.deepEqual(rig.machine.counters, { lastVersion: 0, sizeBytes: 0, keys: 0 });
 });
 
-test('a session takes no more answers than it has room for, until its client has some', async () => {
+test('a session at its byte limit rejects writes until its client acknowledges results', async () => {
   const rig = new MachineRig();
   const writes = Array.from({ length: BATCH_WRITES_MAX }, (_, n) =>
     put(`key ${n}`, '', { type: 'present' }),

@@ -79,7 +79,7 @@ async function applied(
   return { results, rig };
 }
 
-test('the same commands give the same answers and bytes, however turns and restarts fall', async () => {
+test('the same commands give the same results and bytes, regardless of turns and restarts', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(command, { maxLength: 60 }), boundaries, async (commands, turns) => {
       const whole = await applied(commands, [{ length: 1000, restart: false }]);
@@ -91,7 +91,7 @@ test('the same commands give the same answers and bytes, however turns and resta
   );
 });
 
-test('size and number of keys are exactly those of the data', async () => {
+test('the size and key counters match the data exactly', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(command, { maxLength: 60 }), boundaries, async (commands, turns) => {
       const { rig } = await applied(commands, turns);
@@ -112,7 +112,7 @@ test('size and number of keys are exactly those of the data', async () => {
   );
 });
 
-test('lesson 4: a list of calls that is sent a second time changes nothing', async () => {
+test('lesson 4: replaying a list of requests changes nothing', async () => {
   // Stamps repeat here: a batch that lies apart would find the answer of another call the second
   // time.
   const together = batch.filter(({ writes }) =>

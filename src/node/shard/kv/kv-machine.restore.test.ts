@@ -74,7 +74,7 @@ test('abort does not open a shard that holds a part of a backup', async () => {
   assert.deepEqual(rig.machine.phase, { phase: 'loading', backupId: 'b' });
 });
 
-test('a load is rejected as a whole if it is malformed, stale or outside the range', async () => {
+test('a load is rejected entirely if it is malformed, stale or outside the range', async () => {
   const rig = new MachineRig({ meta: { ...WHOLE_SHARD, start: utf8('b'), end: utf8('m') } });
   await rig.one(BEGIN);
   for (const keys of [[], ['a', 'c'], ['c', 'm'], ['c', 'z', 'd'], ['c', 'c']]) {

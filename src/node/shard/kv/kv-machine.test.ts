@@ -55,7 +55,7 @@ test('a put writes, a delete removes, and each takes the next version', async ()
   assert.deepEqual(await rig.one(put('a', '3')), written(true, false, 5));
 });
 
-test('commands of one turn see each other', async () => {
+test('a command sees the writes of earlier commands in the same turn', async () => {
   const rig = new MachineRig();
   const results = await rig.turn(
     put('a', '1'),
@@ -71,7 +71,7 @@ test('commands of one turn see each other', async () => {
   ]);
 });
 
-test('a precondition decides by what is there, and a refusal names the version', async () => {
+test('a precondition is checked against the current key, and a failure returns its version', async () => {
   const rig = new MachineRig();
   const absent = { precondition: { type: 'absent' } };
   const present = { precondition: { type: 'present' } };
@@ -94,7 +94,7 @@ test('a precondition decides by what is there, and a refusal names the version',
   assert.equal(rig.machine.counters.lastVersion, 5);
 });
 
-test('lesson 4: a repeated call gets its first answer, whatever happened since', async () => {
+test('lesson 4: a retried request returns its first result, regardless of later writes', async () => {
   const rig = new MachineRig();
   const session = stampOf(9, 1);
   const create = putOf('a', '1', { session, precondition: { type: 'absent' } });
@@ -107,7 +107,7 @@ test('lesson 4: a repeated call gets its first answer, whatever happened since',
   assert.equal(reopened.machine.counters.lastVersion, 2);
 });
 
-test('lesson 4: the answer of a failed precondition is remembered too', async () => {
+test('lesson 4: the result of a failed precondition is recorded too', async () => {
   const rig = new MachineRig();
   const session = stampOf(9, 1);
   const create = putOf('a', '1', { session, precondition: { type: 'present' } });
@@ -117,7 +117,7 @@ test('lesson 4: the answer of a failed precondition is remembered too', async ()
   assert.deepEqual(storedAt(rig, 'a'), { value: '2', version: 1 });
 });
 
-test('a wrong generation or a key outside of the range is refused and not remembered', async () => {
+test('a wrong generation or a key outside the range is rejected and not recorded', async () => {
   const meta = { ...WHOLE_SHARD, start: utf8('b'), end: utf8('d') };
   const rig = new MachineRig({ meta });
   const session = stampOf(9, 1);
@@ -133,7 +133,7 @@ test('a wrong generation or a key outside of the range is refused and not rememb
   assert.equal(rig.machine.counters.keys, 2);
 });
 
-test('the range is checked before the session: a call that moved away is not answered here', async () => {
+test('the range is checked before the session, so a retry for a moved key is rejected', async () => {
   const rig = new MachineRig();
   const command = putOf('a', '1', { session: stampOf(9, 1) });
   await rig.one(command);
@@ -141,7 +141,7 @@ test('the range is checked before the session: a call that moved away is not ans
   assert.deepEqual(await rig.one(command), { type: 'epoch-not-match' });
 });
 
-test('a bad command is answered, and changes nothing', async () => {
+test('a malformed command is rejected, and changes nothing', async () => {
   const rig = new MachineRig();
   await rig.one(put('a', '1'));
   const before = rig.machine.counters;
@@ -156,7 +156,7 @@ test('a bad command is answered, and changes nothing', async () => {
   assert.deepEqual(await rig.one(put('a', '2')), written(true, true, 2));
 });
 
-test('an empty value is a value, and an empty key is a key', async () => {
+test('empty values and empty keys are valid', async () => {
   const rig = new MachineRig();
   assert.deepEqual(await rig.one(put('', '')), written(true, false, 1));
   assert.deepEqual(storedAt(rig, ''), { value: '', version: 1 });
@@ -167,7 +167,7 @@ test('an empty value is a value, and an empty key is a key', async () => {
   );
 });
 
-test('a call of an acknowledged, of a full and of a forgotten session is told apart', async () => {
+test('a stale duplicate, a full session and an expired session have distinct results', async () => {
   const rig = new MachineRig();
   await rig.one(putOf('a', '', { session: stampOf(2, 5, 5) }));
   assert.deepEqual(await rig.one(putOf('a', '', { session: stampOf(2, 4) })), {
@@ -187,7 +187,7 @@ test('a call of an acknowledged, of a full and of a forgotten session is told ap
   });
 });
 
-test('the floor of forgotten sessions is still there after a restart', async () => {
+test('the session floor survives a restart', async () => {
   const rig = new MachineRig();
   const clients = Array.from({ length: SESSIONS_MAX + 1 }, (_, n) =>
     putOf('a', '', { session: stampOf(1 + n, 1) }),
@@ -222,7 +222,7 @@ test('splitOff() gives the new shard its counters and the sessions, and shrinkTo
   assert.deepEqual(await child.one(put('a', '5')), written(true, true, 4), 'versions go on');
 });
 
-test('lesson 4: a new shard forgets idle sessions of its parent before those it serves', async () => {
+test('lesson 4: a new shard evicts the idle sessions of its parent before its active ones', async () => {
   const parent = new MachineRig({ index: 1_000_000 });
   const idle = Array.from({ length: SESSIONS_MAX - 1 }, (_, n) =>
     putOf('a', '', { session: stampOf(1 + n, 1) }),
@@ -241,7 +241,7 @@ test('lesson 4: a new shard forgets idle sessions of its parent before those it 
   assert.equal(again.type, 'written', 'the session in use is not the one to forget');
 });
 
-test('load() forgets what was in memory, also when the disk holds nothing', async () => {
+test('load() discards the in-memory state, even if the disk is empty', async () => {
   const rig = new MachineRig();
   await rig.turn(put('a', '1'));
   const operations = [

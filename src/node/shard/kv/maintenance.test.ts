@@ -52,7 +52,7 @@ test("a range delete ignores the leader's sizes if the shard has changed since",
   assert.partialDeepStrictEqual(rig.machine.counters, { keys: 1, sizeBytes: 2 });
 });
 
-test('after a merge, no call that either shard has applied counts as new', () => {
+test('after a merge, no request that either shard has applied counts as new', () => {
   for (let seed = 1; seed <= 30; seed += 1) {
     const random = new SeededRandom(seed);
     const batch = new OverlayBatch(new MemoryEngine());

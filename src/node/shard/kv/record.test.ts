@@ -6,7 +6,7 @@ import { decodeValue, encodeValue } from './record.ts';
 
 const KEY = utf8('key');
 
-test('decodeValue() gives back value and version, also of an empty value', () => {
+test('decodeValue() returns the value and version, also for an empty value', () => {
   for (const value of [utf8('value'), EMPTY, Uint8Array.of(0, 0xff)]) {
     const stored = decodeValue(KEY, encodeValue(KEY, { version: 2 ** 40, value }));
     assert.equal(stored.version, 2 ** 40);
@@ -14,7 +14,7 @@ test('decodeValue() gives back value and version, also of an empty value', () =>
   }
 });
 
-test('lesson 23: decodeValue() notices each flipped byte and a record under another key', () => {
+test('lesson 23: decodeValue() detects every flipped byte, and a record stored under another key', () => {
   const record = encodeValue(KEY, { version: 3, value: utf8('value') });
   for (let at = 0; at < record.length; at += 1) {
     const damaged = Uint8Array.from(record);

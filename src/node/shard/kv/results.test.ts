@@ -5,7 +5,7 @@ import { AssertionError } from '../../../kernel/assert.ts';
 import { clientId } from '../testing/machine-harness.ts';
 import { type CommandResult, decodeResult, encodeResult } from './results.ts';
 
-test('decodeResult() gives back every result that was encoded', () => {
+test('decodeResult() round-trips every result', () => {
   const results: CommandResult[] = [
     { type: 'written', applied: true, existed: false, version: 1 },
     { type: 'written', applied: false, existed: true, version: Number.MAX_SAFE_INTEGER },
@@ -33,7 +33,7 @@ test('decodeResult() gives back every result that was encoded', () => {
   assert.deepEqual(kinds, [0, 0, 1, 2, 3, 4, 5, 6, 7, 8]);
 });
 
-test('encodeResult() keeps the four outcomes of a write apart', () => {
+test('encodeResult() distinguishes the four outcomes of a write', () => {
   fc.assert(
     fc.property(fc.boolean(), fc.boolean(), fc.maxSafeNat(), (applied, existed, version) => {
       const result = { type: 'written', applied, existed, version } as const;
@@ -42,7 +42,7 @@ test('encodeResult() keeps the four outcomes of a write apart', () => {
   );
 });
 
-test('encodeResult() keeps what a refusal says of each write, and an applied batch in a byte a write', () => {
+test('encodeResult() round-trips batch results, with one byte per write if the batch applied', () => {
   const result = fc.record(
     { conditionHeld: fc.boolean(), existed: fc.boolean(), version: fc.maxSafeNat() },
     { noNullPrototype: true },
@@ -59,6 +59,6 @@ test('encodeResult() keeps what a refusal says of each write, and an applied bat
   );
 });
 
-test('decodeResult() takes an unknown kind for a bug', () => {
+test('decodeResult() treats an unknown kind as a bug', () => {
   assert.throws(() => decodeResult(Uint8Array.of(255)), AssertionError);
 });

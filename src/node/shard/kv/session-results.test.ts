@@ -16,7 +16,7 @@ function readFrom(record: Uint8Array): SessionResults {
   return SessionResults.read(reader, reader.u64());
 }
 
-test('SessionResults knows what is not acknowledged, and its record does not tell when it was read', () => {
+test('SessionResults keeps unacknowledged results, and encodes the same with or without reloads', () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const random = new SeededRandom(seed);
     const answers = new SessionResults();
@@ -45,7 +45,7 @@ test('SessionResults knows what is not acknowledged, and its record does not tel
   }
 });
 
-test('SessionResults forgets what is acknowledged: a record does not grow with the calls of a client', () => {
+test('SessionResults drops acknowledged results, so its record does not keep growing', () => {
   const answers = new SessionResults();
   for (let sequence = 0; sequence < 10 * SESSION_WINDOW_MAX; sequence += 1) {
     assert.ok(!answers.isFull(sequence));
@@ -55,13 +55,13 @@ test('SessionResults forgets what is acknowledged: a record does not grow with t
   assert.ok(answers.recordBytes < 3_000, `${answers.recordBytes} bytes`);
 });
 
-test('SessionResults refuses a record with two answers to one call', () => {
+test('SessionResults rejects a record with two results for one request', () => {
   const twice = new ByteWriter().u64(0).u32(2);
   for (const text of ['one', 'two']) twice.u64(7).bytes(utf8(text));
   assert.throws(() => readFrom(twice.finish()), DecodeError);
 });
 
-test('a call with a high number that is never acknowledged does not keep all later answers', () => {
+test('an unacknowledged request with a high sequence number does not retain all later results', () => {
   const answers = new SessionResults();
   answers.add(1e12, utf8('answer'));
   let taken = 0;
@@ -77,7 +77,7 @@ test('a call with a high number that is never acknowledged does not keep all lat
   );
 });
 
-test('what was acknowledged by later calls does not fill a session for an earlier one', () => {
+test('acknowledged results do not count towards the limit for an earlier request', () => {
   const answers = new SessionResults();
   answers.add(69, utf8('answer'));
   for (let sequence = 1; sequence < 60; sequence += 1) {

@@ -47,7 +47,7 @@ function describe(
   return check.type === 'duplicate' ? Buffer.from(check.result).toString() : check.type;
 }
 
-test('check() knows a new call, its duplicate and a copy of an acknowledged one', () => {
+test('check() distinguishes a new request, a duplicate and an acknowledged duplicate', () => {
   const rig = new TableRig();
   assert.equal(rig.check(1, 5), 'new');
   rig.record(1, 5);
@@ -59,7 +59,7 @@ test('check() knows a new call, its duplicate and a copy of an acknowledged one'
   assert.equal(rig.check(1, 6), '1/6');
 });
 
-test('acknowledgedBelow never goes back', () => {
+test('acknowledgedBelow never decreases', () => {
   const rig = new TableRig();
   rig.record(1, 9, 8);
   rig.record(1, 10, 2);
@@ -67,7 +67,7 @@ test('acknowledgedBelow never goes back', () => {
   assert.equal(rig.check(1, 9), '1/9');
 });
 
-test('a session is full with its window, and open again after an acknowledgement', () => {
+test('a session is full at its window size, and accepts requests after an acknowledgement', () => {
   const rig = new TableRig();
   for (let sequence = 1; sequence <= SESSION_WINDOW_MAX; sequence += 1) rig.record(1, sequence);
   assert.equal(rig.check(1, SESSION_WINDOW_MAX + 1), 'full');
@@ -75,14 +75,14 @@ test('a session is full with its window, and open again after an acknowledgement
   assert.equal(rig.check(2, 1), 'new', 'the bound is one for each session');
 });
 
-test('an acknowledgement makes room in the window', () => {
+test('an acknowledgement frees capacity in the window', () => {
   const rig = new TableRig();
   for (let sequence = 1; sequence < SESSION_WINDOW_MAX; sequence += 1) rig.record(1, sequence);
   rig.record(1, SESSION_WINDOW_MAX, 100);
   assert.equal(rig.check(1, SESSION_WINDOW_MAX + 1), 'new');
 });
 
-test('a full table forgets the session that was created first, and refuses it from then on', () => {
+test('a full table evicts the oldest session, and rejects it from then on', () => {
   const rig = new TableRig();
   for (let client = SESSIONS_MAX; client >= 1; client -= 1) rig.record(client, 1);
   assert.equal(rig.table.size, SESSIONS_MAX);
@@ -107,7 +107,7 @@ test('the floor only rises, and an unknown id at or below it is expired', () => 
   assert.deepEqual(Uint8Array.from(rig.table.floor), Uint8Array.from(clientId(10)));
 });
 
-test('a session from the end of all time keeps no later one out', () => {
+test('a session with the highest possible id does not block new sessions', () => {
   const rig = new TableRig();
   const last = { clientId: new Uint8Array(16).fill(0xff), sequence: 1, acknowledgedBelow: 0 };
   rig.table.record(last, EMPTY, rig.batch);
@@ -118,7 +118,7 @@ test('a session from the end of all time keeps no later one out', () => {
   assert.equal(rig.table.check(last, rig.batch).type, 'duplicate');
 });
 
-test('load() gives the table that flush() wrote, without what was forgotten', async () => {
+test('load() restores the table that flush() wrote, without evicted sessions', async () => {
   const rig = new TableRig();
   for (let client = 1; client <= SESSIONS_MAX; client += 1) rig.record(client, client);
   rig.table.flush(rig.batch);
@@ -143,7 +143,7 @@ test('load() gives the table that flush() wrote, without what was forgotten', as
   assert.equal(describe({ table: loaded, engine: rig.engine }, 4, 5), 'expired');
 });
 
-test('load() reads what was written when sessions still recorded their last use', async () => {
+test('load() reads the older format, in which sessions recorded their last use', async () => {
   const key = sessionKey(1, clientId(7));
   const [lastUsed, result] = [99, utf8('answer')];
   const payload = new ByteWriter(64)
@@ -161,7 +161,7 @@ test('load() reads what was written when sessions still recorded their last use'
   assert.equal(describe({ table, engine }, 7, 4), 'answer');
 });
 
-test('a session that is forgotten in the turn that changed it leaves nothing on disk', async () => {
+test('a session that is changed and evicted in the same turn leaves nothing on disk', async () => {
   const rig = new TableRig();
   for (let client = 1; client <= SESSIONS_MAX + 1; client += 1) rig.record(client, 1);
   rig.table.flush(rig.batch);
@@ -184,7 +184,7 @@ test('flush() writes what changed and nothing else', () => {
   );
 });
 
-test('copyTo() gives another shard everything, flushed or not', async () => {
+test('copyTo() copies flushed and unflushed sessions to another shard', async () => {
   const rig = new TableRig();
   rig.record(1, 1);
   rig.table.flush(rig.batch);
@@ -199,7 +199,7 @@ test('copyTo() gives another shard everything, flushed or not', async () => {
   assert.equal(describe({ table: copy, engine: rig.engine }, 2, 8), 'stale');
 });
 
-test('load() does not hold on to the bytes it was given', async () => {
+test('load() does not retain its input buffers', async () => {
   const rig = new TableRig();
   rig.record(1, 1);
   rig.table.flush(rig.batch);
@@ -214,7 +214,7 @@ test('load() does not hold on to the bytes it was given', async () => {
   assert.equal(describe({ table, engine: rig.engine }, 2, 1), 'new');
 });
 
-test('an unloaded table remembers as much as one that was used a moment ago', async () => {
+test('unload() loses no results, whether flushed or not', async () => {
   const rig = new TableRig();
   rig.record(1, 1);
   rig.record(1, 2, 2);
@@ -233,7 +233,7 @@ test('an unloaded table remembers as much as one that was used a moment ago', as
   assert.deepEqual([...calls, describe(copy, 2, 1)], ['stale', '1/2', '1/3', '2/1']);
 });
 
-test('a session whose record is gone is damage, and not a new session', () => {
+test('a session whose record is missing is treated as corruption, not as a new session', () => {
   const rig = new TableRig();
   rig.record(1, 1);
   rig.table.flush(rig.batch);
