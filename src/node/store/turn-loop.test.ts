@@ -51,7 +51,7 @@ function loopOn(clock: Clock, engine: MemoryEngine, limits = STORE_LIMITS): Turn
   });
 }
 
-test('a loop that is held writes nothing, and goes on with everything where it stood', async () => {
+test('a held loop writes nothing, and continues its pending work when resumed', async () => {
   const clock = new StandingClock();
   const engine = new MemoryEngine();
   const loop = loopOn(clock, engine);
@@ -68,14 +68,14 @@ test('a loop that is held writes nothing, and goes on with everything where it s
   assert.deepEqual(engine.get(key), Buffer.from(key));
 });
 
-test('a loop that is held can be stopped', async () => {
+test('a held loop can be stopped', async () => {
   const loop = loopOn(new StandingClock(), new MemoryEngine());
   loop.hold();
   const waiting = loop.submit([]);
   await Promise.all([loop.stop(), assert.rejects(waiting, /is stopped/)]);
 });
 
-test('a loop that stops waits for its write, however long, without asking again and again', async () => {
+test('stop() waits for the write in flight without polling', async () => {
   const clock = new StandingClock();
   const disk = Promise.withResolvers<void>();
   const engine = new MemoryEngine({
@@ -101,7 +101,7 @@ test('a loop that stops waits for its write, however long, without asking again 
   assert.deepEqual(engine.get(key), Buffer.from(key));
 });
 
-test('lesson 18: a turn takes so much to write, and those left over come first in the next', async () => {
+test('lesson 18: a turn writes a bounded amount, and the remaining replicas go first in the next turn', async () => {
   const ids = [1, 2, 3, 4, 5, 6];
   const turns: number[][] = [];
   const sizes: number[] = [];

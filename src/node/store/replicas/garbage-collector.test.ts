@@ -12,7 +12,7 @@ async function steps(count: number): Promise<void> {
   for (let step = 0; step < count; step += 1) await undefined;
 }
 
-test('a replica is deleted, however shortly after the last one it is removed', async () => {
+test('a removed replica is deleted, no matter how soon after the previous removal', async () => {
   for (let late = 0; late < STEPS; late += 1) {
     const engine = new MemoryEngine();
     const host = new ReplicaHost();

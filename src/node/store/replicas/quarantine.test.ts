@@ -36,7 +36,7 @@ function quarantineOn(engine: MemoryEngine): { quarantine: Quarantine; host: Rep
   return { quarantine, host };
 }
 
-test('a replica in the middle of being replaced claims what it held before, too', async () => {
+test('a replica that is applying a snapshot also claims its previous range', async () => {
   const engine = new MemoryEngine();
   const batch = new OverlayBatch(engine);
   const replica = { replicaId: 7, minReplicaId: 7, replaced: WIDE };
@@ -48,7 +48,7 @@ test('a replica in the middle of being replaced claims what it held before, too'
   assert.equal(Buffer.from(stored.meta.end).toString(), 'x');
 });
 
-test('what is out of service is so again after a restart, with everything that is known', async () => {
+test('a quarantine survives a restart with its replica id, epoch, range and reason', async () => {
   const engine = new MemoryEngine();
   quarantineOn(engine).quarantine.add({ meta: WIDE, replicaId: 7, reason: 'a flipped bit' });
   await new Promise(setImmediate);
@@ -61,7 +61,7 @@ test('what is out of service is so again after a restart, with everything that i
   assert.match(host.conflict(1, NARROW) ?? '', /shard 9 claims the range/);
 });
 
-test('a damaged record of the quarantine itself still keeps its shard out of service', async () => {
+test('a corrupt quarantine record still keeps its shard quarantined', async () => {
   const engine = new MemoryEngine();
   await put(engine, quarantineKey(9), 'no record');
   for (const known of [true, false]) {
@@ -81,7 +81,7 @@ test('a damaged record of the quarantine itself still keeps its shard out of ser
   }
 });
 
-test('a replica whose range is lost keeps all that it may hold, whoever names it', async () => {
+test('a replica with a lost range claims all it may hold, whatever range a peer reports', async () => {
   const heldAfter = async (named: ShardMeta, neighbour: KeyRange): Promise<string> => {
     const engine = new MemoryEngine();
     const { quarantine, host } = quarantineOn(engine);

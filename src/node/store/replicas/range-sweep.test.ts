@@ -20,7 +20,7 @@ async function keysIn(engine: MemoryEngine): Promise<string[]> {
   return page.entries.map(({ key }) => Buffer.from(key).toString());
 }
 
-test('sweepRanges() deletes what lies inside, in several batches, and nothing else', async () => {
+test('sweepRanges() deletes only the keys in its ranges, in several batches', async () => {
   const engine = await filled(4500);
   const batches: number[] = [];
   const submit = (operations: readonly WriteOperation[]): Promise<void> => {
@@ -32,7 +32,7 @@ test('sweepRanges() deletes what lies inside, in several batches, and nothing el
   assert.ok(batches.length >= 3 && Math.max(...batches) <= 2000, batches.join(', '));
 });
 
-test('sweepRanges() tells what it has deleted, where there was anything', async () => {
+test('sweepRanges() reports the deleted bytes of each non-empty range', async () => {
   const engine = await filled(10);
   const swept: [string, number][] = [];
   const submit = (operations: readonly WriteOperation[]): Promise<void> => engine.write(operations);
@@ -43,7 +43,7 @@ test('sweepRanges() tells what it has deleted, where there was anything', async 
   assert.deepEqual(swept, [['b', 30]]);
 });
 
-test('sweepRanges() can be repeated after it broke off anywhere', async () => {
+test('sweepRanges() can be rerun after an interruption at any point', async () => {
   const engine = await filled(4500);
   let left = 1;
   const submit = async (operations: readonly WriteOperation[]): Promise<void> => {

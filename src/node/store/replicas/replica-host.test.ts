@@ -11,7 +11,7 @@ function range(start: string, end: string): KeyRange {
 
 const ALL: KeyRange = { start: EMPTY, end: EMPTY };
 
-test('a claim keeps every overlapping range of other shards away, and no other range', () => {
+test('a claim blocks only the overlapping ranges of other shards', () => {
   for (const kind of ['opening', 'snapshot', 'garbage', 'quarantine'] satisfies ClaimKind[]) {
     const host = new ReplicaHost();
     host.claim(1, kind, range('f', 'm'));
@@ -24,7 +24,7 @@ test('a claim keeps every overlapping range of other shards away, and no other r
   }
 });
 
-test('a shard is kept away by its own claims, but for a snapshot that is for itself', () => {
+test('a shard conflicts with its own claims, except for a snapshot claim', () => {
   const host = new ReplicaHost();
   for (const kind of ['opening', 'garbage', 'quarantine'] as const) {
     host.claim(1, kind, range('f', 'm'));
@@ -35,7 +35,7 @@ test('a shard is kept away by its own claims, but for a snapshot that is for its
   assert.equal(host.conflict(1, range('f', 'm')), undefined);
 });
 
-test('release() ends a claim of its own kind only: another kind may have taken over', () => {
+test('release() removes only a claim of the given kind, because another may have replaced it', () => {
   const host = new ReplicaHost();
   host.claim(1, 'snapshot', range('f', 'm'));
   host.claim(1, 'garbage', range('f', 'm'));
@@ -45,7 +45,7 @@ test('release() ends a claim of its own kind only: another kind may have taken o
   assert.equal(host.claimOf(1), undefined);
 });
 
-test("Prophet's group and user shards take nothing from each other", () => {
+test("the claims of Prophet's group and of user shards do not conflict", () => {
   const host = new ReplicaHost();
   host.claim(PROPHET_SHARD, 'opening', ALL);
   assert.equal(host.conflict(1, ALL), undefined);
@@ -55,7 +55,7 @@ test("Prophet's group and user shards take nothing from each other", () => {
   assert.equal(host.conflict(PROPHET_SHARD, ALL), undefined);
 });
 
-test('a range that is being filled is kept until that ends, whoever takes the claim over', () => {
+test('a range stays reserved while a snapshot fills it, even if its claim is replaced', () => {
   const host = new ReplicaHost();
   host.claim(1, 'snapshot', range('f', 'm'));
   host.filling(1, range('f', 'm'));
@@ -97,7 +97,7 @@ test('all shards that overlap a range are found, across gaps and to both ends', 
   }
 });
 
-test('a conflict among thousands of shards is found by looking at few of them', () => {
+test('a conflict among thousands of shards is found by examining only a few', () => {
   let looks = 0;
   const held = Array.from({ length: 4000 }, (_, at) => range(`${1000 + at}`, `${1001 + at}`));
   const host = hostOf(held, () => {

@@ -20,7 +20,7 @@ const STAGING: Staging = {
   chunks: 17,
 };
 
-test('what is staged is read as it was put', async () => {
+test('staged data is read back unchanged', async () => {
   const engine = new MemoryEngine();
   await engine.write([putStaging(STAGING)]);
   const read = readStaging(engine, 7);
@@ -31,7 +31,7 @@ test('what is staged is read as it was put', async () => {
   assert.equal(readStaging(engine, 8), undefined);
 });
 
-test('a damaged staging header is refused', async () => {
+test('a corrupt staging header is rejected', async () => {
   const { key, value } = { value: new Uint8Array(0), ...putStaging(STAGING) };
   for (let at = 0; at < value.length; at += 1) {
     const engine = new MemoryEngine();

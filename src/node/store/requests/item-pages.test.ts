@@ -80,7 +80,7 @@ function drawName(random: Random): string {
   return `k${between(random, 10, 70)}`;
 }
 
-test('every page is as the disk was when it was asked for, whatever is written meanwhile', async () => {
+test('every page reflects the time of its request, regardless of concurrent writes', async () => {
   const random = new SeededRandom(7);
   for (let round = 0; round < 20; round += 1) {
     const rig = new Rig();
@@ -103,7 +103,7 @@ test('every page is as the disk was when it was asked for, whatever is written m
   }
 });
 
-test('what is scanned again and again comes from memory', async () => {
+test('a range that is scanned repeatedly is served from memory', async () => {
   const rig = new Rig();
   await rig.write(['a', '1'], ['b', '2'], ['c', '3']);
   for (let time = 0; time < 10; time += 1) {
@@ -115,7 +115,7 @@ test('what is scanned again and again comes from memory', async () => {
   assert.equal(rig.scans, 4);
 });
 
-test('few pages are read at a time, and those that wait are of the moment they were asked for', async () => {
+test('concurrent page reads are limited, and queued ones reflect the time of their request', async () => {
   const rig = new Rig();
   await rig.write(['a', 'old']);
   const pages = Array.from({ length: 50 }, () => rig.read());
@@ -126,7 +126,7 @@ test('few pages are read at a time, and those that wait are of the moment they w
   assert.equal(describe(await rig.read()), 'a=new@2');
 });
 
-test('a page that cannot be read makes room for the next', async () => {
+test('a failed page read frees its slot for the next one', async () => {
   const pages = new ItemPages({
     snapshot: (ranges) => new MemoryEngine().snapshot(ranges),
     scan: () => Promise.reject(new Error('Unreadable')),
@@ -137,7 +137,7 @@ test('a page that cannot be read makes room for the next', async () => {
   await fail();
 });
 
-test('lesson 18: pages that wait are bounded, and not read when their time is over', async () => {
+test('lesson 18: queued page reads are bounded, and are skipped after their deadline', async () => {
   const rig = new Rig();
   const read = () =>
     rig.read({ isLate: () => true }).then(

@@ -25,7 +25,7 @@ async function thousandKeys(): Promise<MemoryEngine> {
   return engine;
 }
 
-test('countKeys() counts what the snapshot holds in the range, and nothing that came later', async () => {
+test('countKeys() counts the keys of the snapshot in the range, and no later writes', async () => {
   const engine = await thousandKeys();
   const snapshot = engine.snapshot([{ start: EMPTY, end: EMPTY }]);
   await engine.write([{ type: 'delete', key: dataKey(utf8('key 1005')) }]);
@@ -37,7 +37,7 @@ test('countKeys() counts what the snapshot holds in the range, and nothing that 
   assert.deepEqual(await count('l', ''), { count: 0 });
 });
 
-test('countKeys() stops when its time is over, and always gets on', async () => {
+test('countKeys() stops at its time limit, and always makes progress', async () => {
   const engine = await thousandKeys();
   const snapshot = engine.snapshot([{ start: EMPTY, end: EMPTY }]);
   const clock = new LateClock();

@@ -27,7 +27,7 @@ function put(name: string, value: string): WriteOperation {
   return { type: 'put', key, value: encodeValue(key, { version: 2, value: utf8(value) }) };
 }
 
-test('what is read stays, what is not read is forgotten when room is needed', () => {
+test('a full cache evicts unread ranges and keeps those that are read', () => {
   const cache = new ScanCache(10_000);
   keep(cache, item('read'));
   for (let number = 0; number < 200; number += 1) {
@@ -38,7 +38,7 @@ test('what is read stays, what is not read is forgotten when room is needed', ()
   assert.ok(unread.filter(Boolean).length < 25);
 });
 
-test('values that grow need room, too', () => {
+test('values that grow count towards the capacity', () => {
   const cache = new ScanCache(10_000);
   keep(cache, item('a'));
   cache.written([put('a', 'x'.repeat(5_000))]);
@@ -47,14 +47,14 @@ test('values that grow need room, too', () => {
   assert.ok(!isKnown(cache, 'a'));
 });
 
-test('what is written again and again without being read is not followed for ever', () => {
+test('a range that is written repeatedly but never read is evicted', () => {
   const cache = new ScanCache();
   keep(cache, item('a'));
   for (let time = 0; time < 1000; time += 1) cache.written([put('a', 'new')]);
   assert.ok(!isKnown(cache, 'a'));
 });
 
-test('large pages are not kept, nor those that a write has overtaken', () => {
+test('large pages and pages made stale by a concurrent write are not cached', () => {
   const cache = new ScanCache();
   keep(cache, item('large', 'x'.repeat(300_000)));
   assert.ok(!isKnown(cache, 'large'));
@@ -64,14 +64,14 @@ test('large pages are not kept, nor those that a write has overtaken', () => {
   assert.ok(!isKnown(cache, 'a'));
 });
 
-test('a damaged record is left to whoever reads it from the disk', () => {
+test('writing a corrupt record evicts its key from the cache', () => {
   const cache = new ScanCache();
   keep(cache, item('a'));
   cache.written([{ type: 'put', key: dataKey(utf8('a')), value: utf8('no record at all') }]);
   assert.ok(!isKnown(cache, 'a'));
 });
 
-test('ranges without anything in them need room, too', () => {
+test('empty ranges count towards the capacity', () => {
   const cache = new ScanCache(10_000);
   const starts = Array.from({ length: 2000 }, (_, number) => utf8(`none ${number}`));
   for (const start of starts) {

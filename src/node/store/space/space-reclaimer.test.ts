@@ -44,7 +44,7 @@ test('a range is compacted once enough of it was deleted, one range at a time', 
   assert.equal(engine.ranges.length, 2);
 });
 
-test('where space is short, less is worth a compaction, also what was deleted before', async () => {
+test('low disk space lowers the compaction threshold, also for earlier deletes', async () => {
   const engine = new SlowCompaction();
   const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 640 });
   reclaimer.deleted(rangeOf(1), 10);
@@ -61,7 +61,7 @@ test('where space is short, less is worth a compaction, also what was deleted be
   assert.equal(engine.ranges.length, 2);
 });
 
-test('a compaction that fails is no reason to stop', async () => {
+test('a failed compaction does not stop later ones', async () => {
   const engine = new SlowCompaction();
   const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 1 });
   reclaimer.deleted(rangeOf(1), 1);

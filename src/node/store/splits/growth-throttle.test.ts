@@ -13,7 +13,7 @@ function shard(sizeBytes: number, generation = 1): Parameters<GrowthThrottle['re
   return { shardId: 7, generation, sizeBytes };
 }
 
-test('lesson 22: new data waits from twice the capacity on, while the shard is being split', () => {
+test('lesson 22: new data is throttled from twice the shard capacity while the shard is splitting', () => {
   const throttle = throttleAt({ now: () => 0 });
   assert.equal(throttle.rejection(shard(199), splitting), undefined);
   assert.equal(throttle.rejection(shard(200), idle), undefined);
@@ -23,7 +23,7 @@ test('lesson 22: new data waits from twice the capacity on, while the shard is b
   assert.equal(error?.outcome, 'not-applied');
 });
 
-test('a split that takes for ever holds nobody up any more, and the next one does again', () => {
+test('a stuck split stops throttling writes, and the next split throttles them again', () => {
   let nowMs = 1000;
   const throttle = throttleAt({ now: () => nowMs });
   const isHeld = (generation: number): boolean =>
