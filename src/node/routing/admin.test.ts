@@ -97,7 +97,7 @@ class TestAdmin {
 }
 
 describe('Admin', () => {
-  test('shards are those of the cluster, or those with a replica here', async () => {
+  test('the shard list covers the cluster, or only the shards with a local replica', async () => {
     const world = new TestAdmin();
     const group = world.cluster.addShard({ id: 1 }, 2);
     group.meta = { ...group.meta, replicas: group.meta.replicas.slice(0, 2) };
@@ -121,7 +121,7 @@ describe('Admin', () => {
     await assert.rejects(world.cluster.settle(split), /PRECONDITION_FAILED.*upgrade all nodes/);
   });
 
-  test('the cluster names the leader of Prophet and all its members with their states', async () => {
+  test('the cluster status lists the Prophet leader and all members with their states', async () => {
     const view = await new TestAdmin().admin().cluster({ deadline: 1000 });
     assert.deepEqual(view.prophet, {
       leader: 'b',
@@ -136,7 +136,7 @@ describe('Admin', () => {
     assert.deepEqual(view.underReplicatedShardIds, [1]);
   });
 
-  test('stores are told as Prophet knows them', async () => {
+  test('stores() returns the stores as Prophet reports them', async () => {
     const [store] = await new TestAdmin().admin().stores({ deadline: 1000 });
     assert.equal(store?.name, 'node1');
     assert.equal(store?.state, 'up');
@@ -144,7 +144,7 @@ describe('Admin', () => {
     assert.equal(store?.incarnation, 6);
   });
 
-  test('whether a store can be done without is what Prophet says of it', async () => {
+  test("safety() returns Prophet's safety check of the store", async () => {
     const safety = await new TestAdmin().admin().safety(3, { deadline: 1000 });
     const blockers = ['it is needed'];
     assert.deepEqual(safety, {
@@ -156,7 +156,7 @@ describe('Admin', () => {
     });
   });
 
-  test('ready means live and without a problem', () => {
+  test('a node is ready if it is live and has no problem', () => {
     const world = new TestAdmin();
     const admin = world.admin();
     assert.deepEqual(admin.health(), { isLive: true, isReady: true, checks: [] });
@@ -167,7 +167,7 @@ describe('Admin', () => {
     assert.equal(admin.health().isReady, false);
   });
 
-  test('draining and its end go to Prophet', async () => {
+  test('starting and cancelling a drain are forwarded to Prophet', async () => {
     const world = new TestAdmin();
     const admin = world.admin();
     await admin.drain(3, { deadline: 1000 });
@@ -175,7 +175,7 @@ describe('Admin', () => {
     assert.deepEqual(world.drained, ['drain 3', 'cancel 3']);
   });
 
-  test('a leader transfer is carried out where the leader is, near or far', async () => {
+  test('a leader transfer runs on the leader, whether it is local or remote', async () => {
     for (const at of [undefined, 1, 2]) {
       const world = new TestAdmin();
       const { meta } = world.cluster.addShard({ id: 1 }, 2);
@@ -197,7 +197,7 @@ describe('Admin', () => {
     assert.equal(world.cluster.store(3).steps.length, 1);
   });
 
-  test('a leader transfer that cannot be is refused with the reason', async () => {
+  test('an impossible leader transfer is rejected with the reason', async () => {
     const world = new TestAdmin();
     world.cluster.addShard({ id: 1 }, 2);
     const admin = world.admin();

@@ -47,7 +47,7 @@ async function heardWith(there: readonly string[]): Promise<string> {
   return heard;
 }
 
-test('an answer is waited for while a majority of Prophet is there, as it may be electing', async () => {
+test('a request keeps waiting while a Prophet majority is reachable, because it may be electing', async () => {
   assert.equal(await heardWith(['b']), 'the answer');
   assert.equal(await heardWith(['b', 'c']), 'the answer');
   assert.match(await heardWith([]), /1 of 3 members reachable, no response from b, c/);

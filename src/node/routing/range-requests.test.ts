@@ -34,7 +34,7 @@ function scan(cluster: TestCluster, router: Router, wanted: ScanRequest): Promis
 }
 
 describe('scan', () => {
-  test('one call goes over five shards in key order', async () => {
+  test('one call spans five shards in key order', async () => {
     const cluster = fiveShards();
     const result = await scan(cluster, cluster.router(), request());
     assert.equal(keysOf(result), KEYS.join(''));
@@ -42,14 +42,14 @@ describe('scan', () => {
     assert.equal(Buffer.from(result.items[3]?.value ?? EMPTY).toString(), 'value of d');
   });
 
-  test('backwards it goes over the same shards in the opposite order', async () => {
+  test('a reverse scan spans the same shards in the opposite order', async () => {
     const cluster = fiveShards();
     const result = await scan(cluster, cluster.router(), request({ reverse: true }));
     assert.equal(keysOf(result), KEYS.toReversed().join(''));
     assert.equal(result.next, undefined);
   });
 
-  test('both bounds hold in both directions, also where shards begin and end', async () => {
+  test('both bounds hold in both directions, including at shard boundaries', async () => {
     const cluster = fiveShards();
     const router = cluster.router();
     const range = { start: utf8('e'), end: utf8('o') };
@@ -60,7 +60,7 @@ describe('scan', () => {
     assert.equal(keysOf(await scan(cluster, router, request({ ...within, reverse: true }))), 'gf');
   });
 
-  test('pages follow each other without hole or repetition, whatever their size', async () => {
+  test('pages have no gaps or duplicates, for any page size', async () => {
     const cluster = fiveShards();
     const router = cluster.router();
     for (const limit of [1, 3, 5, 7, 25, 26]) {
@@ -79,7 +79,7 @@ describe('scan', () => {
     }
   });
 
-  test('a page ends when it is large enough, and the next one goes on right there', async () => {
+  test('a page ends at its size limit, and the next one continues from there', async () => {
     const cluster = fiveShards();
     const router = cluster.router({ limits: { scanBytes: 60 } });
     for (const reverse of [false, true]) {
@@ -92,7 +92,7 @@ describe('scan', () => {
     }
   });
 
-  test('a scan visits so many shards and then says where to go on', async () => {
+  test('a scan visits a limited number of shards, and then returns where to continue', async () => {
     const cluster = fiveShards();
     const router = cluster.router({ limits: { scanShards: 2 } });
     const page = await scan(cluster, router, request());
@@ -100,7 +100,7 @@ describe('scan', () => {
     assert.equal(Buffer.from(page.next ?? EMPTY).toString(), 'j');
   });
 
-  test('shards that were split since the route was learnt are scanned without a hole', async () => {
+  test('shards that split after the route was cached are scanned without a gap', async () => {
     const cluster = fiveShards();
     const router = cluster.router();
     await scan(cluster, router, request());
@@ -113,7 +113,7 @@ describe('scan', () => {
     assert.equal(keysOf(backwards), KEYS.toReversed().join(''));
   });
 
-  test('a failure in the middle gives what was found and where to go on', async () => {
+  test('a failure midway returns the items found so far and where to continue', async () => {
     const cluster = fiveShards();
     for (const group of cluster.groups) cluster.elect(group, group.meta.id === 11 ? 3 : 1);
     cluster.dead.add(3);
@@ -126,7 +126,7 @@ describe('scan', () => {
     );
   });
 
-  test('backwards from an end that is also the border of two shards', async () => {
+  test('a reverse scan can start from an end key that is a shard boundary', async () => {
     const cluster = new TestCluster();
     const border = Uint8Array.of(...utf8('j'), 0);
     cluster.split(cluster.addShard({ id: 1 }, 1), border, 2);
@@ -137,7 +137,7 @@ describe('scan', () => {
     assert.deepEqual(cluster.calls, [1]);
   });
 
-  test('an empty range asks nobody', async () => {
+  test('an empty range sends no request', async () => {
     const cluster = fiveShards();
     const empty = request({ start: utf8('m'), end: utf8('m') });
     assert.deepEqual(await scan(cluster, cluster.router(), empty), { items: [] });
@@ -149,7 +149,7 @@ describe('count', () => {
   const countOf = (cluster: TestCluster, router: Router, range: KeyRange): Promise<CountResult> =>
     cluster.settle(router.count(range, { deadline: cluster.clock.now() + 10_000 }));
 
-  test('one call goes over all shards of a range', async () => {
+  test('one call spans all shards of a range', async () => {
     const cluster = fiveShards();
     const router = cluster.router();
     const ranges = [
@@ -165,7 +165,7 @@ describe('count', () => {
     }
   });
 
-  test('an answer that has enough says where the rest begins', async () => {
+  test('a count that reaches its key or time limit returns where to continue', async () => {
     const cluster = fiveShards();
     const router = cluster.router({ limits: { countKeys: 6 } });
     const first = await countOf(cluster, router, { start: EMPTY, end: EMPTY });
@@ -177,7 +177,7 @@ describe('count', () => {
     assert.deepEqual([one.count, Buffer.from(one.next ?? EMPTY).toString()], [5, 'o']);
   });
 
-  test('a shard that refuses ends the answer before it, and fails the one that begins there', async () => {
+  test('an unreachable shard ends a count early, and fails a count that starts there', async () => {
     const cluster = fiveShards();
     const router = cluster.router();
     cluster.silent.add(2);

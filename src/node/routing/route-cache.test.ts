@@ -58,7 +58,7 @@ function raised(cache: RouteCache, before: Map<number, number>): Map<number, num
 }
 
 describe('RouteCache', () => {
-  test('lesson 10: whatever the order of the news, the newest of every key remains', () => {
+  test('lesson 10: the newest route of every key wins, regardless of the order of updates', () => {
     const histories = fc.tuple(
       fc.array(fc.integer({ min: 1, max: 255 }), { maxLength: 20 }),
       fc.infiniteStream(fc.nat()),
@@ -86,7 +86,7 @@ describe('RouteCache', () => {
     );
   });
 
-  test('an older shard is taken only where nothing newer is known', () => {
+  test('an older shard is cached only for keys without a newer route', () => {
     const cache = new RouteCache({ routesMax: 10 });
     assert.equal(cache.insert(shard(2, 2, ['a', 'm'])), true);
     assert.equal(cache.insert(shard(1, 1, ['a', 'k'])), false);
@@ -96,7 +96,7 @@ describe('RouteCache', () => {
     assert.equal(cache.at(utf8('B'))?.id, 1);
   });
 
-  test('lesson 21: a newer shard inside an older one leaves it the rest', () => {
+  test('lesson 21: a newer shard inside an older one leaves the rest of the older route in place', () => {
     const cache = new RouteCache({ routesMax: 10 });
     cache.insert(shard(1, 1, ['', '']));
     cache.insert(shard(2, 3, ['f', 'm']));
@@ -104,7 +104,7 @@ describe('RouteCache', () => {
     assert.deepEqual(ids, [1, 2, 2, 1, 1]);
   });
 
-  test('within a generation the later members win, and the same again is no news', () => {
+  test('within a generation the higher confVersion wins, and a duplicate changes nothing', () => {
     const cache = new RouteCache({ routesMax: 10 });
     const once = shard(1, 1, ['a', 'z'], 2);
     assert.equal(cache.insert(once), true);
@@ -115,7 +115,7 @@ describe('RouteCache', () => {
     assert.equal(cache.at(utf8('a'))?.epoch.confVersion, 3);
   });
 
-  test('the end of a range belongs to the next one', () => {
+  test('the end key of a range belongs to the next range', () => {
     const cache = new RouteCache({ routesMax: 10 });
     cache.insert(shard(1, 1, ['a', 'm']));
     cache.insert(shard(2, 1, ['m', '']));
@@ -125,14 +125,14 @@ describe('RouteCache', () => {
     assert.equal(cache.at(utf8('A')), undefined);
   });
 
-  test('a range that holds nothing is not taken in', () => {
+  test('an empty range is not cached', () => {
     const cache = new RouteCache({ routesMax: 10 });
     assert.equal(cache.insert(shard(1, 9, ['m', 'a'])), false);
     assert.equal(cache.insert(shard(1, 9, ['m', 'm'])), false);
     assert.equal(cache.pieces().length, 0);
   });
 
-  test('a full cache forgets others and keeps what is new', () => {
+  test('a full cache evicts other routes and keeps the new one', () => {
     const cache = new RouteCache({ routesMax: 3 });
     for (let byte = 10; byte < 40; byte += 1) {
       const one = {
@@ -146,7 +146,7 @@ describe('RouteCache', () => {
     }
   });
 
-  test('a leader is believed until one of a later term is named', () => {
+  test('a cached leader is kept until a leader of a later term is reported', () => {
     const cache = new RouteCache({ routesMax: 10 });
     assert.equal(cache.learnLeader(1, { replicaId: 11, storeId: 1, term: 5 }), true);
     assert.equal(cache.learnLeader(1, { replicaId: 12, storeId: 2, term: 4 }), false);
@@ -157,7 +157,7 @@ describe('RouteCache', () => {
     assert.equal(cache.leaderOf(1)?.storeId, 2);
   });
 
-  test('a store that answered as leader counts more than an old hint', () => {
+  test('a store that responded as leader overrides an old hint', () => {
     const cache = new RouteCache({ routesMax: 10 });
     cache.learnLeader(1, { replicaId: 11, storeId: 1, term: 5 });
     cache.confirmLeader(1, { replicaId: 12, storeId: 2 });

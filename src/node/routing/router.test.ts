@@ -45,7 +45,7 @@ describe('Router', () => {
     assert.equal(cluster.prophetAsked, 1);
   });
 
-  test('clients are sent to the port for users, and to the one for peers where no other is known', async () => {
+  test('clients are directed to the client port, or to the peer port if no other is known', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 2);
     for (const [httpAddress, expected] of [
@@ -64,7 +64,7 @@ describe('Router', () => {
     }
   });
 
-  test('the leader on this very node is asked without the network', async () => {
+  test('a local leader is called without using the network', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 2);
     cluster.prophetRoutes = 'away';
@@ -73,14 +73,14 @@ describe('Router', () => {
     assert.equal(cluster.prophetAsked, 0);
   });
 
-  test('a follower here knows the leader: one call is enough', async () => {
+  test('a local follower supplies the leader, so one call is enough', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 2);
     await cluster.settle(cluster.router({ at: 3 }).get(KEY, { deadline: 5000 }));
     assert.deepEqual(cluster.calls, [2]);
   });
 
-  test('lesson 10: a cache ten splits old needs at most three tries', async () => {
+  test('lesson 10: a cache that is ten splits out of date needs at most three attempts', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -97,7 +97,7 @@ describe('Router', () => {
     }
   });
 
-  test('lesson 10: a Prophet that has not heard of a split does not hide the shard', async () => {
+  test('lesson 10: a shard is found even if Prophet does not know of its split yet', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     const old = { ...group };
@@ -108,7 +108,7 @@ describe('Router', () => {
     await cluster.settle(router.get(utf8('a'), { deadline: cluster.clock.now() + 1000 }));
   });
 
-  test('a route from the end of the numbers does not hide the shard, even if Prophet repeats it', async () => {
+  test('a route with the maximum generation does not hide the shard, even if Prophet repeats it', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 2);
     const epoch = { generation: Number.MAX_SAFE_INTEGER, confVersion: 1 };
@@ -123,7 +123,7 @@ describe('Router', () => {
     assert.equal(cluster.prophetAsked, 1);
   });
 
-  test('a leader that moved is found by the hint of the old one', async () => {
+  test('a new leader is found through the hint from the old one', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -136,7 +136,7 @@ describe('Router', () => {
     assert.deepEqual(cluster.calls, [1, 3, 3]);
   });
 
-  test('lesson 21: a dead leader costs little once another one leads, also without Prophet', async () => {
+  test('lesson 21: a dead leader adds little delay once another is elected, even without Prophet', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -157,7 +157,7 @@ describe('Router', () => {
     assert.equal(group.applied, 2);
   });
 
-  test('a silent leader costs one attempt, not the whole deadline, and later callers nothing', async () => {
+  test('an unresponsive leader costs one attempt, not the deadline, and later callers skip it', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -173,7 +173,7 @@ describe('Router', () => {
     assert.deepEqual(cluster.calls, [2], 'The leader that answered is remembered');
   });
 
-  test('reads of an unreachable shard give their reserved memory back', async () => {
+  test('reads of an unreachable shard release their reserved memory', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -193,7 +193,7 @@ describe('Router', () => {
     for (const { code } of await cluster.settle(Promise.all(reads))) assert.equal(code, 'TIMEOUT');
   });
 
-  test('a store that was silent for one shard is asked last for all others', async () => {
+  test('a store that did not respond for one shard is tried last for all others', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     const left = cluster.split(group, utf8('m'), 2);
@@ -209,7 +209,7 @@ describe('Router', () => {
     assert.ok(cluster.clock.now() - startedAt < 50);
   });
 
-  test('a leader whose address is not known yet is asked first as soon as it is', async () => {
+  test('a leader with an unknown address is tried first as soon as its address is known', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 2);
     const addressBook = new AddressBook([]);
@@ -223,7 +223,7 @@ describe('Router', () => {
     assert.deepEqual(cluster.calls.slice(before), [2]);
   });
 
-  test('a shard that moved away with all its replicas is found through Prophet', async () => {
+  test('a shard whose replicas have all moved is found through Prophet', async () => {
     const cluster = new TestCluster([1, 2, 3, 4, 5]);
     const group = cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -241,7 +241,7 @@ describe('Router', () => {
     assert.equal(cluster.calls.at(-1), 5);
   });
 
-  test('lesson 4: a write whose answer is lost is repeated under its stamp and applied once', async () => {
+  test('lesson 4: a write whose response is lost is retried with the same stamp and applied once', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     cluster.store(1).mishaps.push('lost-answer');
@@ -277,7 +277,7 @@ describe('Router', () => {
     assert.ok(read.found);
   });
 
-  test('lesson 10: a batch whose keys a split has parted is refused, and nothing was written', async () => {
+  test('lesson 10: a batch whose keys a split has separated is rejected, and nothing is written', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -289,7 +289,7 @@ describe('Router', () => {
     assert.equal(group.applied + left.applied, 0);
   });
 
-  test('lesson 4: a batch whose answer is lost is applied once, also behind a split', async () => {
+  test('lesson 4: a batch whose response is lost is applied once, even after a split', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     cluster.store(1).mishaps.push('lost-answer');
@@ -300,7 +300,7 @@ describe('Router', () => {
     assert.deepEqual([group.applied, left.applied], [1, 0]);
   });
 
-  test('lesson 4: after one unknown outcome no later refusal makes the write not applied', async () => {
+  test('lesson 4: after an unknown outcome, a later rejection does not report the write as not applied', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     cluster.store(1).mishaps.push('lost-answer', new MatrixError('DISK_FULL', 'No space'));
@@ -311,7 +311,7 @@ describe('Router', () => {
     assert.equal(group.applied, 1);
   });
 
-  test('lesson 4: without any attempt that may have applied, a timeout says not applied', async () => {
+  test('lesson 4: a timeout reports not applied if no attempt may have been applied', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     for (const storeId of [1, 2, 3]) cluster.dead.add(storeId);
@@ -321,7 +321,7 @@ describe('Router', () => {
     assert.ok(cluster.clock.now() >= 3000 && cluster.clock.now() < 3100);
   });
 
-  test('lesson 4: a deadline that passes while a store is silent leaves the outcome unknown', async () => {
+  test('lesson 4: a timeout while a store is unresponsive reports an unknown outcome', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     for (const storeId of [1, 2, 3]) cluster.silent.add(storeId);
@@ -343,7 +343,7 @@ describe('Router', () => {
     assert.equal(cluster.calls.length, 1, 'The renewed session is kept');
   });
 
-  test('an expired session after an unknown outcome is an unknown outcome, and is renewed', async () => {
+  test('a session that expires after an unknown outcome is renewed, and the outcome stays unknown', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -359,7 +359,7 @@ describe('Router', () => {
     assert.equal(group.applied, 2);
   });
 
-  test('a refusal that no retry would change comes back at once', async () => {
+  test('a non-retryable error is returned immediately', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     cluster.store(1).mishaps.push(new MatrixError('INVALID_ARGUMENT', 'Stale duplicate'));
@@ -368,7 +368,7 @@ describe('Router', () => {
     assert.deepEqual(cluster.calls, [1]);
   });
 
-  test('a busy leader is asked again after a backoff, and nobody else is', async () => {
+  test('a busy leader is retried after a backoff, and no other replica is tried', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     const busy = new MatrixError('OVERLOADED', 'Busy', { retryAfterMs: 300 });
@@ -378,7 +378,7 @@ describe('Router', () => {
     assert.ok(cluster.clock.now() >= 600);
   });
 
-  test('a caller that goes away ends the wait at once; what was sent may have happened', async () => {
+  test('an abort after the request was sent returns immediately with an unknown outcome', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     for (const storeId of [1, 2, 3]) cluster.silent.add(storeId);
@@ -392,7 +392,7 @@ describe('Router', () => {
     assert.equal(router.inFlight, 0);
   });
 
-  test('a caller that goes away before anything was sent knows that nothing happened', async () => {
+  test('an abort before the request was sent reports not applied', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     for (const storeId of [1, 2, 3]) cluster.dead.add(storeId);
@@ -404,7 +404,7 @@ describe('Router', () => {
     assert.ok(cluster.clock.now() < 510);
   });
 
-  test('more requests than the bound are refused without touching the network', async () => {
+  test('requests beyond the limit are rejected without using the network', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     const router = cluster.router({ limits: { requestsInFlight: 2 } });
@@ -416,7 +416,7 @@ describe('Router', () => {
     await cluster.settle(router.get(KEY, context));
   });
 
-  test('many callers of an unknown key ask Prophet once', async () => {
+  test('concurrent requests for an uncached key share one Prophet lookup', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     const router = cluster.router();
@@ -432,7 +432,7 @@ describe('Router', () => {
     assert.equal(result.applied, true);
   });
 
-  test('a bug in the store is not taken for a refusal', async () => {
+  test('a bug in the store is not treated as a rejection', async () => {
     const cluster = new TestCluster();
     cluster.addShard({ id: 1 }, 1);
     const store = cluster.store(1);

@@ -6,7 +6,7 @@ import { formatToken, parseToken } from './watch-token.ts';
 const range = { start: utf8('a'), end: EMPTY };
 const scope = { clusterId: 'demo', range };
 
-test('the token of another cluster, as after a recovery, has no history', () => {
+test('a token from another cluster, such as one from before a recovery, has no history', () => {
   const token = formatToken(scope, [{ ...range, position: 7 }]);
   assert.equal(parseToken(scope, token)[0]?.position, 7);
   assert.throws(() => parseToken({ ...scope, clusterId: 'other' }, token), {
