@@ -71,8 +71,8 @@ function run(untilMs: number): Promise<boolean> {
   return scheduler.run({ untilMs });
 }
 
-describe('the patrol that compares replicas', () => {
-  test('compares each shard that its store leads once in an interval', async () => {
+describe('the consistency checker', () => {
+  test('checks each shard that its store leads once per interval', async () => {
     cluster.addShard({ id: 4, end: Buffer.from('m') });
     cluster.addShard({ id: 5, start: Buffer.from('m') });
     const built = patrol();
@@ -85,7 +85,7 @@ describe('the patrol that compares replicas', () => {
     built.close();
   });
 
-  test('after an upgrade compares a shard within minutes, until it is found equal', async () => {
+  test('checks a shard within minutes after an upgrade, until its replicas match', async () => {
     const minute = 60_000;
     cluster.addShard({ id: 4 });
     answers.delete(3);
@@ -99,7 +99,7 @@ describe('the patrol that compares replicas', () => {
     built.close();
   });
 
-  test('leaves shards alone that another store leads, and all of them when it is off', async () => {
+  test('skips shards that another store leads, and all shards when it is disabled', async () => {
     cluster.addShard({ id: 4 }, 2);
     const built = patrol();
     await run(INTERVAL_MS * 3);
@@ -110,7 +110,7 @@ describe('the patrol that compares replicas', () => {
     assert.deepEqual(computed, []);
   });
 
-  test('convicts the replica that differs from a majority, also its own', async () => {
+  test('marks a replica that differs from the majority as corrupt, even its own', async () => {
     for (const wrong of [1, 3]) {
       cluster = new TestCluster([1, 2, 3]);
       cluster.addShard({ id: 4 });
@@ -125,7 +125,7 @@ describe('the patrol that compares replicas', () => {
     }
   });
 
-  test('convicts nobody without a majority, and looks again soon', async () => {
+  test('marks no replica as corrupt without a majority, and checks again soon', async () => {
     cluster.addShard({ id: 4 });
     answers.set(2, () => done(BAD));
     answers.delete(3);
@@ -136,7 +136,7 @@ describe('the patrol that compares replicas', () => {
     built.close();
   });
 
-  test('waits for those that still compute, and not for ever for those that are away', async () => {
+  test('waits for replicas that are still hashing, but not indefinitely for unreachable ones', async () => {
     cluster.addShard({ id: 4 });
     const readyAt = 60_000;
     answers.set(2, () => (scheduler.now() < readyAt ? { type: 'pending' } : done(BAD)));

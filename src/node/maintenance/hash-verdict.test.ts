@@ -30,7 +30,7 @@ const TABLE: readonly [heard: string, verdict: string][] = [
   ['abB', 'different'],
 ];
 
-test('only what a majority of the voters agrees on convicts a replica', () => {
+test('a replica is declared corrupt only if a majority of the voters agree on another hash', () => {
   for (const [heard, expected] of TABLE) {
     const verdict = compareHashes(replicas(heard));
     const majority = verdict.type === 'different' ? verdict.majority : undefined;
@@ -39,7 +39,7 @@ test('only what a majority of the voters agrees on convicts a replica', () => {
   }
 });
 
-test('a difference names what each replica has', () => {
+test('a mismatch report lists the result of each replica', () => {
   const verdict = compareHashes(replicas('ab?'));
   assert.deepEqual(verdict.type === 'different' ? verdict.hashes : {}, {
     1: toHex(Buffer.from('a')),

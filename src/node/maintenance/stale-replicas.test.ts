@@ -35,7 +35,7 @@ function proofsOf(cluster: TestCluster): number[] {
 }
 
 describe('StaleReplicas', () => {
-  test('members of the group say who belongs to it', async () => {
+  test('a suspected replica asks the other members whether it still belongs to the group', async () => {
     const { cluster, stale } = sleptThrough();
     stale.suspect(1);
     stale.suspect(1);
@@ -44,7 +44,7 @@ describe('StaleReplicas', () => {
     assert.ok(!cluster.calls.includes(3), 'It does not ask itself');
   });
 
-  test('lesson 9: Prophet alone ends no replica, neither by its word nor by its ignorance', async () => {
+  test('lesson 9: a replica is never removed only because Prophet omits it or has no route', async () => {
     for (const routes of [(): readonly Group[] => [], undefined]) {
       const { cluster, stale } = sleptThrough();
       for (const storeId of [1, 2, 4]) cluster.dead.add(storeId);
@@ -56,7 +56,7 @@ describe('StaleReplicas', () => {
     }
   });
 
-  test('without Prophet the members that are known are asked', async () => {
+  test('the known members are queried when Prophet is unavailable', async () => {
     const { cluster, stale } = sleptThrough();
     cluster.prophetRoutes = 'away';
     stale.suspect(1);
@@ -65,7 +65,7 @@ describe('StaleReplicas', () => {
     assert.deepEqual(proofsOf(cluster), [3, 3]);
   });
 
-  test('when all members moved, Prophet says whom to ask', async () => {
+  test('Prophet supplies the members to query when all of them have moved', async () => {
     const { cluster, group, stale } = sleptThrough();
     const replicas = [{ replicaId: 14, storeId: 4, role: 'voter' }] as const;
     group.meta = { ...group.meta, replicas };
@@ -74,7 +74,7 @@ describe('StaleReplicas', () => {
     assert.deepEqual(proofsOf(cluster), [3]);
   });
 
-  test('the shard is found behind however many were split off it', async () => {
+  test('the shard is found regardless of how many shards were split off it', async () => {
     const { cluster, group, stale } = sleptThrough();
     const parts = Array.from({ length: 100 }, (_, at) =>
       cluster.addShard({ id: 2 + at, start: Uint8Array.of(at), end: Uint8Array.of(at + 1) }, 1),
@@ -87,7 +87,7 @@ describe('StaleReplicas', () => {
     assert.deepEqual(proofsOf(cluster), [3]);
   });
 
-  test('only members of the very shard are asked, and only their word on it counts', async () => {
+  test('only members of the same shard are queried, and only responses about that shard count', async () => {
     const { cluster, group, stale } = sleptThrough();
     group.meta = { ...group.meta, start: Uint8Array.of(9) };
     const replicas = [{ replicaId: 24, storeId: 4, role: 'voter' }] as const;
@@ -104,7 +104,7 @@ describe('StaleReplicas', () => {
     );
   });
 
-  test('a damaged replica asks by itself, whatever it heard, and not for Prophet', async () => {
+  test('a corrupt replica always checks its membership, unless it is a Prophet replica', async () => {
     const { cluster, group, stale } = sleptThrough();
     const store = cluster.store(3);
     const { meta, replicaId } = store.shard(1) ?? assert.fail('There is a replica');
@@ -121,7 +121,7 @@ describe('StaleReplicas', () => {
     stale.close();
   });
 
-  test('a replica that hears from nobody for long asks by itself, others are left alone', async () => {
+  test('only a replica that has long received no messages checks its own membership', async () => {
     const { cluster, stale } = sleptThrough();
     stale.start();
     await cluster.pass(11_000);
