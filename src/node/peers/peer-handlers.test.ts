@@ -45,7 +45,7 @@ class TestNode {
 }
 
 describe('peer handlers', () => {
-  test('what makes no sense is answered, and never reaches a shard', async () => {
+  test('an invalid request is rejected, and never reaches a shard', async () => {
     const node = new TestNode();
     const shard = { shardId: 1, generation: 1 };
     const bad: PeerQuestion[] = [
@@ -80,11 +80,11 @@ describe('peer handlers', () => {
     assert.equal(node.cluster.data.size, 1);
   });
 
-  test('a node that is no member of Prophet says so', async () => {
+  test('a node that is not a Prophet member reports that', async () => {
     assert.equal(await new TestNode().codeOf({ case: 'cluster', value: {} }), 'NOT_LEADER');
   });
 
-  test('a replica is shown as it is, and one that is not here is not made up', async () => {
+  test('a replica query returns the local state, and nothing for a replica that is not here', async () => {
     const node = new TestNode();
     const here = await node.ask({ case: 'probeReplica', value: { shardId: 1, replicaId: 12 } });
     assert.ok(here.response.case === 'probeReplica');
@@ -94,7 +94,7 @@ describe('peer handlers', () => {
     assert.equal(absent.response.value.shard, undefined);
   });
 
-  test('a bug is answered as INTERNAL with unknown outcome; a broken invariant is the end', async () => {
+  test('a bug returns INTERNAL with an unknown outcome, and a failed assertion is fatal', async () => {
     const node = new TestNode();
     const question: PeerQuestion = {
       case: 'shard',
@@ -108,7 +108,7 @@ describe('peer handlers', () => {
     assert.equal(node.fatal.length, 1);
   });
 
-  test('every caller is a peer whose address is worth knowing', async () => {
+  test('the address of every caller is added to the address book', async () => {
     const node = new TestNode();
     await node.ask({ case: 'cluster', value: {} });
     assert.equal(node.addressBook.addressOf(2), 'peer:1');
