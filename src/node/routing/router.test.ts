@@ -170,7 +170,7 @@ describe('Router', () => {
     await cluster.pass(3000);
     cluster.calls.length = 0;
     await cluster.settle(router.get(KEY, { deadline: cluster.clock.now() + 10_000 }));
-    assert.deepEqual(cluster.calls, [2], 'The leader that answered is remembered');
+    assert.deepEqual(cluster.calls, [2], 'The leader that responded is cached');
   });
 
   test('reads of an unreachable shard release their reserved memory', async () => {

@@ -75,7 +75,7 @@ test('lesson 1: entries that change nothing also advance the applied index', asy
   const { epoch } = rig.replica.meta;
   rig.replica.proposeConf({ type: 'promote', epoch, replicaId: 77 });
   await rig.settle();
-  assert.deepEqual(rig.applyState().applied, { term: 6, index: 8 }, 'a refused change of members');
+  assert.deepEqual(rig.applyState().applied, { term: 6, index: 8 }, 'a rejected membership change');
   rig.replica.proposeConf({ type: 'add-learner', epoch, replicaId: 20, storeId: 4 });
   await rig.settle();
   assert.deepEqual(rig.applyState().applied, { term: 6, index: 9 }, 'a change of members');

@@ -71,7 +71,7 @@ test('a session is full at its window size, and accepts requests after an acknow
   const rig = new TableRig();
   for (let sequence = 1; sequence <= SESSION_WINDOW_MAX; sequence += 1) rig.record(1, sequence);
   assert.equal(rig.check(1, SESSION_WINDOW_MAX + 1), 'full');
-  assert.equal(rig.check(1, 1), '1/1', 'what is known is answered all the same');
+  assert.equal(rig.check(1, 1), '1/1', 'a duplicate still returns its result');
   assert.equal(rig.check(2, 1), 'new', 'the bound is one for each session');
 });
 
