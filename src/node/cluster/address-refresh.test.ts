@@ -22,7 +22,7 @@ function statusOf(id: number, changes: Partial<StoreStatus> = {}): StoreStatus {
   return { ...descriptorOf(id), ...counts, ...words, ...changes };
 }
 
-test('a node without a store learns where the stores are, and keeps it while Prophet is away', async () => {
+test('a node without a store learns the store addresses, and keeps them while Prophet is down', async () => {
   const cluster = new TestCluster([]);
   const addressBook = new AddressBook([]);
   let stores: readonly StoreStatus[] | undefined = [statusOf(1), statusOf(2)];

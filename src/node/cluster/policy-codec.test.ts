@@ -6,7 +6,7 @@ import { fullPolicy, SAMPLE_POLICY } from '../../auth/testing/sample-policy.ts';
 import { ChangePolicyRequest, ReadPolicyResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { fromChangeRequest, fromPolicyResponse, toPolicyResponse } from './policy-codec.ts';
 
-test('a policy survives the wire, and an empty one differs from none', () => {
+test('a policy round-trips, and an empty policy differs from none', () => {
   for (const policy of [SAMPLE_POLICY, EMPTY_POLICY, undefined]) {
     const response = { revision: policy?.revision ?? 7, policy };
     const bytes = ReadPolicyResponse.encode(toPolicyResponse(response));

@@ -286,7 +286,7 @@ function plain(value: unknown): unknown {
 }
 
 describe('ProphetClient', () => {
-  test('every call arrives as it was asked and comes back as it was answered', async () => {
+  test('every request and response round-trips unchanged', async () => {
     const world = new TestMembers();
     world.lead(1, { isHinted: true });
     const client = world.client();
@@ -342,7 +342,7 @@ describe('ProphetClient', () => {
     assert.deepEqual(plain(answers), plain(wanted));
   });
 
-  test('a hint leads to the leader, who is remembered', async () => {
+  test('a hint leads to the leader, which is then cached', async () => {
     const world = new TestMembers();
     world.lead(3, { isHinted: true });
     const client = world.client();
@@ -351,7 +351,7 @@ describe('ProphetClient', () => {
     assert.deepEqual(world.calls, [1, 3, 3]);
   });
 
-  test('lesson 21: another leader is found when the old one is dead, with and without hints', async () => {
+  test('lesson 21: a new leader is found after the old one dies, with and without hints', async () => {
     for (const isHinted of [true, false]) {
       const world = new TestMembers();
       world.lead(1, { isHinted });
@@ -365,7 +365,7 @@ describe('ProphetClient', () => {
     }
   });
 
-  test('the member on this node is asked without the network, and others when it does not lead', async () => {
+  test('the local member is called without the network, and the others if it is not the leader', async () => {
     const world = new TestMembers();
     world.lead(2, { isHinted: true });
     const client = world.client(2);
@@ -379,7 +379,7 @@ describe('ProphetClient', () => {
     assert.equal(world.calls.at(-1), 1);
   });
 
-  test('the answer of a leader that was replaced is dropped', async () => {
+  test('a response from a deposed leader is dropped', async () => {
     const world = new TestMembers();
     world.lead(1, { isHinted: false });
     const client = world.client();
@@ -392,7 +392,7 @@ describe('ProphetClient', () => {
     assert.equal(prophetTerm, 9);
   });
 
-  test('what no other member would answer differently comes back at once', async () => {
+  test('an error that every member would return is not retried', async () => {
     const world = new TestMembers();
     world.lead(1, { isHinted: false });
     world.member(1).refusal = new MatrixError('PRECONDITION_FAILED', 'Three stores are needed');
@@ -403,7 +403,7 @@ describe('ProphetClient', () => {
     assert.deepEqual(world.calls, [1]);
   });
 
-  test('members are asked again and again until the deadline, with pauses', async () => {
+  test('members are retried with a backoff until the deadline', async () => {
     const world = new TestMembers();
     for (const replicaId of [1, 2, 3]) world.dead.add(replicaId);
     const asking = world.settle(world.client().cluster({}, 5000));
@@ -415,7 +415,7 @@ describe('ProphetClient', () => {
     assert.ok(world.calls.length > 10 && world.calls.length < 200, `${world.calls.length} calls`);
   });
 
-  test('members have the ids that the order of their names gives them', () => {
+  test('member ids follow the order of the member names', () => {
     const { addressBook } = new TestMembers();
     assert.deepEqual(
       addressBook.members.map(({ replicaId, name }) => [replicaId, name]),

@@ -35,19 +35,19 @@ function throughBytes(step: Step): Step | undefined {
   return decodeHeartbeatResponse(StoreHeartbeatResponse.decode(bytes)).steps[0]?.step;
 }
 
-test('a step to add a replica without an id, or to no store, is refused', () => {
+test('a step that adds a replica without a replica id or a store id is rejected', () => {
   const add = { type: 'add-learner', replicaId: 4, storeId: 2 } as const;
   assert.deepEqual(throughBytes(add), add);
   assert.throws(() => throughBytes({ ...add, replicaId: 0 }), isInvalid);
   assert.throws(() => throughBytes({ ...add, storeId: 0 }), isInvalid);
 });
 
-test('a store is not registered as 0, which names no store', () => {
+test('a registration response with store id 0 is rejected', () => {
   const nothing = RegisterStoreResponse.decode(RegisterStoreResponse.encode({}));
   assert.throws(() => fromRegistered(nothing), isInvalid);
 });
 
-test('ids begin at 1: a shard that were split off as 0 would be the one of Prophet', async () => {
+test("an allocated id of 0 is rejected, because shard 0 is Prophet's", async () => {
   const answering = (first: number) =>
     serviceThrough(async (call) => call.read({ case: 'allocateIds', value: { first } }));
   await assert.rejects(answering(0).allocateIds({ count: 4 }, 1000), isInvalid);

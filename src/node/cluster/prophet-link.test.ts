@@ -103,7 +103,7 @@ function incarnationsIn({ registrations, heartbeats }: TestLink): number[][] {
 }
 
 describe('ProphetLink', () => {
-  test('registration is repeated until Prophet answers', async () => {
+  test('registration is retried until Prophet responds', async () => {
     const world = new TestLink();
     world.failure = new MatrixError('TIMEOUT', 'Nobody leads');
     const registering = world.link.register();
@@ -115,7 +115,7 @@ describe('ProphetLink', () => {
     assert.equal(new Set(world.registrations.map(({ nonce }) => nonce)).size, 1);
   });
 
-  test('the process takes another number now and then, and registers before it says more', async () => {
+  test('a process with a new incarnation registers again before it sends more heartbeats', async () => {
     const world = new TestLink();
     const next = { incarnation: 9, earlier: [4, 3] };
     world.link.start(world.store);
@@ -134,7 +134,7 @@ describe('ProphetLink', () => {
     assert.deepEqual(world.fatal, []);
   });
 
-  test('a store that must not run is told so while it registers', async () => {
+  test('registration of a removed store fails without a retry', async () => {
     const world = new TestLink();
     world.failure = new MatrixError('STORE_REMOVED', 'Store was removed');
     await assert.rejects(
@@ -144,7 +144,7 @@ describe('ProphetLink', () => {
     assert.equal(world.registrations.length, 1);
   });
 
-  test('a heartbeat names the list of stores, which stays while responses omit it', async () => {
+  test('a heartbeat carries the revision of the store list, which is kept if a response omits it', async () => {
     const world = new TestLink();
     const stores = [{ ...descriptorOf(2), incarnation: 5 }];
     world.answer = { stores, storesRevision: 7 };
@@ -159,7 +159,7 @@ describe('ProphetLink', () => {
     assert.deepEqual(world.news?.stores, stores);
   });
 
-  test('the first heartbeat is complete, the next ones tell only what changed', async () => {
+  test('the first heartbeat is complete, and later ones report only changes', async () => {
     const world = new TestLink();
     const first = world.cluster.addShard({ id: 1, end: utf8('m') }, 1);
     world.cluster.addShard({ id: 2, start: utf8('m') }, 1);
@@ -180,7 +180,7 @@ describe('ProphetLink', () => {
     assert.ok(world.heartbeats.slice(1).some(({ isComplete }) => isComplete));
   });
 
-  test('trouble with a replica is told every time', async () => {
+  test('an unhealthy replica is reported in every heartbeat', async () => {
     const world = new TestLink();
     world.cluster.addShard({ id: 1 }, 1);
     world.link.start(world.store);
@@ -191,7 +191,7 @@ describe('ProphetLink', () => {
     assert.equal(world.heartbeats[1]?.reports[0]?.health[0]?.downSeconds, 1);
   });
 
-  test('lesson 23: damaged replicas are told every time, a bounded number of them', async () => {
+  test('lesson 23: every heartbeat reports a bounded number of corrupt replicas', async () => {
     const world = new TestLink();
     const { meta } = world.cluster.addShard({ id: 1 }, 1);
     world.link.start(world.store);
@@ -212,7 +212,7 @@ describe('ProphetLink', () => {
     assert.equal(world.heartbeats.at(-1)?.damagedReplicas.length, 4096);
   });
 
-  test('lesson 21: a new leader of Prophet is told everything at once', async () => {
+  test('lesson 21: a new Prophet leader immediately receives a complete heartbeat', async () => {
     const world = new TestLink();
     world.cluster.addShard({ id: 1 }, 1);
     world.link.start(world.store);
@@ -225,7 +225,7 @@ describe('ProphetLink', () => {
     );
   });
 
-  test('a report that did not arrive is told again', async () => {
+  test('a lost report is sent again', async () => {
     const world = new TestLink();
     const group = world.cluster.addShard({ id: 1 }, 1);
     world.link.start(world.store);
@@ -239,7 +239,7 @@ describe('ProphetLink', () => {
     assert.deepEqual(world.fatal, []);
   });
 
-  test('lesson 15: a disk that hangs or fails silences the store', async () => {
+  test('lesson 15: a store whose disk hangs or fails stops sending heartbeats', async () => {
     const world = new TestLink();
     let release = (): void => {};
     world.probe = () =>
@@ -261,7 +261,7 @@ describe('ProphetLink', () => {
     assert.equal(world.heartbeats.length, 2);
   });
 
-  test('steps, first shards and addresses of an answer reach those whom they concern', async () => {
+  test('the steps, initial shards and addresses in a response are dispatched to their consumers', async () => {
     const world = new TestLink();
     const { meta } = world.cluster.addShard({ id: 1 }, 1);
     const foreign = {
@@ -294,7 +294,7 @@ describe('ProphetLink', () => {
     assert.equal(world.addressBook.addressOf(7), 'store7');
   });
 
-  test('heartbeats follow each other faster for a while after a step', async () => {
+  test('heartbeats are more frequent for a while after a step', async () => {
     const world = new TestLink();
     const { epoch } = world.cluster.addShard({ id: 1 }, 1).meta;
     world.answer = {
@@ -309,7 +309,7 @@ describe('ProphetLink', () => {
     assert.equal(world.heartbeats.length, 3);
   });
 
-  test('a fenced store ends the process with a clear sentence and says nothing more', async () => {
+  test('a fenced store exits with a clear message and sends no more heartbeats', async () => {
     const world = new TestLink();
     world.link.start(world.store);
     world.failure = new MatrixError('STORE_MISMATCH', 'A newer process runs', { retry: 'no' });
@@ -320,7 +320,7 @@ describe('ProphetLink', () => {
     assert.equal(error.text, 'Store 1 must stop: A newer process runs');
   });
 
-  test('an address that leads to a strange node fences nobody', async () => {
+  test('a STORE_MISMATCH from a node of another cluster does not fence the store', async () => {
     const world = new TestLink();
     world.link.start(world.store);
     world.failure = new MatrixError('STORE_MISMATCH', 'Peer is of another cluster');
@@ -329,7 +329,7 @@ describe('ProphetLink', () => {
     assert.ok(world.heartbeats.length > 1);
   });
 
-  test('ids come from Prophet, and a closed link is silent', async () => {
+  test('ids are allocated by Prophet, and a closed link sends no heartbeats', async () => {
     const world = new TestLink();
     world.link.start(world.store);
     assert.equal(await world.cluster.settle(world.link.allocateIds(3)), 503);
@@ -340,7 +340,7 @@ describe('ProphetLink', () => {
 });
 
 describe('AddressBook', () => {
-  test('lesson 21: a store that spoke to us can be reached until Prophet tells where it is', () => {
+  test('lesson 21: the address that a store announced is used until Prophet supplies one', () => {
     const book = new AddressBook([]);
     book.observe(2, 'heard:1');
     book.observe(0, 'nobody:1');
@@ -351,7 +351,7 @@ describe('AddressBook', () => {
     assert.equal(book.addressOf(2), 'store2');
   });
 
-  test('the list of Prophet replaces what was known, and an empty one says nothing', () => {
+  test("Prophet's list replaces the known addresses, and an empty list is ignored", () => {
     const book = new AddressBook([]);
     book.learn([descriptorOf(2), descriptorOf(3)]);
     book.learn([descriptorOf(3)]);

@@ -20,7 +20,7 @@ function shardWith(downMs: number): LocalShard {
   };
 }
 
-test('that a member is back is told, also if nobody knows whether its trouble was heard of', () => {
+test('a recovered member is reported, even if the report of its failure was not acknowledged', () => {
   const reports = new ShardReports({ completeEveryMs: 10_000 });
   reports.taken(reports.next([shardWith(0)], 0), 0);
   assert.equal(reports.next([shardWith(0)], 1_000).reports.length, 0);
