@@ -33,7 +33,7 @@ function refusal(run: () => unknown): string {
   return assert.fail('The options were accepted');
 }
 
-test('parseConfig() fills defaults in, sorts the Prophet members and freezes all of it', () => {
+test('parseConfig() fills in defaults, sorts the Prophet members and freezes the result', () => {
   const config = parse({});
   assert.deepEqual(config, {
     name: 'node0',
@@ -70,7 +70,7 @@ test('parseConfig() fills defaults in, sorts the Prophet members and freezes all
   assert.ok(Object.isFrozen(config) && Object.isFrozen(config.prophetMembers[0]));
 });
 
-test('parseConfig() takes flags before the environment and that before defaults', () => {
+test('parseConfig() prefers flags to the environment, and the environment to defaults', () => {
   const environment = { MATRIXKV_MAX_REPLICAS: '5', MATRIXKV_SHARD_CAPACITY: '1KiB' };
   const config = parse({ 'max-replicas': '1' }, environment);
   assert.equal(config.maxReplicas, 1);
@@ -79,7 +79,7 @@ test('parseConfig() takes flags before the environment and that before defaults'
   assert.equal(parse({}, environment).isMaxReplicasDefault, false);
 });
 
-test('parseConfig() reads labels, durations and the switch', () => {
+test('parseConfig() reads labels, durations and a boolean flag', () => {
   const config = parse({ labels: 'zone=a,rack=r1', 'store-down-after': '10s' });
   assert.deepEqual(config.labels, { zone: 'a', rack: 'r1' });
   assert.equal(config.storeDownAfterMs, 10_000);
@@ -88,13 +88,13 @@ test('parseConfig() reads labels, durations and the switch', () => {
   assert.equal(parse({}, { MATRIXKV_EXIT_WITH_PARENT: 'true' }).exitWithParent, true);
 });
 
-test('parseConfig() takes labels as Kubernetes fills them in: none, or the name of a machine', () => {
+test('parseConfig() accepts label values from Kubernetes: empty, or a long Node name', () => {
   assert.deepEqual(parse({ labels: 'zone=,host=a' }).labels, { host: 'a' });
   const host = `ip-10-0-0-1.${'a'.repeat(62)}.${'b'.repeat(62)}.${'c'.repeat(62)}.internal`;
   assert.deepEqual(parse({ labels: `zone=eu-1a,host=${host}` }).labels, { zone: 'eu-1a', host });
 });
 
-test('parseConfig() leaves out the final dot of a whole name', () => {
+test('parseConfig() strips the trailing dot of a fully qualified name', () => {
   const config = parse({
     'initial-prophet': 'node0=n0.peers.kv.svc.cluster.local.:9080',
     'http-advertise': 'n0.peers.:8080',
@@ -166,18 +166,18 @@ test('parseConfig() reads the names that proxies use', () => {
   assert.deepEqual(names, ['kv.example.com', 'app']);
 });
 
-test('parseConfig() takes a ballast of its own size, or none', () => {
+test('parseConfig() accepts a custom ballast size, or 0 for none', () => {
   assert.equal(parse({ ballast: '64MiB' }).ballastBytes, 64 * 2 ** 20);
   assert.equal(parse({ ballast: '0' }).ballastBytes, 0);
 });
 
-test('parseConfig() advertises what --initial-prophet says when it listens everywhere', () => {
+test('parseConfig() advertises its --initial-prophet address when it listens on all interfaces', () => {
   const config = parse({ listen: '0.0.0.0:9080', http: '[::]:8080', 'http-advertise': 'h:8080' });
   assert.equal(config.advertise, '127.0.0.1:9080');
   assert.equal(config.httpAdvertise, 'h:8080');
 });
 
-test('parseConfig() refuses each bad value with the value and a remedy', () => {
+test('parseConfig() rejects each invalid value with the value and a remedy', () => {
   const cases: readonly [Record<string, string | undefined>, RegExp][] = [
     [{ name: undefined }, /^--name is missing: /],
     [{ name: 'a b' }, /^--name a b is not a valid name: use .* such as node0$/],
@@ -232,7 +232,7 @@ test('parseConfig() refuses each bad value with the value and a remedy', () => {
   }
 });
 
-test('helpText() says what each exit code means', () => {
+test('helpText() explains each exit code', () => {
   for (const code of Object.values(NODE_EXIT_CODES)) {
     assert.match(helpText(), new RegExp(`^  ${code}  \\w`, 'm'));
   }
@@ -244,7 +244,7 @@ test('helpText() names every option and its default', () => {
   assert.match(helpText(), /--memory SIZE .*\n.*capped at 4GiB/);
 });
 
-test('parseConfig() takes variables from a file that was saved on Windows', () => {
+test('parseConfig() accepts variables from a file that was saved on Windows', () => {
   const environment = { MATRIXKV_MAX_REPLICAS: '5\r', MATRIXKV_HTTP: '\ufeff127.0.0.1:8090 ' };
   const { maxReplicas, http } = parse({ http: undefined }, environment);
   assert.deepEqual([maxReplicas, http.port], [5, 8090]);
