@@ -16,7 +16,7 @@ async function inDirectory(work: (path: string) => Promise<void>): Promise<void>
   }
 }
 
-test('a ballast grows by what it is told, also behind what an earlier process left', async () => {
+test('a ballast grows by the requested size, appending to the file of an earlier process', async () => {
   await inDirectory(async (path) => {
     const ballast = new BallastFile({ path, random: new SeededRandom(1) });
     assert.equal(await ballast.size(), 0);
@@ -29,14 +29,14 @@ test('a ballast grows by what it is told, also behind what an earlier process le
   });
 });
 
-test('a ballast takes up space also where the file system compresses', async () => {
+test('a ballast takes up space even on a compressing file system', async () => {
   await inDirectory(async (path) => {
     await new BallastFile({ path, random: new SeededRandom(1) }).grow(300_000);
     assert.ok(gzipSync(await readFile(path)).length > 290_000);
   });
 });
 
-test('a ballast that cannot be written says so', async () => {
+test('grow() fails if the ballast cannot be written', async () => {
   const path = '/nowhere/at/all/ballast';
   const ballast = new BallastFile({ path, random: new SeededRandom(1) });
   await assert.rejects(ballast.grow(10), /ENOENT/);

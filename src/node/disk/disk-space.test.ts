@@ -7,16 +7,16 @@ import { diskSpaceOf, spaceIn } from './disk-space.ts';
 const BLOCKS = { blocks: 2 ** 28 + 1000, bfree: 2 ** 26 + 1000, bavail: 2 ** 26 };
 const SPACE = { capacityBytes: 2 ** 40, freeBytes: 2 ** 38 };
 
-test('a disk is as large as its blocks, whatever is read at once', () => {
+test('disk capacity is computed from the fragment size, not from the preferred I/O size', () => {
   assert.deepEqual(spaceIn({ ...BLOCKS, bsize: 2 ** 20, frsize: 4096 }), SPACE);
 });
 
-test('a mount that knows one size only means that one', () => {
+test('the block size is used if the mount reports no fragment size', () => {
   assert.deepEqual(spaceIn({ ...BLOCKS, bsize: 4096, frsize: 0 }), SPACE);
   assert.deepEqual(spaceIn({ ...BLOCKS, bsize: 4096 }), SPACE);
 });
 
-test('the disk below a directory has a size, and no more is free than there is', async () => {
+test('the volume of a directory has a positive capacity, and its free space does not exceed it', async () => {
   const { capacityBytes, freeBytes } = await diskSpaceOf(tmpdir())();
   assert.ok(capacityBytes > 0);
   assert.ok(freeBytes <= capacityBytes);

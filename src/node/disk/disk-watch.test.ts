@@ -76,7 +76,7 @@ async function watching(options: { ballastBytes?: number; hasBallast?: boolean }
   return world;
 }
 
-test('each change of the level is told once, in both directions', async () => {
+test('each level change is reported once, in both directions', async () => {
   const world = await watching({ hasBallast: false });
   for (const percent of [50, 85, 86, 92, 93, 98, 99, 50]) {
     world.disk.fill(percent);
@@ -93,7 +93,7 @@ test('each change of the level is told once, in both directions', async () => {
   assert.equal(world.gauges.get('matrixkv_node_disk_free_bytes'), 500 * MIB);
 });
 
-test('a disk that fills up is looked at more often', async () => {
+test('a disk that is filling up is checked more often', async () => {
   const world = await watching({ hasBallast: false });
   world.disk.fill(85);
   await world.pass(1000);
@@ -102,7 +102,7 @@ test('a disk that fills up is looked at more often', async () => {
   assert.equal(world.watch.level, 'full');
 });
 
-test('the ballast grows to its share, a little at a time', async () => {
+test('the ballast grows to its target size in small steps', async () => {
   const world = await watching();
   assert.equal(world.disk.ballastBytes, 8 * MIB);
   await world.pass(5000);
@@ -110,7 +110,7 @@ test('the ballast grows to its share, a little at a time', async () => {
   assert.equal(world.gauges.get('matrixkv_node_ballast_bytes'), 20 * MIB);
 });
 
-test('an exhausted disk gives the ballast up first, and is exhausted without it', async () => {
+test('the ballast is released before the disk is reported as exhausted', async () => {
   const world = await watching({ ballastBytes: 30 * MIB });
   await world.pass(5000);
   world.disk.fill(95);
@@ -126,7 +126,7 @@ test('an exhausted disk gives the ballast up first, and is exhausted without it'
   assert.deepEqual(world.levels, ['full', 'exhausted', 'full']);
 });
 
-test('the ballast grows back only where it does not fill the disk itself', async () => {
+test('the ballast grows back only as far as it does not fill the disk again', async () => {
   const world = await watching({ ballastBytes: 30 * MIB });
   await world.pass(5000);
   world.disk.fill(96);
@@ -142,7 +142,7 @@ test('the ballast grows back only where it does not fill the disk itself', async
   assert.equal(world.disk.ballastBytes, 30 * MIB);
 });
 
-test('a ballast that is too large, or not wanted any more, is taken away', async () => {
+test('a ballast that is too large or no longer wanted is removed', async () => {
   const world = new Watched({ ballastBytes: 0 });
   world.disk.ballastBytes = 5 * MIB;
   void world.watch.start();
@@ -150,7 +150,7 @@ test('a ballast that is too large, or not wanted any more, is taken away', async
   assert.equal(world.disk.ballastBytes, 0);
 });
 
-test('as long as the disk cannot be looked at it is taken to be as it was', async () => {
+test('the last level is kept while the disk cannot be measured', async () => {
   const world = await watching({ hasBallast: false });
   world.disk.fill(92);
   await world.pass(1000);
@@ -164,7 +164,7 @@ test('as long as the disk cannot be looked at it is taken to be as it was', asyn
   assert.equal(world.watch.level, 'roomy');
 });
 
-test('nothing is looked at after the close', async () => {
+test('the disk is not checked after close()', async () => {
   const world = await watching();
   world.watch.close();
   world.disk.fill(99);
@@ -173,7 +173,7 @@ test('nothing is looked at after the close', async () => {
   assert.equal(world.disk.ballastBytes, 8 * MIB);
 });
 
-test('the ballast makes room for the database to open, when there is no other', async () => {
+test('the ballast is released if the database has no other space to open', async () => {
   const { disk } = new Watched();
   const opening = {
     diskSpace: disk.space,
