@@ -18,7 +18,7 @@ async function contentOf(engine: MemoryEngine): Promise<string> {
   return page.entries.map(({ key, value }) => `${key}=${value}`).join(';');
 }
 
-test('a new directory gets a nonce, no store id, and the number of its first start', async () => {
+test('a new directory gets a nonce, its first incarnation and no store id', async () => {
   const ident = await openIdent(new MemoryEngine(), owner());
   assert.equal(ident.storeId, NO_ID);
   assert.ok(ident.incarnation > 0);
@@ -26,7 +26,7 @@ test('a new directory gets a nonce, no store id, and the number of its first sta
   assert.equal(ident.nonce.length, 16);
 });
 
-test('each start has the next number, and keeps nonce and store id', async () => {
+test('each start gets a higher incarnation, and keeps the nonce and store id', async () => {
   const state = new MemoryState();
   const first = await openIdent(new MemoryEngine({ state }), owner());
   const named = new MemoryEngine({ state });
@@ -46,7 +46,7 @@ test('each start has the next number, and keeps nonce and store id', async () =>
   assert.deepEqual(earlier, [first.incarnation]);
 });
 
-test('a start after the disk lost writes is newer than any start that was forgotten', async () => {
+test('a start after the disk lost writes gets a higher incarnation than any lost start', async () => {
   const state = new MemoryState();
   await openIdent(new MemoryEngine({ state }), owner());
   const forgotten = state.clone();
@@ -59,14 +59,14 @@ test('a start after the disk lost writes is newer than any start that was forgot
   assert.ok(after.incarnation > incarnation);
 });
 
-test('lesson 12: a node that lost its disk is somebody else, whatever its name and address', async () => {
+test('lesson 12: a node that lost its disk gets a new identity, even with the same name and address', async () => {
   const before = await openIdent(new MemoryEngine(), owner(1));
   const after = await openIdent(new MemoryEngine(), owner(2));
   assert.equal(after.storeId, NO_ID);
   assert.notDeepEqual(after.nonce, before.nonce);
 });
 
-test('lesson 12: the directory of another cluster or node is refused before anything is written', async () => {
+test('lesson 12: the directory of another cluster or node is rejected before anything is written', async () => {
   for (const wrong of [{ clusterId: 'two' }, { name: 'b' }]) {
     const engine = new MemoryEngine();
     await openIdent(engine, owner());
@@ -76,7 +76,7 @@ test('lesson 12: the directory of another cluster or node is refused before anyt
   }
 });
 
-test('a damaged identity, or one of a newer program, is refused and stays as it is', async () => {
+test('a corrupt identity, or one from a newer release, is rejected and left unchanged', async () => {
   const engine = new MemoryEngine();
   await openIdent(engine, owner());
   const value = engine.get(identKey()) ?? EMPTY;
@@ -90,12 +90,12 @@ test('a damaged identity, or one of a newer program, is refused and stays as it 
   }
 });
 
-test('an identity that is sealed and cannot be read is called damaged', () => {
+test('an undecodable identity with a valid checksum is reported as corrupt', () => {
   const record = checksummedRecord(1, identKey(), Uint8Array.of(0, 0, 0, 9));
   assert.throws(() => decodeIdent(record), CorruptRecordError);
 });
 
-test('lesson 17: what a recovery left behind never starts as a node of the recovered cluster', async () => {
+test('lesson 17: a directory that a recovery left behind never starts as a node of the recovered cluster', async () => {
   const engine = new MemoryEngine();
   await openIdent(engine, owner());
   const before = await contentOf(engine);
@@ -104,7 +104,7 @@ test('lesson 17: what a recovery left behind never starts as a node of the recov
   assert.equal(await contentOf(engine), before);
 });
 
-test('a directory of a recovered cluster says what the cluster is called now', async () => {
+test('opening a recovered directory with the old cluster id reports the new id', async () => {
   const engine = new MemoryEngine();
   await openIdent(engine, owner(1, { clusterId: 'one-recovered-2' }));
   await assert.rejects(openIdent(engine, owner()), /--cluster-id one-recovered-2/);

@@ -20,7 +20,7 @@ function member(name: string, nonce: Uint8Array, start = FIRST_START): MemberIde
   return { name, nonce, start };
 }
 
-test('the first disk of a member is remembered, also by the next process', async () => {
+test('the first disk of a member is recorded, and the record survives a restart', async () => {
   const engine = new MemoryEngine();
   assert.equal(await disksOn(engine).remember(member('a', FIRST), HOME), 'remembered');
   for (const disks of [disksOn(engine), disksOn(engine)]) {
@@ -30,13 +30,13 @@ test('the first disk of a member is remembered, also by the next process', async
   }
 });
 
-test('of two disks that come at once one is remembered', async () => {
+test('only one of two disks that arrive concurrently is recorded', async () => {
   const disks = disksOn(new MemoryEngine());
   const answers = [FIRST, SECOND, FIRST].map((nonce) => disks.remember(member('a', nonce), HOME));
   assert.deepEqual(await Promise.all(answers), ['remembered', 'other-disk', 'remembered']);
 });
 
-test('a disk that is older than its last start was left behind', async () => {
+test('a disk that does not continue from the last recorded incarnation is left behind', async () => {
   const disks = disksOn(new MemoryEngine());
   const later = { incarnation: 30, earlier: [20, 10] };
   assert.equal(await disks.remember(member('a', FIRST, later), HOME), 'remembered');
@@ -50,7 +50,7 @@ test('a disk that is older than its last start was left behind', async () => {
   assert.equal(await disks.remember(member('a', FIRST, next), HOME), 'remembered');
 });
 
-test('a process elsewhere does not take the place of the last start', async () => {
+test('a process at another address does not replace the last recorded incarnation', async () => {
   const disks = disksOn(new MemoryEngine());
   const elsewhere = { isAtOwnAddress: false };
   const start = (incarnation: number): Start => ({ incarnation, earlier: [10] });
@@ -63,7 +63,7 @@ test('a process elsewhere does not take the place of the last start', async () =
   assert.equal(await disks.remember(member('a', FIRST, other), HOME), 'left-behind');
 });
 
-test('a recovered cluster begins anew, as its members were chosen anew', async () => {
+test('a recovered cluster records its disks again, because its members were chosen again', async () => {
   const engine = new MemoryEngine();
   await disksOn(engine).remember(member('a', FIRST), HOME);
   const recovered = disksOn(engine, 'c-recovered-1');
@@ -71,7 +71,7 @@ test('a recovered cluster begins anew, as its members were chosen anew', async (
   assert.equal(await recovered.remember(member('a', FIRST), HOME), 'other-disk');
 });
 
-test('a damaged record is replaced by what comes next', async () => {
+test('a corrupt record is replaced by the next disk', async () => {
   const engine = new MemoryEngine();
   const key = memberDiskKey('a');
   await engine.write([{ type: 'put', key, value: utf8('what is left of a record') }]);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { checkProphetMembers, putRecovery, readRecovery } from './recovery-record.ts';
 
-test('the record of a recovery is read as it was written, and tells who is Prophet', async () => {
+test('a recovery record round-trips, and determines the Prophet members', async () => {
   const engine = new MemoryEngine();
   assert.equal(readRecovery(engine), undefined);
   const record = {
