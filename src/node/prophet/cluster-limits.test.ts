@@ -5,7 +5,7 @@ import { LIMITS } from './prophet-config.ts';
 import { LargeCluster } from './testing/large-cluster.ts';
 import { LATER } from './testing/prophet-world.ts';
 
-test('warnings begin at four fifths of a limit', () => {
+test('warnings begin at 80 % of a limit', () => {
   const warnings = (shards: number, stores: number) =>
     limitWarnings({ shards: { size: shards }, stores: { size: stores } }).join();
   assert.equal(warnings(79_999, 7_999), '');

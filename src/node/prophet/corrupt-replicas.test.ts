@@ -13,7 +13,7 @@ function reasons(world: World, isCircuitOpen = false): readonly string[] {
   return describeCorruption(world.view(), isCircuitOpen).map(({ blockedBy }) => blockedBy);
 }
 
-test('lesson 23: a damaged replica is replaced at once, on another store that has room', () => {
+test('lesson 23: a corrupt replica is replaced immediately, on another store with capacity', () => {
   for (const storeId of [1, 3]) {
     const world = worldOf(4, [[1, 2, 3]]);
     world.damage(storeId, 1);
@@ -26,7 +26,7 @@ test('lesson 23: a damaged replica is replaced at once, on another store that ha
   }
 });
 
-test('lesson 23: where no other store has room, it makes way for a sound one on its own', () => {
+test('lesson 23: a corrupt replica is recreated on its own store if no other store has capacity', () => {
   for (const spare of [undefined, { diskLevel: 'full' }, { liveness: 'disconnected' }] as const) {
     const world = worldOf(spare === undefined ? 3 : 4, [[1, 2, 3]]);
     if (spare !== undefined) world.setStore(4, spare);
@@ -40,7 +40,7 @@ test('lesson 23: where no other store has room, it makes way for a sound one on 
   }
 });
 
-test('nothing is added on a store while anything is left there of the damaged replica', () => {
+test('no replica is added to a store that still holds data of the corrupt replica', () => {
   const world = worldOf(3, [[1, 2, 3]]);
   world.damage(2, 1);
   world.round();
@@ -51,7 +51,7 @@ test('nothing is added on a store while anything is left there of the damaged re
   assert.deepEqual(planned(world), ['add to 2']);
 });
 
-test('remains without a name are named by a learner, and go with it', () => {
+test('corrupt data without a replica id is removed by adding and then removing a learner', () => {
   for (const stores of [3, 4]) {
     // Of three stores the last one is a member no more, of four it never was.
     const world = worldOf(stores, [stores === 3 ? [1, 2] : [1, 2, 3]]);
@@ -66,7 +66,7 @@ test('remains without a name are named by a learner, and go with it', () => {
   }
 });
 
-test('a store that is only busy is waited for', () => {
+test('a replacement waits for a store that is only busy', () => {
   const world = worldOf(4, [[1, 2, 3]]);
   world.setStore(4, { snapshotsReceiving: 2 });
   world.damage(2, 1);
@@ -74,13 +74,13 @@ test('a store that is only busy is waited for', () => {
   assert.deepEqual(reasons(world), ['']);
 });
 
-test('an old word on a replica that was replaced says nothing about its successor', () => {
+test('a stale corruption report about a replaced replica does not affect its successor', () => {
   const world = worldOf(4, [[1, 2, 3]]);
   world.setStore(2, { corrupt: new Map([[1, 77]]) });
   assert.deepEqual(planned(world), []);
 });
 
-test('a damaged learner goes, and what it was added for begins anew', () => {
+test('a corrupt learner is removed, and the replacement starts again', () => {
   const world = worldOf(5, [[1, 2, 3]]);
   world.damage(3, 1);
   world.pending.add(100_001);
@@ -92,7 +92,7 @@ test('a damaged learner goes, and what it was added for begins anew', () => {
   assert.ok(!world.storesOf(1).includes(3));
 });
 
-test('a replica that is damaged while it takes the place of another goes too', () => {
+test('a replica that becomes corrupt while it replaces another is also removed', () => {
   const world = worldOf(5, [[1, 2, 3]]);
   world.setStore(3, { state: 'draining' });
   world.round();
@@ -105,7 +105,7 @@ test('a replica that is damaged while it takes the place of another goes too', (
   assert.deepEqual(reasons(world), []);
 });
 
-test('a shard without another majority is left as it is, and it is said why', () => {
+test('a shard without a quorum of healthy replicas is not changed, and the reason is reported', () => {
   const world = worldOf(5, [[1, 2, 3]]);
   world.damage(2, 1);
   world.damage(3, 1);
@@ -113,7 +113,7 @@ test('a shard without another majority is left as it is, and it is said why', ()
   assert.deepEqual(new Set(reasons(world)), new Set(['its shard has no quorum']));
 });
 
-test('damage on many stores is no mass failure: waiting heals no disk', () => {
+test('corruption on many stores does not open the circuit breaker', () => {
   const shards = Array.from({ length: 6 }, (_, at) => [(at % 3) + 1, ((at + 1) % 3) + 1, 4]);
   const world = worldOf(5, shards);
   for (const [at, voters] of shards.entries()) world.damage(voters[1] ?? 0, at + 1);
@@ -122,7 +122,7 @@ test('damage on many stores is no mass failure: waiting heals no disk', () => {
   assert.deepEqual(reasons(world), []);
 });
 
-test('while many stores are down, damaged replicas wait too, and it is said why', () => {
+test('corrupt replicas also wait while many stores are down, and the reason is reported', () => {
   const world = worldOf(7, [[1, 2, 3]]);
   world.damage(3, 1);
   for (const id of [5, 6, 7]) world.setStore(id, { liveness: 'down' });
@@ -131,7 +131,7 @@ test('while many stores are down, damaged replicas wait too, and it is said why'
   assert.deepEqual(reasons(world, true), ['too many stores are down']);
 });
 
-test('what a store said before it was gone counts until the replica is replaced', () => {
+test('a corruption report from a store that went down counts until the replica is replaced', () => {
   for (const fate of [{ liveness: 'down' }, { isReplaced: true, liveness: 'down' }] as const) {
     const world = worldOf(4, [[1, 2, 3]]);
     world.damage(3, 1);

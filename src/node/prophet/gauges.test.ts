@@ -13,7 +13,7 @@ function shown({ gauges }: Setting): Readonly<Record<string, number>> {
   return Object.fromEntries(entries.map(([name, value]) => [name.replace(prefix, ''), value]));
 }
 
-test('the leader of Prophet shows how stores and shards are, and nothing once it leads no more', async () => {
+test('Prophet exports store and shard gauges only while it is the leader', async () => {
   const setting = await Setting.running(5);
   await setting.prophet.drain({ storeId: 5, cancel: false }, Number.POSITIVE_INFINITY);
   setting.clock.pass(12_000);
@@ -59,7 +59,7 @@ test('the gauge and the cluster status show the circuit breaker only while it pa
   assert.deepEqual(await afterPause(30 * 60_000), [false, undefined]);
 });
 
-test('a new leader reports neither trouble nor health until stores and shards have reported', async () => {
+test('a new leader reports neither failures nor health until stores and shards have reported', async () => {
   const setting = await Setting.running(3);
   await setting.tick();
   setting.group.term += 1;

@@ -50,7 +50,7 @@ describe('bootstrap', () => {
     assert.deepEqual([clusterId, maxReplicas], [cluster.clusterId, cluster.maxReplicas]);
   });
 
-  test('the first shard is made once enough stores are there, with all replicas', async () => {
+  test('the first shard is created with all replicas once enough stores have registered', async () => {
     const setting = new Setting();
     await setting.register('n1');
     await setting.register('n2');
@@ -66,7 +66,7 @@ describe('bootstrap', () => {
     assert.equal((await setting.prophet.cluster({}, LATER)).bootstrapped, true);
   });
 
-  test('more stores than replicas are waited for, and the zones that they are in are used', async () => {
+  test('bootstrap can wait for more stores than replicas, and spreads across their zones', async () => {
     const setting = new Setting({ bootstrapExpect: 4 });
     for (const [at, zone] of ['a', 'a', 'b'].entries()) {
       await setting.register(`n${at + 1}`, { labels: { zone } });
@@ -79,7 +79,7 @@ describe('bootstrap', () => {
     assert.deepEqual(stores, [1, 3, 4]);
   });
 
-  test('a new leader makes the first shard once it hears most of its stores', async () => {
+  test('a new leader creates the first shard once most of its stores have sent a heartbeat', async () => {
     const setting = new Setting();
     for (const name of ['n1', 'n2', 'n3']) await setting.register(name);
     setting.group.term += 1;
@@ -92,7 +92,7 @@ describe('bootstrap', () => {
     assert.deepEqual(stores, [1, 2, 3]);
   });
 
-  test('a silent store is chosen for its zone only while too few are heard', async () => {
+  test('an unreachable store is chosen for its zone only if too few stores are reachable', async () => {
     for (const { bootstrapExpect, expected } of [
       { bootstrapExpect: 3, expected: [2, 3, 4] },
       { bootstrapExpect: 4, expected: [1, 2, 4] },
@@ -109,7 +109,7 @@ describe('bootstrap', () => {
     }
   });
 
-  test('a disk that was replaced is not one of the expected stores', async () => {
+  test('a replaced disk does not count towards the expected stores', async () => {
     const setting = new Setting();
     for (const name of ['n1', 'n2']) await setting.register(name);
     setting.clock.pass(3_000);
@@ -118,7 +118,7 @@ describe('bootstrap', () => {
     assert.equal(setting.machine.state.cluster.isBootstrapped, false);
   });
 
-  test('a lone store is enough when one is expected, and others join later', async () => {
+  test('a single store is enough when one is expected, and others join later', async () => {
     const setting = new Setting({ bootstrapExpect: 1 });
     await setting.register('n1');
     await setting.tick();
@@ -130,7 +130,7 @@ describe('bootstrap', () => {
     assert.equal(steps[0]?.step.type, 'add-learner');
   });
 
-  test('a store is told its first shards until their leader hears it', async () => {
+  test('a store is sent its initial shards until their leader can reach it', async () => {
     const setting = await Setting.running(4);
     const shard = setting.onlyShard();
     const silent = {
@@ -147,7 +147,7 @@ describe('bootstrap', () => {
 });
 
 describe('identity', () => {
-  test('a heartbeat of a wrong disk, an older process or a stranger is refused for good', async () => {
+  test('a heartbeat from a wrong disk, an older process or an unknown store is rejected permanently', async () => {
     const setting = await Setting.running(3);
     const refused = refusedWith('STORE_MISMATCH');
     await assert.rejects(setting.heartbeat(2, { nonce: utf8('other') }), refused);
@@ -182,7 +182,7 @@ describe('identity', () => {
     assert.equal((await setting.prophet.stores({}, LATER)).stores[2]?.state, 'down');
   });
 
-  test('a replica of a shard that a split made is younger than every id of that split', async () => {
+  test('a replica added to a split-off shard has a higher id than every id of that split', async () => {
     const setting = await Setting.running(4);
     const [one, two, three] = setting.onlyShard().replicas;
     assert.ok(one && two && three);
@@ -213,7 +213,7 @@ describe('identity', () => {
     assert.ok(late.step.replicaId > first + 2, `${late.step.replicaId} after ${first + 2}`);
   });
 
-  test('a member with an empty disk is told that its name has taken part', async () => {
+  test('a member with an empty disk learns that another disk has used its name', async () => {
     const setting = new Setting();
     const probe = (nonce: string, name = 'n1') =>
       setting.prophet.probeMember({ name, nonce: utf8(nonce) }, LATER);
@@ -225,7 +225,7 @@ describe('identity', () => {
     await assert.rejects(probe('disk', 'stranger'), refusedWith('INVALID_ARGUMENT'));
   });
 
-  test('a data directory of another cluster is refused', async () => {
+  test('a data directory of another cluster is rejected', async () => {
     const setting = await Setting.running(3);
     const prophet = new Prophet({
       clock: setting.clock,
@@ -241,7 +241,7 @@ describe('identity', () => {
 });
 
 describe('leadership', () => {
-  test('a member that does not lead refuses everything and names the leader', async () => {
+  test('a follower rejects every request and names the leader', async () => {
     const setting = await Setting.running(3);
     setting.group.isLeading = false;
     const calls = [
@@ -274,7 +274,7 @@ describe('leadership', () => {
     );
   });
 
-  test('lesson 21: a new leader serves routes at once, and moves nothing before it is prepared', async () => {
+  test('lesson 21: a new leader serves routes immediately, but moves nothing until it is prepared', async () => {
     const setting = await Setting.running(4);
     setting.group.term += 1;
     const request = { start: EMPTY, end: EMPTY, limit: 0 };
@@ -296,7 +296,7 @@ describe('leadership', () => {
     assert.equal(after?.leader?.storeId, 1);
   });
 
-  test('lesson 21: half of the shards reported is too little to move one, four fifths are not', async () => {
+  test('lesson 21: scheduling waits while only half of the shards have reported, and starts once all have', async () => {
     const setting = await Setting.running(4, { initialSplitKeys: [utf8('m')] });
     setting.group.term += 1;
     await setting.heartbeat(4);
@@ -311,7 +311,7 @@ describe('leadership', () => {
     assert.equal((await setting.heartbeat(1)).steps.length, 2);
   });
 
-  test('a fail-over of Prophet restarts the time of every store', async () => {
+  test('a Prophet failover resets the heartbeat timeout of every store', async () => {
     const setting = await Setting.running(3);
     setting.clock.pass(20_000);
     assert.equal((await setting.prophet.cluster({}, LATER)).storesUp, 0);
@@ -319,7 +319,7 @@ describe('leadership', () => {
     assert.equal((await setting.prophet.cluster({}, LATER)).storesUp, 3);
   });
 
-  test('the patrol runs by the clock from start to stop', async () => {
+  test('the scheduling loop runs on a timer between start() and stop()', async () => {
     const setting = new Setting({ bootstrapExpect: 1 });
     await setting.register('n1');
     setting.prophet.start();
@@ -336,7 +336,7 @@ describe('leadership', () => {
 });
 
 describe('shards', () => {
-  test('a new epoch is written within a second, an old one never', async () => {
+  test('a newer epoch is persisted within a second, and an older one never', async () => {
     const setting = await Setting.running(3);
     const shard = setting.onlyShard();
     const newer = { ...shard, epoch: { generation: 1, confVersion: 4 } };
@@ -347,7 +347,7 @@ describe('shards', () => {
     assert.deepEqual(setting.onlyShard(), newer);
   });
 
-  test('the two halves of a split are served, whoever reports first', async () => {
+  test('both halves of a split are served, regardless of which reports first', async () => {
     const setting = await Setting.running(3);
     const { left, right, routed } = await splitIn(setting);
     await setting.heartbeat(1, { reports: [reportOf(right)] });
@@ -356,7 +356,7 @@ describe('shards', () => {
     assert.deepEqual(await routed(), ['new 2', 'old 2']);
   });
 
-  test('a wrong word about a shard hides it, and others, no longer than a minute', async () => {
+  test('a wrong shard report hides the correct routes for at most a minute', async () => {
     const setting = await Setting.running(3);
     const { left, right, routed } = await splitIn(setting);
     const reports = [reportOf(left), reportOf(right)];
@@ -373,7 +373,7 @@ describe('shards', () => {
     assert.deepEqual(await routed(), ['new 2', 'old 2']);
   });
 
-  test('the cluster is described by what lives, not by what was written', async () => {
+  test('the cluster status reflects current heartbeats, not the persisted state', async () => {
     const setting = await Setting.running(3);
     setting.clock.pass(11_000);
     await setting.heartbeat(1);
@@ -390,7 +390,7 @@ describe('shards', () => {
 });
 
 describe('drain', () => {
-  test('members of Prophet are up as long as they answered lately, not at this very moment', async () => {
+  test('a Prophet member counts as up if it has responded recently', async () => {
     const setting = await Setting.running(3);
     const up = { isUp: true, isCaughtUp: true };
     for (let look = 0; look < 4; look += 1) {
@@ -403,7 +403,7 @@ describe('drain', () => {
     }
   });
 
-  test('lesson 11: draining a store of three is refused with the reason', async () => {
+  test('lesson 11: draining one of three stores is rejected with the reason', async () => {
     const setting = await Setting.running(3);
     await assert.rejects(
       setting.prophet.drain({ storeId: 3, cancel: false }, LATER),
@@ -419,7 +419,7 @@ describe('drain', () => {
     );
   });
 
-  test('lesson 11: a spare that is down is no reason to begin', async () => {
+  test('lesson 11: a drain does not start if the only spare store is down', async () => {
     const setting = await Setting.running(4);
     setting.clock.pass(20_000);
     for (const id of [1, 2, 3]) await setting.heartbeat(id);
@@ -429,7 +429,7 @@ describe('drain', () => {
     );
   });
 
-  test('a drained store is removed only when it and all leaders say that it is empty', async () => {
+  test('a drained store is removed only when it and all leaders report that it is empty', async () => {
     const setting = await Setting.running(4);
     await setting.prophet.drain({ storeId: 3, cancel: false }, LATER);
     await setting.heartbeat(4);
@@ -456,7 +456,7 @@ describe('drain', () => {
     await assert.rejects(setting.heartbeat(3), refusedWith('STORE_REMOVED'));
   });
 
-  test('lesson 11: an empty store stays while one that died since may need the place', async () => {
+  test('lesson 11: a drained store is not removed while too few other stores are up', async () => {
     const setting = await Setting.running(4);
     await setting.heartbeat(1, { reports: [reportOf(setting.onlyShard())] });
     setting.clock.pass(19_000);
@@ -492,7 +492,7 @@ describe('drain', () => {
   });
 });
 
-test('after a recovery nothing is answered before the group has learned of it', async () => {
+test('after a recovery, requests are rejected until the group has applied it', async () => {
   const { clock, machine, group } = await Setting.running(3);
   const clusterId = 'c1-recovered-1';
   const recovery = {
@@ -524,7 +524,7 @@ test('after a recovery nothing is answered before the group has learned of it', 
   );
 });
 
-test('a member that was left behind before it knew its cluster learns of the recovery as well', async () => {
+test('a recovery is also applied by a member that had not yet learned its cluster id', async () => {
   const { clock, machine, group } = new Setting();
   const clusterId = 'c1-recovered-1';
   const store = { id: 9, name: 'n9', nonce: utf8('disk of n9') };

@@ -27,11 +27,11 @@ function verdict(world: World, storeId: number, changes: Partial<SafetyQuery> = 
 }
 
 describe('a store', () => {
-  test('can be done without while its shards are whole', () => {
+  test('can be restarted or forgotten while its shards are fully replicated', () => {
     assert.deepEqual(verdict(worldOf(3, [[1, 2, 3]]), 3), ['restart and forget']);
   });
 
-  test('is needed for a majority while another replica is away, damaged or behind', () => {
+  test('is needed for a quorum while another replica is down, corrupt or lagging', () => {
     const thin = 'shard 1 would have 1 of 3 voters';
     const away = worldOf(4, [[1, 2, 3]]);
     away.setStore(2, { liveness: 'down' });
@@ -44,7 +44,7 @@ describe('a store', () => {
     assert.deepEqual(verdict(behind, 3), ['', thin]);
   });
 
-  test('is needed although nobody has missed the other one for long', () => {
+  test('is needed even if another store has only just become unavailable', () => {
     const alive = new Set([1, 3]);
     const thin = 'shard 1 would have 1 of 3 voters';
     assert.deepEqual(verdict(worldOf(3, [[1, 2, 3]]), 3, { alive }), [
@@ -54,7 +54,7 @@ describe('a store', () => {
     ]);
   });
 
-  test('is not restarted while one is away with which it shares no shard', () => {
+  test('cannot be restarted while another store is unavailable, even if they share no shard', () => {
     const world = worldOf(6, [
       [1, 2, 3],
       [4, 5, 6],
@@ -63,7 +63,7 @@ describe('a store', () => {
     assert.deepEqual(verdict(world, 3), ['forget', 'store 6 is unavailable']);
   });
 
-  test('is not held up by stores that nobody waits for', () => {
+  test('is not blocked by stores that are already down, replaced or removed', () => {
     const world = worldOf(5, [[1, 2, 3]]);
     world.setStore(4, { liveness: 'down' });
     world.setStore(5, GIVEN_UP);
@@ -74,7 +74,7 @@ describe('a store', () => {
     assert.deepEqual(verdict(world, 2), ['', 'shard 2 would have 1 of 3 voters']);
   });
 
-  test('is judged by the voters that a shard has now, not by those on their way', () => {
+  test('is checked against the current voters of a shard, not against those being added', () => {
     const world = worldOf(4, []);
     world.addShard(1, [1, 2], [4]);
     assert.deepEqual(verdict(world, 2), ['', 'shard 1 would have 1 of 2 voters']);
@@ -88,7 +88,7 @@ describe('a store', () => {
     assert.deepEqual(verdict(world, 3), ['', 'shard 1 has no leader']);
   });
 
-  test('that holds the only replicas may be restarted, which costs something, and never forgotten', () => {
+  test('that holds the only replicas can be restarted with a warning, but never forgotten', () => {
     const world = worldOf(2, [[1], [2]]);
     world.maxReplicas = 1;
     const { canRestart, canForget, blockers, warnings } = evaluate(world, 1);
@@ -99,7 +99,7 @@ describe('a store', () => {
     assert.equal(evaluate(world, 1).canRestart, false);
   });
 
-  test('has its first ten shards named', () => {
+  test('lists only the first ten shards that block it', () => {
     const world = worldOf(
       3,
       Array.from({ length: 14 }, () => [1, 2]),
@@ -110,13 +110,13 @@ describe('a store', () => {
   });
 });
 
-describe('a store beside a member of Prophet', () => {
+describe('a store on the node of a Prophet member', () => {
   const member = (replicaId: number, isHealthyStore: boolean) => {
     return { replicaId, isUp: true, isCaughtUp: isHealthyStore, isLearner: false };
   };
   const fixed = 'the disk cannot be discarded until its Prophet member is removed';
 
-  test('is restarted only while the other members are a majority', () => {
+  test('can be restarted only while the other members form a quorum', () => {
     const world = worldOf(3, [[1, 2, 3]]);
     const judged = (others: SafetyQuery['prophet']) => verdict(world, 3, { prophet: others });
     assert.deepEqual(judged({ total: 3, others: [member(1, true), member(2, true)] }), [
@@ -132,8 +132,8 @@ describe('a store beside a member of Prophet', () => {
   });
 });
 
-describe('a yes', () => {
-  test('never costs a majority', () => {
+describe('an approval', () => {
+  test('never causes a loss of quorum', () => {
     for (let seed = 1; seed <= 300; seed += 1) {
       const world = randomWorld(new SeededRandom(seed));
       for (const storeId of world.stores.keys()) {
@@ -173,7 +173,7 @@ describe('Prophet', () => {
   const all = { canRestart: true, canForget: true, blockers: [], warnings: [] };
   const none = { canRestart: false, canForget: false, warnings: [] };
 
-  test('says what can be done without once it knows enough, and only of stores that it knows', async () => {
+  test('approves a store only once shards have reported, and rejects an unknown store id', async () => {
     const setting = await Setting.running(3);
     assert.deepEqual(await setting.prophet.safety({ storeId: 3 }, LATER), all);
     await assert.rejects(setting.prophet.safety({ storeId: 9 }, LATER), refusedWith('NOT_FOUND'));
@@ -190,7 +190,7 @@ describe('Prophet', () => {
     assert.deepEqual(await setting.prophet.safety({ storeId: 3 }, LATER), all);
   });
 
-  test('counts on nobody that has missed some heartbeats', async () => {
+  test('does not count on a store that has missed several heartbeats', async () => {
     const setting = await Setting.running(3);
     setting.clock.pass(3_000);
     for (const id of [1, 3]) await setting.heartbeat(id);
@@ -205,7 +205,7 @@ describe('Prophet', () => {
     }
   });
 
-  test('says no before there are shards, and during a mass failure', async () => {
+  test('approves no store before shards exist, or during a mass failure', async () => {
     const early = new Setting();
     await early.register('n1');
     const blockers = ['the cluster has no shards yet'];

@@ -55,7 +55,7 @@ describe('a membership change', () => {
     assert.equal(changeMembers(view, change).at(-1)?.address, 'c:1');
   });
 
-  test('does nothing when it is repeated, and spares the successor', () => {
+  test('is a no-op when it is retried, and does not affect the successor', () => {
     const view = groupOf('a', 'b', 'c:leaving', 'c:pending');
     for (const action of ['add', 'remove', 'replace'] as const) {
       assert.equal(changeMembers(view, request(action, 'c', 3)), view.members);
@@ -78,7 +78,7 @@ describe('a membership change', () => {
     });
   }
 
-  test('removes a member that does not vote, however the voters are', () => {
+  test('removes a non-voting member regardless of the health of the voters', () => {
     const view = groupOf('a', 'b:down', 'c:pending');
     assert.deepEqual(summary(view, request('remove', 'c', 3)), ['a1', 'b2', 'c3 leaving']);
   });

@@ -11,7 +11,7 @@ import { REPAIR_CHAIN, repairCandidates } from './repair.ts';
 const STORES = 6;
 const SHARDS = 12;
 
-test('no policy has a plan for a shard that is passed over', () => {
+test('no policy has a plan for a shard that the candidate search skips', () => {
   let passedOver = 0;
   let planned = 0;
   for (let seed = 1; seed <= 500; seed += 1) {

@@ -14,7 +14,7 @@ import { describeBlockedDrain } from './evict.ts';
 import { schedule } from './scheduler.ts';
 
 describe('repair', () => {
-  test('one of four stores is down: the spare gets the replica, the dead one leaves first', () => {
+  test('one of four stores is down: the spare gets the replica, and the dead one is removed first', () => {
     const world = worldOf(4, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'down' });
     world.settle();
@@ -29,13 +29,13 @@ describe('repair', () => {
     assert.deepEqual(world.storesOf(1), [2, 3, 4]);
   });
 
-  test('a disconnected store is waited for', () => {
+  test('a disconnected store is not replaced yet', () => {
     const world = worldOf(4, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'disconnected' });
     assert.deepEqual(planned(world), []);
   });
 
-  test('a store that Prophet misses but the leader hears is not replaced', () => {
+  test('a store that is down for Prophet but reachable for the shard leader is not replaced', () => {
     const world = worldOf(4, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'down' });
     const cluster = world.view();
@@ -46,13 +46,13 @@ describe('repair', () => {
     assert.deepEqual(schedule(cluster, { running, round: 0, isCircuitOpen: false }), []);
   });
 
-  test('one of three stores is down: there is nowhere to go', () => {
+  test('one of three stores is down: no store can take the replica', () => {
     const world = worldOf(3, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'down' });
     assert.deepEqual(planned(world), []);
   });
 
-  test('the down store returns before it is replaced: the new learner goes away', () => {
+  test('the down store returns before it is replaced: the new learner is removed', () => {
     const world = worldOf(4, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'down' });
     world.pending.add(100_001);
@@ -89,7 +89,7 @@ describe('repair', () => {
     );
   });
 
-  test('a new leader of Prophet finds a replacement half-way and finishes it', () => {
+  test('a new Prophet leader finishes a replacement that is in progress', () => {
     for (const rounds of [1, 2]) {
       const world = worldOf(4, [[1, 2, 3]]);
       world.setStore(3, { liveness: 'down' });
@@ -101,7 +101,7 @@ describe('repair', () => {
     }
   });
 
-  test('the target dies while it catches up: its learner goes, and another store is taken', () => {
+  test('the target dies while it catches up: its learner is removed, and another store is chosen', () => {
     const world = worldOf(5, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'down' });
     world.pending.add(100_001);
@@ -112,7 +112,7 @@ describe('repair', () => {
     assert.deepEqual(world.storesOf(1), [1, 2, 5]);
   });
 
-  test('a replica that does not catch up is given up after ten minutes', () => {
+  test('an operator whose replica does not catch up times out after ten minutes', () => {
     const world = worldOf(4, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'down' });
     world.pending.add(100_001);
@@ -125,7 +125,7 @@ describe('repair', () => {
     assert.equal(world.operators.size, 0);
   });
 
-  test('an epoch that moved on by itself cancels the operator', () => {
+  test('an unrelated epoch change cancels the operator', () => {
     const world = worldOf(4, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'down' });
     world.pending.add(100_001);
@@ -137,7 +137,7 @@ describe('repair', () => {
     assert.equal(world.operators.size, 0);
   });
 
-  test('too few voters are made up, too many are reduced without touching the leader', () => {
+  test('missing voters are added, and extra voters other than the leader are removed', () => {
     const world = worldOf(4, [[1], [2, 1, 3, 4]]);
     world.settle();
     assert.equal(world.storesOf(1).length, 3);
@@ -145,7 +145,7 @@ describe('repair', () => {
     assert.ok(world.storesOf(2).includes(2));
   });
 
-  test('a learner that was there already dies before it is promoted: another store is taken', () => {
+  test('an existing learner dies before it is promoted: another store is chosen', () => {
     for (const plan of ['succeed', 'promote']) {
       const world = worldOf(5, []);
       world.addShard(1, plan === 'succeed' ? [1, 2, 3] : [1, 2], [4]);
@@ -159,7 +159,7 @@ describe('repair', () => {
     }
   });
 
-  test('a learner is promoted where a voter is missing, and removed where none is', () => {
+  test('a learner is promoted if a voter is missing, and removed otherwise', () => {
     const world = worldOf(4, []);
     world.addShard(1, [1, 2], [3]);
     world.addShard(2, [1, 2, 3], [4]);
@@ -177,8 +177,8 @@ describe('repair', () => {
   });
 });
 
-describe('brake', () => {
-  test('lesson 13: two of six stores are down: nothing is copied for half an hour, then it is', () => {
+describe('circuit breaker', () => {
+  test('lesson 13: two of six stores are down: re-replication is paused for half an hour', () => {
     const world = worldOf(6, [
       [1, 2, 5],
       [3, 4, 6],
@@ -192,7 +192,7 @@ describe('brake', () => {
     assert.equal(planned(world).length, 2);
   });
 
-  test('one of four stores down is an accident, two of four are a mass failure', () => {
+  test('one of four stores down is not a mass failure, but two of four are', () => {
     const world = worldOf(4, [[1, 2, 3, 4]]);
     world.setStore(4, { liveness: 'down' });
     assert.equal(watchForMassFailure(world.view(), CLOSED).since, undefined);
@@ -200,13 +200,13 @@ describe('brake', () => {
     assert.equal(watchForMassFailure(world.view(), CLOSED).since, world.now);
   });
 
-  test('a dead store that holds nothing any more does not count', () => {
+  test('a dead store without replicas does not count', () => {
     const world = worldOf(6, [[1, 2, 3]]);
     for (const id of [3, 4, 5, 6]) world.setStore(id, { liveness: 'down' });
     assert.equal(watchForMassFailure(world.view(), CLOSED).since, undefined);
   });
 
-  test('lesson 12: a store whose disk was replaced is not waited for', () => {
+  test('lesson 12: a store whose disk was replaced does not count towards a mass failure', () => {
     const world = worldOf(6, [
       [1, 2, 5],
       [3, 4, 6],
@@ -217,7 +217,7 @@ describe('brake', () => {
     assert.equal(planned(world).length, 2);
   });
 
-  test('the stores come back: the brake is released at once', () => {
+  test('the stores come back: the circuit breaker closes immediately', () => {
     const world = worldOf(6, [
       [1, 2, 5],
       [3, 4, 6],
@@ -253,7 +253,7 @@ describe('drain', () => {
     assert.equal(world.storesOf(1).length, 3);
   });
 
-  test('lesson 11: a drain that cannot go on says why', () => {
+  test('lesson 11: a blocked drain reports the reason', () => {
     const world = worldOf(4, [[1, 2, 3]]);
     world.setStore(1, { state: 'draining' });
     assert.equal(describeBlockedDrain(world.view(), 1), '');
@@ -266,8 +266,8 @@ describe('drain', () => {
   });
 });
 
-describe('a drain in words', () => {
-  test('a drain that goes on is never called blocked, whatever step it is at', () => {
+describe('drain status', () => {
+  test('a drain in progress is not reported as blocked at any step', () => {
     const world = worldOf(4, [[1, 2, 3]]);
     world.setStore(1, { state: 'draining' });
     const seen: string[] = [];
@@ -281,7 +281,7 @@ describe('a drain in words', () => {
     assert.ok(seen.includes('1,2,3,4'), 'The new replica was there beside the old one');
   });
 
-  test('shards that have nowhere to go are counted', () => {
+  test('shards without a target store are counted', () => {
     const world = worldOf(5, [[1, 2, 3]]);
     world.setStore(1, { state: 'draining' });
     world.setStore(2, { diskLevel: 'full' });
@@ -293,7 +293,7 @@ describe('a drain in words', () => {
   });
 });
 
-describe('relief of full disks', () => {
+describe('eviction from full disks', () => {
   test('lesson 16: a full store hands its leaders over, then its replicas move away', () => {
     const world = worldOf(4, [
       [1, 2, 3],
@@ -306,7 +306,7 @@ describe('relief of full disks', () => {
     assert.deepEqual(world.storesOf(2), [2, 3, 4]);
   });
 
-  test('it ends as soon as the store has room again', () => {
+  test('eviction stops as soon as the store is no longer full', () => {
     const world = worldOf(
       4,
       Array.from({ length: 6 }, () => [2, 1, 3]),
@@ -336,7 +336,7 @@ describe('relief of full disks', () => {
     }
   });
 
-  test('where no store has room nothing is moved, nor while many stores are down', () => {
+  test('nothing is moved if no store has capacity, or while many stores are down', () => {
     const world = worldOf(4, [[2, 1, 3]]);
     for (const id of [1, 2, 3]) world.setStore(id, { diskLevel: 'full' });
     world.setStore(4, { diskLevel: 'crowded' });
@@ -351,7 +351,7 @@ describe('relief of full disks', () => {
     assert.deepEqual(planned(failing), []);
   });
 
-  test('nothing is balanced towards a crowded store, but away from it', () => {
+  test('balancing moves replicas away from a crowded store, never to it', () => {
     const shards = Array.from({ length: 8 }, () => [1, 2, 3]);
     const world = worldOf(4, shards);
     world.setStore(4, { diskLevel: 'crowded' });
@@ -366,7 +366,7 @@ describe('relief of full disks', () => {
 });
 
 describe('placement', () => {
-  test('a zone without siblings is better than an emptier store', () => {
+  test('a zone without a replica of the shard is preferred to an emptier store', () => {
     const world = new World();
     ['a', 'b', 'c', 'a', 'c'].forEach((zone, index) => {
       world.addStore(index + 1, { zone });
@@ -377,7 +377,7 @@ describe('placement', () => {
     assert.equal(planned(world)[0], 'replace to 5');
   });
 
-  test('lesson 16: a store that is crowded or fuller gets nothing new', () => {
+  test('lesson 16: a crowded, full or exhausted store receives no new replicas', () => {
     for (const diskLevel of ['crowded', 'full', 'exhausted'] as const) {
       const world = worldOf(4, [[1, 2, 3]]);
       world.setStore(3, { liveness: 'down' });
@@ -388,7 +388,7 @@ describe('placement', () => {
     }
   });
 
-  test('a store that is unreachable or busy gets nothing', () => {
+  test('an unreachable or busy store receives no new replicas', () => {
     for (const changes of [{ isReachable: false }, { snapshotsReceiving: 2 }]) {
       const world = worldOf(4, [[1, 2, 3]]);
       world.setStore(3, { liveness: 'down' });
@@ -406,7 +406,7 @@ describe('placement', () => {
     assert.deepEqual(planned(world), ['replace to 4', 'replace to 4']);
   });
 
-  test('a snapshot that was planned counts with its size, any other as a large one', () => {
+  test('a planned snapshot counts with its size, and any other as a large one', () => {
     const world = worldOf(4, [
       [1, 2, 3],
       [1, 2, 3],
@@ -422,7 +422,7 @@ describe('placement', () => {
     assert.deepEqual(planned(world), []);
   });
 
-  test('small shards are copied in numbers, up to the same bytes', () => {
+  test('many small shards are copied concurrently, within the same byte limit', () => {
     const world = worldOf(
       4,
       Array.from({ length: 300 }, (_, index) => (index % 2 === 0 ? [1, 2, 3] : [2, 1, 3])),
@@ -434,7 +434,7 @@ describe('placement', () => {
     assert.equal(world.log.filter((entry) => entry === 'add-learner').length, 240);
   });
 
-  test('a store is given fifteen large replicas a minute at most', () => {
+  test('a store receives at most fifteen large replicas per minute', () => {
     const world = worldOf(
       4,
       Array.from({ length: 40 }, () => [1, 2, 3]),
@@ -497,7 +497,7 @@ describe('balance', () => {
     assert.deepEqual(planned(world), []);
   });
 
-  test('leaders are spread without a snapshot, and do not swing', () => {
+  test('leaders are balanced without snapshots, and do not oscillate', () => {
     const world = worldOf(
       3,
       Array.from({ length: 7 }, () => [1, 2, 3]),
@@ -517,7 +517,7 @@ describe('balance', () => {
     assert.deepEqual(planned(world), []);
   });
 
-  test('from any cluster the rounds come to rest, whole, even, and never without a quorum', () => {
+  test('any cluster converges to fully replicated and balanced, and never loses a quorum', () => {
     for (let seed = 1; seed <= 60; seed += 1) {
       const random = new SeededRandom(seed);
       const world = randomWorld(random);
@@ -531,7 +531,7 @@ describe('balance', () => {
     }
   });
 
-  test('stores that fall and return while everything moves never cost a quorum', () => {
+  test('stores that fail and return during rebalancing never cause a loss of quorum', () => {
     for (let seed = 1; seed <= 40; seed += 1) {
       const random = new SeededRandom(seed);
       const world = randomWorld(random);

@@ -23,25 +23,29 @@ function placesOf(world: World, kind: 'zone' | 'host', shardId: number): readonl
   return world.storesOf(shardId).map((id) => world.stores.get(id)?.[kind] ?? '');
 }
 
-describe('the first shards', () => {
+describe('the initial shards', () => {
   const rows = [
-    { title: 'without labels: the oldest stores', places: ['', '', '', ''], chosen: [1, 2, 3] },
-    { title: 'each zone before any twice', places: ['a', 'a', 'b', 'c'], chosen: [1, 3, 4] },
-    { title: 'with two zones: both', places: ['a', 'a', 'a', 'b'], chosen: [1, 2, 4] },
+    { title: 'on the oldest stores if unlabelled', places: ['', '', '', ''], chosen: [1, 2, 3] },
+    { title: 'in every zone before any repeats', places: ['a', 'a', 'b', 'c'], chosen: [1, 3, 4] },
+    { title: 'in both of two zones', places: ['a', 'a', 'a', 'b'], chosen: [1, 2, 4] },
     {
-      title: 'in one zone: each host before any twice',
+      title: 'on every host of a single zone before any repeats',
       places: ['a/x', 'a/x', 'a/y', 'a/z'],
       chosen: [1, 3, 4],
     },
     {
-      title: 'a new zone before a new host',
+      title: 'in a new zone rather than on a new host',
       places: ['a/x', 'a/y', 'b/z', 'b/w', 'b/v'],
       chosen: [1, 2, 3],
     },
-    { title: 'hosts without zones', places: ['/x', '/x', '/x', '/y'], chosen: [1, 2, 4] },
+    {
+      title: 'on different hosts without zones',
+      places: ['/x', '/x', '/x', '/y'],
+      chosen: [1, 2, 4],
+    },
   ];
   for (const { title, places, chosen } of rows) {
-    test(`take ${title}`, () => {
+    test(`are placed ${title}`, () => {
       const stores = [...worldIn(places).stores.values()];
       const ids = farApart(stores, 3).map(({ id }) => id);
       assert.deepEqual(ids.toSorted(), chosen);
@@ -50,7 +54,7 @@ describe('the first shards', () => {
 });
 
 describe('a new replica', () => {
-  test('goes to another host of the same zone where there is no other zone', () => {
+  test('goes to another host of the same zone if there is no other zone', () => {
     const world = worldIn(['a/x', 'a/y', 'a/z', 'a/x', 'a/w'], [[1, 2, 3]]);
     world.addShard(2, [1, 2, 5]);
     world.setStore(3, { liveness: 'down' });
@@ -58,22 +62,22 @@ describe('a new replica', () => {
   });
 });
 
-describe('a replica of a calm shard', () => {
-  test('moves from a crowded zone to one without any, and then stays', () => {
+describe('a replica of a healthy shard', () => {
+  test('moves from a zone with several replicas to one without any, and then stays', () => {
     const world = worldIn(['a', 'b', 'b', 'c'], [[1, 2, 3]]);
     world.settle();
     assert.deepEqual(placesOf(world, 'zone', 1).toSorted(), ['a', 'b', 'c']);
     assert.equal(world.log.filter((entry) => entry === 'move').length, 1);
   });
 
-  test('moves from a crowded host to a free one, but not into a crowded zone', () => {
+  test('moves from a shared host to a free one, but not into a zone that has a replica', () => {
     const world = worldIn(['a/x', 'b/y', 'b/y', 'b/z'], [[1, 2, 3]]);
     assert.deepEqual(planned(world), ['move to 4']);
     const other = worldIn(['a/x', 'b/y', 'c/y', 'a/z'], [[1, 2, 3]]);
     assert.deepEqual(planned(other), []);
   });
 
-  test('stays where no place is better, or where nobody knows the places', () => {
+  test('stays if no location is better, or if the stores have no location labels', () => {
     for (const places of [
       ['a', 'a', 'b', 'b'],
       ['a', 'a', 'a', 'a'],
@@ -84,7 +88,7 @@ describe('a replica of a calm shard', () => {
     }
   });
 
-  test('stays while the shard is not calm, the other zone is full, or many stores are down', () => {
+  test('stays while a replica is catching up, the other zone is full, or many stores are down', () => {
     const crowded = () => worldIn(['a', 'b', 'b', 'c', 'a', 'a'], [[1, 2, 3]]);
     const pending = crowded();
     pending.pending.add(103);
@@ -98,14 +102,14 @@ describe('a replica of a calm shard', () => {
     assert.deepEqual(planned(isPaused), []);
   });
 
-  test('moves with a few others at a time', () => {
+  test('moves concurrently with only a few others', () => {
     const shards = Array.from({ length: 40 }, () => [1, 2, 3]);
     const world = worldIn(['a', 'b', 'b', 'c', 'c', 'c', 'c', 'c'], shards);
     world.sizeBytes = 1;
     assert.equal(planned(world).filter((plan) => plan.startsWith('move')).length, 8);
   });
 
-  test('ends up alone in its zone from any beginning, and evening out moves nothing back', () => {
+  test('ends up alone in its zone from any initial placement, and balancing does not undo that', () => {
     for (let seed = 1; seed <= 60; seed += 1) {
       const random = new SeededRandom(seed);
       const places = Array.from({ length: 4 + random.below(6) }, (_, at) => {

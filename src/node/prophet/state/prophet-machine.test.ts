@@ -68,7 +68,7 @@ function refusedWith(code: string): (error: unknown) => boolean {
 }
 
 describe('registration', () => {
-  test('the same disk gets the same id as often as it asks', () => {
+  test('the same disk gets the same id every time it registers', () => {
     const machine = new Machine();
     const first = machine.register('n1');
     assert.equal(machine.register('n1'), first);
@@ -87,7 +87,7 @@ describe('registration', () => {
     assert.equal(machine.state.stores.get(fresh)?.address, 'n1:1');
   });
 
-  test('a wrong disk, an older process and an unknown id are refused', () => {
+  test('a wrong disk, an older process and an unknown id are rejected', () => {
     const machine = new Machine();
     const id = machine.register('n1', { incarnation: 5 });
     const refused = refusedWith('STORE_MISMATCH');
@@ -97,7 +97,7 @@ describe('registration', () => {
     assert.throws(() => machine.register('', {}), refusedWith('INVALID_ARGUMENT'));
   });
 
-  test('a removed store stays removed, whatever its disk says', () => {
+  test('a removed store cannot register again, with or without its id', () => {
     const machine = new Machine();
     machine.configure(1);
     const id = machine.register('n1');
@@ -109,7 +109,7 @@ describe('registration', () => {
     assert.throws(() => machine.drain(id), refusedWith('PRECONDITION_FAILED'));
   });
 
-  test('the disk of a member claims its name, and another disk has taken no part', () => {
+  test("a member's disk claims its name, and a claim by another disk reports the conflict", () => {
     const machine = new Machine();
     machine.register('n1', { isProphetMember: true });
     const claim = (nonce: string) =>
@@ -133,7 +133,7 @@ describe('drain', () => {
     machine.drain(b);
   });
 
-  test('lesson 12: a store whose disk was replaced does not count as one that is left', () => {
+  test('lesson 12: a store whose disk was replaced does not count as a remaining store', () => {
     const machine = new Machine();
     machine.configure(3);
     for (const name of ['n1', 'n2', 'n3']) machine.register(name);
@@ -143,7 +143,7 @@ describe('drain', () => {
     machine.drain(fresh);
   });
 
-  test('no store is drained before it is known how many replicas are wanted', () => {
+  test('no store is drained before the replication factor is known', () => {
     const machine = new Machine();
     const [first = 0] = ['n1', 'n2', 'n3'].map((name) => machine.register(name));
     assert.throws(() => machine.drain(first), /has no replica count yet/);
@@ -164,7 +164,7 @@ describe('drain', () => {
 });
 
 describe('shards and ids', () => {
-  test('bootstrap makes every shard with all replicas, once', () => {
+  test('bootstrap creates every shard with all replicas, exactly once', () => {
     const machine = new Machine();
     machine.configure(3);
     const storeIds = ['n1', 'n2', 'n3'].map((name) => machine.register(name));
@@ -187,7 +187,7 @@ describe('shards and ids', () => {
     assert.equal(new Set([...ids, ...storeIds]).size, ids.length + storeIds.length);
   });
 
-  test('only a newer epoch replaces what is known of a shard', () => {
+  test('only a newer epoch replaces the stored shard metadata', () => {
     const machine = bootstrapped();
     const [shard] = [...machine.state.shards.values()];
     assert.ok(shard);
@@ -197,7 +197,7 @@ describe('shards and ids', () => {
     assert.deepEqual(machine.state.shards.get(shard.id), newer);
   });
 
-  test('ids are never handed out twice, and not below an id that a store reported', () => {
+  test('ids are never allocated twice, nor below an id that a store reported', () => {
     const machine = bootstrapped();
     const first = machine.apply({ type: 'extend-ids', count: 10 });
     assert.equal(machine.apply({ type: 'extend-ids', count: 1 }), first + 10);
@@ -209,7 +209,7 @@ describe('shards and ids', () => {
     assert.throws(() => machine.apply({ type: 'extend-ids', count: 0 }), MatrixError);
   });
 
-  test('whatever id a store reports, shards with the ids after it are taken', () => {
+  test('newly allocated shard ids stay valid, however high an id a store reports', () => {
     for (const id of [2 ** 52 - 1, 2 ** 52, 2 ** 52 + 1, 2 ** 52 + 2 ** 51, 2 ** 53 - 1]) {
       const machine = bootstrapped();
       const [shard] = [...machine.state.shards.values()];
@@ -231,7 +231,7 @@ describe('shards and ids', () => {
 });
 
 describe('durability', () => {
-  test('garbage is answered, never thrown, and changes nothing', () => {
+  test('a malformed command returns a result instead of throwing, and changes nothing', () => {
     const machine = bootstrapped();
     const before = snapshotOf(machine.machine);
     const random = new SeededRandom(7);
@@ -268,7 +268,7 @@ describe('durability', () => {
   });
 });
 
-test('lesson 23: each flipped byte of a record is noticed when it is loaded', async () => {
+test('lesson 23: every flipped byte of a record is detected when it is loaded', async () => {
   const machine = bootstrapped();
   const { disk } = machine;
   const member = {
@@ -312,7 +312,7 @@ describe('a recovery', () => {
     storesLeft: [{ id: 40, name: 'n9', nonce: utf8('disk of n9') }],
   } as const;
 
-  test('removes what was lost for good, and hands out no id twice', () => {
+  test('removes the lost stores and shards permanently, and allocates no id twice', () => {
     const machine = bootstrapped();
     const [lost] = machine.state.shards.keys();
     assert.ok(lost !== undefined);
@@ -329,7 +329,7 @@ describe('a recovery', () => {
     assert.throws(() => machine.register('n2'), { code: 'STORE_REMOVED' });
   });
 
-  test('happens once, and only to the cluster that it is of', () => {
+  test('is applied once, and only to its own cluster', () => {
     const machine = bootstrapped();
     assert.throws(() => machine.apply({ ...decision, clusterId: 'c2-recovered-1' }), {
       code: 'STORE_MISMATCH',

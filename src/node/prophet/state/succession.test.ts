@@ -27,7 +27,7 @@ async function missThird(setting: Setting, downSeconds: number): Promise<void> {
   await setting.heartbeat(1, { reports: [reportOf(shard, { health })] });
 }
 
-test('a registration whose answer came too late can be repeated', async () => {
+test('a registration that committed after its timeout can be retried', async () => {
   const setting = new Setting({ bootstrapExpect: 3 });
   const propose = setting.group.propose.bind(setting.group);
   setting.group.propose = async (command: Uint8Array) => {
@@ -39,7 +39,7 @@ test('a registration whose answer came too late can be repeated', async () => {
   assert.equal(await setting.register('n1'), 1);
 });
 
-describe('a disk that comes back to an empty store', () => {
+describe('a returning disk whose store is empty', () => {
   /** Nothing keeps Prophet from giving the store up at its next tick. */
   async function replacedEmpty() {
     const setting = await Setting.running(4);
@@ -51,7 +51,7 @@ describe('a disk that comes back to an empty store', () => {
     return { setting, comeBack, stateOf, propose: setting.group.propose.bind(setting.group) };
   }
 
-  test('serves, although an answer was lost and it asks again', async () => {
+  test('serves again after a lost response and a retry', async () => {
     const { setting, comeBack, stateOf, propose } = await replacedEmpty();
     setting.prophet.tick();
     assert.equal(stateOf(), 'draining');
@@ -65,14 +65,14 @@ describe('a disk that comes back to an empty store', () => {
     assert.equal(stateOf(), 'serving');
   });
 
-  test('is not given up while it is being registered', async () => {
+  test('is not decommissioned while it is being registered', async () => {
     const { setting, comeBack, stateOf, propose } = await replacedEmpty();
     setting.group.propose = (command) => settled().then(() => propose(command));
     await Promise.all([comeBack(), setting.tick()]);
     assert.equal(stateOf(), 'serving');
   });
 
-  test('serves, although the command that gives it up was in the log', async () => {
+  test('serves even if the command that decommissions it was already in the log', async () => {
     const { setting, comeBack, stateOf, propose } = await replacedEmpty();
     setting.group.propose = (command) => settled().then(() => propose(command));
     setting.prophet.tick();
@@ -80,7 +80,7 @@ describe('a disk that comes back to an empty store', () => {
     assert.equal(stateOf(), 'serving');
   });
 
-  test('does not get in behind a new disk that asks meanwhile', async () => {
+  test('is rejected if a new disk registers concurrently', async () => {
     const { setting, comeBack, propose } = await replacedEmpty();
     setting.group.propose = (command) => settled().then(() => propose(command));
     const refused = assert.rejects(comeBack(), refusedWith('UNAVAILABLE'));
@@ -89,14 +89,14 @@ describe('a disk that comes back to an empty store', () => {
     assert.equal(setting.machine.state.stores.get(newest)?.address, 'n4:1');
   });
 
-  test('cancels no drain when it is refused', async () => {
+  test('does not cancel the drain if it is rejected', async () => {
     const { setting, stateOf } = await replacedEmpty();
     setting.prophet.tick();
     await assert.rejects(setting.register('n4', { incarnation: 0 }), refusedWith('STORE_MISMATCH'));
     assert.equal(stateOf(), 'draining');
   });
 
-  test('and leaves again is given up when its successor next registers', async () => {
+  test('is decommissioned if it leaves again and its successor registers again', async () => {
     const { setting, comeBack, stateOf, propose } = await replacedEmpty();
     setting.group.propose = () => Promise.reject(new MatrixError('TIMEOUT', 'No answer'));
     await assert.rejects(comeBack(), refusedWith('TIMEOUT'));
@@ -106,7 +106,7 @@ describe('a disk that comes back to an empty store', () => {
     assert.equal(stateOf(), 'removed');
   });
 
-  test('is told STORE_REMOVED when the removal overtakes it', async () => {
+  test('receives STORE_REMOVED if the removal is applied first', async () => {
     const { setting, comeBack, propose } = await replacedEmpty();
     setting.prophet.tick();
     await settled();
@@ -116,8 +116,8 @@ describe('a disk that comes back to an empty store', () => {
   });
 });
 
-describe('a store whose name has come back with another disk', () => {
-  test('is made up for as soon as its leader misses it, even on the new store', async () => {
+describe('a store whose node has returned with another disk', () => {
+  test('is re-replicated as soon as the shard leader reports it down, even to the new store', async () => {
     const { setting, successor } = await replaced();
     await missThird(setting, 0);
     await setting.tick();
@@ -137,7 +137,7 @@ describe('a store whose name has come back with another disk', () => {
     assert.equal(setting.machine.state.stores.get(3)?.state, 'serving');
   });
 
-  test('is removed by itself once no shard has a replica there', async () => {
+  test('is removed automatically once it holds no replica', async () => {
     const { setting, successor } = await replaced();
     const stateOf = async () => (await setting.prophet.stores({}, LATER)).stores[2]?.state;
     await setting.tick();
@@ -156,7 +156,7 @@ describe('a store whose name has come back with another disk', () => {
     assert.equal(await stateOf(), 'removed');
   });
 
-  test('stays as long as too few others serve', async () => {
+  test('is kept while too few other stores are serving', async () => {
     const setting = await Setting.running(3);
     const old = await setting.register('n4');
     setting.clock.pass(3_000);
@@ -172,8 +172,8 @@ describe('a store whose name has come back with another disk', () => {
   });
 });
 
-describe('the old disk of a name', () => {
-  test('ends when its successor has registered, and waits while that one speaks', async () => {
+describe('the old disk of a node', () => {
+  test('is fenced once its successor registers, and must wait while the successor is active', async () => {
     const { setting, successor } = await replaced();
     await assert.rejects(setting.heartbeat(3), REFUSED);
     const again = { incarnation: 2 };
@@ -182,7 +182,7 @@ describe('the old disk of a name', () => {
     await setting.heartbeat(successor);
   });
 
-  test('is let in again, and its successor after it, as long as shards count on them', async () => {
+  test('can register again, and so can its successor later, while shards depend on them', async () => {
     const { setting, successor } = await replaced();
     setting.clock.pass(3_000);
     assert.equal(await setting.register('n3', { incarnation: 2 }), 3);
@@ -194,14 +194,14 @@ describe('the old disk of a name', () => {
     assert.equal(await setting.register('n3', newer), successor);
   });
 
-  test('speaks beside its successor from another address', async () => {
+  test('can run alongside its successor at another address', async () => {
     const { setting, successor } = await replaced();
     await setting.register('n3', { incarnation: 2, address: 'other:1' });
     await setting.heartbeat(3, { incarnation: 2 });
     await setting.heartbeat(successor);
   });
 
-  test('leaves nothing of a successor that holds nothing', async () => {
+  test('causes an empty successor to be removed when it returns', async () => {
     const { setting, successor } = await replaced();
     setting.clock.pass(3_000);
     await setting.register('n3', { incarnation: 2 });
@@ -215,7 +215,7 @@ describe('the old disk of a name', () => {
     assert.equal(setting.machine.state.stores.get(3)?.state, 'serving');
   });
 
-  test('does not get in behind a new disk that may be in the log already', async () => {
+  test('is rejected while the registration of a new disk may already be in the log', async () => {
     const { machine } = await Setting.running(3);
     const registrations = new Registrations();
     const third = machine.state.stores.get(3);
@@ -236,7 +236,7 @@ describe('the old disk of a name', () => {
     assert.equal(await admitOld(), 3);
   });
 
-  test('does not replace its successor when what it had sent comes late', async () => {
+  test('does not replace its successor through a delayed registration', async () => {
     const { setting, successor } = await replaced();
     const late = { disk: 'a disk that was in between' };
     await assert.rejects(setting.register('n3', late), refusedWith('UNAVAILABLE'));
@@ -245,7 +245,7 @@ describe('the old disk of a name', () => {
     assert.ok((await setting.register('n3', late)) > successor);
   });
 
-  test('is let in while a new disk could not be registered', async () => {
+  test('is accepted if the registration of a new disk was rejected', async () => {
     const setting = await Setting.running(3);
     await assert.rejects(setting.register('n3', { disk: '' }), refusedWith('INVALID_ARGUMENT'));
     assert.equal(await setting.register('n3', { incarnation: 2 }), 3);
@@ -253,7 +253,7 @@ describe('the old disk of a name', () => {
 });
 
 describe('a store that only lost its address', () => {
-  test('to a node of another name is waited for, and may come back', async () => {
+  test('to a node of another name is not replaced yet, and may come back', async () => {
     const setting = await Setting.running(3);
     await setting.register('n4', { address: 'n3:1' });
     await missThird(setting, 3);
@@ -263,7 +263,7 @@ describe('a store that only lost its address', () => {
     assert.equal(await setting.register('n3', { incarnation: 2, address: 'n3:9' }), 3);
   });
 
-  test('as two nodes exchange theirs, has it again when both have registered', async () => {
+  test('in a swap between two nodes has one again once both have registered', async () => {
     const setting = await Setting.running(3);
     const atThird = { incarnation: 2, address: 'n3:1' };
     // Whoever runs on a copy would do the same, while the original lives.
@@ -276,7 +276,7 @@ describe('a store that only lost its address', () => {
     assert.deepEqual(addresses, ['n1:1', 'n3:1', 'n2:1']);
   });
 
-  test('and has a namesake elsewhere that is older, is no less than that', async () => {
+  test('can register again although another store has the same name at another address', async () => {
     const setting = await Setting.running(3);
     await setting.register('n2', { disk: 'a namesake', address: 'n5:1' });
     assert.equal(await setting.register('n2', { incarnation: 2 }), 2);

@@ -159,7 +159,7 @@ function sorted(ids: Iterable<number>): number[] {
   return [...ids].sort((a, b) => a - b);
 }
 
-test('a silent store leads nothing', () => {
+test('an unreachable store is not the leader of any shard', () => {
   const { heartbeats, view } = settingOf(1);
   heartbeats.takeReport(1, reportOf(shardOf(1)));
   assert.equal(view.at(9_999).shards.get(1)?.leader?.storeId, 1);

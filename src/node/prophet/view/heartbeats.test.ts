@@ -64,7 +64,7 @@ test('a report of an older term or epoch is dropped', () => {
   assert.equal(heartbeats.meta(1)?.epoch.confVersion, 4);
 });
 
-test('a shard that was said to be newer than it ever was is believed again after a minute', () => {
+test('a wrongly inflated epoch is corrected a minute after it was last reported', () => {
   const heartbeats = heartbeatsOf(shard(1));
   const wrong = report(shard(1, 2 ** 40), { term: 2 ** 40, leaderReplicaId: 12 });
   heartbeats.takeStore(heartbeat({ storeId: 2 }), 0);
@@ -85,7 +85,7 @@ test('a shard that was said to be newer than it ever was is believed again after
   assert.equal(says(270_000), true);
 });
 
-test('a leader from the past that is heard now and then is never believed', () => {
+test('occasional reports from a stale leader are never accepted', () => {
   const heartbeats = heartbeatsOf(shard(1, 3));
   for (let now = 0; now < 600_000; now += 30_000) {
     heartbeats.takeStore(heartbeat({ storeId: 2 }), now);
@@ -95,14 +95,14 @@ test('a leader from the past that is heard now and then is never believed', () =
   }
 });
 
-test('a report is taken only from the store of its leader, and only when it makes sense', () => {
+test('a report is accepted only if it is valid and comes from the store of its leader', () => {
   const heartbeats = heartbeatsOf();
   assert.equal(heartbeats.takeReport(2, report(shard(1))), false);
   assert.equal(heartbeats.takeReport(1, report(shard(1), { leaderReplicaId: 99 })), false);
   assert.equal(heartbeats.takeReport(1, report({ ...shard(1), replicas: [] })), false);
 });
 
-test('a new leader gives every store the full time before it calls it down', () => {
+test('a new leader gives every store the full timeout before it marks it down', () => {
   const heartbeats = heartbeatsOf();
   assert.equal(heartbeats.liveness(1, 9_999), 'up');
   assert.equal(heartbeats.liveness(1, 10_000), 'disconnected');
@@ -118,7 +118,7 @@ test('an older process of a store is fenced by a newer one', () => {
   assert.equal(heartbeats.heartbeatAgeMs(1, 3), 2);
 });
 
-test('a complete heartbeat takes the lead away from shards that it leaves out', () => {
+test("a complete heartbeat clears the store's leadership of the shards that it omits", () => {
   const heartbeats = heartbeatsOf();
   heartbeats.takeReport(1, report(shard(1)));
   heartbeats.takeStore(heartbeat({ isComplete: false }), 1);
@@ -127,7 +127,7 @@ test('a complete heartbeat takes the lead away from shards that it leaves out', 
   assert.equal(heartbeats.status(1)?.leader, undefined);
 });
 
-test('lesson 21: nothing is prepared before 80 % of the shards reported, or the time is over', () => {
+test('lesson 21: Prophet is not prepared until 80 % of the shards have reported or a timeout passes', () => {
   const shards = [1, 2, 3, 4, 5].map((id) => shard(id));
   const heartbeats = heartbeatsOf(...shards);
   for (const id of [1, 2, 3]) heartbeats.takeReport(1, report(shard(id)));

@@ -30,7 +30,7 @@ function text(bytes: Uint8Array): string {
   return view(bytes).toString('utf8');
 }
 
-test('between the reports of two halves the rest of the old range stays', () => {
+test('the rest of the old range is kept until the second half of a split is reported', () => {
   const table = new RouteTable([shard(1, '-', 1)]);
   table.insert(shard(1, 'm-', 2));
   assert.equal(shown(table), '1@1[,m) 1@2[m,)');
@@ -38,7 +38,7 @@ test('between the reports of two halves the rest of the old range stays', () => 
   assert.equal(shown(table), '2@2[,m) 1@2[m,)');
 });
 
-test('a middle piece splits an older range, and a late older report fills only what is free', () => {
+test('a shard in the middle splits an older range, and a late older report only fills gaps', () => {
   const table = new RouteTable([shard(1, '-', 1)]);
   table.insert(shard(2, 'c-f', 3));
   assert.equal(shown(table), '1@1[,c) 2@3[c,f) 1@1[f,)');
@@ -56,7 +56,7 @@ test('a table has a gap until its pieces cover every key', () => {
   }
 });
 
-test('a search gives the overlapping pieces only, up to the limit', () => {
+test('a search returns only the overlapping ranges, up to the limit', () => {
   const table = new RouteTable([shard(1, '-c', 1), shard(2, 'c-f', 1), shard(3, 'f-', 1)]);
   assert.equal(shown(table, 'c-d'), '2@1[c,f)');
   assert.equal(shown(table, 'd-'), '2@1[c,f) 3@1[f,)');
@@ -64,7 +64,7 @@ test('a search gives the overlapping pieces only, up to the limit', () => {
   assert.equal(shown(new RouteTable([])), '');
 });
 
-test('in whatever order a history of splits is reported, the newest shards remain', () => {
+test('the newest shards remain, regardless of the order in which splits are reported', () => {
   for (let seed = 1; seed <= 200; seed += 1) {
     const random = new SeededRandom(seed);
     let current: ShardMeta[] = [shard(1, '-', 1)];
