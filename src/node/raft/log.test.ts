@@ -32,7 +32,7 @@ test('a log knows the terms of its window and of the entry before it', () => {
   assert.deepEqual(log.last, { term: 2, index: 14 });
 });
 
-test('accept() keeps what is there, even when more follows', () => {
+test('accept() keeps matching entries, and those that follow them', () => {
   const log = example();
   assert.ok(log.accept([entry(1, 12), entry(2, 13)]));
   assert.equal(log.last.index, 14);
@@ -40,7 +40,7 @@ test('accept() keeps what is there, even when more follows', () => {
   assert.equal(log.hasUnstable(), false);
 });
 
-test('accept() replaces from the first contradiction on and hands it out for storing', () => {
+test('accept() replaces entries from the first conflict on, and hands them out for storing', () => {
   const log = example();
   assert.ok(log.accept([entry(2, 13), entry(3, 14), entry(3, 15)]));
   assert.equal(log.stable, 13);
@@ -65,7 +65,7 @@ test('stableTo() ignores a write whose entries were replaced meanwhile', () => {
   assert.equal(log.stable, 13);
 });
 
-test('takeCommitted() hands out each entry once and only what was handed out for storing', () => {
+test('takeCommitted() returns each entry once, and only after it was handed out for storing', () => {
   const log = example();
   log.append([entry(2, 15)]);
   log.commitTo(15);
@@ -75,7 +75,7 @@ test('takeCommitted() hands out each entry once and only what was handed out for
   assert.equal(log.hasCommitted(), false);
 });
 
-test('takeCommitted() and read() give at least one entry and then stay within the bytes', () => {
+test('takeCommitted() and read() return at least one entry, and then respect the byte limit', () => {
   const log = example();
   assert.equal(ids(log.takeCommitted(1)), '1/11');
   assert.equal(ids(log.takeCommitted(1)), '1/12');
@@ -84,14 +84,14 @@ test('takeCommitted() and read() give at least one entry and then stay within th
   assert.equal(ids(log.read(15, 520)), '');
 });
 
-test('commitTo() never goes back and never beyond the log', () => {
+test('commitTo() never decreases the commit index or moves it past the log', () => {
   const log = example();
   assert.equal(log.commitTo(11), false);
   assert.equal(log.commit, 12);
   assert.throws(() => log.commitTo(15), AssertionError);
 });
 
-test('compact() forgets applied entries and keeps count of the bytes', () => {
+test('compact() drops applied entries and updates the byte count', () => {
   const log = example();
   assert.throws(() => log.compact(11), AssertionError);
   log.takeCommitted(10_000);
@@ -105,11 +105,11 @@ test('compact() forgets applied entries and keeps count of the bytes', () => {
   assert.equal(log.truncated.index, 12);
 });
 
-test('appliedTo() refuses what was never handed out', () => {
+test('appliedTo() rejects an index that was never handed out', () => {
   assert.throws(() => example().appliedTo(11), AssertionError);
 });
 
-test('findConflictByTerm() skips whole terms that cannot agree', () => {
+test('findConflictByTerm() skips entire terms that cannot match', () => {
   const log = example();
   assert.deepEqual(log.findConflictByTerm({ term: 1, index: 14 }), { term: 1, index: 12 });
   assert.deepEqual(log.findConflictByTerm({ term: 2, index: 13 }), { term: 2, index: 13 });
@@ -118,7 +118,7 @@ test('findConflictByTerm() skips whole terms that cannot agree', () => {
   assert.deepEqual(log.findConflictByTerm({ term: 7, index: 4 }), { term: 0, index: 4 });
 });
 
-test('hasUnappliedConf() looks at committed entries that are not applied, and at no others', () => {
+test('hasUnappliedConf() considers only committed entries that are not yet applied', () => {
   const conf: Entry = { term: 1, index: 11, kind: 'conf', data: utf8('add') };
   const log = new Log({
     truncated: { term: 1, index: 10 },
@@ -135,7 +135,7 @@ test('hasUnappliedConf() looks at committed entries that are not applied, and at
   assert.equal(log.hasUnappliedConf(), false);
 });
 
-test('reset() puts a snapshot in the place of everything', () => {
+test('reset() replaces the entire log with a snapshot', () => {
   const log = example();
   log.reset({ term: 4, index: 40 });
   assert.deepEqual(
@@ -148,7 +148,7 @@ test('reset() puts a snapshot in the place of everything', () => {
   assert.throws(() => log.reset({ term: 4, index: 40 }), AssertionError);
 });
 
-test('redeliver() hands out again what was not applied, and nothing that was', () => {
+test('redeliver() hands out only the unapplied entries again', () => {
   const log = example();
   assert.equal(ids(log.takeCommitted(1_000_000)), '1/11 1/12');
   log.appliedTo(11);

@@ -21,7 +21,7 @@ function replicating(limits = LIMITS): Progress {
   return progress;
 }
 
-test('a new follower is probed once, and again only after a sign of life', () => {
+test('a new follower is probed once, and again only after a heartbeat response', () => {
   const progress = new Progress(11, LIMITS);
   assert.ok(progress.wantsAppend(10, 10));
   progress.sent([], 10);
@@ -30,14 +30,14 @@ test('a new follower is probed once, and again only after a sign of life', () =>
   assert.ok(progress.wantsAppend(12, 10));
 });
 
-test('an accepted probe turns into a stream behind what was accepted', () => {
+test('an accepted probe starts replication after the accepted index', () => {
   const progress = replicating();
   assert.deepEqual([progress.state, progress.match, progress.next], ['replicate', 10, 11]);
   progress.sent(entries(11, 3), 10);
   assert.equal(progress.next, 14);
 });
 
-test('a stream pauses at the limit of messages and goes on when one is answered', () => {
+test('replication pauses at the in-flight message limit, and resumes on an acknowledgement', () => {
   const progress = replicating();
   progress.sent(entries(11, 1), 10);
   assert.equal(progress.isPaused, false);
@@ -49,7 +49,7 @@ test('a stream pauses at the limit of messages and goes on when one is answered'
   assert.ok(progress.wantsAppend(13, 10));
 });
 
-test('a stream pauses at the limit of bytes', () => {
+test('replication pauses at the in-flight byte limit', () => {
   const progress = replicating();
   progress.sent(entries(11, 1, 1000), 10);
   assert.equal(progress.isPaused, true);
@@ -57,7 +57,7 @@ test('a stream pauses at the limit of bytes', () => {
   assert.equal(progress.isPaused, false);
 });
 
-test('a paused stream still tells news of the commit index, once', () => {
+test('a paused follower is still sent each new commit index, once', () => {
   const progress = replicating();
   progress.sent(entries(11, 1), 10);
   progress.sent(entries(12, 1), 10);
@@ -70,7 +70,7 @@ test('a paused stream still tells news of the commit index, once', () => {
   assert.equal(progress.wantsAppend(20, 15), false);
 });
 
-test('a sign of life of a follower that lacks something lets one append through', () => {
+test('a heartbeat response from a lagging follower allows one append', () => {
   const progress = replicating();
   progress.sent(entries(11, 1), 10);
   progress.sent(entries(12, 1), 10);
@@ -80,43 +80,43 @@ test('a sign of life of a follower that lacks something lets one append through'
   assert.equal(progress.wantsAppend(12, 10), false);
 });
 
-test('a sign of life of a follower that has everything changes nothing', () => {
+test('a heartbeat response from an up-to-date follower changes nothing', () => {
   const progress = replicating();
   progress.sent([], 10);
   progress.heartbeatResponded(10);
   assert.equal(progress.wantsAppend(10, 10), false);
 });
 
-test('a refusal sends a stream back to probing behind what is confirmed', () => {
+test('a rejection returns a follower to probing after its match index', () => {
   const progress = replicating();
   progress.sent(entries(11, 3), 10);
   progress.rejected(13, 12);
   assert.deepEqual([progress.state, progress.next], ['probe', 11]);
 });
 
-test('a refusal of what was accepted since is old news', () => {
+test('a stale rejection of entries that were accepted since is ignored', () => {
   const progress = replicating();
   progress.rejected(9, 5);
   assert.deepEqual([progress.state, progress.next], ['replicate', 11]);
 });
 
-test('a refused probe goes back to where the logs may agree, but not behind what is confirmed', () => {
+test('a rejected probe moves back to where the logs may match, but not below the match index', () => {
   const progress = new Progress(20, LIMITS);
   progress.rejected(19, 12);
   assert.equal(progress.next, 13);
   progress.rejected(19, 3);
-  assert.equal(progress.next, 13, 'the answer to an older probe');
+  assert.equal(progress.next, 13, 'the response to an older probe');
   progress.rejected(12, 40);
   assert.equal(progress.next, 12, 'always at least one step back');
 });
 
-test('the answer that only tells a newer term accepts nothing', () => {
+test('a response that only reports a newer term acknowledges no entries', () => {
   const progress = new Progress(11, LIMITS);
   progress.accepted(0, 1);
   assert.deepEqual([progress.state, progress.next], ['probe', 11]);
 });
 
-test('a follower waits for its snapshot until it has caught up with the log', () => {
+test('a follower stays in the snapshot state until it has caught up with the log', () => {
   const progress = new Progress(5, LIMITS);
   progress.becomeSnapshot(30);
   assert.equal(progress.wantsAppend(30, 30), false);
@@ -127,7 +127,7 @@ test('a follower waits for its snapshot until it has caught up with the log', ()
   assert.deepEqual([progress.state, progress.next], ['replicate', 20]);
 });
 
-test('a delivered snapshot is followed up after the next sign of life, a failed one too', () => {
+test('after a delivered or failed snapshot, probing resumes on the next heartbeat response', () => {
   for (const [index, next] of [
     [30, 31],
     [undefined, 1],
@@ -141,20 +141,20 @@ test('a delivered snapshot is followed up after the next sign of life, a failed 
   }
 });
 
-test('the report of a snapshot that nobody waits for changes nothing', () => {
+test('a snapshot status is ignored if no snapshot is pending', () => {
   const progress = replicating();
   progress.snapshotEnded(undefined);
   assert.equal(progress.state, 'replicate');
 });
 
-test('an unreachable follower is probed from what is confirmed', () => {
+test('an unreachable follower is probed from its match index', () => {
   const progress = replicating();
   progress.sent(entries(11, 2), 10);
   progress.unreachable();
   assert.deepEqual([progress.state, progress.next], ['probe', 11]);
 });
 
-test('a follower that lost what it had confirmed is sent it again', () => {
+test('a follower that lost acknowledged entries is sent them again', () => {
   const progress = replicating();
   // Nothing is under way: the next sign of life lets an append behind 10 through.
   progress.rejected(10, 4);
@@ -166,7 +166,7 @@ test('a follower that lost what it had confirmed is sent it again', () => {
   assert.deepEqual([progress.state, progress.match, progress.next], ['replicate', 10, 11]);
 });
 
-test('a follower that has committed what its leader lacks is asked once for each sign of life', () => {
+test('a follower that committed entries its leader lacks gets few appends per heartbeat response', () => {
   const progress = new Progress(31, LIMITS);
   for (let beat = 0; beat < 5; beat += 1) {
     progress.heartbeatResponded(30);

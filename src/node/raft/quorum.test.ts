@@ -27,11 +27,11 @@ test('an election is won, lost or pending by the voters alone', () => {
   }
 });
 
-test('nobody wins an election without voters', () => {
+test('an election without voters cannot be won', () => {
   assert.equal(voteResult([], new Map([[1, true]])), 'lost');
 });
 
-test('a majority has reached the middle number', () => {
+test('reachedByMajority() returns the highest index that a majority has reached', () => {
   const stored = new Map([
     [1, 7],
     [2, 3],
@@ -48,7 +48,7 @@ test('a majority has reached the middle number', () => {
   assert.equal(reached([4, 2, 1]), 7);
 });
 
-test('numbers are compared as numbers, not as text', () => {
+test('indexes are compared numerically, not as strings', () => {
   assert.equal(
     reachedByMajority([1, 2, 3], (id) => [0, 9, 10, 100][id] ?? 0),
     10,

@@ -19,7 +19,7 @@ const LESSON_19 = /^hibernate/;
 
 for (const name of readdirSync(FOLDER).sort()) {
   const lesson = LESSON_6.test(name) ? 'lesson 6: ' : LESSON_19.test(name) ? 'lesson 19: ' : '';
-  test(`${lesson}${name} goes as written`, () => {
+  test(`${lesson}${name} matches its golden output`, () => {
     const path = join(FOLDER, name);
     const expected = readFileSync(path, 'utf8');
     assert.match(expected, /^# [A-Z]/, 'A script begins with what it shows');
@@ -29,7 +29,7 @@ for (const name of readdirSync(FOLDER).sort()) {
   });
 }
 
-test('there are scripts', () => {
+test('the golden scripts exist', () => {
   assert.ok(readdirSync(FOLDER).length >= 28);
 });
 

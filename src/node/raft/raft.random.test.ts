@@ -15,7 +15,7 @@ const only = process.env['RAFT_SEED'];
 const seeds =
   only === undefined ? Array.from({ length: SEEDS }, (_, seed) => seed) : [Number(only)];
 
-test('a group stays safe in a hostile world, and agrees again in a kind one', () => {
+test('a group stays safe under random faults, and converges once they stop', () => {
   let committed = 0;
   let leaders = 0;
   let reads = 0;

@@ -29,12 +29,12 @@ const SOUND: RaftState = {
   applied: 6,
 };
 
-test('a sound durable state is opened as it is', () => {
+test('a valid durable state is loaded unchanged', () => {
   const { commit, applied, firstIndex, lastIndex, term } = new Raft(optionsOf(1), SOUND).status();
   assert.deepEqual([commit, applied, firstIndex, lastIndex, term], [7, 6, 6, 8, 3]);
 });
 
-test('a durable state that contradicts itself is refused', () => {
+test('an inconsistent durable state is rejected', () => {
   const broken: Record<string, RaftState> = {
     'a gap behind the window': { ...SOUND, entries: [entry(3, 7), entry(3, 8)] },
     'a gap between entries': { ...SOUND, entries: [entry(2, 6), entry(3, 8)] },
@@ -61,7 +61,7 @@ test('a committed entry that was not applied before the restart is handed out ag
   assert.equal(ready.hardState, undefined);
 });
 
-test('a candidate does not count its vote when a write that began before ends', () => {
+test('a candidate does not count its own vote when an earlier write completes', () => {
   const replica = new DiskReplica(optionsOf(1), freshGroup([1]));
   replica.raft.step({ type: 'heartbeat', from: 9, to: 1, term: 4, commit: 0, readSequence: 0 });
   replica.begin();
@@ -73,7 +73,7 @@ test('a candidate does not count its vote when a write that began before ends', 
   assert.equal(replica.raft.status().role, 'leader');
 });
 
-test('a pre-vote granted for the present term says nothing about the next one', () => {
+test('a pre-vote granted for the current term does not count for the next one', () => {
   const raft = new Raft(optionsOf(1), SOUND);
   while (raft.status().role !== 'pre-candidate') raft.tick();
   const grant = { type: 'pre-vote-response', from: 2, to: 1, granted: true } as const;
@@ -92,7 +92,7 @@ test('one Ready is in flight at a time, and none when there is nothing to do', (
   assert.equal(raft.hasReady(), false, 'nothing is left to do');
 });
 
-test('a leader that is read from faster than answers come refuses at some point', () => {
+test('a leader rejects reads once too many rounds are unconfirmed', () => {
   const raft = new Raft(optionsOf(1), freshGroup([1, 2]));
   const write = (): void => {
     raft.ready();
@@ -111,7 +111,7 @@ test('a leader that is read from faster than answers come refuses at some point'
   assert.deepEqual([...answers], ['accepted', 'not-ready']);
 });
 
-test('entries with gaps or from the future are neither stored nor answered', () => {
+test('entries with gaps or invalid terms are neither stored nor acknowledged', () => {
   const append = (entries: readonly Entry[]): Message => ({
     type: 'append',
     from: 2,
@@ -134,7 +134,7 @@ test('entries with gaps or from the future are neither stored nor answered', () 
   }
 });
 
-test('a snapshot of a group that this replica is no member of is not installed', () => {
+test('a snapshot whose configuration does not include this replica is not installed', () => {
   const raft = new Raft(optionsOf(4), NOTHING);
   const snapshot = { last: { term: 2, index: 20 }, conf: { voters: [1, 2], learners: [] } };
   raft.step({ type: 'snapshot', from: 1, to: 4, term: 2, snapshot });
@@ -156,7 +156,7 @@ test('messages for another replica are ignored', () => {
   assert.equal(raft.status().term, 3);
 });
 
-test('a term at the end of the numbers is not taken over, so that elections can go on', () => {
+test('a term near the maximum is not adopted, so that elections can continue', () => {
   const raft = new Raft(optionsOf(1), SOUND);
   const last = { term: 9, index: 9 };
   for (const term of [2 ** 52 + 1, Number.MAX_SAFE_INTEGER]) {
@@ -169,7 +169,7 @@ test('a term at the end of the numbers is not taken over, so that elections can 
   assert.equal(raft.term, 4);
 });
 
-test('an answer to a read round that has not begun confirms no later one', () => {
+test('a response to a read round that has not begun does not confirm a later round', () => {
   const raft = new Raft(optionsOf(1), freshGroup([1, 2]));
   const write = (): Ready => {
     const ready = raft.ready();
@@ -191,7 +191,7 @@ test('an answer to a read round that has not begun confirms no later one', () =>
   assert.deepEqual(write().reads, [{ sequence: 1, index: 1 }]);
 });
 
-test('after the heartbeats of a read round, the next are due as long as after any others', () => {
+test('the heartbeats of a read round reset the heartbeat timer', () => {
   const raft = new Raft(optionsOf(1), freshGroup([1, 2]));
   const sent = (): string[] => {
     const { messages } = raft.ready();
@@ -213,7 +213,7 @@ test('after the heartbeats of a read round, the next are due as long as after an
   assert.deepEqual(sent(), ['heartbeat']);
 });
 
-test('no message throws, whatever numbers it carries and whatever role it meets', () => {
+test('no message throws, regardless of its numbers and the role of the receiver', () => {
   for (let seed = 0; seed < 200; seed += 1) {
     const random = new SeededRandom(seed);
     const replica = new DiskReplica(optionsOf(1), chance(random, 1, 8) ? NOTHING : SOUND);
