@@ -6,7 +6,7 @@ import { collectBuffersEarly } from './buffer-garbage.ts';
 
 const MIB = 1024 * 1024;
 
-test('garbage is looked for when buffers have grown, in a hurry when they go on, and then anew', () => {
+test('a GC is requested when buffers grow, repeated if they keep growing, and re-armed after it', () => {
   let megabytes = 10;
   let calls = 0;
   const written = collectBuffersEarly({
@@ -25,7 +25,7 @@ test('garbage is looked for when buffers have grown, in a hurry when they go on,
   assert.deepEqual(steps.map(callsAt), [0, 0, 1, 0, 1, 0, 0, 0, 1, 0]);
 });
 
-test('nothing is looked at before enough was written', () => {
+test('buffer memory is not checked until enough was written', () => {
   let looks = 0;
   const written = collectBuffersEarly({
     bytes: () => {
@@ -38,7 +38,7 @@ test('nothing is looked at before enough was written', () => {
   assert.equal(looks, 1 + 2);
 });
 
-test('V8 counts buffers, and is told without memory being taken for it', () => {
+test('prompting V8 to collect buffers allocates no memory for that purpose', () => {
   const written = collectBuffersEarly();
   const before = process.memoryUsage().external;
   const kept = Array.from({ length: 28 }, () => new ArrayBuffer(MIB));
@@ -46,7 +46,7 @@ test('V8 counts buffers, and is told without memory being taken for it', () => {
   assert.ok(process.memoryUsage().external < before + 2 * kept.length * MIB);
 });
 
-test('with memory to spare V8 takes the flag without a word, and still collects buffers', () => {
+test('with a large heap, V8 accepts the flag without a warning and still collects buffers', () => {
   const program = `
     import { paceBufferCollection } from '${new URL('./buffer-garbage.ts', import.meta.url)}';
     const written = paceBufferCollection(process.versions.v8);

@@ -5,12 +5,12 @@ import { CorruptRecordError, checksum, checksummedRecord, openRecord } from './c
 
 const KEY = Uint8Array.of(0x10, 0x00, 0xff);
 
-test('checksum() gives the published check value of CRC-32', () => {
+test('checksum() returns the published check value of CRC-32', () => {
   assert.equal(checksum(utf8('123456789')), 0xcbf43926);
   assert.equal(checksum(EMPTY), 0);
 });
 
-test('openRecord() gives back version and payload of checksummedRecord()', () => {
+test('openRecord() returns the version and payload of checksummedRecord()', () => {
   for (const payload of [EMPTY, utf8('a'), Uint8Array.of(0, 0xff, 0)]) {
     const opened = openRecord(KEY, checksummedRecord(7, KEY, payload));
     assert.equal(opened.version, 7);
@@ -25,7 +25,7 @@ test('checksummedRecord() copies the payload', () => {
   assert.equal(Buffer.from(openRecord(KEY, record).payload).toString(), 'payload');
 });
 
-test('openRecord() finds every single flipped bit, in checksum, version and payload', () => {
+test('openRecord() detects every flipped bit in the checksum, version and payload', () => {
   const record = checksummedRecord(1, KEY, utf8('payload'));
   for (let bit = 0; bit < record.length * 8; bit += 1) {
     const damaged = Uint8Array.from(record);
@@ -35,7 +35,7 @@ test('openRecord() finds every single flipped bit, in checksum, version and payl
   }
 });
 
-test('openRecord() refuses a record that was written under another key', () => {
+test('openRecord() rejects a record that was written under another key', () => {
   const record = checksummedRecord(1, KEY, utf8('payload'));
   assert.throws(
     () => openRecord(Uint8Array.of(0x10, 0x00, 0xfe), record),
@@ -43,7 +43,7 @@ test('openRecord() refuses a record that was written under another key', () => {
   );
 });
 
-test('openRecord() refuses what is cut off or too short to be a record', () => {
+test('openRecord() rejects a truncated record, and input too short to be one', () => {
   const record = checksummedRecord(1, KEY, utf8('payload'));
   for (let length = 0; length < record.length; length += 1) {
     assert.throws(() => openRecord(KEY, record.subarray(0, length)), CorruptRecordError);

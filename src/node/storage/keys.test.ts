@@ -57,7 +57,7 @@ test('the parsers read back every number that fits a key', () => {
   assert.deepEqual([...keys.userKeyOf(keys.dataKey(EMPTY))], []);
 });
 
-test('the parsers refuse keys of another kind', () => {
+test('the parsers reject keys of another kind', () => {
   assert.throws(() => keys.indexOfLogKey(keys.hardStateKey(3)), DecodeError);
   assert.throws(() => keys.indexOfLogKey(keys.sessionKey(3, CLIENT).subarray(0, 18)), DecodeError);
   assert.throws(() => keys.shardIdOfMetaKey(keys.garbageKey(3)), DecodeError);
@@ -67,7 +67,7 @@ test('the parsers refuse keys of another kind', () => {
   assert.throws(() => keys.userKeyOf(keys.metaKey(3)), AssertionError);
 });
 
-test('numbers and ids that do not fit a key are refused', () => {
+test('numbers and ids that do not fit a key are rejected', () => {
   for (const number of [-1, 1.5, 2 ** 53, Number.NaN]) {
     assert.throws(() => keys.metaKey(number), AssertionError);
   }
@@ -75,7 +75,7 @@ test('numbers and ids that do not fit a key are refused', () => {
   assert.throws(() => keys.sessionKey(1, EMPTY), AssertionError);
 });
 
-test('logRange() holds exactly the asked entries of its own shard', () => {
+test('logRange() covers exactly the requested entries of its own shard', () => {
   const range = keys.logRange(2, 5, 300);
   for (const index of [5, 256, 299]) assert.ok(rangeContains(range, keys.logKey(2, index)));
   for (const index of [0, 4, 300]) assert.ok(!rangeContains(range, keys.logKey(2, index)));
@@ -100,7 +100,7 @@ test('machineRange() holds sessions and machine state and leaves out Raft state'
   }
 });
 
-test('sessionRange() holds the sessions alone', () => {
+test('sessionRange() holds only the sessions', () => {
   const range = keys.sessionRange(2);
   assert.ok(rangeContains(range, keys.sessionKey(2, new Uint8Array(16))));
   assert.ok(rangeContains(range, keys.sessionKey(2, HIGHEST_CLIENT)));
@@ -119,7 +119,7 @@ test('stagingRange() holds the header and all chunks of one shard', () => {
   assert.ok(compareBytes(keys.stagingHeaderKey(255), keys.stagingKey(255, 0)) < 0);
 });
 
-test('dataRange() keeps the bounds of user keys and no end means the last user key', () => {
+test('dataRange() keeps the bounds of user keys, and an open end covers all user keys', () => {
   const all = keys.dataRange({ start: EMPTY, end: EMPTY });
   assert.ok(rangeContains(all, keys.dataKey(EMPTY)));
   assert.ok(rangeContains(all, keys.dataKey(HIGHEST_CLIENT)));

@@ -68,14 +68,14 @@ function isRejection(code: ErrorCode, ...words: readonly string[]): (error: unkn
     words.every((word) => error.message.includes(word));
 }
 
-test('open() makes the directory and all above it', async (context) => {
+test('open() creates the directory and its parents', async (context) => {
   const directory = join(await ownDirectory(context), 'not', 'there', 'yet');
   const engine = await openAt(directory);
   await engine.close();
   assert.ok((await readdir(directory)).includes('CURRENT'));
 });
 
-test('open() refuses a directory that is in use, and takes it once it is free', async (context) => {
+test('open() rejects a directory that is in use, and opens it once it is free', async (context) => {
   const directory = await ownDirectory(context);
   const first = await openAt(directory);
   await assert.rejects(openAt(directory), isRejection('UNAVAILABLE', directory, 'another process'));
@@ -86,19 +86,19 @@ test('open() refuses a directory that is in use, and takes it once it is free', 
   await second.close();
 });
 
-test('open() refuses a place where no directory can be made', async (context) => {
+test('open() rejects a path where no directory can be created', async (context) => {
   const file = join(await ownDirectory(context), 'file');
   await writeFile(file, '');
   await assert.rejects(openAt(file), isRejection('UNAVAILABLE', file));
   await assert.rejects(openAt(join(file, 'below')), isRejection('UNAVAILABLE', file));
 });
 
-test('open() refuses a damaged database instead of starting with less', async (context) => {
+test('open() rejects a corrupt database instead of starting with missing data', async (context) => {
   const damages: Readonly<Record<string, (directory: string) => Promise<void>>> = {
     'no CURRENT': async (directory) => rm(join(directory, 'CURRENT')),
     'empty CURRENT': async (directory) => truncate(join(directory, 'CURRENT')),
     'empty manifest': async (directory) => truncate(await fileIn(directory, /^MANIFEST/)),
-    'cut table': async (directory) => truncate(await fileIn(directory, /\.ldb$/), 3),
+    'truncated table': async (directory) => truncate(await fileIn(directory, /\.ldb$/), 3),
     'missing table': async (directory) => rm(await fileIn(directory, /\.ldb$/)),
   };
   for (const [name, damage] of Object.entries(damages)) {
@@ -134,7 +134,7 @@ test('the log of the last run is LOG.old after the next start', async (context) 
   assert.deepEqual(await logsIn(directory), closed);
 });
 
-test('a table that cannot be read is an error, never an empty answer', async (context) => {
+test('an unreadable table causes an error, never an empty result', async (context) => {
   const directory = await ownDirectory(context);
   // The start reads the first table, so the key goes to a second one.
   const first = await LevelEngine.open({
@@ -163,7 +163,7 @@ test('a table that cannot be read is an error, never an empty answer', async (co
   );
 });
 
-test('a flipped byte in a table, which LevelDB does not notice, is found by the record', async (context) => {
+test('the record checksum detects a flipped byte in a table that LevelDB does not notice', async (context) => {
   const directory = await ownDirectory(context);
   const key = utf8('key');
   const engine = await openAt(directory);
@@ -185,7 +185,7 @@ test('a flipped byte in a table, which LevelDB does not notice, is found by the 
   assert.throws(() => openRecord(key, found), CorruptRecordError);
 });
 
-test('compact() gives space back, and scans leave nothing behind that holds it', async (context) => {
+test('compact() reclaims space, and finished scans do not retain it', async (context) => {
   const directory = await ownDirectory(context);
   const engine = await openAt(directory);
   context.after(() => engine.close());
@@ -215,7 +215,7 @@ test('compact() gives space back, and scans leave nothing behind that holds it',
   assert.ok((await stat(join(directory, table))).size < 256, 'Only the end key is left');
 });
 
-test('open() takes its tuning and says what it opened', async (context) => {
+test('open() accepts tuning options and logs the directory that it opened', async (context) => {
   const directory = await ownDirectory(context);
   const said: unknown[] = [];
   const log: Logger = {

@@ -65,7 +65,7 @@ async function undo(directory: string, change: () => Promise<void>): Promise<voi
   await rename(before, directory);
 }
 
-test('lesson 24: a database that is older than its last synced write says so from then on', async (context) => {
+test('lesson 24: a database that has lost fsynced writes reports the loss at every later start', async (context) => {
   const directory = await identified(context);
   assert.equal(await lossIn(directory), undefined);
   await undo(directory, () => fill(directory, 'new', 'newer', 'newest'));
@@ -77,7 +77,7 @@ test('lesson 24: a database that is older than its last synced write says so fro
   assert.equal(await lossIn(directory), 'synced writes are missing at the end: 1');
 });
 
-test('a loss that was found before the process died is known to the next one', async (context) => {
+test('a loss that was detected before a crash is reported after the restart', async (context) => {
   const directory = await identified(context);
   await writeLossNote(directory, 'a log was broken');
   assert.equal(await lossIn(directory), 'a log was broken');
@@ -89,14 +89,14 @@ function isRejection(error: unknown): boolean {
   return error instanceof MatrixError && /is corrupt \(.*\): move the/.test(error.text);
 }
 
-test('a node that lost its identity with its last writes is refused, at every start', async (context) => {
+test('a node that lost its identity with its last writes is rejected at every start', async (context) => {
   const directory = await ownDirectory(context);
   await undo(directory, () => fill(directory, 'a'));
   await assert.rejects(openAt(directory), isRejection);
   await assert.rejects(openAt(directory), isRejection);
 });
 
-test('a node with a damaged identity is told what to do', async (context) => {
+test('the error for a corrupt identity includes a remedy', async (context) => {
   const directory = await identified(context);
   const engine = await openAt(directory);
   await engine.write([{ type: 'put', key: identKey(), value: utf8('somebody else') }]);
@@ -104,7 +104,7 @@ test('a node with a damaged identity is told what to do', async (context) => {
   await assert.rejects(openAt(directory), isRejection);
 });
 
-test('a tally that is missing, torn or older than the database is no damage', async (context) => {
+test('a write counter that is missing, torn or older than the database is not corruption', async (context) => {
   const directory = await ownDirectory(context);
   await fill(directory, 'a', 'b', 'c');
   const older = join(directory, 'older');

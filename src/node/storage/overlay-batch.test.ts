@@ -23,7 +23,7 @@ function textOf(bytes: Uint8Array | undefined): string | undefined {
   return bytes === undefined ? undefined : Buffer.from(bytes).toString();
 }
 
-test('get() reads what is durable until the batch says otherwise', async () => {
+test('get() reads from the engine unless the batch has changed the key', async () => {
   const batch = new OverlayBatch(await engineWith({ a: 'old', b: 'old' }));
   assert.equal(textOf(batch.get(A)), 'old');
   batch.put(A, utf8('new'));
@@ -34,20 +34,20 @@ test('get() reads what is durable until the batch says otherwise', async () => {
   assert.equal(batch.get(utf8('c')), undefined);
 });
 
-test('get() sees an empty value as a value', async () => {
+test('get() distinguishes an empty value from a missing key', async () => {
   const batch = new OverlayBatch(await engineWith({ a: 'old' }));
   batch.put(A, EMPTY);
   assert.deepEqual(batch.get(A), EMPTY);
 });
 
-test('get() finds a key by its bytes, whatever object holds them', async () => {
+test('get() compares keys by content, not by object identity', async () => {
   const batch = new OverlayBatch(await engineWith({}));
   batch.put(Uint8Array.of(0, 0xff, 0x80), A);
   assert.equal(batch.get(Buffer.from([0, 0xff, 0x80])), A);
   assert.equal(batch.get(Uint8Array.of(0, 0xff, 0x81)), undefined);
 });
 
-test('a later operation on the same key takes the place of the earlier one', async () => {
+test('a later operation on the same key replaces the earlier one', async () => {
   const batch = new OverlayBatch(await engineWith({}));
   batch.put(A, utf8('first'));
   batch.put(B, utf8('b'));

@@ -20,7 +20,7 @@ async function pagesOf(engine: MemoryEngine, limit: number, end = ''): Promise<s
   return pages;
 }
 
-test('readPages() gives every entry once, in pages of at most the limit', async () => {
+test('readPages() returns every entry once, in pages no larger than the limit', async () => {
   const engine = await filled();
   assert.deepEqual(await pagesOf(engine, 2), ['ab', 'cd', 'e']);
   assert.deepEqual(await pagesOf(engine, 5), ['abcde']);
@@ -28,7 +28,7 @@ test('readPages() gives every entry once, in pages of at most the limit', async 
   await engine.close();
 });
 
-test('readPages() asks for few entries first, and for whole pages where there are more', async () => {
+test('readPages() requests a few entries first, and full pages if there are more', async () => {
   const engine = new MemoryEngine();
   const keys = Array.from({ length: 300 }, (_, at) => utf8(`a${1000 + at}`));
   await engine.write(keys.map((key) => ({ type: 'put', key, value: utf8('v') })));
@@ -44,7 +44,7 @@ test('readPages() asks for few entries first, and for whole pages where there ar
   await engine.close();
 });
 
-test('readPages() gives no page for an empty range', async () => {
+test('readPages() returns no page for an empty range', async () => {
   const engine = new MemoryEngine();
   assert.deepEqual(await pagesOf(engine, 2), []);
   await engine.close();

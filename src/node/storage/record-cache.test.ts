@@ -42,7 +42,7 @@ function counted(bytesMax?: number): { readonly engine: Engine; readonly reads: 
   return { engine: cachedEngine(counting, bytesMax), reads: () => reads };
 }
 
-test('what was read lately is not read again, and always the newest', async () => {
+test('a recently read record comes from the cache, and is never stale', async () => {
   const { engine, reads } = counted();
   const key = dataKey(utf8('a'));
   for (const value of ['1', '2', '3']) {
@@ -55,7 +55,7 @@ test('what was read lately is not read again, and always the newest', async () =
   assert.equal(reads(), 2);
 });
 
-test('large records and those of the node itself are not kept', async () => {
+test('large records and node metadata are not cached', async () => {
   const { engine, reads } = counted();
   const large = dataKey(utf8('large'));
   await engine.write([
@@ -72,7 +72,7 @@ test('large records and those of the node itself are not kept', async () => {
   assert.equal(engine.get(large)?.length, 6000);
 });
 
-test('what is used stays, what is not used is forgotten', async () => {
+test('used records stay cached, and unused ones are evicted', async () => {
   const { engine, reads } = counted(1000);
   const keys = Array.from({ length: 30 }, (_, index) => dataKey(utf8(`key ${index}`)));
   const [used, unused] = keys;

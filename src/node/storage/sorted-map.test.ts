@@ -36,7 +36,7 @@ function shuffled(count: number): number[] {
 const COUNT = 5000;
 const ASCENDING = Array.from({ length: COUNT }, (_, number) => number);
 
-test('entries come out sorted, however they went in', () => {
+test('entries are sorted regardless of insertion order', () => {
   for (const numbers of [ASCENDING, ASCENDING.toReversed(), shuffled(COUNT)]) {
     const map = filled(numbers);
     assert.deepEqual(numbersIn(map.from(EMPTY)), ASCENDING);
@@ -60,7 +60,7 @@ test('from() and before() begin at every possible key, present or not', () => {
   }
 });
 
-test('delete() takes out what is there, to the last entry, and the map can be filled again', () => {
+test('delete() can remove every entry, and the map can be filled again', () => {
   const map = filled(shuffled(COUNT));
   for (const number of shuffled(COUNT)) {
     map.delete(keyOf(number));
@@ -75,7 +75,7 @@ test('delete() takes out what is there, to the last entry, and the map can be fi
   assert.deepEqual(numbersIn(map.from(EMPTY)), [1]);
 });
 
-test('set() replaces the value of a key that is there', () => {
+test('set() replaces the value of an existing key', () => {
   const map = filled([1, 2, 3]);
   map.set(keyOf(2), Uint8Array.of(0xaa));
   assert.equal(toHex(map.get(keyOf(2)) ?? EMPTY), 'aa');
@@ -83,7 +83,7 @@ test('set() replaces the value of a key that is there', () => {
   assert.equal(map.bytes, 3 * 8 - 3);
 });
 
-test('a copy and its original change without seeing each other', () => {
+test('a copy and its original change independently', () => {
   const original = filled(ASCENDING);
   const copy = original.copy();
   const second = copy.copy();

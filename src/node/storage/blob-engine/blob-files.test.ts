@@ -21,7 +21,7 @@ for (const [disk, readMs] of [
   ['fast', 0],
   ['slow', 100],
 ] as const) {
-  test(`a ${disk} disk gives what was appended, and zeros for what it lacks`, async (context) => {
+  test(`a ${disk} disk returns the appended bytes, and zeros for missing ones`, async (context) => {
     const files = await openFiles(context, readMs);
     await files.append(1, 0, [utf8('one'), utf8('two')]);
     await files.append(1, 6, [utf8('six')]);
@@ -44,7 +44,7 @@ for (const [disk, readMs] of [
   });
 }
 
-test('more files are read than are kept open, and a removed one is gone', async (context) => {
+test('more files can be read than are kept open, and a removed file is gone', async (context) => {
   const files = await openFiles(context, 0);
   const numbers = Array.from({ length: 40 }, (_, at) => at + 1);
   const read = (file: number) => files.read({ file, offset: 0, length: 1 })[0];

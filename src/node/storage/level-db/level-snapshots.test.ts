@@ -54,7 +54,7 @@ async function valuesIn(snapshot: LevelSnapshot, range = ALL, reverse = false) {
   return counts;
 }
 
-test('images past the memory budget spill, and are deleted when the snapshot closes', async (t) => {
+test('before-images past the memory budget spill, and are deleted when the snapshot closes', async (t) => {
   const { snapshots, spilled } = await setUp(t);
   const snapshot = snapshots.open([ALL]);
   await snapshots.write(puts('new', 2 * KEYS));
@@ -69,7 +69,7 @@ test('images past the memory budget spill, and are deleted when the snapshot clo
   });
 });
 
-test('the next start deletes the images that a crash left behind', async (t) => {
+test('the next start deletes the before-images that a crash left behind', async (t) => {
   const { snapshots, spilled, reopen } = await setUp(t);
   snapshots.open([ALL]);
   await snapshots.write(puts('new'));
@@ -78,7 +78,7 @@ test('the next start deletes the images that a crash left behind', async (t) => 
   assert.equal(await spilled(), 0);
 });
 
-test('snapshots of one moment share their images, and only their ranges get any', async (t) => {
+test('simultaneous snapshots share before-images, which are saved only for their ranges', async (t) => {
   const { snapshots, spilled } = await setUp(t);
   const ranges = Array.from({ length: 200 }, (_, at) => ({
     start: keyOf(at),

@@ -14,11 +14,11 @@ const BLOCK = Buffer.concat([
   Buffer.from('long'),
 ]);
 
-test('uncompress() takes literals and copies of every kind', () => {
+test('uncompress() decodes literals and copies of every kind', () => {
   assert.equal(uncompress(BLOCK).toString(), 'abcabcabcabcabbbbblong');
 });
 
-test('uncompress() refuses a block that is cut, or that repeats what is not there', () => {
+test('uncompress() rejects a truncated block, and a copy with an invalid offset', () => {
   for (let length = 0; length < BLOCK.length; length += 1) {
     assert.throws(() => uncompress(BLOCK.subarray(0, length)), DecodeError, `${length} bytes`);
   }

@@ -28,7 +28,7 @@ function fileOf(bytes: Buffer): TableFile {
   };
 }
 
-describe('tables of several pieces', () => {
+describe('a table that is read in several chunks', () => {
   let directory: string;
   let table: Buffer;
   before(async () => {
@@ -47,12 +47,12 @@ describe('tables of several pieces', () => {
   });
   after(() => rm(directory, { recursive: true }));
 
-  test('a sound one passes', async () => {
+  test('passes if it is intact', async () => {
     assert.ok(table.length > 3 * PIECE_BYTES);
     await checkTable(fileOf(table), true);
   });
 
-  test('lesson 23: a flipped bit is found in every piece', async () => {
+  test('lesson 23: fails for a flipped bit in any chunk', async () => {
     for (let at = 100; at < table.length; at += PIECE_BYTES / 4) {
       const damaged = Buffer.from(table);
       damaged[at] = (damaged[at] ?? 0) ^ 8;

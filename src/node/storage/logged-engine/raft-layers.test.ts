@@ -19,13 +19,13 @@ function going(
   return layers.outgrown({ segmentBytes: SEGMENT_BYTES, bytesFrom }, freeBytes)?.count ?? 0;
 }
 
-test('four segments stay in any case, and sixteen that are in use', () => {
+test('four segments are always kept, and up to sixteen if they are in use', () => {
   assert.equal(going(Array(10).fill(0)), 6);
   assert.equal(going(Array(16).fill(5_000)), 0);
   assert.equal(going(Array(18).fill(5_000)), 2);
 });
 
-test('segments that have waited behind one in use do not go all at once', () => {
+test('segments that waited behind one in use are not all deleted at once', () => {
   assert.equal(going([5_000, ...Array(16).fill(900)]), 1);
   assert.equal(going(Array(16).fill(900)), 1);
 });
@@ -41,7 +41,7 @@ test('segments in use stay when the volume has no space for a copy of their entr
   assert.equal(going([100, 5_000, 5_000, 0], { fileBytes, freeBytes: 24_000 }), 2);
 });
 
-test('unused segments all go when space is short', () => {
+test('all unused segments are deleted when space is low', () => {
   assert.equal(going([0, 0, 0], { freeBytes: 4 * SEGMENT_BYTES }), 0);
   assert.equal(going([0, 0, 0], { freeBytes: SEGMENT_BYTES }), 2);
 });

@@ -41,12 +41,12 @@ export function engineSuite(name: string, open: OpenEngine): void {
 type Opened = (context: TestContext) => Promise<EngineUnderTest>;
 
 function writeTests(opened: Opened): void {
-  test('get() answers undefined for a key that was never written', async (context) => {
+  test('get() returns undefined for a key that was never written', async (context) => {
     const { engine } = await opened(context);
     assert.equal(engine.get(utf8('a')), undefined);
   });
 
-  test('write() makes a whole batch visible', async (context) => {
+  test('write() makes an entire batch visible', async (context) => {
     const { engine } = await opened(context);
     await engine.write([put('a', 'old'), put('b', '2')]);
     await engine.write([put('a', '1'), erase('b'), put('c', '3'), erase('never there')]);
@@ -63,13 +63,13 @@ function writeTests(opened: Opened): void {
     assert.equal(engine.get(utf8('b')), undefined);
   });
 
-  test('write() takes an empty batch', async (context) => {
+  test('write() accepts an empty batch', async (context) => {
     const { engine } = await opened(context);
     await engine.write([]);
     assert.deepEqual(keysOf(await scan(engine)), []);
   });
 
-  test('an empty value and an empty key are a value and a key', async (context) => {
+  test('empty values and empty keys are valid', async (context) => {
     const { engine } = await opened(context);
     await engine.write([put('', 'of the empty key'), put('a', '')]);
     assert.equal(text(engine.get(EMPTY)), 'of the empty key');
@@ -77,7 +77,7 @@ function writeTests(opened: Opened): void {
     assert.deepEqual(keysOf(await scan(engine)), ['', 'a']);
   });
 
-  test('bytes handed out are the caller’s: changing them does not change the store', async (context) => {
+  test('the caller owns the returned bytes: changing them does not change the store', async (context) => {
     const { engine } = await opened(context);
     await engine.write([put('a', 'value')]);
     engine.get(utf8('a'))?.fill(0);
@@ -88,7 +88,7 @@ function writeTests(opened: Opened): void {
     assert.deepEqual(keysOf(await scan(engine)), ['a']);
   });
 
-  test('a second write in flight is refused as a bug and disturbs nothing', async (context) => {
+  test('a second concurrent write is rejected as a bug, and has no effect', async (context) => {
     const { engine } = await opened(context);
     const first = engine.write([put('a', '1')]);
     await assert.rejects(engine.write([put('b', '2')]), AssertionError);
@@ -118,7 +118,7 @@ function rangeTests(opened: Opened): void {
     assert.deepEqual(hexOf(await scan(engine, { reverse: true })), keys.toReversed());
   });
 
-  test('scan() takes the start in and leaves the end out, in both directions', async (context) => {
+  test('scan() includes the start and excludes the end, in both directions', async (context) => {
     const engine = await withLetters(opened, context);
     const range = { start: utf8('b'), end: utf8('d') };
     assert.deepEqual(keysOf(await scan(engine, range)), ['b', 'c']);
@@ -138,7 +138,7 @@ function rangeTests(opened: Opened): void {
     ]);
   });
 
-  test('scan() finds nothing in a range that is empty or upside down', async (context) => {
+  test('scan() finds nothing in an empty or inverted range', async (context) => {
     const engine = await withLetters(opened, context);
     for (const reverse of [false, true]) {
       const empty = await scan(engine, { start: utf8('b'), end: utf8('b'), reverse });
@@ -150,7 +150,7 @@ function rangeTests(opened: Opened): void {
 }
 
 function pageTests(opened: Opened): void {
-  test('scan() stops at the limit and knows whether there is more', async (context) => {
+  test('scan() stops at the limit and reports whether there is more', async (context) => {
     const engine = await withLetters(opened, context);
     for (const reverse of [false, true]) {
       for (let limit = 1; limit <= LETTERS.length + 1; limit += 1) {
@@ -162,7 +162,7 @@ function pageTests(opened: Opened): void {
     }
   });
 
-  test('scan() stops after the entry with which the bytes are reached', async (context) => {
+  test('scan() stops after the entry that reaches the byte limit', async (context) => {
     const engine = await withLetters(opened, context);
     // Every entry has two bytes: one of key and one of value.
     for (const [bytesMax, count] of [
@@ -180,7 +180,7 @@ function pageTests(opened: Opened): void {
     }
   });
 
-  test('scan() of keys only leaves values empty and counts bytes of keys', async (context) => {
+  test('a keys-only scan() returns empty values and counts only key bytes', async (context) => {
     const engine = await withLetters(opened, context);
     const page = await scan(engine, { keysOnly: true, bytesMax: 3 });
     assert.deepEqual(keysOf(page), ['a', 'b', 'c']);
@@ -188,7 +188,7 @@ function pageTests(opened: Opened): void {
     assert.equal(page.hasMore, true);
   });
 
-  test('scan() page by page gives every entry once, for any size of page', async (context) => {
+  test('a paginated scan() returns every entry once, for any page size', async (context) => {
     const { engine } = await opened(context);
     const keys = Array.from({ length: 3000 }, (_, at) => `key ${String(at).padStart(5, '0')}`);
     await engine.write(keys.map((key) => put(key, key)));
@@ -206,7 +206,7 @@ function pageTests(opened: Opened): void {
     assert.equal((await scan(engine)).entries.length, keys.length);
   });
 
-  test('scan() refuses a page that cannot make progress', async (context) => {
+  test('scan() rejects limits that allow no progress', async (context) => {
     const { engine } = await opened(context);
     await assert.rejects(scan(engine, { limit: 0 }), AssertionError);
     await assert.rejects(scan(engine, { bytesMax: 0 }), AssertionError);
@@ -214,7 +214,7 @@ function pageTests(opened: Opened): void {
 }
 
 function snapshotTests(opened: Opened): void {
-  test('a snapshot sees the state of its moment, whatever is written later', async (context) => {
+  test('a snapshot is not affected by later writes', async (context) => {
     const { engine } = await opened(context);
     await engine.write([put('a', 'old'), put('b', 'old')]);
     const snapshot = engine.snapshot([ALL]);
@@ -231,7 +231,7 @@ function snapshotTests(opened: Opened): void {
     await snapshot.close();
   });
 
-  test('snapshots of different moments do not disturb each other', async (context) => {
+  test('snapshots taken at different times are independent', async (context) => {
     const { engine } = await opened(context);
     const first = engine.snapshot([ALL]);
     await engine.write([put('a', '1')]);
@@ -285,7 +285,7 @@ function snapshotTests(opened: Opened): void {
 }
 
 function lifeTests(opened: Opened): void {
-  test('what was written is there after closing and opening again', async (context) => {
+  test('written data survives closing and reopening', async (context) => {
     const { engine, reopen } = await opened(context);
     await engine.write([put('a', '1'), put('b', '2')]);
     await engine.write([erase('b'), put('empty', '')]);
@@ -330,7 +330,7 @@ function lifeTests(opened: Opened): void {
     await assert.rejects(engine.compact(ALL), isClosed);
   });
 
-  test('compact() keeps what is there and what is deleted', async (context) => {
+  test('compact() keeps existing keys, and does not bring back deleted ones', async (context) => {
     const { engine } = await opened(context);
     await engine.write(LETTERS.map((letter) => put(letter, letter)));
     await engine.write([erase('b'), erase('e')]);

@@ -88,7 +88,7 @@ test('a failed write has an unknown outcome and ends all writing', async () => {
   await engine.close();
 });
 
-test('a write that found no space says DISK_FULL', async () => {
+test('a write without disk space fails with DISK_FULL', async () => {
   const engine = new MemoryEngine({
     commit: async () => {
       throw new Error('IO error: /data/000005.log: No space left on device');
@@ -101,12 +101,12 @@ test('a write that found no space says DISK_FULL', async () => {
   );
 });
 
-test('a commit hook that resolves without applying is found out', async () => {
+test('a commit hook that resolves without applying is detected', async () => {
   const engine = new MemoryEngine({ commit: async () => {} });
   await assert.rejects(engine.write([PUT]), AssertionError);
 });
 
-test('clone() makes a disk of its own', async () => {
+test('clone() creates an independent disk', async () => {
   const state = new MemoryState();
   const engine = new MemoryEngine({ state });
   await engine.write([PUT]);
