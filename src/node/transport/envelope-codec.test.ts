@@ -119,7 +119,7 @@ function isInvalid(error: unknown): boolean {
 
 describe('envelope codec', () => {
   for (const type of Object.keys(BODIES) as SentMessage['type'][]) {
-    test(`${type} survives the way out and back`, () => {
+    test(`${type} round-trips`, () => {
       fc.assert(
         fc.property(envelopesOf(type), (envelope) => {
           assert.deepEqual(throughBytes(envelope), envelope);
@@ -136,13 +136,13 @@ describe('envelope codec', () => {
     assert.equal(message.entries[0]?.data.buffer.byteLength, 3);
   });
 
-  test('an envelope without message, sender or epoch is refused', () => {
+  test('an envelope without a message, sender or epoch is rejected', () => {
     assert.throws(() => decodeChanged({ body: { case: undefined } }), isInvalid);
     assert.throws(() => decodeChanged({ from: undefined }), isInvalid);
     assert.throws(() => decodeChanged({ epoch: undefined }), isInvalid);
   });
 
-  test('an envelope that names no replica, or a range of megabytes, is refused', () => {
+  test('an envelope without a replica id, or with a range of megabytes, is rejected', () => {
     const nobody = { replicaId: 0, storeId: 1, role: 1 };
     assert.throws(() => decodeChanged({ from: nobody }), isInvalid);
     assert.throws(() => decodeChanged({ to: nobody }), isInvalid);
@@ -151,7 +151,7 @@ describe('envelope codec', () => {
     }
   });
 
-  test('a snapshot cannot come as a message, as its content would be missing', () => {
+  test('a snapshot is rejected as an ordinary message, because its content would be missing', () => {
     const whole = ExchangeRequest.encode({ envelopes: [toWireEnvelope(APPEND)] });
     const empty = { ...toWireEnvelope(APPEND), body: { case: undefined } };
     const bare = ExchangeRequest.encode({ envelopes: [empty] });
@@ -164,7 +164,7 @@ describe('envelope codec', () => {
     assert.throws(() => fromWireEnvelope(wire), isInvalid);
   });
 
-  test('entries with a hole or a falling term are refused', () => {
+  test('entries with a gap or a decreasing term are rejected', () => {
     const { message } = APPEND;
     assert.ok(message.type === 'append');
     const data = Uint8Array.of();
@@ -176,7 +176,7 @@ describe('envelope codec', () => {
     }
   });
 
-  test('garbage bytes give an error of ours or an envelope, nothing else', () => {
+  test('corrupt bytes either decode to an envelope or are rejected as invalid', () => {
     const valid = ExchangeRequest.encode({ envelopes: [toWireEnvelope(APPEND)] });
     const damage = record({ at: fc.nat(valid.length - 1), byte: fc.nat(255) });
     fc.assert(

@@ -16,7 +16,7 @@ transportSuite('gRPC', () => ({
   kill: (_address, wire) => wire.close(),
 }));
 
-test('a refusal that was cut in the middle of a character reaches the peer', async () => {
+test('a rejection whose text was truncated inside a character reaches the peer', async () => {
   const server = new GrpcWire();
   const client = new GrpcWire();
   after(() => Promise.all([client.close(), server.close()]));

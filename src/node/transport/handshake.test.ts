@@ -49,7 +49,7 @@ describe('two nodes with different lists of members', () => {
     ['a b c', 'x y z', 'a b c', false, 'if one belongs to another cluster with the same id'],
   ] as const;
   for (const [ours, theirs, members, isAccepted, when] of cases) {
-    test(`${isAccepted ? 'talk' : 'do not talk'} ${when}`, () => {
+    test(`${isAccepted ? 'accept' : 'reject'} each other ${when}`, () => {
       const one = nodeOf(ours, members === undefined ? NO_FACTS : factsOf(members));
       const other = nodeOf(theirs);
       for (const [from, to] of [
@@ -65,7 +65,7 @@ describe('two nodes with different lists of members', () => {
   }
 });
 
-test('a copy is told apart although it stores the same membership', () => {
+test('a copy of the cluster is rejected although it stores the same membership', () => {
   const original = nodeOf('a', factsOf('a b c'));
   const copy = nodeOf("a'", factsOf('a b c'));
   assert.throws(() => original.handshake.verify(copy.hello()), { code: 'STORE_MISMATCH' });

@@ -45,7 +45,7 @@ function overTheWire(columns: HeartbeatColumns): Heartbeats {
   return frame.heartbeats;
 }
 
-test('heartbeats and their answers come out of the columns as they went in', () => {
+test('heartbeats and their responses round-trip through the columns', () => {
   const columns = new HeartbeatColumns();
   assert.ok(columns.add(envelope(REQUEST)));
   assert.ok(columns.add(envelope(RESPONSE)));
@@ -59,7 +59,7 @@ test('heartbeats and their answers come out of the columns as they went in', () 
   assert.equal(read[0]?.isKnown, true);
 });
 
-test('sleep travels in both directions, and a node that does not know of it stays awake', () => {
+test('hibernation is signalled in both directions, and a node without support for it stays awake', () => {
   const columns = new HeartbeatColumns();
   const messages = [
     { ...REQUEST, maySleep: true },
@@ -73,7 +73,7 @@ test('sleep travels in both directions, and a node that does not know of it stay
   assert.deepEqual(read({ ...wire, sleep: [] }), [REQUEST, RESPONSE]);
 });
 
-test('add() leaves other messages, and groups the receiver may not know, to whole envelopes', () => {
+test('add() declines other messages, and groups that the receiver may not know', () => {
   const columns = new HeartbeatColumns();
   assert.equal(columns.add(envelope({ type: 'timeout-now', from: 1, to: 2, term: 3 })), false);
   assert.equal(columns.add(envelope(REQUEST, false)), false);
@@ -81,7 +81,7 @@ test('add() leaves other messages, and groups the receiver may not know, to whol
   assert.deepEqual(columns.field(), {});
 });
 
-test('readHeartbeats() refuses columns of different length and numbers that are not whole', () => {
+test('readHeartbeats() rejects columns of different lengths and non-integer numbers', () => {
   const columns = new HeartbeatColumns();
   columns.add(envelope(REQUEST));
   const good = overTheWire(columns);

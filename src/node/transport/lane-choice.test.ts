@@ -6,7 +6,7 @@ import { LaneChoice } from './node-transport.ts';
 const LARGE = 1000;
 const SMALL = 10;
 
-test('a small append never overtakes a large one of its group that has not left yet', () => {
+test('a small append never overtakes a large one of its group that is still queued', () => {
   let nowMs = 0;
   const clock = { now: () => nowMs, wallNow: () => 0, after: never, soon: never };
   const choice = new LaneChoice({ clock, bulkFromBytes: 100 });

@@ -71,7 +71,7 @@ function endOf(
 }
 
 for (const speaks of ['frames', 'gRPC alone'] as const) {
-  test(`only nodes are spoken to as nodes, and client libraries at either port: ${speaks}`, async () => {
+  test(`only the peer port accepts nodes, and both ports accept client libraries: ${speaks}`, async () => {
     const { nodes, users } = await start();
     const isFrames = speaks === 'frames';
     const dialler = isFrames ? new TcpWire({ clock }) : new GrpcWire();
@@ -89,7 +89,7 @@ for (const speaks of ['frames', 'gRPC alone'] as const) {
   });
 }
 
-test('both ports have the public services, with one store behind them', async () => {
+test('both ports serve the public services from the same store', async () => {
   const { nodes, users } = await start();
   const key = Buffer.from('a');
   const written = await ask(nodes, KV.methods.put, { key, value: Buffer.from('value') });
@@ -112,7 +112,7 @@ async function ask<Request, Response>(
   return promise.finally(() => client.close());
 }
 
-test('each port announces windows that hold the largest value, so that none waits for a round trip', async () => {
+test('each port announces flow-control windows that fit the largest value without a round trip', async () => {
   for (const address of Object.values(await start())) {
     const session = connect(`http://${address}`);
     const [{ initialWindowSize }] = await once(session, 'remoteSettings');

@@ -14,7 +14,7 @@ function loggedBy(report: (log: RejectionLog) => void): readonly Fields[] {
 
 const FOREIGN = new MatrixError('STORE_MISMATCH', 'Peer is of another cluster');
 
-test('each address is heard of once, and another one as well', () => {
+test('each rejected address is logged once', () => {
   const lines = loggedBy((log) => {
     for (const address of ['a:1', 'a:1', 'b:1']) log.report(address, FOREIGN);
   });
@@ -24,7 +24,7 @@ test('each address is heard of once, and another one as well', () => {
   );
 });
 
-test('an address of megabytes is neither kept nor written down in whole', () => {
+test('an address of megabytes is neither stored nor logged in full', () => {
   const long = 'x'.repeat(2 ** 20);
   const lines = loggedBy((log) => {
     log.report(long, FOREIGN);

@@ -14,7 +14,7 @@ transportSuite('frames', () => ({
 
 // As in an upgrade: nodes of older releases speak gRPC alone, whoever calls.
 let processes = 0;
-transportSuite('frames and gRPC, in turns', () => ({
+transportSuite('frames and gRPC, alternating', () => ({
   address: findFreeAddress,
   wire: () => {
     processes += 1;

@@ -70,7 +70,7 @@ function pipeWith(fates: (piece: number) => Delivery): {
 }
 
 describe('MemoryPipe', () => {
-  test('a quick piece does not overtake a slow one', () => {
+  test('a fast message does not overtake a slow one', () => {
     const { clock, arrived, push } = pipeWith((piece) => ({
       type: 'deliver',
       delayMs: piece === 1 ? 50 : 0,
@@ -82,7 +82,7 @@ describe('MemoryPipe', () => {
     assert.deepEqual(arrived, [1, 2, 3]);
   });
 
-  test('a stalled piece holds up what is behind it, and arrives when the way is free', () => {
+  test('a stalled message blocks later ones, and arrives when the stall ends', () => {
     let isCut = true;
     const { clock, arrived, push } = pipeWith(() =>
       isCut ? { type: 'stall', retryMs: 100 } : { type: 'deliver', delayMs: 1 },
@@ -96,7 +96,7 @@ describe('MemoryPipe', () => {
     assert.deepEqual(arrived, [1, 2]);
   });
 
-  test('silence for ten seconds breaks the stream, once', () => {
+  test('a stall of ten seconds breaks the stream, once', () => {
     const { clock, arrived, broken, push } = pipeWith(() => ({ type: 'stall', retryMs: 100 }));
     push(1);
     clock.runUntil(9_900);
@@ -106,7 +106,7 @@ describe('MemoryPipe', () => {
     assert.deepEqual(arrived, []);
   });
 
-  test('a break comes after its delay, and nothing behind it sets out', () => {
+  test('a break takes effect after its delay, and later messages are not delivered', () => {
     const { clock, arrived, broken, push } = pipeWith((piece) =>
       piece === 2 ? { type: 'break', delayMs: 20 } : { type: 'deliver', delayMs: 5 },
     );
@@ -117,7 +117,7 @@ describe('MemoryPipe', () => {
     assert.deepEqual([arrived, broken.length], [[1], 1]);
   });
 
-  test('what is on its way when the pipe stops never arrives', () => {
+  test('messages in flight when the pipe stops never arrive', () => {
     const { clock, pipe, arrived, push } = pipeWith(() => ({ type: 'deliver', delayMs: 5 }));
     push(1);
     pipe.stop();

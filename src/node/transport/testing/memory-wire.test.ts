@@ -66,7 +66,7 @@ describe('transport over a network with faults', () => {
     await until('the append arrives', () => b.received.length === 2);
   });
 
-  test('what a stalled stream cannot carry is dropped at the bound, never kept', async () => {
+  test('a stalled stream drops envelopes at its queue limit', async () => {
     let isStuck = false;
     const { start } = networkWith(() =>
       isStuck ? { type: 'stall', retryMs: 1 } : { type: 'deliver', delayMs: 0 },
@@ -82,7 +82,7 @@ describe('transport over a network with faults', () => {
     });
   });
 
-  test('a peer that takes the connection and says nothing is given up', async () => {
+  test('a peer that accepts the connection but never responds times out', async () => {
     const { start } = networkWith(({ from }) =>
       from === silent ? { type: 'stall', retryMs: 5 } : { type: 'deliver', delayMs: 0 },
     );
@@ -99,7 +99,7 @@ describe('transport over a network with faults', () => {
     assert.deepEqual(node.unreachable, [peer.address]);
   });
 
-  test('frames arrive in order whatever delays the network draws', async () => {
+  test('frames arrive in order despite random network delays', async () => {
     let piece = 0;
     const { start } = networkWith(() => {
       piece += 1;
@@ -118,7 +118,7 @@ describe('transport over a network with faults', () => {
     );
   });
 
-  test('a broken stream is reported to both ends, and made anew', async () => {
+  test('a broken stream is reported to both ends, and reopened', async () => {
     const { network, start } = networkWith(() => ({ type: 'deliver', delayMs: 0 }));
     const a = await start();
     const b = await start();
@@ -134,7 +134,7 @@ describe('transport over a network with faults', () => {
   });
 });
 
-describe('what a peer sends', () => {
+describe('input from a peer', () => {
   /** A stream to a node, opened by somebody who may write anything on it. */
   async function rawStream(): Promise<{
     node: TestNode;
@@ -171,7 +171,7 @@ describe('what a peer sends', () => {
     protocolVersion: 1,
   };
 
-  test('a malformed envelope is dropped and counted, and the stream goes on', async () => {
+  test('a malformed envelope is dropped and counted, and the stream continues', async () => {
     const { node, link, answers } = await rawStream();
     link.write({ hello: HELLO, envelopes: [{ shardId: 1 }] });
     link.write({ envelopes: [{ from: { replicaId: 1, role: 1 } }] });
@@ -182,7 +182,7 @@ describe('what a peer sends', () => {
     await node.transport.close();
   });
 
-  test('a stream without hello is refused before anything in it is looked at', async () => {
+  test('a stream without a hello is rejected before any of its content is processed', async () => {
     const { node, link, closed } = await rawStream();
     link.write({ calls: [{ id: 1, timeoutMs: 1000, request: clusterRequest() }] });
     await until('it is closed', () => closed() !== undefined);
@@ -190,7 +190,7 @@ describe('what a peer sends', () => {
     await node.transport.close();
   });
 
-  test('a protocol that is too old is refused', async () => {
+  test('a protocol version that is too old is rejected', async () => {
     const { node, link, closed } = await rawStream();
     link.write({ hello: { ...HELLO, protocolVersion: 0 } });
     await until('it is closed', () => closed() !== undefined);

@@ -7,7 +7,7 @@ import type { Sender, Start } from './transport-harness.ts';
 import { CLOCK, clusterRequest, hasCode, ok, routesRequest, soon } from './transport-harness.ts';
 
 export function callTests(start: Start): void {
-  test('calls are answered in any order', async () => {
+  test('responses may arrive in any order', async () => {
     let release = (): void => {};
     const gate = new Promise<void>((resolve) => {
       release = resolve;
@@ -28,7 +28,7 @@ export function callTests(start: Start): void {
     assert.deepEqual(await slow, ok(1));
   });
 
-  test('the handler learns who asks and until when', async () => {
+  test('the handler receives the identity of the caller and the deadline', async () => {
     const asked: { from: Sender; leftMs: number }[] = [];
     const server = await start({
       handlers: {
@@ -45,7 +45,7 @@ export function callTests(start: Start): void {
     assert.ok((asked[0]?.leftMs ?? 0) > 0 && (asked[0]?.leftMs ?? 0) <= 50_000);
   });
 
-  test('a call without answer ends at its deadline, and its outcome is unknown', async () => {
+  test('a call without a response ends at its deadline with an unknown outcome', async () => {
     let response = Promise.resolve(ok(1));
     const server = await start({ handlers: { onCall: () => response } });
     const client = await start();
@@ -69,7 +69,7 @@ export function callTests(start: Start): void {
     assert.equal(client.frames.length, 0);
   });
 
-  test('a request of an unknown kind is refused as UNSUPPORTED', async () => {
+  test('a request of an unknown kind is rejected as UNSUPPORTED', async () => {
     const server = await start();
     const client = await start();
     await assert.rejects(
@@ -80,7 +80,7 @@ export function callTests(start: Start): void {
 }
 
 export function callErrorTests(start: Start): void {
-  test('an error arrives with everything it says', async () => {
+  test('an error arrives with all its fields', async () => {
     const hint = { leader: { replicaId: 4, storeId: 2, term: 9 } };
     const server = await start({
       handlers: {
@@ -111,7 +111,7 @@ export function callErrorTests(start: Start): void {
     );
   });
 
-  test('a failure that is not ours becomes INTERNAL', async () => {
+  test('a failure that is not a MatrixError becomes INTERNAL', async () => {
     const server = await start({
       handlers: { onCall: () => Promise.reject(new TypeError('Broken')) },
     });

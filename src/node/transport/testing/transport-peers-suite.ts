@@ -14,7 +14,7 @@ import {
 } from './transport-harness.ts';
 
 export function unreachableTests(start: Start): void {
-  test('a peer that is not there refuses calls as not applied, and is reported', async () => {
+  test('calls to an unreachable peer fail as not applied, and the peer is reported', async () => {
     const gone = await start();
     await gone.kill();
     const node = await start();
@@ -25,7 +25,7 @@ export function unreachableTests(start: Start): void {
     assert.deepEqual(node.unreachable, [gone.address]);
   });
 
-  test('envelopes for a peer that is not there are dropped and counted', async () => {
+  test('envelopes for an unreachable peer are dropped and counted', async () => {
     const gone = await start();
     await gone.kill();
     const node = await start();
@@ -35,7 +35,7 @@ export function unreachableTests(start: Start): void {
     assert.equal(node.counted('matrixkv_transport_dropped_total', 'unreachable'), 2);
   });
 
-  test('what is no address is a peer that is not there: peers say theirs themselves', async () => {
+  test('a malformed address is treated as an unreachable peer, because peers announce their own', async () => {
     const node = await start();
     for (const address of ['one\ntwo:9080', '\0', 'a b', '[', ':', 'x'.repeat(4096)]) {
       node.transport.send(address, heartbeat(1));
@@ -52,7 +52,7 @@ export function unreachableTests(start: Start): void {
     }
   });
 
-  test('every failed attempt is reported again while something wants to be sent', async () => {
+  test('every failed connection attempt is reported while there is something to send', async () => {
     const gone = await start();
     await gone.kill();
     const node = await start();
@@ -77,7 +77,7 @@ export function unreachableTests(start: Start): void {
 async function* noChunks(): AsyncGenerator<Uint8Array> {}
 
 export function reconnectTests(start: Start): void {
-  test('a peer that comes back is found again', async () => {
+  test('a peer that comes back is reconnected', async () => {
     const server = await start({ storeId: 2, incarnation: 1 });
     const client = await start();
     await client.transport.call(server.address, clusterRequest(), soon());
@@ -91,7 +91,7 @@ export function reconnectTests(start: Start): void {
     await client.transport.call(again.address, clusterRequest(), soon());
   });
 
-  test('a peer that connects is talked to at once, whatever pause was left', async () => {
+  test('an incoming connection from a peer cancels the reconnect backoff', async () => {
     const gone = await start();
     await gone.kill();
     const { address } = gone;
@@ -106,7 +106,7 @@ export function reconnectTests(start: Start): void {
     });
   });
 
-  test('a connection that nobody uses is closed, and opened again when needed', async () => {
+  test('an idle connection is closed, and reopened when needed', async () => {
     const a = await start({ limits: { idleMs: 20 } });
     const b = await start();
     a.transport.send(b.address, heartbeat(1));
@@ -120,7 +120,7 @@ export function reconnectTests(start: Start): void {
 }
 
 export function clusterTests(start: Start): void {
-  test('a node of another cluster is refused by both sides, and logged once', async () => {
+  test('a node of another cluster is rejected by both sides, and logged once', async () => {
     const server = await start({ clusterId: 'one' });
     const client = await start({ clusterId: 'two' });
     for (const _ of [1, 2, 3]) {
@@ -134,7 +134,7 @@ export function clusterTests(start: Start): void {
     assert.equal(server.received.length, 0);
   });
 
-  test('a call that a foreign cluster refuses says STORE_MISMATCH', async () => {
+  test('a call that another cluster rejects fails with STORE_MISMATCH', async () => {
     const server = await start({ clusterId: 'one' });
     const client = await start({ clusterId: 'two' });
     await assert.rejects(
@@ -160,7 +160,7 @@ export function clusterTests(start: Start): void {
     });
   }
 
-  test('a node that learns its store id later says so on open connections', async () => {
+  test('a node that learns its store id later announces it on open connections', async () => {
     const a = await start();
     const b = await start();
     a.transport.send(b.address, heartbeat(1));
@@ -194,7 +194,7 @@ export function copyTests(start: Start): void {
     assert.deepEqual(next.warnings, []);
   });
 
-  test('a copy that was let in before its store was known does not shut the original out', async () => {
+  test('a copy that was accepted before its store was known does not lock out the original', async () => {
     const server = await start({ storeId: 2 });
     const copy = await start({ storeId: 1, incarnation: 70, earlier: [40] });
     await copy.transport.call(server.address, clusterRequest(), soon());
@@ -203,7 +203,7 @@ export function copyTests(start: Start): void {
     await original.transport.call(server.address, clusterRequest(), soon());
   });
 
-  test('a process that has taken its next number meanwhile does not end by what was said of the last', async () => {
+  test('a process with a new incarnation is not fenced by a rejection of its previous one', async () => {
     const server = await start({ storeId: 2 });
     const onLeftBehind = (): void => assert.fail('The process goes on');
     const node = await start({ storeId: 1, incarnation: 50, handlers: { onLeftBehind } });
@@ -216,7 +216,7 @@ export function copyTests(start: Start): void {
     });
   });
 
-  test('a process elsewhere says nothing of shards while the store is known at its address', async () => {
+  test("a process at another address than its store's may send only Prophet traffic", async () => {
     const server = await start({ storeId: 2 });
     const known = { id: 1, incarnation: 4 };
     server.transport.learn([{ ...known, address: 'the original' }]);
@@ -239,7 +239,7 @@ export function copyTests(start: Start): void {
 }
 
 export function strangerTests(start: Start): void {
-  test('clusters with other members of Prophet do not talk, and end nobody', async () => {
+  test('clusters with different Prophet members reject each other, and neither is fenced', async () => {
     const onLeftBehind = (): void => assert.fail('Nobody can tell which of the two is the copy');
     const handlers = { onLeftBehind };
     const original = await start({ storeId: 2, prophetMembers: ['a', 'b', 'c'], handlers });
@@ -259,7 +259,7 @@ export function strangerTests(start: Start): void {
 }
 
 export function storeTests(start: Start): void {
-  test('another store at an old address is not talked to (lesson 12)', async () => {
+  test('another store at an old address is rejected (lesson 12)', async () => {
     const old = await start({ storeId: 2 });
     const client = await start({ storeId: 1 });
     client.transport.send(old.address, { ...heartbeat(1), toStoreId: 2 });
@@ -279,7 +279,7 @@ export function storeTests(start: Start): void {
     await client.transport.call(other.address, clusterRequest(), { ...soon(), toStoreId: 3 });
   });
 
-  test('an older process of a store is refused once a newer one was heard', async () => {
+  test('an older process of a store is rejected once a newer one has connected', async () => {
     const server = await start();
     const older = await start({ storeId: 1, incarnation: 4 });
     await older.transport.call(server.address, clusterRequest(), soon());

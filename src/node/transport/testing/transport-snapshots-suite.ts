@@ -9,7 +9,7 @@ import { clusterRequest, hasCode, isUnavailable, soon, until } from './transport
 const CHUNK_BYTES = 128 * 1024;
 
 export function snapshotTests(start: Start): void {
-  test('a snapshot arrives whole and in order', async () => {
+  test('a snapshot arrives complete and in order', async () => {
     const taken: Uint8Array[] = [];
     const headers: { header: Uint8Array; from: Sender }[] = [];
     const receiver = await start({
@@ -80,7 +80,7 @@ export function snapshotTests(start: Start): void {
 }
 
 export function chunkTests(start: Start): void {
-  test('a chunk arrives as it was handed over, however large its values make it', async () => {
+  test('a chunk arrives unchanged, however large its values make it', async () => {
     const sizes = [1, 512 * 1024, 3 * 2 ** 20, 9 * 2 ** 20];
     const taken: number[] = [];
     const receiver = await start({
@@ -102,7 +102,7 @@ export function chunkTests(start: Start): void {
     assert.deepEqual(taken, sizes);
   });
 
-  test('a chunk beyond the bound is refused, by the sender and by a receiver of smaller mind', async () => {
+  test('an oversized chunk is rejected by the sender, and by a receiver with a lower limit', async () => {
     const small = { chunkBytesMax: 1000 };
     const receiver = await start({ limits: small, handlers: { onSnapshot: takeAll } });
     const [careful, careless] = [await start({ limits: small }), await start()];
@@ -127,7 +127,7 @@ export function brokenSnapshotTests(start: Start): void {
     assert.ok(isUnavailable(failureOfReceiver()));
   });
 
-  test('a snapshot whose source fails keeps no receiver waiting', async () => {
+  test('the receiver does not keep waiting for a snapshot whose source fails', async () => {
     const { done, breakSource, failureOfReceiver } = await hangingSnapshot(start);
     breakSource(new Error('Record is damaged'));
     await assert.rejects(done, /Record is damaged/);
@@ -135,14 +135,14 @@ export function brokenSnapshotTests(start: Start): void {
     assert.ok(isUnavailable(failureOfReceiver()));
   });
 
-  test('a snapshot whose sender dies is never taken for whole', async () => {
+  test('a snapshot whose sender dies is never treated as complete', async () => {
     const { sender, failureOfReceiver } = await hangingSnapshot(start);
     await sender.kill();
     await until('the receiver hears of it', () => failureOfReceiver() !== undefined);
     assert.ok(isUnavailable(failureOfReceiver()));
   });
 
-  test('a stream on which nothing moves is given up', async () => {
+  test('an idle snapshot stream times out', async () => {
     const receiver = await start({
       limits: { snapshotStallMs: 50 },
       handlers: {
@@ -163,7 +163,7 @@ export function brokenSnapshotTests(start: Start): void {
     );
   });
 
-  test('a peer that is not there fails the snapshot', async () => {
+  test('a snapshot to an unreachable peer fails', async () => {
     const gone = await start();
     await gone.kill();
     const sender = await start();
@@ -180,7 +180,7 @@ export function brokenSnapshotTests(start: Start): void {
 }
 
 export function refusedSnapshotTests(start: Start): void {
-  test('a receiver that refuses a snapshot says why', async () => {
+  test('a receiver that rejects a snapshot returns the reason', async () => {
     const receiver = await start({
       handlers: {
         onSnapshot: () => Promise.reject(new MatrixError('OVERLOADED', 'Two are coming in')),
@@ -198,7 +198,7 @@ export function refusedSnapshotTests(start: Start): void {
     );
   });
 
-  test('a snapshot for another store is refused before its content is looked at', async () => {
+  test('a snapshot for another store is rejected before its content is read', async () => {
     const receiver = await start({
       storeId: 3,
       handlers: { onSnapshot: () => Promise.reject(new Error('Must not be called')) },

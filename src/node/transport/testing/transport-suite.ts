@@ -65,7 +65,7 @@ export function transportSuite(name: string, ground: () => Ground): void {
 }
 
 function deliveryTests(start: Start): void {
-  test('an envelope arrives whole, with who sent it', async () => {
+  test('an envelope arrives intact, with the identity of its sender', async () => {
     const a = await start({ storeId: 1 });
     const b = await start({ storeId: 2 });
     a.transport.send(b.address, append(1, 100));
@@ -91,7 +91,7 @@ function deliveryTests(start: Start): void {
     );
   });
 
-  test('everything that is sent in one turn leaves in one frame', async () => {
+  test('all envelopes sent in one event-loop tick leave in one message batch', async () => {
     const a = await start({ storeId: 1 });
     const b = await start({ storeId: 2 });
     a.transport.send(b.address, heartbeat(0));
@@ -106,7 +106,7 @@ function deliveryTests(start: Start): void {
     assert.deepEqual(a.frames.slice(before), [{ lane: 'control', envelopes: 50, calls: 3 }]);
   });
 
-  test('large appends take the bulk lane, and small ones of the group stay behind them', async () => {
+  test('large appends use the bulk lane, and later small ones of the same group follow them', async () => {
     const a = await start({ storeId: 1 });
     const b = await start({ storeId: 2 });
     a.transport.send(b.address, append(1, 100_000));
@@ -121,7 +121,7 @@ function deliveryTests(start: Start): void {
 }
 
 function limitTests(start: Start): void {
-  test('a full queue drops envelopes and refuses calls, and says so', async () => {
+  test('a full queue drops envelopes, rejects calls, and reports both', async () => {
     const a = await start({ limits: { controlQueueBytes: 1950 } });
     const b = await start();
     for (let shardId = 0; shardId < 100; shardId += 1) {
@@ -164,7 +164,7 @@ function limitTests(start: Start): void {
 }
 
 function openAndCloseTests(start: Start): void {
-  test('start() refuses an address that is taken, and names it', async () => {
+  test('start() rejects an address that is in use, and names it', async () => {
     const { address } = await start();
     await assert.rejects(start({ address }), (error) => {
       assert.ok(error instanceof MatrixError);
