@@ -42,7 +42,7 @@ test('a node with both roles is ready once it is open, registered and voting', (
   assert.deepEqual(problemsOf(health), ['stopping']);
 });
 
-test('a node is held to the roles that it has', () => {
+test('a node is checked only for the roles that it has', () => {
   const prophet = healthOf(true, false);
   prophet.opened();
   assert.deepEqual(problemsOf(prophet), ['prophet']);
@@ -51,14 +51,14 @@ test('a node is held to the roles that it has', () => {
   assert.deepEqual(problemsOf(data), ['store']);
 });
 
-test('a node is live whatever it waits for', () => {
+test('a node is live regardless of what it is waiting for', () => {
   const health = healthOf(true, true);
   assert.equal(health.report().isLive, true);
   health.stopping();
   assert.equal(health.report().isLive, true);
 });
 
-test('lesson 21: a Prophet without a leader is a warning, and keeps nobody away', () => {
+test('lesson 21: a leaderless Prophet is a warning, and does not affect readiness', () => {
   const health = healthOf(true, true, { hasProphetLeader: false });
   health.opened();
   health.registered();
@@ -69,7 +69,7 @@ test('lesson 21: a Prophet without a leader is a warning, and keeps nobody away'
   assert.match(member?.warning ?? '', /^Prophet has no leader: shards with a quorum continue/);
 });
 
-test('a store that is being emptied is not ready, until it is removed', () => {
+test('a draining store is not ready until it is removed', () => {
   const health = healthOf(false, true);
   health.opened();
   health.registered();
@@ -79,7 +79,7 @@ test('a store that is being emptied is not ready, until it is removed', () => {
   assert.deepEqual(problemsOf(health), []);
 });
 
-test('a disk that fills up warns, and only an exhausted one makes the node not ready', () => {
+test('a filling disk is a warning, and only an exhausted one makes the node unready', () => {
   const told = (['roomy', 'crowded', 'full', 'exhausted'] as const).map((level) => {
     const health = healthOf(false, true, { level });
     return health.report().checks.find(({ name }) => name === 'disk');
@@ -103,7 +103,7 @@ test('a disk that fills up warns, and only an exhausted one makes the node not r
   ]);
 });
 
-test('lesson 23: damaged replicas and a damaged member of Prophet warn, and keep nobody away', () => {
+test('lesson 23: corrupt replicas and a corrupt Prophet member are warnings, and do not affect readiness', () => {
   const health = healthOf(true, true, { damaged: [0, 5, 6, 7, 8] });
   health.opened();
   health.registered();

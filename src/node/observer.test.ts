@@ -28,7 +28,7 @@ function logged(): string {
   return readFileSync(path, 'utf8');
 }
 
-test('log lines are JSON with the level in words, ISO time and all fields', () => {
+test('log lines are JSON with the level name, an ISO timestamp and all fields', () => {
   const { observer } = observe('json');
   observer.log.child({ shard: 3 }).warn({ reason: 'late' }, 'Message dropped');
   const line: unknown = JSON.parse(logged());
@@ -40,7 +40,7 @@ test('log lines are JSON with the level in words, ISO time and all fields', () =
   );
 });
 
-test('log lines below the level are left out', () => {
+test('log lines below the level are omitted', () => {
   const { observer } = observe('json');
   observer.log.debug({}, 'Detail');
   assert.equal(logged(), '');
@@ -52,7 +52,7 @@ test('errors in fields keep their text and stack under any name', () => {
   assert.match(logged(), /"cause":\{"type":"TypeError","message":"Broken","stack":/);
 });
 
-test('pretty lines are one line for people', () => {
+test('the pretty format writes one human-readable line per entry', () => {
   const { observer } = observe('pretty');
   observer.log.info({ shard: 3 }, 'Leader elected');
   assert.match(logged(), /^\[.*\] INFO: Leader elected \{"shard":3\}\n$/);
@@ -78,7 +78,7 @@ test('no metric is a summary, which the OpenTelemetry Collector drops without a 
   assert.doesNotMatch(text, /^# TYPE \w+ summary$/m);
 });
 
-test('metrics refuse unknown names, other types and other labels at once', () => {
+test('metrics immediately reject an unknown name, a wrong type and wrong labels', () => {
   const { metrics } = observe('json').observer;
   assert.throws(() => metrics.count('matrixkv_surprise_total'), /is not defined for this program/);
   assert.throws(() => metrics.gauge('matrixkv_shard_splits_total', 1), /is a counter/);
