@@ -14,7 +14,7 @@ const isOverloaded = (error: unknown): boolean =>
   error.outcome === 'not-applied' &&
   error.retryAfterMs === 1000;
 
-test('enter() refuses beyond the bound of requests until one has left', () => {
+test('enter() rejects requests beyond the limit until one has finished', () => {
   const admission = new Admission({ requestsInFlightMax: 2, bodyBytesInFlightMax: 100 });
   const first = admission.enter(0);
   admission.enter(0);
@@ -25,7 +25,7 @@ test('enter() refuses beyond the bound of requests until one has left', () => {
   assert.throws(() => admission.enter(0), isOverloaded);
 });
 
-test('enter() refuses beyond the bound of bytes, and a refusal takes no room', () => {
+test('enter() rejects requests beyond the byte budget, and a rejection reserves nothing', () => {
   const admission = new Admission({ requestsInFlightMax: 10, bodyBytesInFlightMax: 100 });
   const first = admission.enter(60);
   assert.throws(() => admission.enter(41), isOverloaded);
@@ -36,7 +36,7 @@ test('enter() refuses beyond the bound of bytes, and a refusal takes no room', (
   admission.enter(100);
 });
 
-test('grow() takes room for what comes, and all of it is given back', () => {
+test('grow() reserves more of the budget, and release() returns all of it', () => {
   const admission = new Admission({ requestsInFlightMax: 10, bodyBytesInFlightMax: 100 });
   const ticket = admission.enter(0);
   ticket.grow(60);
@@ -47,7 +47,7 @@ test('grow() takes room for what comes, and all of it is given back', () => {
   admission.enter(100);
 });
 
-test('a ticket gives its room back only when the last holder lets go', () => {
+test('a ticket returns its bytes only when its last holder releases it', () => {
   const admission = new Admission({ requestsInFlightMax: 1, bodyBytesInFlightMax: 100 });
   const ticket = admission.enter(1);
   ticket.retain();

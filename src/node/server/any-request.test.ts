@@ -105,7 +105,7 @@ const method = fc.oneof(
   fc.constantFrom(...METHODS.filter((name) => name !== 'CONNECT')),
 );
 
-test('any request gets a success or an error in JSON, and the server goes on', async () => {
+test('any request gets a success or a JSON error, and the server keeps running', async () => {
   const { server } = await startTestServer();
   const anything = fc.record({ method, path, headers, body });
   await fc.assert(
@@ -126,7 +126,7 @@ test('any request gets a success or an error in JSON, and the server goes on', a
   assert.equal(still.status, 200);
 });
 
-test('whatever is written under any key is read back byte for byte', async () => {
+test('any value under any key is read back byte for byte', async () => {
   const { server } = await startTestServer();
   const key = fc.uint8Array({ minLength: 1, maxLength: 40 });
   await fc.assert(

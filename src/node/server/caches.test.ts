@@ -54,10 +54,10 @@ const POLICY: Policy = {
 /** A cache keeps what does not forbid it, and may guess for how long (RFC 9111, 4.2.2). */
 function assertNotKept(answer: Response, name: string): void {
   const control = answer.headers.get('cache-control') ?? 'nothing';
-  assert.match(control, /^no-(?:store|cache)$/, `${name} answers ${answer.status}: ${control}`);
+  assert.match(control, /^no-(?:store|cache)$/, `${name} returns ${answer.status}: ${control}`);
 }
 
-test('no cache gives away an answer of the past, whatever the route and whether it succeeds', async () => {
+test('no route lets a cache serve a stale response, on success or failure', async () => {
   const consoleDirectory = await writeConsoleFiles();
   const policyAdmin = new MemoryPolicy();
   const { fetch, kv, admin } = await startTestServer({ consoleDirectory, policyAdmin });
@@ -89,7 +89,7 @@ test('no cache gives away an answer of the past, whatever the route and whether 
   for (const route of routes) await ask(route, false);
 });
 
-test('no cache keeps that a key, a path or a method is missing, or that a version is the same', async () => {
+test('error responses and 304 are not cacheable', async () => {
   const { fetch } = await startTestServer();
   await fetch('/v1/kv/a', { method: 'PUT', body: 'v' });
   const same = { headers: { 'if-none-match': '"1"' } };
@@ -110,7 +110,7 @@ test('no cache keeps that a key, a path or a method is missing, or that a versio
   }
 });
 
-test('a cache may keep a value that it asks for again each time', async () => {
+test('a value is cacheable only with revalidation', async () => {
   const { fetch } = await startTestServer();
   await fetch('/v1/kv/a', { method: 'PUT', body: 'v' });
   assert.equal((await fetch('/v1/kv/a')).headers.get('cache-control'), 'no-cache');

@@ -266,7 +266,7 @@ const CALLS: readonly Call[] = [
   { method: 'GET', path: '/', status: 200 },
 ];
 
-test('real answers fit their description, on every route', async () => {
+test('real responses match their schemas on every route', async () => {
   const server = await startTestServer({ consoleDirectory: await writeConsoleFiles() });
   await server.fetch('/v1/kv/%FF', { method: 'PUT', body: Uint8Array.of(0xff) });
   for (const call of CALLS) await check(server, call);
@@ -276,7 +276,7 @@ test('real answers fit their description, on every route', async () => {
   }
 });
 
-test('a node that is not ready, and a failing service, fit their description too', async () => {
+test('the responses of an unready node and a failing service match their schemas too', async () => {
   const server = await startTestServer();
   const checks = [
     { name: 'storage', problem: 'It is being opened' },
@@ -293,7 +293,7 @@ test('a node that is not ready, and a failing service, fit their description too
   await check(server, { ...PUT, status: 507 });
 });
 
-test('the schemas refuse what they should', () => {
+test('the schemas reject invalid data', () => {
   const error = { error: 'x', code: 'NOT_FOUND', retry: 'no', outcome: 'unknown' };
   const validate = validatorOf(['components', 'responses', 'Error', 'content', 'application/json']);
   assert.ok(validate(error));
@@ -302,7 +302,7 @@ test('the schemas refuse what they should', () => {
   }
 });
 
-test('the server hands out this document', async () => {
+test('the server serves the OpenAPI document', async () => {
   const { fetch } = await startTestServer();
   assert.equal(await (await fetch('/v1/openapi.yaml')).text(), text);
 });

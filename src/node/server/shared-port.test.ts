@@ -59,7 +59,7 @@ async function sendInParts(node: MemoryNode, parts: readonly (string | Buffer)[]
   return { socket, received: () => Buffer.concat(received) };
 }
 
-test('one port answers HTTP/1, gRPC and the client library', async () => {
+test('one port serves HTTP/1, gRPC and the client library', async () => {
   const node = await start();
   await using client = await connectClient({ endpoints: [`127.0.0.1:${node.port}`] });
   await request(node, '/v1/kv/a', { method: 'PUT', body: 'value' });
@@ -72,7 +72,7 @@ test('one port answers HTTP/1, gRPC and the client library', async () => {
   assert.deepEqual(values, ['value', 'value', 'value', 'value']);
 });
 
-test('first bytes that come in pieces are put together, and none is lost', async () => {
+test('first bytes that arrive in pieces are reassembled without loss', async () => {
   const node = await start();
   const greeting = Buffer.concat([Buffer.from(PREFACE), SETTINGS]);
   for (const cuts of [[1], [3, 4], [23], [24], [24, 28], [1, 2, 3, 14, 23, 30]]) {
@@ -97,7 +97,7 @@ test('first bytes that come in pieces are put together, and none is lost', async
   }
 });
 
-test('what begins like HTTP/2 and is not gets a clear end, and others are served', async () => {
+test('a connection that only begins like HTTP/2 gets an error, and others are served', async () => {
   const node = await start();
   for (const [parts, answer] of [
     [['PRI * HTTP/2.0\r\n\r\nXX'], /^HTTP\/1.1 400 .*"code":"INVALID_ARGUMENT"/s],
@@ -117,7 +117,7 @@ test('what begins like HTTP/2 and is not gets a clear end, and others are served
   assert.equal(await getOverGrpc(node, 'a'), '');
 });
 
-test('who says nothing for long is left to HTTP/1', async () => {
+test('a connection that does not complete a preface in time is handed to HTTP/1', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock });
   const silent = await sendInParts(node, ['']);
@@ -134,7 +134,7 @@ test('who says nothing for long is left to HTTP/1', async () => {
   assert.match(half.received().toString(), /^HTTP\/1.1 400 /);
 });
 
-test('connections of both kinds count, and the one too many is closed', async () => {
+test('connections of both protocols count towards the limit, and an excess one is closed', async () => {
   const { port } = await start({ limits: { connectionsMax: 2 } });
   const grpc = connect(port, '127.0.0.1').on('error', () => {});
   grpc.write(Buffer.concat([Buffer.from(PREFACE), SETTINGS]));
@@ -148,7 +148,7 @@ test('connections of both kinds count, and the one too many is closed', async ()
   silent.destroy();
 });
 
-test('close() waits for HTTP/1 and not for gRPC, whose calls go on', async () => {
+test('close() waits for HTTP/1 but not for gRPC, whose calls continue', async () => {
   // On this clock the time for closing never runs out.
   const node = await start({ httpClock: new ManualClock() });
   const silent = await sendInParts(node, ['']);

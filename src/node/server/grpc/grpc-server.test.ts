@@ -123,7 +123,7 @@ function pick(message: object, ...names: string[]): Record<string, unknown> {
 }
 
 testEachEncoding(
-  'Put, Get and Delete carry any bytes, versions and whether the key was there',
+  'Put, Get and Delete carry any bytes, versions and whether the key existed',
   async (encoding) => {
     const { call } = await start({ encoding });
     const written = await call('put', { key: KEY, value: bytes(0, 255) });
@@ -145,7 +145,7 @@ testEachEncoding(
   },
 );
 
-test('a failed precondition is an answer with the current version', async () => {
+test('a failed precondition is a normal response with the current version', async () => {
   const { call, kv } = await start();
   await call('put', { key: KEY, value: bytes(1) });
   const absent = { condition: { case: 'absent', value: true } };
@@ -183,7 +183,7 @@ function keysOf(page: object): string[] {
   return items.map(({ key }) => Buffer.from(key).toString());
 }
 
-test('Batch writes all or nothing, and Count tells how many keys there are', async () => {
+test('Batch writes atomically, and Count returns the number of keys', async () => {
   const { call } = await start();
   const [a, b] = [Buffer.from('a'), Buffer.from('b')];
   const put = (key: Uint8Array, precondition?: object): object => ({
@@ -208,7 +208,7 @@ test('Batch writes all or nothing, and Count tells how many keys there are', asy
   assert.equal(Reflect.get(await call('count', { start: b }), 'count'), 1);
 });
 
-test('requests out of bounds are refused before the service sees them', async () => {
+test('requests beyond the limits are rejected before they reach the service', async () => {
   const { call, kv } = await start({ limits: { valueBytesMax: 10 } });
   const twice = { write: { case: 'delete', value: { key: KEY } } };
   const wrong: [string, object, string][] = [
@@ -243,7 +243,7 @@ function absentIs(value: boolean): object {
 }
 
 testEachEncoding(
-  'a request that is no message, or holds a number beyond 2^53-1, is refused',
+  'a malformed request, or one with a number beyond 2^53-1, is rejected',
   async (encoding) => {
     const { client, kv } = await start({ encoding });
     const version = new BinaryWriter()
@@ -267,7 +267,7 @@ testEachEncoding(
   },
 );
 
-testEachEncoding('a failure travels whole in the trailer', async (encoding) => {
+testEachEncoding('the trailer carries the complete error', async (encoding) => {
   const { call, kv } = await start({ encoding });
   kv.failure = new MatrixError('OUTCOME_UNKNOWN', 'The leader went away');
   const { error } = await failureOf(call('put', { key: KEY, value: bytes(1) }));
@@ -278,7 +278,7 @@ testEachEncoding('a failure travels whole in the trailer', async (encoding) => {
 });
 
 testEachEncoding(
-  'a request beyond the bound of requests in flight is told to come back',
+  'a request beyond the in-flight limit is rejected as retryable',
   async (encoding) => {
     const { call, kv } = await start({ encoding, limits: { requestsInFlightMax: 1 } });
     const release = kv.hold();
@@ -325,7 +325,7 @@ testEachEncoding('a cancelled call is aborted in the service', async (encoding) 
   await aborted;
 });
 
-test('the health service says what the node says, and NOT_SERVING when it closes', async () => {
+test('the health service reports the health of the node, and NOT_SERVING at shutdown', async () => {
   const clock = new ManualClock();
   const { checkHealth, admin, handle } = await start({ clock });
   assert.deepEqual(pick(await checkHealth(''), 'status'), { status: 'SERVING' });
@@ -340,7 +340,7 @@ test('the health service says what the node says, and NOT_SERVING when it closes
   assert.deepEqual(pick(await checkHealth(''), 'status'), { status: 'NOT_SERVING' });
 });
 
-test('who watches the health service hears of changes, and of nothing else', async () => {
+test('a health watch receives only changes of the status', async () => {
   const clock = new ManualClock();
   const { address, admin, handle } = await start({ clock });
   const everything = await watchHealth(address, '');

@@ -6,7 +6,7 @@ function read(text: string): ReturnType<typeof readFastPathRequest> {
   return readFastPathRequest(Buffer.from(text, 'latin1'));
 }
 
-test('a plain request is read with its headers, and with how long it will be', () => {
+test('a fast-path request is parsed with its headers and its total length', () => {
   const head =
     'PUT /v1/kv/a%2Fb?timeout=5 HTTP/1.1\r\nHost: a:80\r\nIF-Match:\t"7" \r\nX-Empty:\r\n' +
     'Connection: Keep-Alive\r\nContent-Length: 5\r\n\r\n';
@@ -25,7 +25,7 @@ test('a plain request is read with its headers, and with how long it will be', (
   });
 });
 
-test('what could mean something else is not read', () => {
+test('an unusual or ambiguous request is not parsed on the fast path', () => {
   const host = 'Host: a\r\n';
   for (const [line, headers] of [
     ['HEAD /', host],
@@ -60,7 +60,7 @@ test('what could mean something else is not read', () => {
   assert.equal(read(`GET / HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(20_000)}\r\n\r\n`), undefined);
 });
 
-test('what came before on a connection does not change how a request is read', () => {
+test('earlier requests on a connection do not affect how a request is parsed', () => {
   const requests = [
     'GET /a HTTP/1.1\r\nHost: a\r\n\r\n',
     'DELETE /bb HTTP/1.1\r\nHost: a\r\n\r\n',

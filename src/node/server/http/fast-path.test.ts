@@ -86,7 +86,7 @@ function request(line: string, { headers = '', body = '' } = {}): string {
   return `${line} HTTP/1.1\r\nHost: a\r\n${headers}Content-Length: ${body.length}\r\n\r\n${body}`;
 }
 
-test("answers are those of Node's server, to the letter", async () => {
+test('responses are identical to those of node:http', async () => {
   const [plain, other] = [await start(), await start()];
   const sent = [
     request('PUT /v1/kv/a', { body: 'value' }),
@@ -143,7 +143,7 @@ test('a body of many chunks arrives complete on both paths, also after a half-cl
   assert.equal((await list('HEAD')).headers.get('content-length'), String(byteLength));
 });
 
-test('a connection serves on, whatever follows a plain request and wherever it is cut', async () => {
+test('a connection keeps working whatever follows a fast-path request, and wherever it is split', async () => {
   const node = await start();
   const put = request('PUT /v1/kv/a', { body: 'value' });
   const get = request('GET /v1/kv/a');
@@ -162,7 +162,7 @@ test('a connection serves on, whatever follows a plain request and wherever it i
   }
 });
 
-test('what is sent before the answer to a write sees the write', async () => {
+test('a request that is pipelined after a write sees the write', async () => {
   const node = await start();
   const { socket, next, written, release } = await openInWrite(node);
   socket.write(request('GET /v1/kv/a'));
@@ -173,7 +173,7 @@ test('what is sent before the answer to a write sees the write', async () => {
   assert.match(await next(), /value$/);
 });
 
-test('who ends his side gets all answers, also to what he sent ahead', async () => {
+test('a client that half-closes receives all responses, also to pipelined requests', async () => {
   const node = await start();
   const { socket, next, written, release } = await openInWrite(node);
   socket.end(request('GET /v1/kv/a'));
@@ -184,7 +184,7 @@ test('who ends his side gets all answers, also to what he sent ahead', async () 
   await assert.rejects(next());
 });
 
-test('an answer that leaves slowly is the last word to who ends his side meanwhile', async () => {
+test('a client that half-closes during a slow response receives nothing after it', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock });
   const value = Buffer.alloc(32 * 1024 * 1024, 'x');
@@ -204,7 +204,7 @@ test('an answer that leaves slowly is the last word to who ends his side meanwhi
   await assert.rejects(next());
 });
 
-test('who is silent after an answer is left in the end, in the middle of a request he is not', async () => {
+test('an idle keep-alive connection is closed, but not one in the middle of a request', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock });
   const [idle, slow] = [open(node), open(node)];
@@ -219,7 +219,7 @@ test('who is silent after an answer is left in the end, in the middle of a reque
   assert.match(await slow.ask(put.slice(-1)), /^HTTP\/1\.1 200 /);
 });
 
-test("a body that drips has the time that Node's server gives to a request", async () => {
+test('a slowly arriving body is handed to node:http, and gets its request timeout', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock });
   const { ask, socket } = open(node);
@@ -237,7 +237,7 @@ test("a body that drips has the time that Node's server gives to a request", asy
   assert.ok(leftToNode.includes('/v1/kv/drips'));
 });
 
-test('a body in many small pieces is left to who joins them, a large one is not', async () => {
+test('a body in many small pieces is handed to node:http, but a large one is not', async () => {
   const node = await start();
   const { ask, socket } = open(node);
   const crumbs = request('PUT /v1/kv/crumbs', { body: 'x'.repeat(40) });
@@ -255,7 +255,7 @@ test('a body in many small pieces is left to who joins them, a large one is not'
   assert.ok(!leftToNode.includes('/v1/kv/large'));
 });
 
-test('a node that stops still takes what was coming in, as long as it waits for answers', async () => {
+test('a stopping node completes partly received requests within the grace period', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock });
   const [slow, endless, idle] = [open(node), open(node), open(node)];
@@ -271,7 +271,7 @@ test('a node that stops still takes what was coming in, as long as it waits for 
   await assert.rejects(endless.next());
 });
 
-test('a node that drains ends connections with an answer, never between two requests', async () => {
+test('a draining node closes a connection with a response, never between two requests', async () => {
   const node = await start({ httpClock: new ManualClock() });
   const [plain, ofNode] = [open(node), open(node)];
   const put = request('PUT /v1/kv/a', { body: 'value' });
@@ -286,7 +286,7 @@ test('a node that drains ends connections with an answer, never between two requ
   await closed;
 });
 
-test('a connection that is not used holds up a drain for a second only', async () => {
+test('an idle connection delays a drain by only one second', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock });
   await open(node).ask(request('GET /livez'));

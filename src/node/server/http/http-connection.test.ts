@@ -57,7 +57,7 @@ function statusesOf(answers: string): string[] {
 
 const LAST = 'Connection: close\r\n';
 
-test('bytes behind an pending write do not say that it was not applied', async () => {
+test('malformed bytes after a pending write do not report it as not applied', async () => {
   const node = await start();
   const miscounted = 'PUT /v1/kv/k HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nh\xc3\xa9llo';
   for (const text of [
@@ -72,7 +72,7 @@ test('bytes behind an pending write do not say that it was not applied', async (
   assert.ok(node.kv.calls.includes('put'));
 });
 
-test('a request that comes in slowly, as the node does not read on, is no fault of the client', async () => {
+test('a request does not time out while the node itself has paused reading', async () => {
   const holds = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const server = createServer({ connectionsCheckingInterval: 10 });
   manageConnections(server, new SystemClock(), ({ response }) => {
@@ -94,7 +94,7 @@ test('a request that comes in slowly, as the node does not read on, is no fault 
   server.close();
 });
 
-test('a request whose own bytes are wrong was not applied, and says so', async () => {
+test('a malformed request is reported as not applied', async () => {
   const node = await start();
   const chunked = 'PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n';
   const answered = open(node, get('/livez'));
@@ -123,7 +123,7 @@ test('a read sees the write that was sent before it', async () => {
   assert.deepEqual(statusesOf(answers), ['201', '200', '200', '200', '200', '204', '404']);
 });
 
-test('reads run side by side, and a write waits for the reads before it', async () => {
+test('pipelined reads run concurrently, and a write waits for the reads before it', async () => {
   const node = await start();
   const release = node.kv.hold();
   const text = get('/v1/kv/a') + get('/v1/kv/b') + put('/v1/kv/c', 'x') + get('/v1/kv/c', LAST);
@@ -135,7 +135,7 @@ test('reads run side by side, and a write waits for the reads before it', async 
   assert.deepEqual(statusesOf(await talk.whole), ['404', '404', '201', '200']);
 });
 
-test('any number of writes may be sent at once, as one after the other is admitted', async () => {
+test('any number of writes may be pipelined, because they are admitted one at a time', async () => {
   const node = await start({ limits: { requestsInFlightMax: 2 } });
   const writes = Array.from({ length: 3_000 }, (_, index) => put(`/v1/kv/${index}`, 'x'));
   const answers = await open(node, writes.join('') + get('/livez', LAST)).whole;
@@ -143,7 +143,7 @@ test('any number of writes may be sent at once, as one after the other is admitt
   assert.equal(node.kv.size, writes.length);
 });
 
-test('while a request waits for its turn, no more are read', async () => {
+test('no further requests are read while one is queued', async () => {
   const node = await start();
   const release = node.kv.hold();
   const long = put('/v1/kv/a', 'x', `X: ${'y'.repeat(30_000)}\r\n`);
@@ -158,7 +158,7 @@ test('while a request waits for its turn, no more are read', async () => {
   socket.destroy();
 });
 
-test('nothing is done that comes behind the last request of a connection', async () => {
+test('nothing is executed after the last request of a connection', async () => {
   const node = await start({ limits: { valueBytesMax: 10 } });
   const refused = put('/v1/kv/a', 'x'.repeat(5_000_000));
   const answers = await open(node, refused + put('/v1/kv/b', 'x')).whole;
@@ -166,7 +166,7 @@ test('nothing is done that comes behind the last request of a connection', async
   assert.equal(node.kv.size, 0);
 });
 
-test('who sends his whole body first still hears that it is refused', async () => {
+test('a client that sends its entire body before it reads still receives the rejection', async () => {
   const node = await start();
   const body = Buffer.alloc(1024 * 1024);
   for (const [path, length, status] of [
@@ -191,7 +191,7 @@ test('who sends his whole body first still hears that it is refused', async () =
   }
 });
 
-test('where no more connections are allowed, one that has long been idle makes room', async () => {
+test('at the connection limit, a long-idle connection is evicted', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock, limits: { connectionsMax: 1 } });
   const idle = open(node, get('/livez'));
@@ -205,7 +205,7 @@ test('where no more connections are allowed, one that has long been idle makes r
   assert.match(await open(node, get('/livez', LAST)).whole, /^HTTP\/1\.1 200 /);
 });
 
-test('a client that does not stop sending after its last answer is cut off', async () => {
+test('a client that keeps sending after its last response is disconnected', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock });
   const head = 'PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999\r\n\r\n';
@@ -220,7 +220,7 @@ test('a client that does not stop sending after its last answer is cut off', asy
   }
 });
 
-test('100 Continue is said to those whose body is wanted, and to nobody else', async () => {
+test('100 Continue is sent only if the body will be read', async () => {
   const node = await start({ limits: { requestsInFlightMax: 1 } });
   const headOf = (length: number, version = '1.1'): string =>
     `PUT /v1/kv/a HTTP/${version}\r\nHost: a\r\n${LAST}Expect: 100-continue\r\nContent-Length: ${length}\r\n\r\n`;
@@ -240,7 +240,7 @@ test('100 Continue is said to those whose body is wanted, and to nobody else', a
   await busy.whole;
 });
 
-test('a client that ends its side gets its answers, wherever the bytes were cut', async () => {
+test('a client that half-closes receives its responses, wherever the bytes were split', async () => {
   const node = await start();
   const text = put('/v1/kv/a', 'x');
   for (const cut of [0, 1, 30, text.length]) {
@@ -259,7 +259,7 @@ test('a client that ends its side gets its answers, wherever the bytes were cut'
   assert.deepEqual(statusesOf(await last.whole), ['200', '200']);
 });
 
-test('a client that has ended its side and waits for long hears that the node is still at it', async () => {
+test('a half-closed HTTP/1.1 client receives interim responses during a long wait', async () => {
   const clock = new ManualClock();
   const node = await start({ httpClock: clock });
   for (const [version, statuses] of [
@@ -281,7 +281,7 @@ test('a client that has ended its side and waits for long hears that the node is
   }
 });
 
-test('small bodies without a length are taken, however many come at once', async () => {
+test('any number of concurrent small bodies without a length are accepted', async () => {
   const node = await start();
   const release = node.kv.hold();
   const json = '{"key":"k","value":"v"}';
@@ -294,7 +294,7 @@ test('small bodies without a length are taken, however many come at once', async
   for (const { whole } of talks) assert.match(await whole, /^HTTP\/1\.1 200 /);
 });
 
-test('a body in chunks is refused when it has outgrown the room for all bodies', async () => {
+test('a chunked body is rejected once it exceeds the shared body budget', async () => {
   const limits = { valueBytesMax: 20_000, bodyBytesInFlightMax: 280_000 };
   const node = await start({ limits });
   const json = '{"key":"k","value":"v"}'.padEnd(141_000);
@@ -311,7 +311,7 @@ test('a body in chunks is refused when it has outgrown the room for all bodies',
   assert.deepEqual(statusesOf(await first.whole), ['200']);
 });
 
-test('who announces much and sends little takes no room from others', async () => {
+test('a client that announces a large body and sends little takes no budget from others', async () => {
   const node = await start({ limits: { valueBytesMax: 20_000, bodyBytesInFlightMax: 280_000 } });
   const head = (length: number): string =>
     `POST /set HTTP/1.1\r\nHost: a\r\n${LAST}Content-Length: ${length}\r\n\r\n`;
@@ -325,7 +325,7 @@ test('who announces much and sends little takes no room from others', async () =
   }
 });
 
-test('OPTIONS is answered with what may be asked, for a path and for the whole node', async () => {
+test('OPTIONS lists the allowed methods, for a path and for the server', async () => {
   const node = await start();
   for (const [target, allow] of [
     ['/', 'GET, HEAD, OPTIONS'],

@@ -54,7 +54,7 @@ test('the list of routes points to every route', async () => {
   assert.ok(paths.includes('POST /set') && paths.includes('GET /') && paths.length >= 20);
 });
 
-test('a body over the limit is refused, whether its length is announced or not', async () => {
+test('a body over the limit is rejected, whether its length is announced or not', async () => {
   const { fetch, kv } = await startTestServer();
   const bytes = new Uint8Array(1024 * 1024 + 1);
   const announced = await fetch('/v1/kv/a', { method: 'PUT', body: bytes });
@@ -83,13 +83,13 @@ test('the limit of values can be raised to 8 MiB', async () => {
   assert.equal((await fetch('/v1/kv/a', { method: 'PUT', body })).status, 201);
 });
 
-test('a body over the limit is refused before it was sent', async () => {
+test('a body over the limit is rejected before it was sent', async () => {
   const { server } = await startTestServer();
   const head = 'PUT /v1/kv/a HTTP/1.1\r\nhost: x\r\ncontent-length: 99999999\r\n\r\n';
   assert.match(await exchange(server.port, head), /^HTTP\/1\.1 413 /);
 });
 
-test('what is not HTTP, or has too long an address, gets JSON too', async () => {
+test('a request that is not HTTP, or whose URL is too long, gets a JSON error too', async () => {
   const { server, fetch } = await startTestServer();
   const garbage = await exchange(server.port, 'no HTTP at all\r\n\r\n');
   assert.match(garbage, /^HTTP\/1\.1 400 /);
@@ -102,7 +102,7 @@ test('what is not HTTP, or has too long an address, gets JSON too', async () => 
   assert.partialDeepStrictEqual(await broken.json(), { code: 'INVALID_ARGUMENT' });
 });
 
-test('what Node would refuse without a word gets JSON too, or an answer', async () => {
+test('a missing Host header gets a JSON error, and an unknown Expect header is ignored', async () => {
   const { server } = await startTestServer();
   const homeless = await exchange(
     server.port,
@@ -113,7 +113,7 @@ test('what Node would refuse without a word gets JSON too, or an answer', async 
   assert.match(await exchange(server.port, head), /^HTTP\/1\.1 200 /);
 });
 
-test('a whole address means the same as its path', async () => {
+test('an absolute URL as request target is equivalent to its path', async () => {
   const { server, kv, fetch } = await startTestServer();
   const tail = 'HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: ';
   const put = `PUT http://a:80/v1/kv/b%2Fc ${tail}5\r\n\r\nvalue`;
@@ -125,7 +125,7 @@ test('a whole address means the same as its path', async () => {
   }
 });
 
-test('beyond the bound of requests in flight a request is told to come back', async () => {
+test('a request beyond the in-flight limit is rejected as retryable', async () => {
   const limits = { ...DEFAULT_SERVER_LIMITS, requestsInFlightMax: 1 };
   const { fetch, kv } = await startTestServer({ limits });
   const release = kv.hold();
@@ -151,7 +151,7 @@ test('beyond the bound of requests in flight a request is told to come back', as
   assert.deepEqual(kv.calls, ['put', 'get']);
 });
 
-test('bodies have a budget of bytes of their own', async () => {
+test('bodies have their own byte budget', async () => {
   const limits = {
     ...DEFAULT_SERVER_LIMITS,
     valueBytesMax: 20_000,
@@ -192,7 +192,7 @@ test('the deadline is 10 s unless the request names another', async () => {
   assert.equal(kv.calls.length, calls);
 });
 
-test('what misses its deadline is 504 and says whether it may have happened', async () => {
+test('a request that misses its deadline gets 504 with its outcome', async () => {
   const clock = new ManualClock();
   const { fetch, kv } = await startTestServer({ clock });
   kv.hold();
@@ -205,7 +205,7 @@ test('what misses its deadline is 504 and says whether it may have happened', as
   assert.partialDeepStrictEqual(await answer.json(), { code: 'TIMEOUT', outcome: 'unknown' });
 });
 
-test('a service that forgets its deadline is given up a little later', async () => {
+test('a request times out shortly after its deadline even if the service ignores it', async () => {
   const clock = new ManualClock();
   const { fetch, kv } = await startTestServer({ clock });
   kv.hold();
@@ -225,7 +225,7 @@ test('a service that forgets its deadline is given up a little later', async () 
   }
 });
 
-test('the work of a client that goes away is aborted', async () => {
+test('a request is aborted when its client disconnects', async () => {
   const { url, kv } = await startTestServer();
   kv.hold();
   const arrived = kv.nextCall();
@@ -240,7 +240,7 @@ test('the work of a client that goes away is aborted', async () => {
   await rejected;
 });
 
-test('an unexpected failure is 500 and logged, with an outcome that nobody knows', async () => {
+test('an unexpected error is logged, and returns 500 with an unknown outcome', async () => {
   const logged: string[] = [];
   const observer: Observer = {
     ...NOOP_OBSERVER,
@@ -254,7 +254,7 @@ test('an unexpected failure is 500 and logged, with an outcome that nobody knows
   assert.deepEqual(logged, ['PUT /v1/kv/{key}']);
 });
 
-test('a bug is thrown where it ends the process', async () => {
+test('a bug is rethrown so that it crashes the process', async () => {
   const clock = new ManualClock();
   const { fetch, kv } = await startTestServer({ clock });
   kv.failure = new AssertionError('Log has a gap');
@@ -264,7 +264,7 @@ test('a bug is thrown where it ends the process', async () => {
   assert.throws(rethrow, kv.failure);
 });
 
-test('close() lets a request in flight finish and takes no new connection', async () => {
+test('close() lets a request in flight finish, and accepts no new connection', async () => {
   // On this clock the time for closing never runs out.
   const { fetch, kv, server } = await startTestServer({ clock: new ManualClock() });
   const release = kv.hold();
@@ -281,7 +281,7 @@ test('close() lets a request in flight finish and takes no new connection', asyn
   await server.close();
 });
 
-test('close() cuts off what does not finish in time', async () => {
+test('close() aborts requests that do not finish in time', async () => {
   const clock = new ManualClock();
   const { fetch, kv, server } = await startTestServer({ clock });
   kv.hold();
@@ -295,7 +295,7 @@ test('close() cuts off what does not finish in time', async () => {
   await closed;
 });
 
-test('an occupied port is one clear sentence', async () => {
+test('a port that is in use is reported in one clear sentence', async () => {
   const { server, kv, admin } = await startTestServer();
   const second = startHttpServer({
     host: '127.0.0.1',

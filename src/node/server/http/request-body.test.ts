@@ -16,7 +16,7 @@ function putInChunks(url: string, pieces: readonly Buffer[]): Promise<number | u
   });
 }
 
-test('a body is the same however it is cut into chunks', async () => {
+test('a body is the same however it is split into chunks', async () => {
   const { url } = await startTestServer();
   const sizes = fc.array(
     fc.oneof(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 900, max: 20_000 })),

@@ -4,7 +4,7 @@ import { startTestServer } from '../testing/memory-services.ts';
 
 const post = (body?: string): RequestInit => ({ method: 'POST', body: body ?? null });
 
-test('orders reach the service with the ids of the path and the body', async () => {
+test('admin requests reach the service with the ids from the path and the body', async () => {
   const { fetch, admin } = await startTestServer();
   const drained = await fetch('/v1/stores/7/drain', post());
   assert.equal(drained.status, 202);
@@ -16,7 +16,7 @@ test('orders reach the service with the ids of the path and the body', async () 
   assert.deepEqual(admin.orders, ['drain 7', 'cancel 7', 'lead 2 from 1']);
 });
 
-test('what names no store or shard is refused and orders nothing', async () => {
+test('an invalid store or shard id is rejected before it reaches the service', async () => {
   const { fetch, admin } = await startTestServer();
   for (const id of ['0', '-1', '1.5', 'x', '99999999999999999999', '%31']) {
     const refused = await fetch(`/v1/stores/${id}/drain`, post());
@@ -39,7 +39,7 @@ test('what names no store or shard is refused and orders nothing', async () => {
   assert.deepEqual(admin.orders, ['drain 1']);
 });
 
-test('shards of this node only are asked for with a strict flag', async () => {
+test('?local lists only the shards of this node, and must be a boolean', async () => {
   const { fetch, admin } = await startTestServer();
   const [shard] = admin.shardViews;
   assert.ok(shard !== undefined);

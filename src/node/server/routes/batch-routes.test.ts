@@ -16,7 +16,7 @@ async function read({ fetch }: TestServer, key: string): Promise<string | undefi
   return response.status === 200 ? text : undefined;
 }
 
-test('a batch writes and deletes, in text or base64, and tells of each key', async () => {
+test('a batch writes and deletes, in text or base64, and returns a result for each key', async () => {
   const server = await startTestServer();
   await server.fetch('/v1/kv/old', { method: 'PUT', body: 'x' });
   const writes = [
@@ -42,7 +42,7 @@ test('a batch writes and deletes, in text or base64, and tells of each key', asy
   assert.equal(await read(server, 'old'), undefined);
 });
 
-test('a precondition that fails keeps everything from being written, and is named', async () => {
+test('a failed precondition prevents all writes, and is named in the response', async () => {
   const server = await startTestServer();
   await server.fetch('/v1/kv/a', { method: 'PUT', body: 'x' });
   const writes = [
@@ -63,7 +63,7 @@ test('a precondition that fails keeps everything from being written, and is name
   assert.equal(await read(server, 'b'), undefined);
 });
 
-test('a batch that is not exactly what was asked for is refused with the write that is wrong', async () => {
+test('a malformed batch is rejected, and the error names the invalid write', async () => {
   const server = await startTestServer();
   const put = { type: 'put', key: 'a', value: '1' };
   const many = Array.from({ length: 1025 }, (_, n) => ({ ...put, key: `k${n}` }));
@@ -101,7 +101,7 @@ test('a batch that is not exactly what was asked for is refused with the write t
   assert.equal(server.kv.size, 0);
 });
 
-test('a condition in a header is refused, as it does not say for which write it is', async () => {
+test('a conditional header is rejected, because it does not identify a write', async () => {
   const { fetch, kv } = await startTestServer();
   const body = '{"writes":[{"type":"put","key":"k","value":"v"}]}';
   const headers = { 'if-none-match': '*' };
@@ -111,7 +111,7 @@ test('a condition in a header is refused, as it does not say for which write it 
   assert.deepEqual(kv.calls, []);
 });
 
-test('the largest batch fits, however it is written', async () => {
+test('the largest batch fits, even if its text is fully escaped', async () => {
   const server = await startTestServer();
   const value = '\u0000'.repeat(1000);
   const writes = Array.from({ length: 1024 }, (_, n) => {

@@ -7,7 +7,7 @@ import { startTestServer } from '../testing/memory-services.ts';
 
 const post = (body: BodyInit): RequestInit => ({ method: 'POST', body });
 
-test('set, get and delete answer exactly as the ancestor did, and get says whether it found', async () => {
+test('set, get and delete respond exactly like the original API, and get adds `found`', async () => {
   const { fetch } = await startTestServer();
   const set = await fetch('/set', post('{"key":"k1","value":"v1"}'));
   assert.equal(set.status, 200);
@@ -23,7 +23,7 @@ test('set, get and delete answer exactly as the ancestor did, and get says wheth
   assert.deepEqual(await again.json(), { key: 'k1', error: '' });
 });
 
-test('an empty value is a value and can be told from a missing key', async () => {
+test('an empty value is distinguishable from a missing key', async () => {
   const { fetch } = await startTestServer();
   await fetch('/set', post('{"key":"empty","value":""}'));
   const got = await fetch('/get?key=empty');
@@ -38,7 +38,7 @@ test('keys and values may be any text', async () => {
   assert.deepEqual(await got.json(), { key, value: '🧀', found: true, error: '' });
 });
 
-test('a value that is not text comes in base64, and says so', async () => {
+test('a binary value is returned in base64, and marked as such', async () => {
   const { fetch } = await startTestServer();
   await fetch('/v1/kv/raw', { method: 'PUT', body: Uint8Array.of(0xff, 0x00) });
   const got = await fetch('/get?key=raw');
@@ -69,7 +69,7 @@ const BROKEN_FOR_BOTH: readonly BodyInit[] = [
 ];
 const BROKEN_FOR_SET: readonly BodyInit[] = ['{"key":"k"}', '{"key":"k","value":7}'];
 
-test('a body that cannot be read writes nothing and is refused (ancestor defect 13)', async () => {
+test('an unparsable body is rejected and writes nothing (ancestor defect 13)', async () => {
   const { fetch, kv } = await startTestServer();
   const broken = [
     ...BROKEN_FOR_BOTH.map((body) => ({ path: '/delete', body })),
@@ -87,7 +87,7 @@ test('a body that cannot be read writes nothing and is refused (ancestor defect 
   assert.equal(kv.size, 0);
 });
 
-test('get refuses a key that is absent, empty, given twice or not text', async () => {
+test('get rejects a key that is absent, empty, repeated or not text', async () => {
   const { fetch, kv } = await startTestServer();
   for (const query of ['', '?key=', '?key', '?key=a&key=b', '?key=%FF', '?key=%zz', '?x=1']) {
     const refused = await fetch(`/get${query}`);
@@ -97,7 +97,7 @@ test('get refuses a key that is absent, empty, given twice or not text', async (
   assert.deepEqual(kv.calls, []);
 });
 
-test('keys over 4 KiB and values over the limit are refused with the limit in words', async () => {
+test('keys over 4 KiB and values over the limit are rejected, and the message states the limit', async () => {
   const { fetch, kv } = await startTestServer();
   const longKey = 'k'.repeat(4097);
   const long = await fetch('/set', post(JSON.stringify({ key: longKey, value: '' })));
@@ -145,7 +145,7 @@ test('a failure has a proper status, a code, and the key', async () => {
   assert.partialDeepStrictEqual(await read.json(), { key: 'k', code: 'OUTCOME_UNKNOWN' });
 });
 
-test('set and delete keep to conditions in headers, as /v1/kv/{key} does', async () => {
+test('set and delete honor conditional headers, as /v1/kv/{key} does', async () => {
   const { fetch, kv } = await startTestServer();
   const ifAbsent = { ...post('{"key":"k","value":"v"}'), headers: { 'if-none-match': '*' } };
   assert.equal((await fetch('/set', ifAbsent)).status, 200);
@@ -165,7 +165,7 @@ test('set and delete keep to conditions in headers, as /v1/kv/{key} does', async
   assert.equal((await fetch('/delete', ifSame)).status, 200);
 });
 
-test('shards have the shape of the ancestor, with more behind it', async () => {
+test('shards have the shape of the original API, with additional fields', async () => {
   const { fetch } = await startTestServer();
   const answer = await fetch('/shards');
   assert.deepEqual(await answer.json(), {
@@ -186,7 +186,7 @@ test('shards have the shape of the ancestor, with more behind it', async () => {
   });
 });
 
-test('local is set by any text but the empty one, and no shards are an empty list', async () => {
+test('any non-empty value enables ?local, and a node without shards returns an empty list', async () => {
   const { fetch, admin } = await startTestServer();
   const [shard] = admin.shardViews;
   assert.ok(shard !== undefined);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startTestServer } from '../testing/memory-services.ts';
 
-test('livez and readyz say why not, and with verbose also what is well', async () => {
+test('livez and readyz list the failed checks, and with ?verbose also the passed ones', async () => {
   const { fetch, admin } = await startTestServer();
   assert.equal(await (await fetch('/livez')).text(), 'livez ok\n');
   assert.equal(
@@ -24,7 +24,7 @@ test('livez and readyz say why not, and with verbose also what is well', async (
   assert.equal(live.status, 200);
 });
 
-test('a warning is told without being asked for, and fails nothing', async () => {
+test('a warning is shown without ?verbose, and does not fail the probe', async () => {
   const { fetch, admin } = await startTestServer();
   const checks = [{ name: 'disk', problem: '', warning: '91 % is used' }];
   admin.healthNow = { isLive: true, isReady: true, checks };
@@ -36,13 +36,13 @@ test('a warning is told without being asked for, and fails nothing', async () =>
   assert.deepEqual(Object(health).checks, [told]);
 });
 
-test('probes answer unknown parameters and HEAD as well', async () => {
+test('probes accept unknown parameters and HEAD', async () => {
   const { fetch } = await startTestServer();
   assert.equal((await fetch('/livez?exclude=etcd')).status, 200);
   assert.equal((await fetch('/readyz', { method: 'HEAD' })).status, 200);
 });
 
-test('metrics come as they are', async () => {
+test('metrics are served unchanged', async () => {
   const { fetch } = await startTestServer();
   const metrics = await fetch('/metrics');
   assert.equal(metrics.headers.get('content-type'), 'text/plain; version=0.0.4');

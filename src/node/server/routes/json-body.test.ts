@@ -23,7 +23,7 @@ function refusal(body: Uint8Array): string {
   return assert.fail('The body was taken');
 }
 
-test('a JSON body with a byte-order mark is taken, as Windows PowerShell saves files', async () => {
+test('a JSON body with a byte-order mark is accepted, because Windows PowerShell writes one', async () => {
   const { fetch } = await startTestServer();
   const bodies = [
     Buffer.from(MARK + TEXT),
@@ -49,7 +49,7 @@ test('a raw value keeps its byte-order mark', async () => {
   assert.deepEqual(new Uint8Array(value), Uint8Array.of(0xef, 0xbb, 0xbf));
 });
 
-test('a body in an encoding that is no JSON hears which it is', () => {
+test('a JSON body in an unsupported encoding is rejected, and the error names the encoding', () => {
   const utf32 = Buffer.from([...MARK, ...TEXT].flatMap((one) => fourBytes(one)));
   const cases: readonly [Uint8Array, RegExp][] = [
     [Buffer.from(TEXT, 'utf16le'), /^Body is UTF-16 without a byte-order mark, /],

@@ -12,7 +12,7 @@ async function bodyOf(response: Response): Promise<Uint8Array> {
   return new Uint8Array(await response.arrayBuffer());
 }
 
-test('PUT creates with 201 and overwrites with 200, and tells the version as ETag', async () => {
+test('PUT creates with 201, overwrites with 200, and returns the version as ETag', async () => {
   const { fetch } = await startTestServer();
   const created = await fetch('/v1/kv/a', put('one'));
   assert.equal(created.status, 201);
@@ -28,7 +28,7 @@ test('PUT creates with 201 and overwrites with 200, and tells the version as ETa
   assert.equal(await got.text(), 'two');
 });
 
-test('any bytes make a key and a value, of any content type and none', async () => {
+test('keys and values may be any bytes, with any content type or none', async () => {
   const { fetch } = await startTestServer();
   const everyByte = Uint8Array.from({ length: 256 }, (_, byte) => byte);
   const key = [...everyByte].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('');
@@ -54,7 +54,7 @@ test('different spellings of the same bytes are the same key, and only those', a
   assert.equal(kv.size, 3);
 });
 
-test('an empty value is a value', async () => {
+test('an empty value can be stored and read', async () => {
   const { fetch } = await startTestServer();
   assert.equal((await fetch('/v1/kv/empty', put(''))).status, 201);
   const got = await fetch('/v1/kv/empty');
@@ -75,7 +75,7 @@ test('a missing key is 404 with a code', async () => {
   assert.equal((await fetch('/v1/kv/nothing', { method: 'HEAD' })).status, 404);
 });
 
-test('HEAD tells version and length without the value', async () => {
+test('HEAD returns the version and the length without the value', async () => {
   const { fetch } = await startTestServer();
   await fetch('/v1/kv/a', put('value'));
   const head = await fetch('/v1/kv/a', { method: 'HEAD' });
@@ -85,7 +85,7 @@ test('HEAD tells version and length without the value', async () => {
   assert.equal(await head.text(), '');
 });
 
-test('DELETE answers 204 whether the key was there or not, and tells which', async () => {
+test('DELETE returns 204 in any case, and reports whether the key existed', async () => {
   const { fetch, kv } = await startTestServer();
   await fetch('/v1/kv/a', put('value'));
   const removed = await fetch('/v1/kv/a', { method: 'DELETE' });
@@ -98,7 +98,7 @@ test('DELETE answers 204 whether the key was there or not, and tells which', asy
   assert.equal(again.headers.get('x-existed'), 'false');
 });
 
-test('If-Match writes over exactly that version, and 412 tells the current one', async () => {
+test('If-Match overwrites exactly that version, and 412 returns the current one', async () => {
   const { fetch } = await startTestServer();
   await fetch('/v1/kv/a', put('one'));
   await fetch('/v1/kv/a', put('two'));
@@ -135,7 +135,7 @@ test('If-None-Match: * creates only, If-Match: * changes only', async () => {
   assert.equal(changed.status, 200);
 });
 
-test('a precondition that is not understood is refused, never ignored', async () => {
+test('an unsupported precondition is rejected, never ignored', async () => {
   const { fetch, kv } = await startTestServer();
   const wrong: Record<string, string>[] = [
     { 'if-match': '17' },
@@ -156,7 +156,7 @@ test('a precondition that is not understood is refused, never ignored', async ()
   assert.deepEqual(kv.calls, []);
 });
 
-test('GET with If-None-Match answers 304 while the version stays', async () => {
+test('GET with If-None-Match returns 304 while the version is unchanged', async () => {
   const { fetch } = await startTestServer();
   await fetch('/v1/kv/a', put('one'));
   const get = (tag: string): Promise<Response> =>
@@ -170,7 +170,7 @@ test('GET with If-None-Match answers 304 while the version stays', async () => {
   assert.equal((await get('"2"')).status, 200);
 });
 
-test('GET with If-Match answers only while it is that version, and 412 tells the current one', async () => {
+test('GET with If-Match succeeds only for that version, and 412 returns the current one', async () => {
   const { fetch } = await startTestServer();
   await fetch('/v1/kv/a', put('one'));
   await fetch('/v1/kv/a', put('two'));
@@ -208,7 +208,7 @@ test('GET with If-Match answers only while it is that version, and 412 tells the
   assert.equal(missing.status, 404);
 });
 
-test('keys of 1 byte and 4096 bytes are taken, of 0 and 4097 refused', async () => {
+test('keys of 1 and 4096 bytes are accepted, and keys of 0 and 4097 bytes are rejected', async () => {
   const { fetch, kv } = await startTestServer();
   assert.equal((await fetch(`/v1/kv/${'%FF'.repeat(4096)}`, put('x'))).status, 201);
   assert.equal((await fetch('/v1/kv/k', put('x'))).status, 201);
@@ -220,7 +220,7 @@ test('keys of 1 byte and 4096 bytes are taken, of 0 and 4097 refused', async () 
   assert.equal(kv.calls.length, 2);
 });
 
-test('a broken percent escape and an unknown parameter are refused', async () => {
+test('a broken percent escape and an unknown parameter are rejected', async () => {
   const { fetch, kv } = await startTestServer();
   for (const path of ['/v1/kv/%', '/v1/kv/a%2', '/v1/kv/%GG', '/v1/kv/a?prefix=b']) {
     const refused = await fetch(path, put('x'));

@@ -16,7 +16,7 @@ const SET = ['POST /set', '{"key":"k","value":"v"}'] as const;
 const BATCH = ['POST /v1/batch', '{"writes":[{"type":"put","key":"k","value":"v"}]}'] as const;
 const READS = ['GET /get?key=k', 'GET /v1/kv/k', 'GET /v1/kv', 'GET /v1/stores', 'GET /metrics'];
 
-test('a page of another site writes nothing, reads nothing and gives no orders', async () => {
+test('a cross-site page cannot write, read or send admin requests', async () => {
   const server = await startTestServer();
   const pages: Headers[] = [
     { 'sec-fetch-site': 'cross-site' },
@@ -46,7 +46,7 @@ test('a page of another site writes nothing, reads nothing and gives no orders',
   assert.deepEqual(server.admin.orders, []);
 });
 
-test('programs, own pages, and people who follow a link or type an address are served', async () => {
+test('programs, same-origin pages and top-level navigations are served', async () => {
   const server = await startTestServer();
   const welcome: Headers[] = [
     {},
@@ -66,7 +66,7 @@ test('programs, own pages, and people who follow a link or type an address are s
   for (const line of READS) assert.equal((await ask(server, line, link)).status, 200, line);
 });
 
-test('on loopback a name that others can point there opens nothing', async () => {
+test('a node on loopback rejects foreign host names, which prevents DNS rebinding', async () => {
   const server = await startTestServer({ httpAdvertise: 'kv.example.com:8080' });
   for (const host of [
     'other.example',
@@ -84,7 +84,7 @@ test('on loopback a name that others can point there opens nothing', async () =>
   assert.deepEqual(server.kv.calls, []);
 });
 
-test('on loopback it is served under every name that is its own, or that no stranger can give', async () => {
+test('a node on loopback accepts its own names, IP addresses, and names that cannot be rebound', async () => {
   const server = await startTestServer({ httpAdvertise: 'kv.example.com:8080' });
   const hosts = [
     'localhost',
@@ -107,13 +107,13 @@ test('on loopback it is served under every name that is its own, or that no stra
   }
 });
 
-test('a node for other machines may be called by any name', async () => {
+test('a node that listens beyond loopback accepts any host name', async () => {
   const server = await startTestServer({ host: '0.0.0.0' });
   const { status } = await ask(server, SET[0], { host: 'kv.prod.svc' }, SET[1]);
   assert.equal(status, 200);
 });
 
-test('names that are given open the node to proxies and pages that have them', async () => {
+test('configured names admit proxies and pages that use them', async () => {
   const server = await startTestServer({ httpNames: ['kv.example.com', 'app.example.com'] });
   const welcome: Headers[] = [
     { host: 'kv.example.com' },
@@ -128,7 +128,7 @@ test('names that are given open the node to proxies and pages that have them', a
   assert.equal((await ask(server, SET[0], other, SET[1])).status, 403);
 });
 
-test('whether the node is well, everybody may ask', async () => {
+test('health probes are exempt from the origin check', async () => {
   const server = await startTestServer();
   for (const path of ['/livez', '/readyz']) {
     const headers = { host: 'lb.example.com', 'sec-fetch-site': 'cross-site' };

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { startTestServer } from '../testing/memory-services.ts';
 
-test('a part of a value does not become the whole value', async () => {
+test('a partial Content-Range is rejected, and does not replace the value', async () => {
   const { fetch, kv } = await startTestServer();
   await fetch('/v1/kv/k', { method: 'PUT', body: '0123456789' });
   const parts = [
@@ -31,7 +31,7 @@ test('a part of a value does not become the whole value', async () => {
   assert.deepEqual(kv.calls, ['put', 'get']);
 });
 
-test('a part is refused by every route that writes', async () => {
+test('every route that writes rejects a partial Content-Range', async () => {
   const { fetch, kv } = await startTestServer();
   const headers = { 'content-range': 'bytes 100-122/123' };
   const body = '{"key":"k","value":"v"}';
@@ -41,7 +41,7 @@ test('a part is refused by every route that writes', async () => {
   assert.deepEqual(kv.calls, []);
 });
 
-test('a range that covers the whole value is taken, as curl -C - -T sends it', async () => {
+test('a Content-Range that covers the entire value is accepted, as curl -C - -T sends it', async () => {
   const { fetch } = await startTestServer();
   const wholes = [
     ['0123456789', 'bytes 0-9/10'],
@@ -56,7 +56,7 @@ test('a range that covers the whole value is taken, as curl -C - -T sends it', a
   }
 });
 
-test('what was compressed for the journey only is not stored as it travelled', async () => {
+test('a compressed Transfer-Encoding is rejected with 501, and stores nothing', async () => {
   const { server, kv } = await startTestServer();
   const socket = connect(server.port, '127.0.0.1');
   const head = 'PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nConnection: close\r\n';
@@ -66,7 +66,7 @@ test('what was compressed for the journey only is not stored as it travelled', a
   assert.deepEqual(kv.calls, []);
 });
 
-test('a value keeps the coding that it comes in', async () => {
+test('a value with a Content-Encoding is stored as it was sent', async () => {
   const { fetch } = await startTestServer();
   const headers = { 'content-encoding': 'gzip' };
   assert.equal((await fetch('/v1/kv/k', { method: 'PUT', body: 'zipped', headers })).status, 201);

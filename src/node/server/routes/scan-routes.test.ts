@@ -41,7 +41,7 @@ async function fill(...keys: string[]): Promise<TestServer> {
   return server;
 }
 
-test('a scan gives keys, values and versions in byte order', async () => {
+test('a scan returns keys, values and versions in byte order', async () => {
   const server = await fill('b', 'a', '%C3%A4', 'B');
   const { items, next } = await scan(server, '');
   assert.deepEqual(
@@ -52,7 +52,7 @@ test('a scan gives keys, values and versions in byte order', async () => {
   assert.equal(next, undefined);
 });
 
-test('pages joined together are the whole range, forward and in reverse', async () => {
+test('the pages together cover the entire range, forward and in reverse', async () => {
   const keys = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
   const server = await fill(...keys);
   for (const limit of [1, 2, 3, 6, 7, 8]) {
@@ -94,7 +94,7 @@ test('a prefix of bytes 0xff has no end', async () => {
   );
 });
 
-test('what is not text comes in base64, item by item, or all of it when asked', async () => {
+test('binary items are returned in base64, and all items on request', async () => {
   const server = await startTestServer();
   await server.fetch('/v1/kv/text', { method: 'PUT', body: 'text' });
   await server.fetch('/v1/kv/text2', { method: 'PUT', body: Uint8Array.of(0xff) });
@@ -127,7 +127,7 @@ test('without a limit a page has 100 keys', async () => {
   assert.deepEqual(await scanAll(server, 'limit=1000'), keys);
 });
 
-test('what cannot be meant is refused', async () => {
+test('invalid scan parameters are rejected', async () => {
   const server = await fill('a', 'b');
   const { next } = await scan(server, '?limit=1');
   const wrong = [
@@ -157,7 +157,7 @@ test('what cannot be meant is refused', async () => {
   assert.equal(server.kv.calls.length, before);
 });
 
-test('a count follows the same range, and goes on where it ended', async () => {
+test('a count takes the same range, and resumes where it ended', async () => {
   const server = await fill('a', 'b1', 'b2', 'b3', 'c', 'd');
   const count = async (query: string): Promise<{ count: number; next?: string }> =>
     (await server.fetch(`/v1/count${query}`)).json();
