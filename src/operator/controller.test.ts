@@ -143,7 +143,7 @@ async function changeSpec({ api }: Stage, spec: object): Promise<void> {
   await api.patch(KINDS.cluster, KEY, { spec });
 }
 
-test('a cluster gets its objects, its name is kept first, and a second look writes nothing', async (t) => {
+test('the first reconcile records the cluster id before it creates objects, and a steady one writes nothing', async (t) => {
   const stage = await setUp(t);
   await stage.controllerWith({}).reconcile(KEY);
   const [first = '', ...others] = writesIn(stage);
@@ -178,7 +178,7 @@ test('a pod is restarted only when Prophet allows it', async (t) => {
   assert.equal(stage.events.at(-1)?.reason, 'PodRestarted');
 });
 
-test('lesson 25: an act that only a stale cache wants does not happen', async (t) => {
+test('lesson 25: an action that follows only from a stale cache is not executed', async (t) => {
   const stage = await setUp(t);
   await stage.controllerWith({}).reconcile(KEY);
   runPods(stage, ['demo-data-0']);
@@ -195,7 +195,7 @@ test('lesson 25: an act that only a stale cache wants does not happen', async (t
   assert.deepEqual(deletionsIn(stage), []);
 });
 
-test('a volume goes before its pod, each by its own uid', async (t) => {
+test('a PVC is deleted before its pod, each by its uid', async (t) => {
   const stage = await setUp(t);
   await stage.controllerWith({}).reconcile(KEY);
   runPods(stage);
@@ -216,7 +216,7 @@ test('a volume goes before its pod, each by its own uid', async (t) => {
   ]);
 });
 
-test('one object that is refused holds up no other, and is told in the status', async (t) => {
+test('a rejected object blocks no other, and is reported in the status', async (t) => {
   const stage = await setUp(t);
   stage.fake.fault({
     on: /POST .*services\?/,
@@ -230,7 +230,7 @@ test('one object that is refused holds up no other, and is told in the status', 
   assert.match(progress?.message ?? '', /Cannot apply Service demo-peers/);
 });
 
-test('an option that the operator sets itself is refused in words, and nothing is touched', async (t) => {
+test('an option that the operator sets itself is rejected with a message, and nothing changes', async (t) => {
   const data = { replicas: 4, storage: { size: '1Gi' }, config: { 'cluster-id': 'other' } };
   const stage = await setUp(t, clusterOf({ data }));
   const { status } = await stage.controllerWith({}).reconcile(KEY);
@@ -454,7 +454,7 @@ test('another cluster that responds at a reused pod IP is ignored', async (t) =>
   assert.deepEqual([status?.stores, status?.version, deletionsIn(stage)], [[], undefined, []]);
 });
 
-test("a recreated resource does not take its predecessor's pods for its own", async (t) => {
+test("a recreated resource does not adopt its predecessor's pods", async (t) => {
   const stage = await setUp(t);
   const ownerReferences = [
     { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'demo-data', uid: 'old', controller: true },

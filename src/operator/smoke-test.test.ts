@@ -88,7 +88,7 @@ class World {
   }
 }
 
-test('runSmokeTest() makes a cluster, uses it and removes it with its volumes', async () => {
+test('runSmokeTest() creates a cluster, uses it, and deletes it with its volumes', async () => {
   const world = new World(3);
   await runSmokeTest(world.options());
   assert.deepEqual(
@@ -105,7 +105,7 @@ test('runSmokeTest() makes a cluster, uses it and removes it with its volumes', 
   assert.deepEqual([world.cluster, world.claims, world.keys.size], [undefined, [], 0]);
 });
 
-test('runSmokeTest() leaves a cluster that was there as it is', async () => {
+test('runSmokeTest() leaves an existing cluster unchanged', async () => {
   const world = new World(0);
   world.cluster = { apiVersion: '', kind: '', metadata: META };
   await runSmokeTest(world.options({ spec: undefined }));
@@ -126,7 +126,7 @@ test('runSmokeTest() removes its cluster when it is stopped', async () => {
   assert.deepEqual([world.cluster, world.claims], [undefined, []]);
 });
 
-test('runSmokeTest() does not repeat what the API server finds invalid', async () => {
+test('runSmokeTest() does not retry a request that the API server rejects as invalid', async () => {
   const options = new World(0).options();
   let calls = 0;
   const apply = async () => {

@@ -20,7 +20,7 @@ test('a call reuses its connection, and four at once need four', async (t) => {
   assert.equal(fake.connections, 4);
 });
 
-test('get() gives the object as it is, or undefined', async (t) => {
+test('get() returns the object, or undefined', async (t) => {
   const { fake, api } = await connect(t);
   const stored = fake.objects.put(configMap('second', { a: '1' }));
   assert.deepEqual(await api.get(MAP, SECOND), stored);
@@ -50,14 +50,14 @@ test('list() reads all pages, with the kind on each object', async (t) => {
   assert.equal(fake.requests.filter((line) => line.includes('continue=')).length, 4);
 });
 
-test('list() takes one long page when the pages have grown too old', async (t) => {
+test('list() falls back to an unpaged request when the continue token has expired', async (t) => {
   const { fake, api } = await connect(t);
   for (let number = 0; number < 300; number += 1) fake.objects.put(configMap(`map-${number}`, {}));
   fake.fault({ on: /continue=/, before: () => fake.forgetChanges() });
   assert.equal((await api.list(MAP, {})).items.length, 300);
 });
 
-test('list() asks for what a label selector selects', async (t) => {
+test('list() passes the label selector', async (t) => {
   const { fake, api } = await connect(t);
   fake.objects.put(configMap('first', {}, { labels: { app: 'matrixkv' } }));
   fake.objects.put(configMap('second', {}));
@@ -68,7 +68,7 @@ test('list() asks for what a label selector selects', async (t) => {
   );
 });
 
-test('apply() makes an object, changes it, and drops what it names no more', async (t) => {
+test('apply() creates an object, updates it, and removes the fields that it omits', async (t) => {
   const { fake, api } = await connect(t);
   const made = await api.apply(configMap('second', { a: '1', b: '2' }));
   fake.objects.change(MAP, SECOND, (object) => ({
@@ -82,7 +82,7 @@ test('apply() makes an object, changes it, and drops what it names no more', asy
   assert.equal(again.metadata.resourceVersion, changed.metadata.resourceVersion);
 });
 
-test('apply() to the status leaves the rest alone', async (t) => {
+test('apply() to the status changes no other field', async (t) => {
   const { fake, api } = await connect(t);
   const cluster = {
     apiVersion: KINDS.cluster.apiVersion,
@@ -97,7 +97,7 @@ test('apply() to the status leaves the rest alone', async (t) => {
   assert.equal(after?.metadata.generation, 1);
 });
 
-test('apply() with a version is refused when the object has changed since', async (t) => {
+test('apply() with a resource version is rejected if the object has changed since', async (t) => {
   const { fake, api } = await connect(t);
   const { resourceVersion } = fake.objects.put(configMap('second', { a: '1' })).metadata;
   fake.objects.put(configMap('second', { a: '2' }));
@@ -121,7 +121,7 @@ test('patch() merges and removes fields, checks the version, and creates nothing
   await assert.rejects(api.patch(MAP, SECOND, patch), hasStatus(409, 'Conflict'));
 });
 
-test('delete() hits the object that was seen, and no successor of its name', async (t) => {
+test('delete() removes the observed object, and not a successor with the same name', async (t) => {
   const { fake, api } = await connect(t);
   const uid = fake.objects.put(configMap('second', {})).metadata.uid ?? '';
   assert.equal(await api.delete(MAP, SECOND, { uid: 'another' }), false);
@@ -132,14 +132,14 @@ test('delete() hits the object that was seen, and no successor of its name', asy
   assert.deepEqual(fake.objects.get(MAP, SECOND), successor);
 });
 
-test('delete() says when somebody else refuses it', async (t) => {
+test('delete() reports a conflict that has another cause than the uid', async (t) => {
   const { fake, api } = await connect(t);
   const uid = fake.objects.put(configMap('second', {})).metadata.uid ?? '';
   fake.fault({ on: /^DELETE/, outcome: { status: 409, reason: 'Conflict' } });
   await assert.rejects(api.delete(MAP, SECOND, { uid }), hasStatus(409, 'Conflict'));
 });
 
-test('a refusal carries the words of the API', async (t) => {
+test('an error includes the message of the API server', async (t) => {
   const { fake, api } = await connect(t);
   fake.fault({ on: /^GET/, outcome: { status: 403, reason: 'Forbidden' } });
   const error = await api.get(MAP, SECOND).catch((reason: unknown) => reason);
@@ -150,7 +150,7 @@ test('a refusal carries the words of the API', async (t) => {
   );
 });
 
-test('a busy server is asked again after the time that it names', async (t) => {
+test('a throttled request is retried after Retry-After', async (t) => {
   const { fake, api, clock } = await connect(t);
   fake.fault({ on: /^GET/, times: 1, outcome: { status: 429, retryAfterSeconds: 1 } });
   const result = api.get(MAP, SECOND);
@@ -161,7 +161,7 @@ test('a busy server is asked again after the time that it names', async (t) => {
   assert.equal(fake.requests.length, 2);
 });
 
-test('a server that is busy for longer than the limit is left to the caller', async (t) => {
+test('a Retry-After beyond the limit is returned to the caller as an error', async (t) => {
   const { fake, api } = await connect(t);
   fake.fault({ on: /^GET/, outcome: { status: 503, retryAfterSeconds: 60 } });
   const error = await api.get(MAP, SECOND).catch((reason: unknown) => reason);
@@ -169,7 +169,7 @@ test('a server that is busy for longer than the limit is left to the caller', as
   assert.equal(fake.requests.length, 1);
 });
 
-test('a call fails when the server is silent, hangs up or is not there', async (t) => {
+test('a call fails if the server does not respond, disconnects or is unreachable', async (t) => {
   const { fake, api, clock } = await connect(t);
   fake.fault({ on: /^GET/, outcome: 'silence' });
   const unanswered = api.get(MAP, SECOND);
@@ -183,7 +183,7 @@ test('a call fails when the server is silent, hangs up or is not there', async (
   await assert.rejects(api.get(MAP, SECOND), hasStatus(0, ''));
 });
 
-test('watch() tells every change after a version, then ends with the server', async (t) => {
+test('watch() reports every change after a version, and ends when the server closes it', async (t) => {
   const { fake, api } = await connect(t);
   const resourceVersion = `${fake.objects.version}`;
   fake.objects.put(configMap('second', { a: '1' }));
@@ -210,7 +210,7 @@ test('watch() fails with 410 when its version is too old, at once or later', asy
   await assert.rejects(api.watch(MAP, { resourceVersion }, signal), hasStatus(410, 'Gone'));
 });
 
-test('watch() fails when it is cut in the middle of a line, and ends by its signal', async (t) => {
+test('watch() fails if the stream breaks within a line, and ends when its signal aborts', async (t) => {
   const { fake, api } = await connect(t);
   const controller = new AbortController();
   const resourceVersion = `${fake.objects.version}`;

@@ -16,7 +16,7 @@ import { KINDS } from './kube-client.ts';
 const directory = await mkdtemp(join(tmpdir(), 'matrixkv-kubeconfig-'));
 after(() => rm(directory, { recursive: true }));
 
-test('the token of a kubeconfig goes with every request, over one connection', async () => {
+test('the token of a kubeconfig is sent with every request, over one connection', async () => {
   const fake = await FakeApiServer.start();
   await useKubeconfig(`${fake.url}/`);
   const credentials = findCredentials();
@@ -30,7 +30,7 @@ test('the token of a kubeconfig goes with every request, over one connection', a
   await fake.close();
 });
 
-test('an address that only the library made up is refused', async () => {
+test('the fallback address of the client library, localhost:8080, is rejected', async () => {
   await useKubeconfig('http://localhost:8080');
   assert.throws(findCredentials, /no kubeconfig or service account was found/);
 });

@@ -12,7 +12,7 @@ import type { Pod } from './objects.ts';
 
 const MINUTE_MS = 60_000;
 
-test('a cache holds what was there, and hears of every change', async (t) => {
+test('a cache holds the listed objects, and reports every change', async (t) => {
   const world = await World.open(t);
   world.put('a');
   await world.cache.start();
@@ -27,7 +27,7 @@ test('a cache holds what was there, and hears of every change', async (t) => {
   assert.equal(world.cache.list('other').length, 0);
 });
 
-test('a watch that the server ends goes on where it was, at once and without a list', async (t) => {
+test('a watch that the server closes resumes at once, without a relist', async (t) => {
   const world = await World.open(t);
   await world.start();
   world.clock.advance(MINUTE_MS);
@@ -40,7 +40,7 @@ test('a watch that the server ends goes on where it was, at once and without a l
   assert.equal(world.restarts, 0);
 });
 
-test('a watch that is cut in the middle of a line misses nothing', async (t) => {
+test('a watch that breaks within a line misses nothing', async (t) => {
   const world = await World.open(t);
   await world.start();
   world.put('a');
@@ -53,7 +53,7 @@ test('a watch that is cut in the middle of a line misses nothing', async (t) => 
   assert.equal(world.restarts, 1);
 });
 
-test('a watch that is told 410 is followed by a list, which says what is gone', async (t) => {
+test('a watch that gets 410 causes a relist, which reports the deleted objects', async (t) => {
   const world = await World.open(t);
   world.put('a');
   await world.start();
@@ -65,7 +65,7 @@ test('a watch that is told 410 is followed by a list, which says what is gone', 
   assert.equal(world.lists(), 2);
 });
 
-test('a watch that can only resume from a forgotten version is followed by a list', async (t) => {
+test('a watch whose resource version was compacted causes a relist', async (t) => {
   const world = await World.open(t);
   await world.start();
   world.fake.watches.cut();
@@ -75,7 +75,7 @@ test('a watch that can only resume from a forgotten version is followed by a lis
   assert.equal(world.lists(), 2);
 });
 
-test('a watch that falls silent is begun again', async (t) => {
+test('a stalled watch is restarted', async (t) => {
   const world = await World.open(t);
   await world.start();
   world.fake.watches.silence();
@@ -122,7 +122,7 @@ test('a cache keeps only the pruned form of listed and watched objects', async (
   );
 });
 
-test('a new list is taken every ten minutes, and mends what a watch has missed', async (t) => {
+test('a relist every ten minutes repairs what a watch has missed', async (t) => {
   const world = await World.open(t);
   world.put('a');
   await world.start();
@@ -140,7 +140,7 @@ test('a new list is taken every ten minutes, and mends what a watch has missed',
   assert.equal(world.lists(), 2);
 });
 
-test('an object that took the place of another is told after the other is gone', async (t) => {
+test('a replaced object is reported as deleted before its successor is reported', async (t) => {
   const world = await World.open(t);
   const first = world.put('a');
   await world.start();
@@ -169,7 +169,7 @@ test('a listener that throws harms neither the cache nor the other listeners', a
   assert.deepEqual(heard, ['a', 'b']);
 });
 
-test('a cache goes on trying, as seldom as a busy server wants', async (t) => {
+test('a cache keeps retrying, and honors Retry-After', async (t) => {
   const world = await World.open(t);
   world.put('a');
   const busy = { status: 429, retryAfterSeconds: 120 };
@@ -187,7 +187,7 @@ test('a cache goes on trying, as seldom as a busy server wants', async (t) => {
   assert.deepEqual(world.heard, ['set a']);
 });
 
-test('watches that end at once are begun again more and more seldom', async (t) => {
+test('watches that end at once are restarted with a growing backoff', async (t) => {
   const world = await World.open(t);
   world.fake.fault({ on: /watch=true/, times: 1000, outcome: 'cut' });
   await world.start();
@@ -199,7 +199,7 @@ test('watches that end at once are begun again more and more seldom', async (t) 
   assert.ok(tries > 6 && tries < 16, `${tries} tries in two minutes`);
 });
 
-test('a cache that may see nothing says so, and does not take that for an empty list', async (t) => {
+test('a cache without permission reports the error, and does not treat it as an empty list', async (t) => {
   const world = await World.open(t);
   world.put('a');
   const answer = { status: 403, reason: 'Forbidden' };
@@ -219,7 +219,7 @@ test('close() ends the watch and leaves no timer', async (t) => {
   assert.equal(world.clock.alarms, 0);
 });
 
-test('close() waits for no answer, and whoever waits for the first list is let go', async (t) => {
+test('close() waits for no response, and releases the callers that wait for the first list', async (t) => {
   const world = await World.open(t);
   world.fake.fault({ on: /^GET/, outcome: 'silence' });
   const synced = world.cache.start();

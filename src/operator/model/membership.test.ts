@@ -237,7 +237,7 @@ describe('spec.prophet.replicas', () => {
     });
   }
 
-  test('nothing changes while Prophet is silent or the cluster is suspended', () => {
+  test('nothing changes while Prophet is unreachable or the cluster is suspended', () => {
     for (const database of ['unreachable', 'leaderless'] as const) {
       const world = { ...withSpec(sized(5), replicas(1)), database };
       assert.deepEqual([actionsIn(world), outcomeOf(world)], [[], [5, 5, true]]);
@@ -507,7 +507,7 @@ describe('a lost member', () => {
     });
   });
 
-  test('objects to the restart of another voter, which a learner does not', async () => {
+  test('blocks the restart of another voter, but a lost learner does not', async () => {
     const client = new DatabaseClient(() => Promise.reject(new Error('Nobody is asked')));
     const restart = {
       type: 'restart-pod',

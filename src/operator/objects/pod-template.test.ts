@@ -24,14 +24,14 @@ function templateOf(
   });
 }
 
-test('the pod template stays as it is, as any change restarts every pod of every cluster', () => {
+test('the pod template is stable, because any change restarts every pod of every cluster', () => {
   const file = new URL('../../../test/operator/pod-template.json', import.meta.url);
   const template = templateOf('data');
   if (process.env['UPDATE_GOLDEN']) writeFileSync(file, `${JSON.stringify(template, null, 2)}\n`);
   assert.deepEqual(template, JSON.parse(readFileSync(file, 'utf8')));
 });
 
-test('options of the resource become flags, so that the node refuses a misspelt one', () => {
+test('options of the resource become flags, so that the node rejects a misspelled one', () => {
   const config = { 'shard-capacity': '64MiB', ballast: 0 };
   const { spec } = templateOf('data', {
     data: { replicas: 3, storage: { size: '1Gi' }, config },
@@ -75,7 +75,7 @@ test('a larger volume changes no pod', () => {
   assert.deepEqual(sized('1Gi'), sized('1Ti'));
 });
 
-test('overlay() joins objects, joins lists of named things by name, and replaces the rest', () => {
+test('overlay() merges objects, merges lists of named items by name, and replaces the rest', () => {
   const base = {
     tolerations: [{ key: 'a' }],
     containers: [{ name: 'node', image: 'x', env: [{ name: 'A', value: '1' }] }],

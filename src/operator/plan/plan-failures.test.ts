@@ -51,8 +51,8 @@ function downFor(ms: number): ClusterStatus {
   return { stores: [{ id: '4', pod: 'demo-data-3', state: 'Down', since }] };
 }
 
-describe('no volume is given away that is needed', () => {
-  test('when Prophet has lost its memory, and knows no store', () => {
+describe('a volume that is still needed is not deleted', () => {
+  test('when Prophet has lost its state, and knows no store', () => {
     const away = Object.fromEntries(
       [0, 1, 2, 3].map((n) => [`demo-data-${n}`, { isReady: false }]),
     );
@@ -61,7 +61,7 @@ describe('no volume is given away that is needed', () => {
     assert.notEqual(specOf(apply, 'StatefulSet', 'demo-data')['replicas'], 3);
   });
 
-  test('when a pod goes that never joined: its volume stays', () => {
+  test('when a pod that never joined is scaled away', () => {
     const database = databaseWith({ stores: storesWith({}, 3) });
     const pods = { 'demo-data-3': { isReady: false } };
     const { apply } = plan(worldOf({ spec: FEWER, pods, database }));
@@ -70,7 +70,7 @@ describe('no volume is given away that is needed', () => {
     assert.equal(set['persistentVolumeClaimRetentionPolicy']?.['whenScaled'], 'Retain');
   });
 
-  test('when a recovery went on without it', () => {
+  test('when a recovery continued without its store', () => {
     const stores = storesWith({ 3: { state: 'Removed', address: '' } });
     const pods = {
       'demo-data-3': {
@@ -84,7 +84,7 @@ describe('no volume is given away that is needed', () => {
     assert.equal(progressIn(world).reason, 'WaitingForHuman');
   });
 
-  test('when its machine is only cordoned, full or silent', () => {
+  test('when its Node is only cordoned, full or unreachable', () => {
     const world = worldOf({
       pods: { 'demo-data-3': { unscheduled: CONFLICT } },
       database: databaseWith({ stores: storesWith({ 3: { state: 'Down' } }) }),
@@ -95,7 +95,7 @@ describe('no volume is given away that is needed', () => {
     assert.deepEqual(actionsIn(gone), ['replace-volume demo-data-3']);
   });
 
-  test('when its claim is being deleted, and only its pod keeps it', () => {
+  test('when its PVC is terminating, and only its pod keeps it', () => {
     const deletionTimestamp = formatTime(NOW - MINUTE);
     const world = worldOf({
       pods: { 'demo-prophet-0': OLD },
@@ -107,7 +107,7 @@ describe('no volume is given away that is needed', () => {
     assert.equal(degraded?.reason, 'VolumeTerminating');
   });
 
-  test('when a sidecar ends with a number that means something else', () => {
+  test('when a sidecar exits with the exit code of a removed store', () => {
     const pod = podOf(worldOf().cluster, 'demo-data-0', { isReady: false });
     const terminated = { exitCode: NODE_EXIT_CODES.storeRemoved };
     const sidecar = {
@@ -125,14 +125,14 @@ describe('no volume is given away that is needed', () => {
   });
 });
 
-describe('a cluster does not stand still for ever', () => {
-  test('a template that no data pod starts with can be taken back', () => {
+describe('a cluster does not get stuck', () => {
+  test('a template with which no data pod starts can be reverted', () => {
     const crash = { isReady: false, waiting: { reason: 'CrashLoopBackOff' }, exitCode: 1 };
     const pods = { 'demo-data-0': crash, 'demo-prophet-0': OLD, 'demo-prophet-2': OLD };
     assert.deepEqual(actionsIn(worldOf({ pods })), ['restart-pod demo-prophet-0']);
   });
 
-  test('a pod that runs and does not get ready is restarted once its template is corrected', () => {
+  test('a running pod that never becomes ready is restarted once its template is corrected', () => {
     const pods = { 'demo-data-0': { isReady: false, hasStarted: true, ...OLD } };
     const stores = storesWith({ 0: { state: 'Up' } });
     const world = worldOf({ pods, database: databaseWith({ stores }) });
@@ -144,20 +144,20 @@ describe('a cluster does not stand still for ever', () => {
     assert.deepEqual(actionsIn(joining), [], 'it may still open its store');
   });
 
-  test('a store whose pod was taken back while it joined is removed', () => {
+  test('a store whose pod was scaled away while it joined is removed', () => {
     const stores = [...storesWith(), storeFacts(5, 'demo-data-4', { state: 'Down' })];
     const world = worldOf({ pods: { 'demo-data-0': OLD }, database: databaseWith({ stores }) });
     assert.deepEqual(actionsIn(world), ['drain demo-data-4']);
   });
 
-  test('who scales a lost pod away need not wait for a new volume', () => {
+  test('a scale-in drains a lost pod without waiting for a new volume', () => {
     const spec = { ...FEWER, failover: { mode: 'Manual' } };
     const database = databaseWith({ stores: storesWith({ 3: { state: 'Down' } }) });
     const pods = { 'demo-data-3': { unscheduled: CONFLICT } };
     assert.deepEqual(actionsIn(worldOf({ spec, pods, database })), ['drain demo-data-3']);
   });
 
-  test('an act that waits for a person holds up no other', () => {
+  test('an action that needs manual intervention blocks no other', () => {
     const world = worldOf({
       spec: { failover: { mode: 'Manual', replaceAfter: '10m' } },
       pods: { 'demo-data-3': { unscheduled: CONFLICT }, 'demo-prophet-0': OLD },
@@ -169,7 +169,7 @@ describe('a cluster does not stand still for ever', () => {
     ]);
   });
 
-  test('what the API server writes in its own way, or leaves out, is as it should be', () => {
+  test('fields that the API server normalizes or omits cause no update', () => {
     const template = { spec: { hostNetwork: false, tolerations: [], priorityClassName: '' } };
     const resources = { requests: { cpu: '0.7', memory: '1024Mi' } };
     const world = applied(worldOf({ spec: { prophet: { template, resources } } }));
@@ -185,7 +185,7 @@ describe('a cluster does not stand still for ever', () => {
   });
 });
 
-test('lesson 25: evictions are held to the pods that are there while some of them are emptied', () => {
+test('lesson 25: the PodDisruptionBudget has no minAvailable while a scale-in drains pods', () => {
   const five = applied(worldOf({ spec: { data: { replicas: 5, storage: { size: '1Gi' } } } }));
   const world = {
     ...five,
@@ -201,7 +201,7 @@ test('lesson 25: evictions are held to the pods that are there while some of the
   assert.deepEqual(actionsIn(world), ['drain demo-data-4']);
 });
 
-test('the status stands still while a replacement is waited for, and names its time', () => {
+test('the status is stable while a replacement is pending, and names its time', () => {
   const worldAt = (now: number): World => {
     const world = worldOf({
       now,
@@ -216,7 +216,7 @@ test('the status stands still while a replacement is waited for, and names its t
   assert.equal(progressIn(worldAt(NOW + 150)).message, message);
 });
 
-test('a size below what volumes were given is told, and changes nothing', () => {
+test('a size below the capacity of the volumes is reported, and changes nothing', () => {
   const world = applied(worldOf({ spec: { data: { replicas: 4, storage: { size: '512Mi' } } } }));
   assert.deepEqual(actionsIn(world), []);
   assert.equal(
@@ -225,7 +225,7 @@ test('a size below what volumes were given is told, and changes nothing', () => 
   );
 });
 
-test('claims learn the new name of a cluster that was recovered', () => {
+test('PVCs get the new cluster id after a recovery', () => {
   const { actions } = plan(worldOf({ spec: { clusterID: 'demo-0a1b2c3d-recovered-1' } }));
   assert.equal(actions.length, 7);
 });

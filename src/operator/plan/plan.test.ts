@@ -37,7 +37,7 @@ function describeActions(world: ReturnType<typeof worldOf>): readonly string[] {
   });
 }
 
-test('a new cluster gets all its objects at once, and says that it is being formed', () => {
+test('a new cluster gets all its objects at once, and reports that it is bootstrapping', () => {
   const world = { ...worldOf({ database: 'unreachable' }), owned: [], pods: [], claims: [] };
   const { apply, actions, status } = plan(world);
   assert.deepEqual(
@@ -91,7 +91,7 @@ test('data pods keep their template until Prophet has the new one', () => {
   assert.deepEqual(kinds(applied(worldOf(changed))), ['StatefulSet demo-data']);
 });
 
-test('lesson 14: data pods are restarted by the number of their leaders, and only while everything is whole', () => {
+test('lesson 14: data pods with the fewest leaders are restarted first, and only while the cluster is healthy', () => {
   const old: PodFacts = { revision: 'old' };
   const pods = { 'demo-data-0': old, 'demo-data-1': old };
   const stores = [5, 2, 0, 0].map((leaders, n) => storeFacts(n + 1, `demo-data-${n}`, { leaders }));
@@ -110,7 +110,7 @@ test('lesson 14: data pods are restarted by the number of their leaders, and onl
   assert.deepEqual(describeActions(busy), []);
 });
 
-test('pods of a wrong image are remade once the resource names a right one', () => {
+test('pods with a wrong image are recreated once the resource names a valid one', () => {
   const broken: PodFacts = {
     isReady: false,
     waiting: { reason: 'ImagePullBackOff', message: 'Back-off pulling image "x:9"' },
@@ -122,13 +122,13 @@ test('pods of a wrong image are remade once the resource names a right one', () 
   assert.deepEqual(describeActions(mended), ['remake-pod demo-data-0']);
 });
 
-test('a pod whose claim is gone makes way for one with a new claim', () => {
+test('a pod whose PVC is gone is recreated with a new PVC', () => {
   const unscheduled = 'persistentvolumeclaim "data-demo-data-2" not found';
   const world = worldOf({ pods: { 'demo-data-2': { unscheduled } } });
   assert.deepEqual(describeActions(world), ['remake-pod demo-data-2']);
 });
 
-test('a volume on a machine that is gone is given up after replaceAfter, not before', () => {
+test('a volume on a deleted Node is replaced after replaceAfter, not before', () => {
   const stores = [0, 1, 2, 3].map((n) =>
     storeFacts(n + 1, `demo-data-${n}`, { state: n === 3 ? 'Down' : 'Up' }),
   );
@@ -159,7 +159,7 @@ test('a store that was removed gets a new disk at once', () => {
   assert.deepEqual(describeActions(world), ['replace-volume demo-data-0']);
 });
 
-test('fewer data pods: the last store is emptied, then its pod goes', () => {
+test('a scale-in drains the last store, and then removes its pod', () => {
   const fewer = { data: { replicas: 3, storage: { size: '1Gi' } } };
   const replicasIn = (world: ReturnType<typeof worldOf>): unknown => {
     const set = plan(world).apply.find(({ metadata }) => metadata.name === 'demo-data');
@@ -180,7 +180,7 @@ test('fewer data pods: the last store is emptied, then its pod goes', () => {
   );
 });
 
-test('a store that is being emptied is taken back when the number is raised again', () => {
+test('a drain is cancelled when the replica count is raised again', () => {
   const stores = [storeFacts(4, 'demo-data-3', { state: 'Draining' })];
   const database = databaseWith({ stores });
   const status = { leavingPod: 'demo-data-3' };
@@ -188,7 +188,7 @@ test('a store that is being emptied is taken back when the number is raised agai
   assert.deepEqual(describeActions(worldOf({ database })), [], 'people drain stores, too');
 });
 
-test('a paused cluster is only looked at, a suspended one has no pods and keeps its volumes', () => {
+test('a paused cluster is only observed, and a suspended one has no pods and keeps its volumes', () => {
   const paused = plan(worldOf({ spec: { version: '0.2.0', paused: true } }));
   assert.deepEqual([paused.apply, paused.actions], [[], []]);
   const { apply } = plan(worldOf({ spec: { suspend: true } }));
@@ -204,7 +204,7 @@ test('a paused cluster is only looked at, a suspended one has no pods and keeps 
   );
 });
 
-test('volumes grow in any state of the cluster, and a size typed too large can be taken back', () => {
+test('volumes grow in any state of the cluster, and a mistyped size can be reverted', () => {
   const grown = worldOf({
     spec: { data: { replicas: 4, storage: { size: '2Gi' } } },
     database: 'unreachable',
@@ -220,7 +220,7 @@ test('volumes grow in any state of the cluster, and a size typed too large can b
   assert.equal(describeActions(corrected).length, 7);
 });
 
-test('lesson 13: whatever the world is like, at most one act disrupts, and no volume goes whose store is up', () => {
+test('lesson 13: in any state, at most one action is disruptive, and no volume of a live store is deleted', () => {
   const pod: fc.Arbitrary<PodFacts> = fc.record(
     {
       isReady: fc.boolean(),

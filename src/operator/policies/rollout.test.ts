@@ -212,7 +212,7 @@ test('Prophet members that never found each other are recreated after the correc
   assert.deepEqual(actionsIn(worldOf({ pods, database: 'unreachable', status: SERVED })), []);
 });
 
-test('no data pod is deleted on the word of a Prophet that lost its state', () => {
+test('no data pod is deleted based on a Prophet that lost its state', () => {
   const database = databaseWith({ isBootstrapped: false, stores: [] });
   for (const facts of [OLD, { isReady: false, hasStarted: true, ...OLD }]) {
     assert.deepEqual(actionsIn(worldOf({ pods: each(DATA, facts), database, status: SERVED })), []);

@@ -13,7 +13,7 @@ import { type EventInput, EventRecorder } from './event-recorder.ts';
 
 const MINUTE_MS = 60_000;
 
-test('an event says what happened to which object, in its namespace', async (t) => {
+test('an event names what happened to which object, in its namespace', async (t) => {
   const world = await World.open(t);
   world.record({ message: 'The volume of demo-data-1 was replaced', action: 'Replace' });
   await world.until(1);
@@ -24,7 +24,7 @@ test('an event says what happened to which object, in its namespace', async (t) 
   assert.equal(series, undefined);
 });
 
-test('what happens again is counted, and written once a minute', async (t) => {
+test('a repeated event is counted, and written once a minute', async (t) => {
   const world = await World.open(t);
   world.record({});
   await world.until(1);
@@ -37,7 +37,7 @@ test('what happens again is counted, and written once a minute', async (t) => {
   assert.equal(world.fake.requests.length, 3);
 });
 
-test('what happens again much later is a new event', async (t) => {
+test('an event that repeats much later is recorded as a new one', async (t) => {
   const world = await World.open(t);
   world.record({});
   await world.until(1);
@@ -70,7 +70,7 @@ test('a failure disturbs neither the caller nor later events', async (t) => {
   await world.until(1, ({ note }) => note === 'Second');
 });
 
-test('close() writes what waits, and gives up when the API server is away', async (t) => {
+test('close() flushes pending events, and gives up if the API server is unreachable', async (t) => {
   const world = await World.open(t);
   for (let number = 0; number < 10; number += 1) world.record({ message: `Attempt ${number}` });
   await world.recorder.close();

@@ -15,7 +15,7 @@ test('an operator is ready once it has listed everything', () => {
   health.close();
 });
 
-test('an operator that is deaf for two minutes is not live', () => {
+test('an operator is not live after two minutes without watch activity', () => {
   const { health, caches, clock } = make();
   clock.advance(119_999);
   assert.equal(health.isLive(), true);
@@ -42,7 +42,7 @@ test('an operator whose event loop is late, or that has lost the lease, is not l
   assert.equal(clock.alarms, 0);
 });
 
-test('the health server answers probes and scrapes', async () => {
+test('the health server serves probes and scrapes', async () => {
   const state = { isLive: true, isReady: false };
   const server = await startHealthServer({
     host: '127.0.0.1',

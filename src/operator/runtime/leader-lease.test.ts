@@ -11,7 +11,7 @@ import { LeaderLease } from './leader-lease.ts';
 
 const KEY: ObjectKey = { namespace: 'operators', name: 'matrixkv-operator' };
 
-test('the first one leads, and the other only once the lease has stood still for 15 s', async (t) => {
+test('the first candidate leads, and the second only after 15 s without a renewal', async (t) => {
   const world = await World.open(t);
   const first = world.add('first');
   await world.pass(0);
@@ -28,10 +28,10 @@ test('the first one leads, and the other only once the lease has stood still for
   assert.deepEqual(world.leaders(), ['second']);
   assert.deepEqual(second.losses, []);
   await world.pass(60_000);
-  assert.equal(first.losses.length, 1, 'a loss is told once');
+  assert.equal(first.losses.length, 1, 'a loss is reported once');
 });
 
-test('a lease that is given back is taken at once', async (t) => {
+test('a released lease is acquired at once', async (t) => {
   const world = await World.open(t);
   const first = world.add('first');
   await world.pass(1_000);
@@ -45,7 +45,7 @@ test('a lease that is given back is taken at once', async (t) => {
   assert.equal(world.record()['leaseTransitions'], 1);
 });
 
-test('of two who take a free lease one leads', async (t) => {
+test('only one of two candidates acquires a free lease', async (t) => {
   const world = await World.open(t);
   world.add('first');
   world.add('second');
@@ -56,7 +56,7 @@ test('of two who take a free lease one leads', async (t) => {
   assert.equal(world.leaders().length, 1);
 });
 
-test('a process under the identity of the leader does not lead beside it', async (t) => {
+test('a second process with the identity of the leader does not also lead', async (t) => {
   const world = await World.open(t);
   world.add('same');
   await world.pass(1_000);
@@ -78,7 +78,7 @@ test('a stolen lease is lost at the next renewal', async (t) => {
   assert.deepEqual(first.losses, ['its holder is now thief']);
 });
 
-test('a renewal that went through without an answer is no loss', async (t) => {
+test('a renewal whose response was lost does not lose the lease', async (t) => {
   const world = await World.open(t);
   const first = world.add('first');
   await world.pass(1_000);
@@ -90,7 +90,7 @@ test('a renewal that went through without an answer is no loss', async (t) => {
   assert.deepEqual(first.losses, []);
 });
 
-test('a lease that was taken without an answer is not waited for', async (t) => {
+test('a candidate whose acquisition lost its response leads without waiting for the expiry', async (t) => {
   const world = await World.open(t);
   const first = world.add('first');
   const goDeaf = (): void => {
@@ -104,7 +104,7 @@ test('a lease that was taken without an answer is not waited for', async (t) => 
   assert.deepEqual(world.leaders(), ['first']);
 });
 
-test('a renewal that is lost on its way is made up for by the next', async (t) => {
+test('a lost renewal is covered by the next one', async (t) => {
   const world = await World.open(t);
   const first = world.add('first');
   await world.pass(1_000);
@@ -116,7 +116,7 @@ test('a renewal that is lost on its way is made up for by the next', async (t) =
   assert.deepEqual(world.leaders(), ['first']);
 });
 
-test('a process that stood still does not lead, even before it has noticed', async (t) => {
+test('a process that was paused does not lead, even before it notices the pause', async (t) => {
   const world = await World.open(t);
   const first = world.add('first');
   await world.pass(1_000);
@@ -126,7 +126,7 @@ test('a process that stood still does not lead, even before it has noticed', asy
   assert.deepEqual(first.losses, []);
 });
 
-test('acquire() ends with false when the lease is closed before', async (t) => {
+test('acquire() returns false if the lease is closed first', async (t) => {
   const world = await World.open(t);
   world.add('first');
   await world.pass(1_000);

@@ -8,7 +8,7 @@ import { KubeError } from '../kube/kube-client.ts';
 import { OPERATOR_METRICS } from '../metrics.ts';
 import { WorkQueue } from './work-queue.ts';
 
-test('a key that waits is worked on once', async () => {
+test('a queued key is processed once', async () => {
   const work = new Work({ parallelMax: 1 });
   await work.add('a', 'b', 'b', 'c', 'b');
   assert.deepEqual(work.running, ['a']);
@@ -18,7 +18,7 @@ test('a key that waits is worked on once', async () => {
   assert.deepEqual(work.begun, ['a', 'b', 'c']);
 });
 
-test('a key that is added while it runs has another run afterwards, never beside it', async () => {
+test('a key that is added during its run is processed again afterwards, never concurrently', async () => {
   const work = new Work();
   await work.add('a');
   await work.add('a');
@@ -30,7 +30,7 @@ test('a key that is added while it runs has another run afterwards, never beside
   assert.deepEqual(work.begun, ['a', 'a']);
 });
 
-test('other keys run beside it up to the limit, and a busy key keeps nobody waiting', async () => {
+test('other keys run concurrently up to the limit, and a busy key blocks no other', async () => {
   const work = new Work({ parallelMax: 2 });
   await work.add('a', 'a', 'b', 'c', 'd');
   assert.deepEqual(work.running, ['a', 'b']);
@@ -41,7 +41,7 @@ test('other keys run beside it up to the limit, and a busy key keeps nobody wait
   assert.equal(work.running.length, 2);
 });
 
-test('a run that fails is repeated more and more seldom, at least every five minutes', async () => {
+test('a failed run is retried with a growing backoff of at most five minutes', async () => {
   const work = new Work();
   await work.add('a');
   const pauses: number[] = [];
@@ -56,17 +56,17 @@ test('a run that fails is repeated more and more seldom, at least every five min
   await work.end('a');
   await work.add('a');
   await work.fail('a', new Error('a bug'));
-  assert.ok((await work.passUntilRun()) <= 1_000, 'a success begins the count anew');
+  assert.ok((await work.passUntilRun()) <= 1_000, 'a success resets the backoff');
 });
 
-test('a run that fails since the API server is busy waits for as long as that wants', async () => {
+test('a run that the API server throttles is retried after Retry-After', async () => {
   const work = new Work();
   await work.add('a');
   await work.fail('a', new KubeError('Busy', { status: 429, retryAfterMs: 20_000 }));
   assert.equal(await work.passUntilRun(), 20_000);
 });
 
-test('a key that is added while its repetition waits runs at once', async () => {
+test('a key that is added during its backoff runs at once', async () => {
   const work = new Work();
   await work.add('a');
   await work.fail('a', new Error('a bug'));
@@ -75,7 +75,7 @@ test('a key that is added while its repetition waits runs at once', async () => 
   assert.deepEqual(work.running, ['a']);
 });
 
-test('addAfter() keeps the earliest of several wishes', async () => {
+test('addAfter() keeps the earliest of several times', async () => {
   const work = new Work();
   work.queue.addAfter('a', 30_000);
   work.queue.addAfter('a', 10_000);
@@ -86,7 +86,7 @@ test('addAfter() keeps the earliest of several wishes', async () => {
   assert.deepEqual(work.begun, ['a']);
 });
 
-test('close() begins nothing more, and waits for what is running', async () => {
+test('close() starts no new run, and waits for the running ones', async () => {
   const work = new Work({ parallelMax: 1 });
   await work.add('a', 'b');
   work.queue.addAfter('c', 10);

@@ -156,7 +156,7 @@ function check(world: World, conditions: readonly ClusterCondition[], hasServed:
   );
 }
 
-test('conditions contradict neither each other nor the world, in any sequence of worlds', () => {
+test('conditions contradict neither each other nor the observed state, in any sequence of states', () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(fc.array(FACTS, { minLength: 1, maxLength: 4 }), (history) => {
