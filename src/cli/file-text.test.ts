@@ -9,7 +9,7 @@ function bigEndian(text: string): Buffer {
   return Buffer.from(text, 'utf16le').swap16();
 }
 
-test('a file is the same text however it was saved', () => {
+test('a file decodes to the same text in every supported encoding', () => {
   for (const [name, bytes] of Object.entries({
     plain: Buffer.from(TEXT),
     'UTF-8 with a mark': Buffer.from(MARK + TEXT),
@@ -21,7 +21,7 @@ test('a file is the same text however it was saved', () => {
   assert.equal(textOf(new Uint8Array()), '');
 });
 
-test('what could be read in several ways is refused, with the cause', () => {
+test('a file with an ambiguous encoding is rejected with the cause', () => {
   assert.throws(() => textOf(Buffer.from(TEXT, 'latin1')), /not valid UTF-8: save it as UTF-8/);
   for (const bytes of [Buffer.from(TEXT, 'utf16le'), bigEndian(TEXT)]) {
     assert.throws(() => textOf(bytes), /UTF-16 without a byte-order mark/);

@@ -105,7 +105,7 @@ test('status is not healthy while the cluster is closed for a restore, or may be
   }
 });
 
-test('status says that the cluster is healthy, or every reason why not', async () => {
+test('status reports a healthy cluster, or every reason why it is not', async () => {
   serveCluster(CLUSTER, STORE);
   const healthy = await mkv(['status']);
   assert.equal(healthy.code, 0);
@@ -127,7 +127,7 @@ test('status says that the cluster is healthy, or every reason why not', async (
   assert.equal(json.healthy, false);
 });
 
-test('status counts no store as up that fell silent a moment ago', async () => {
+test('status does not count a store as up if it has just missed its heartbeats', async () => {
   const members = [{ name: 'node3', address: 'h:1', isUp: false }];
   const prophet = { ...CLUSTER.prophet, members };
   serveCluster({ ...CLUSTER, prophet }, { ...STORE, lastHeartbeatMs: 1800 });
@@ -142,7 +142,7 @@ test('status counts no store as up that fell silent a moment ago', async () => {
   assert.match((await mkv(['status'])).out, /^Stores: +3 of 4 up$/m);
 });
 
-test('status and stores say how full the disks are', async () => {
+test('status and stores show the disk usage', async () => {
   const disk = { capacityBytes: 1000, freeBytes: 85, diskLevel: 'full' };
   serveCluster(CLUSTER, { ...STORE, ...disk });
   const full = await mkv(['status']);
@@ -165,7 +165,7 @@ test('status and stores say how full the disks are', async () => {
   assert.match((await mkv(['stores'])).out, / 2 KiB +- +1.2 s ago$/m);
 });
 
-test('status and stores tell which replicas are damaged, and what becomes of them', async () => {
+test('status and stores report corrupt replicas and what happens to them', async () => {
   const damage = { shardId: 5, replicaId: 7, storeId: 4, blockedBy: '' };
   const damagedReplicas = [damage, { ...damage, shardId: 0, blockedBy: 'it has no majority' }];
   serveCluster({ ...CLUSTER, damagedReplicas }, { ...STORE, damagedReplicas: 3 });
@@ -184,7 +184,7 @@ test('status and stores tell which replicas are damaged, and what becomes of the
   assert.equal((await mkv(['stores'])).code, 0);
 });
 
-test('status counts one replica as one', async () => {
+test('status uses the singular for one replica and one store', async () => {
   serveCluster({ ...CLUSTER, maxReplicas: 1, bootstrapped: false, stores: 0 }, STORE);
   const { out } = await mkv(['status']);
   assert.match(out, /^Shards: +1, 1 replica each$/m);
@@ -193,7 +193,7 @@ test('status counts one replica as one', async () => {
   assert.match((await mkv(['status'])).out, /^Shards: +1, 3 replicas each$/m);
 });
 
-test('stores and shards are tables; a store is drained by its name', async () => {
+test('stores and shards print tables, and a store is drained by name', async () => {
   serveCluster(CLUSTER, { ...STORE, blockedBy: 'no other store has room' });
   const stores = await mkv(['stores']);
   assert.match(stores.out, /^4 +node3 +up +127.0.0.1:8083 .* 2 KiB +60 % +1.2 s ago$/m);
@@ -222,12 +222,12 @@ test('stores and shards are tables; a store is drained by its name', async () =>
   assert.equal(seen.at(-1), 'GET /v1/shards?local=true');
 });
 
-test('nobody has just seen a store that was removed', async () => {
+test('stores shows no last heartbeat for a removed store', async () => {
   serveCluster(CLUSTER, { ...STORE, state: 'removed' });
   assert.match((await mkv(['stores'])).out, / removed .* 60 % +-$/m);
 });
 
-test('a name means the store that is there, not a removed one of the same name', async () => {
+test('a name resolves to the current store, not to a removed one with the same name', async () => {
   const stores = [{ ...STORE, id: 3, state: 'removed' }, STORE, { ...STORE, id: 5, name: '3' }];
   respond(200, { stores });
   const drained = await mkv(['stores', 'drain', 'node3']);
@@ -294,7 +294,7 @@ test('prophet lists the members of an older release, and does not try to change 
   assert.ok(seen.every((request) => request === 'GET /v1/cluster'));
 });
 
-test('prophet replace repeats a lost request with the id that it read first', async () => {
+test('prophet replace retries a lost request with the id that it read first', async () => {
   const lists = [
     [VOTER, LOST],
     [VOTER, { ...LOST, state: 'leaving' }, SUCCESSOR],
@@ -368,13 +368,13 @@ test('prophet remove succeeds only when the member is gone', async () => {
   assert.equal((await remove()).code, 4, 'The first attempt may have taken effect');
 });
 
-test('help of draining says that it is for good', async () => {
+test('the help of drain says that it is permanent', async () => {
   for (const args of [['stores'], ['stores', 'drain']]) {
     assert.match((await mkv([...args, '--help'])).out, /A completed drain is permanent/);
   }
 });
 
-test('the next node is tried when one is away, and a refusal that may pass is tried again', async () => {
+test('a command tries the next node if one is unreachable, and retries a transient error', async () => {
   const refusal = {
     error: 'No leader',
     code: 'UNAVAILABLE',
@@ -393,7 +393,7 @@ test('the next node is tried when one is away, and a refusal that may pass is tr
   assert.match(nobody.notes, /^mkv: No node is reachable at .*connection refused.*npm start/);
 });
 
-test('only a command that changes something says that it may have happened', async () => {
+test('only a command that changes something reports an unknown outcome', async () => {
   const late = { error: 'Nobody answered in time', retry: 'no', outcome: 'unknown' };
   respond(504, { ...late, code: 'TIMEOUT' });
   for (const command of ['status', 'stores', 'shards']) {
@@ -412,7 +412,7 @@ test('only a command that changes something says that it may have happened', asy
   assert.deepEqual(seen, ['GET /v1/stores', 'POST /v1/stores/4/drain']);
 });
 
-test('when every node that is there names another one, that is the last word', async () => {
+test('a command fails once every reachable node has advised to retry elsewhere', async () => {
   const refusal = { error: 'Prophet has no majority', code: 'UNAVAILABLE', outcome: 'not-applied' };
   respond(503, { ...refusal, retry: 'elsewhere' });
   const { code, notes } = await mkv(['-e', `${endpoint},${endpoint}`, 'stores']);
@@ -421,7 +421,7 @@ test('when every node that is there names another one, that is the last word', a
   assert.deepEqual(seen, ['GET /v1/stores', 'GET /v1/stores']);
 });
 
-test('wrong usage has exit code 2 and asks nothing of the cluster', async () => {
+test('a usage error has exit code 2 and sends no request', async () => {
   respond(200, {});
   for (const args of [
     [],
@@ -443,7 +443,7 @@ test('wrong usage has exit code 2 and asks nothing of the cluster', async () => 
   assert.equal((await mkv(['--version'])).out, '1.2.3\n');
 });
 
-test('who names what stands alone is told how it is written', async () => {
+test('a positional argument that is passed as an option is rejected with the correct usage', async () => {
   const { code, notes } = await mkv(['scan', '--prefix', 'x']);
   assert.equal(code, 2);
   assert.match(
@@ -461,7 +461,7 @@ test('who names what stands alone is told how it is written', async () => {
   }
 });
 
-test('help of every command is there, with the exit codes on the first page', async () => {
+test('every command has help, and the main page lists the exit codes', async () => {
   const main = await mkv(['--help']);
   assert.equal(main.code, 0);
   for (const name of [
@@ -482,7 +482,7 @@ test('help of every command is there, with the exit codes on the first page', as
   assert.match(main.out, /Exit codes:\n {2}0 {2}success/);
 });
 
-test('formatTable() keeps cells on their line and the terminal safe', () => {
+test('formatTable() keeps each cell on one line, and replaces control characters', () => {
   assert.equal(
     formatTable(['A', 'B'], [['x\n\u001b[31m', '']]),
     'A        B\nx\ufffd\ufffd[31m  -\n',

@@ -57,7 +57,7 @@ test('a short key, a passphrase and a large file are rejected', async () => {
   }
 });
 
-test('a key in place of the file name is not repeated', async () => {
+test('a key in place of the file name is not echoed', async () => {
   const { code, notes } = await mkv(
     'backup',
     'verify',

@@ -39,7 +39,7 @@ test('parseLocation() accepts the usual spellings of a directory', () => {
   }
 });
 
-test('parseLocation() never takes a mistyped URL for a directory, and repeats no secret', () => {
+test('parseLocation() never treats a mistyped URL as a directory, and echoes no secret', () => {
   const urls = [
     's3:',
     's3:backups',

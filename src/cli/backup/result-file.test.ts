@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { withResultFile } from './result-file.ts';
 
-test('the result file tells a skipped restore from one that was done', async (t) => {
+test('the result file distinguishes a skipped restore from a completed one', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-result-'));
   t.after(() => rm(directory, { recursive: true }));
   const file = join(directory, 'result');

@@ -42,7 +42,7 @@ test('get prints the bytes of the value and nothing else', async () => {
   }
 });
 
-test('get -o json has key, value and version, in base64 where the value is no text', async () => {
+test('get -o json prints key, value and version, and uses base64 for a binary value', async () => {
   await put('k', 'hello');
   const text = await mkv(['get', 'k', '-o', 'json']);
   assert.deepEqual(JSON.parse(text.out), { key: 'k', value: 'hello', version: 1 });
@@ -74,7 +74,7 @@ test('set sends the value, from the argument or from standard input, with its co
   assert.equal((await mkv(['get', 'k'])).out, 'v');
 });
 
-test('delete says whether the key was there', async () => {
+test('delete reports whether the key existed', async () => {
   await put('k', 'v');
   assert.equal((await mkv(['delete', 'k'])).out, 'OK, deleted\n');
   assert.equal((await mkv(['delete', 'k'])).out, 'OK, it was not there\n');
@@ -82,7 +82,7 @@ test('delete says whether the key was there', async () => {
   assert.deepEqual(JSON.parse(json.out), { key: 'k', version: 4, existed: false });
 });
 
-test('scan prints one table, in either direction, of what prefix and bounds have in common', async () => {
+test('scan prints the intersection of prefix and bounds as one table, in either direction', async () => {
   await put('user:0', 'Eve');
   await put('user:1', 'Ada');
   await put('user:2', '\u00ff');
@@ -94,7 +94,7 @@ test('scan prints one table, in either direction, of what prefix and bounds have
   assert.equal((await mkv(['scan', 'a', '--start', 'b'])).notes, 'No keys');
 });
 
-test('scan stops at the limit and says if there is more; its JSON is one list', async () => {
+test('scan stops at the limit and reports whether more keys exist, and its JSON is one list', async () => {
   assert.deepEqual(JSON.parse((await mkv(['scan', '-o', 'json'])).out), []);
   await put('user:1', 'Ada');
   await put('user:2', '\u00ff');
@@ -117,7 +117,7 @@ async function lastWordOn(args: string[]): ReturnType<typeof mkv> {
   return result.notes.includes('No response from') ? await lastWordOn(args) : result;
 }
 
-test('errors become one sentence and an exit code, or JSON', async () => {
+test('an error is printed as one sentence or as JSON, with an exit code', async () => {
   const fail = (code: ErrorCode, outcome?: Outcome): void => {
     node.kv.failure = new MatrixError(code, `It is ${code}`, outcome && { outcome });
   };
@@ -154,7 +154,7 @@ test('errors become one sentence and an exit code, or JSON', async () => {
   assert.deepEqual(JSON.parse(result.notes), { error: 'Key not found', code: 'NOT_FOUND' });
 });
 
-test('the next node is tried when one is away, and when all are that is said at once', async () => {
+test('a command tries the next node if one is unreachable, and fails at once if all are', async () => {
   const gone = await findFreeAddress();
   const result = await mkv(['-e', `${gone},${endpoint}`, 'set', 'k', 'v']);
   assert.equal(result.out, 'OK, version 1 (new key)\n');
@@ -192,7 +192,7 @@ test('a key command explains that an address serves only HTTP/1', async () => {
   assert.match(notes, /Protocol error; the port may serve only HTTP\/1/);
 });
 
-test('without an endpoint the local cluster that runs here is asked, whatever its ports', async () => {
+test('without an endpoint, a command uses the local cluster of the working directory, on any ports', async () => {
   await put('greeting', 'hello');
   const home = process.cwd();
   const place = await mkdtemp(join(tmpdir(), 'matrixkv-test-'));

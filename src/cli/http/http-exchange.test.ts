@@ -20,7 +20,7 @@ async function listen(server: Server): Promise<number> {
   throw new Error('None of the ports is free');
 }
 
-test('a node may listen at a port that browsers refuse', async (context) => {
+test('mkv reaches a node on a port that browsers block', async (context) => {
   const server = createServer((_request, response) => {
     response.end(JSON.stringify({ bootstrapped: true, stores: [] }));
   });
@@ -33,7 +33,7 @@ test('a node may listen at a port that browsers refuse', async (context) => {
   assert.deepEqual({ code, out }, { code: 0, out: '[]\n' });
 });
 
-test('where nobody listens at such a port, mkv says so', async () => {
+test('mkv reports that nothing listens on a port that browsers block', async () => {
   const environment = { MKV_ENDPOINT: await findFreeAddress() };
   const { code, notes } = await runMkv(['stores'], { environment });
   assert.equal(code, 3);

@@ -51,7 +51,7 @@ function startLocker(): { readonly child: ChildProcess; readonly nextLine: () =>
 
 const TAKEN = /^A local cluster is already running in /;
 
-test('of many processes that try at the same instant one gets the lock, also after a killed one', async () => {
+test('exactly one of many concurrent processes gets the lock, also after a holder was killed', async () => {
   // What a supervisor that was killed leaves behind.
   await writeFile(join(directory, 'supervisor.lock'), '');
   for (let round = 0; round < 2; round += 1) {
@@ -72,7 +72,7 @@ test('of many processes that try at the same instant one gets the lock, also aft
   assert.deepEqual(await readdir(directory), []);
 });
 
-test('a contender that has only begun to lock the file does not keep others from the lock', async () => {
+test('a contender that holds only the shared SQLite lock does not block others', async () => {
   // SQLite takes a shared lock on the way to every other lock.
   const contender = new DatabaseSync(join(directory, 'supervisor.lock'));
   try {
@@ -83,7 +83,7 @@ test('a contender that has only begun to lock the file does not keep others from
   }
 });
 
-test('lockDirectory() refuses a second time within the process, until it is given back', async () => {
+test('lockDirectory() rejects a second lock in the same process until the first is released', async () => {
   const lock = await lockDirectory(directory);
   await assert.rejects(
     lockDirectory(directory),
@@ -94,7 +94,7 @@ test('lockDirectory() refuses a second time within the process, until it is give
   await (await lockDirectory(directory)).release();
 });
 
-test('lockDirectory() leaves a file of others in its place alone', async () => {
+test('lockDirectory() fails on a foreign file at the path of the lock, and keeps it', async () => {
   await writeFile(join(directory, 'supervisor.lock'), 'a shopping list, no lock\n'.repeat(10));
   await assert.rejects(
     lockDirectory(directory),

@@ -41,7 +41,7 @@ function refusedWith(exitCode: number, pattern: RegExp) {
   };
 }
 
-test('planCluster() makes the published set-up: three nodes with both roles, one with data only', () => {
+test('planCluster() defaults to three nodes with both roles and one data node', () => {
   const { nodes, shardCapacityBytes } = planCluster({}, undefined);
   assert.deepEqual(
     nodes.map(({ name, httpPort, peerPort, isProphet }) => [name, httpPort, peerPort, isProphet]),
@@ -70,7 +70,7 @@ test('planCluster() keeps an existing cluster, and changes ports and capacity', 
   assert.notEqual(planCluster({}, undefined).clusterId, planCluster({}, undefined).clusterId);
 });
 
-test('planCluster() grows by nodes with data only, and refuses to shrink', () => {
+test('planCluster() grows by adding data nodes, and rejects shrinking', () => {
   const first = planCluster({ nodes: 1 }, undefined);
   const grown = planCluster({ nodes: 4 }, first);
   assert.deepEqual(
@@ -81,7 +81,7 @@ test('planCluster() grows by nodes with data only, and refuses to shrink', () =>
   assert.throws(() => planCluster({ port: 64_600 }, grown), refusedWith(2, /too high/));
 });
 
-test('cluster.json may be saved by an editor that marks its files', async () => {
+test('cluster.json may have a BOM, CRLF or UTF-16', async () => {
   const cluster = planCluster({ port: 9180 }, undefined);
   await writeCluster(directory, cluster);
   const path = join(directory, 'cluster.json');
@@ -92,7 +92,7 @@ test('cluster.json may be saved by an editor that marks its files', async () => 
   }
 });
 
-test('cluster.json is read as it was written, and refused when it is something else', async () => {
+test('cluster.json round-trips, and other content is rejected', async () => {
   const cluster = planCluster({ nodes: 3, port: 7000 }, undefined);
   await writeCluster(directory, cluster);
   assert.deepEqual(await readCluster(directory), cluster);
@@ -141,13 +141,13 @@ test('findIgnoredEdits() names each edit of cluster.json that a start overwrites
   ]);
 });
 
-test('claimDirectory() makes a missing directory with its parents and leaves nothing in it', async () => {
+test('claimDirectory() creates a missing directory with its parents, and leaves it empty', async () => {
   const path = join(directory, 'a', 'b');
   assert.equal(await claimDirectory(path), undefined);
   assert.deepEqual(await readdir(path), []);
 });
 
-test('claimDirectory() refuses what is no directory of ours and what cannot be written', async () => {
+test('claimDirectory() rejects a foreign or unwritable directory', async () => {
   await writeFile(join(directory, 'thesis.txt'), 'mine');
   await assert.rejects(claimDirectory(directory), refusedWith(5, /is not a MatrixKV directory/));
   const file = join(directory, 'thesis.txt');
@@ -156,7 +156,7 @@ test('claimDirectory() refuses what is no directory of ours and what cannot be w
   await assert.rejects(claimDirectory(below), refusedWith(5, /Cannot write to the directory/));
 });
 
-test('a fresh volume counts as empty, and a reset keeps what the system put there', async () => {
+test('a new volume counts as empty, and a reset keeps its system files', async () => {
   const names = ['.DS_Store', '.gitkeep', 'System Volume Information', 'lost+found'];
   for (const name of names) await mkdir(join(directory, name));
   assert.equal(await claimDirectory(directory), undefined);
@@ -167,7 +167,7 @@ test('a fresh volume counts as empty, and a reset keeps what the system put ther
   await assert.rejects(claimDirectory(directory), refusedWith(5, /such as \.bashrc/));
 });
 
-test('resetDirectory() deletes the cluster and keeps everything that is not its own', async () => {
+test('resetDirectory() deletes the cluster and keeps foreign files', async () => {
   const cluster = planCluster({ nodes: 1 }, undefined);
   await writeCluster(directory, cluster);
   await mkdir(dataDirectoryOf(directory, 'node0'));
@@ -180,7 +180,7 @@ test('resetDirectory() deletes the cluster and keeps everything that is not its 
   assert.equal(await readFile(join(directory, 'thesis.txt'), 'utf8'), 'mine');
 });
 
-test('deleteData() deletes the data of one node, also what an earlier try left behind', async () => {
+test('deleteData() deletes the data of one node, including the leftovers of an earlier attempt', async () => {
   for (const name of ['node0', 'node1', 'node1.discarded']) {
     await mkdir(join(directory, name));
     await writeFile(join(directory, name, 'CURRENT'), 'x');
@@ -191,7 +191,7 @@ test('deleteData() deletes the data of one node, also what an earlier try left b
   assert.deepEqual(await readdir(join(directory, 'node0')), ['CURRENT']);
 });
 
-test('resetDirectory() removes a directory that holds nothing else, and forgives a missing one', async () => {
+test('resetDirectory() removes a directory that holds nothing else, and accepts a missing one', async () => {
   const path = join(directory, 'local');
   await mkdir(path);
   await writeCluster(path, planCluster({}, undefined));
@@ -208,7 +208,7 @@ async function listenAnywhere(): Promise<{ port: number; close: () => Promise<un
   return { port: address.port, close: () => new Promise((resolve) => server.close(resolve)) };
 }
 
-test('checkPorts() names the port that is taken and for what it was meant', async () => {
+test('checkPorts() names the port that is in use, and its purpose', async () => {
   const [taken, free] = [await listenAnywhere(), await listenAnywhere()];
   const port = taken.port;
   await free.close();
@@ -222,7 +222,7 @@ test('checkPorts() names the port that is taken and for what it was meant', asyn
   await checkPorts(cluster);
 });
 
-test('the control channel carries requests, answers and refusals, and excludes a second supervisor', async () => {
+test('the control channel carries requests, responses and errors, and excludes a second supervisor', async () => {
   assert.equal(await askControl(directory, { command: 'status' }), undefined);
   const control = await openControl(directory, async ({ command }) => {
     if (command === 'fail') throw new CliError('usage', 'No such node');

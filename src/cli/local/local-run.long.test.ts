@@ -116,7 +116,7 @@ async function pidsOf(path: string): Promise<readonly [number, number]> {
   }
 }
 
-test('runLocal() starts all nodes, tells where they are, and stops them without a trace', async () => {
+test('runLocal() starts all nodes, prints their addresses, and stops them cleanly', async () => {
   const { path, notes, ready, ended, interrupt } = await run();
   const banner = await ready;
   const cluster = await readCluster(path);
@@ -132,7 +132,7 @@ test('runLocal() starts all nodes, tells where they are, and stops them without 
   assert.match(notes.at(-1) ?? '', /^Stopped\. The data stays in /);
 });
 
-test('nodes are stopped, started, restarted and listed from outside', async () => {
+test('nodes are stopped, started, restarted and listed through the control channel', async () => {
   const { path, notes, ready, ended, interrupt } = await run();
   await ready;
   try {
@@ -162,7 +162,7 @@ test('nodes are stopped, started, restarted and listed from outside', async () =
   assert.ok(notes.some((note) => /^node1 is stopped\. Start it again: npx mkv local/.test(note)));
 });
 
-test('many nodes are ordered at once, and without a name all of them', async () => {
+test('a control command applies to several nodes, or to all if it names none', async () => {
   const { path, ready, ended } = await run();
   await ready;
   const ask = async (command: string, ...nodes: readonly string[]): Promise<string[]> => {
@@ -187,7 +187,7 @@ test('many nodes are ordered at once, and without a name all of them', async () 
   }
 });
 
-test('a node without a majority of Prophet runs, and says for whom it waits', async () => {
+test('a node without a Prophet majority runs, and reports which members it waits for', async () => {
   const { path, ready, ended, interrupt } = await run();
   await ready;
   try {
@@ -208,7 +208,7 @@ test('a node without a majority of Prophet runs, and says for whom it waits', as
   }
 });
 
-test('stop returns when all nodes are gone and the directory is free again', async () => {
+test('stop returns once all nodes have exited and the directory is unlocked', async () => {
   const first = await run();
   await first.ready;
   const pids = await pidsOf(first.path);
@@ -241,7 +241,7 @@ test('a reset deletes the data and keeps the options', async () => {
   assert.ok(!(await readdir(first.path)).includes('node1'));
 });
 
-test('a reset that cannot start a new cluster leaves the old one alone', async () => {
+test('a reset that cannot start a new cluster keeps the old one', async () => {
   const first = await run();
   await first.ready;
   first.interrupt();
@@ -258,7 +258,7 @@ test('a reset that cannot start a new cluster leaves the old one alone', async (
   assert.ok((await readdir(first.path)).includes('node1'));
 });
 
-test('a node that is killed is reported and does not end the others', async () => {
+test('a killed node is reported, and the others keep running', async () => {
   const { path, notes, ready, ended } = await run();
   await ready;
   const [, pid] = await pidsOf(path);
@@ -277,7 +277,7 @@ test('a node that is killed is reported and does not end the others', async () =
   );
 });
 
-test('a node that refuses to start ends the start, with its own sentence', async () => {
+test('a node that fails to start aborts the start with its own error message', async () => {
   const { path, ended } = await run({ capacity: 666 });
   await assert.rejects(ended, (error: unknown) => {
     assert.ok(error instanceof CliError);
@@ -297,7 +297,7 @@ async function shutOutNode1(how: 'drained' | 'left-behind'): Promise<string> {
   return path;
 }
 
-test('a drained node keeps no other from starting, and the way back is told', async () => {
+test('a drained node does not block the start, and the output explains how to add it again', async () => {
   const path = await shutOutNode1('drained');
   const { notes, ready, ended, interrupt } = await run();
   try {
@@ -338,7 +338,7 @@ test('a wiped member of Prophet does not keep a majority from starting', async (
   }
 });
 
-test('start --fresh empties a drained node, and no other', async () => {
+test('start --fresh wipes a drained node, and no other', async () => {
   const path = await shutOutNode1('drained');
   const { ready, ended, interrupt } = await run();
   await ready;
@@ -364,7 +364,7 @@ test('start --fresh empties a drained node, and no other', async () => {
   }
 });
 
-test('a node that a recovery left behind is not taken for a drained one, and keeps its data', async () => {
+test('a node that a recovery left behind is not treated as drained, and keeps its data', async () => {
   const path = await shutOutNode1('left-behind');
   const { notes, ready, ended, interrupt } = await run();
   const start = (fresh: boolean): Promise<unknown> =>
@@ -386,7 +386,7 @@ test('a node that a recovery left behind is not taken for a drained one, and kee
   }
 });
 
-test('a second start in the same directory is refused and leaves the first alone', async () => {
+test('a second start in the same directory is rejected, and the first keeps running', async () => {
   const first = await run();
   await first.ready;
   const second = await run();
@@ -397,7 +397,7 @@ test('a second start in the same directory is refused and leaves the first alone
   await first.ended;
 });
 
-test('of two starts at the same instant one runs and the other is refused', async () => {
+test('one of two concurrent starts runs, and the other is rejected', async () => {
   const both = await Promise.all([run(), run()]);
   const [first, second] = await Promise.allSettled(both.map(({ ready }) => ready));
   const states = [first?.status, second?.status].sort();

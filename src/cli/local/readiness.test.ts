@@ -8,7 +8,7 @@ const NOT_READY = `readyz failed
 [-] prophet: waiting for a majority of the Prophet members
 `;
 
-test('what is waited for is told in one short line, however many nodes there are', async () => {
+test('the readiness message is one short line for any number of nodes', async () => {
   const server = createServer((_request, response) => {
     response.writeHead(503).end(NOT_READY);
   });

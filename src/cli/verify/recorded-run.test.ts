@@ -39,7 +39,7 @@ before(async () => {
 });
 after(() => rm(join(path, '..'), { recursive: true }));
 
-test('a history is judged alike however it was saved', async () => {
+test('a history gets the same verdict in every supported encoding', async () => {
   for (const encoding of ['utf8', 'utf16le'] as const) {
     await writeFile(path, `\ufeff${TEXT}`, encoding);
     const { operations, verdict } = await checkFile(path);
@@ -49,7 +49,7 @@ test('a history is judged alike however it was saved', async () => {
   }
 });
 
-test('a history of a code page that nobody knows is refused, with the cause', async () => {
+test('a history in an unknown encoding is rejected with the cause', async () => {
   await writeFile(path, TEXT.replaceAll('ключ', 'key'), 'latin1');
   await assert.rejects(checkFile(path), /^CliError: Cannot read .*not valid UTF-8/);
   await writeFile(path, TEXT, 'utf16le');
