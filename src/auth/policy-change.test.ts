@@ -50,7 +50,7 @@ test('a repeated grant keeps the revision, and a repeated item is stored once', 
   ]);
 });
 
-test('a change that names something missing is rejected as a whole', () => {
+test('a change that names something missing is rejected entirely', () => {
   const permissions = [onPrefix('read', ''), onPrefix('write', '')];
   const cases: readonly (readonly [PolicyChange, RegExp])[] = [
     [{ type: 'revoke-permissions', role: { name: 'shop', permissions } }, /permission write ""/],

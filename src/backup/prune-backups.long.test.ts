@@ -55,7 +55,7 @@ describe('pruneBackups()', () => {
       { key: KEY },
     ));
 
-  it('counts each cluster by itself', () =>
+  it('counts each cluster separately', () =>
     inWorld(async (world) => {
       const first = await createSeveral(world, 3);
       world.cluster.clusterId = 'other';
@@ -95,7 +95,7 @@ describe('pruneBackups()', () => {
       assert.deepEqual(world.names('chunks/'), chunks);
     }));
 
-  it('deletes nothing without the key, or if it is told to keep nothing', () =>
+  it('deletes nothing without the key, or if the retention would keep nothing', () =>
     inWorld(
       async (world) => {
         await createSeveral(world, 2);

@@ -139,7 +139,7 @@ describe('a backup', () => {
       { key: KEY },
     ));
 
-  it('tells a missing key, a wrong key and a needless key apart', () =>
+  it('has distinct errors for a missing key, a wrong key and an unnecessary key', () =>
     inWorld(async (world) => {
       const encrypted = (await world.create({ key: KEY })).backup.name;
       const verify = (key: typeof KEY | undefined) => verifyBackup({ ...world.context, key });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { MatrixError } from '../kernel/errors.ts';
 import { toAddress } from './endpoint.ts';
 
-test('an address is taken as people write it, and as a list or a file hands it on', () => {
+test('an endpoint may have a scheme, a trailing slash, whitespace or a BOM', () => {
   for (const endpoint of [
     'node0:8080',
     'http://node0:8080',
@@ -20,7 +20,7 @@ test('an address is taken as people write it, and as a list or a file hands it o
   assert.equal(toAddress('[::1]:8080'), '[::1]:8080');
 });
 
-test('what is no address is refused, with the remedy', () => {
+test('an invalid endpoint is rejected with the remedy', () => {
   for (const endpoint of [
     '',
     ' ',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rejectMisnamedBounds } from './misnamed-fields.ts';
 
-test('a bound with a typo, or under the name that another store gives it, is refused', () => {
+test('a misspelled bound, or one under the name that another store uses, is rejected', () => {
   const meant = {
     prefix: ['Prefix', 'prefx', 'preffix', 'prefis', 'perfix', 'prefxi'],
     start: ['tart', 'star', 'starts', 'gte', 'start_key'],
@@ -19,7 +19,7 @@ test('a bound with a typo, or under the name that another store gives it, is ref
   }
 });
 
-test('fields that are like none of these are left alone', () => {
+test('fields that resemble no bound are ignored', () => {
   for (const name of ['', 'id', 'name', 'state', 'suffix', 'only', 'ended', 'version']) {
     assert.doesNotThrow(() => rejectMisnamedBounds({ [name]: 'a' }), name);
   }

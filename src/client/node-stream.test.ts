@@ -56,7 +56,7 @@ function greetedStream() {
   };
 }
 
-test('calls of a program that only reads leave before the turn is over, once and in order', async () => {
+test('a read-only burst is flushed in frames before the event-loop tick ends, once and in order', async () => {
   using node = greetedStream();
   node.call('read', 256 + 70);
   assert.deepEqual(node.sizes(), [256, 32, 32]);
@@ -66,7 +66,7 @@ test('calls of a program that only reads leave before the turn is over, once and
   assert.deepEqual(node.frames.flat(), ids);
 });
 
-test('writes and the reads between them leave together', async () => {
+test('writes and the reads between them are sent in one frame', async () => {
   using node = greetedStream();
   for (let round = 0; round < 5; round += 1) {
     node.call('write', 40);
@@ -76,7 +76,7 @@ test('writes and the reads between them leave together', async () => {
   assert.deepEqual(node.sizes(), [700]);
 });
 
-test('reads wait for a link that is blocked', async () => {
+test('reads wait while the connection applies backpressure', async () => {
   using node = greetedStream();
   node.link.isFree = false;
   node.call('read', 256 + 70);

@@ -26,7 +26,7 @@ function digits(): ItemStream {
   });
 }
 
-test('whoever asks for several items at once gets each of them once, in their order', async () => {
+test('concurrent next() calls get each item once, in order', async () => {
   for (const together of [1, 2, 5, ITEMS + 3]) {
     const stream = digits();
     const names: (string | undefined)[] = [];
@@ -39,7 +39,7 @@ test('whoever asks for several items at once gets each of them once, in their or
   }
 });
 
-test('nothing comes after a scan was ended in the middle of a page', async () => {
+test('a scan that is closed in the middle of a page yields nothing more', async () => {
   const stream = digits();
   for await (const item of stream) if (item.name === '1') break;
   assert.equal((await stream.next()).done, true);

@@ -6,7 +6,7 @@ import { TwoGenerationLru } from './two-generation-lru.ts';
 
 const filled = (number: number): Buffer => Buffer.alloc(200, `${number} `);
 
-test('TwoGenerationLru keeps what is used, and forgets the rest within its budget', () => {
+test('TwoGenerationLru keeps recently used entries, and evicts the rest to stay within its budget', () => {
   const map = new TwoGenerationLru(10_000);
   map.set(utf8('used'), filled(-1));
   for (let number = 0; number < 1000; number += 1) {
@@ -19,7 +19,7 @@ test('TwoGenerationLru keeps what is used, and forgets the rest within its budge
   assert.ok(kept.filter((value) => value !== undefined).length < 100);
 });
 
-test('TwoGenerationLru finds what was set last or nothing, and what it gave stays as it is', () => {
+test('TwoGenerationLru returns the latest value or nothing, and never mutates a returned value', () => {
   const random = new SeededRandom(1);
   const map = new TwoGenerationLru(3_000);
   const expected = new Map<string, Buffer>();

@@ -8,7 +8,7 @@ import { SeededRandom } from './random.ts';
 const TWINS = ['k4uzx', 'kf2ad'].map(utf8);
 
 describe('BytesMap', () => {
-  test('does what a Map of strings does, also with keys of one hash', () => {
+  test('behaves like a Map of strings, also with hash collisions', () => {
     const random = new SeededRandom(1);
     const keys = [...TWINS, ...['', 'a', 'b', 'ab', 'ba'].map(utf8)];
     const map = new BytesMap<number>();
@@ -32,14 +32,14 @@ describe('BytesMap', () => {
     assert.equal(map.size, 0);
   });
 
-  test('two keys of one hash are two keys', () => {
+  test('keeps two keys with the same hash apart', () => {
     const [first, second] = TWINS;
     assert.ok(first !== undefined && second !== undefined);
     assert.equal(hashOf(first), hashOf(second));
     assert.notDeepEqual(first, second);
   });
 
-  test('gives values as they came', () => {
+  test('iterates over values in insertion order', () => {
     const map = new BytesMap<string>();
     for (const text of ['b', 'c', 'a', 'b']) map.set(utf8(text), text);
     assert.deepEqual([...map.values()], ['b', 'c', 'a']);

@@ -4,7 +4,7 @@ import { compareBytes, equalBytes } from './bytes.ts';
 import { SeededRandom } from './random.ts';
 
 describe('compareBytes()', () => {
-  test('orders as the engine does, whatever the length and wherever the difference', () => {
+  test('orders like the engine, for any length and any position of the difference', () => {
     const random = new SeededRandom(1);
     for (let round = 0; round < 5_000; round += 1) {
       const a = new Uint8Array(random.below(80)).fill(0x80);
@@ -20,7 +20,7 @@ describe('compareBytes()', () => {
     }
   });
 
-  test('finds equal what is equal, also beyond the first bytes', () => {
+  test('returns 0 for equal arrays, also for long ones', () => {
     for (const length of [0, 1, 31, 32, 33, 100]) {
       const bytes = new Uint8Array(length).fill(7);
       assert.equal(compareBytes(bytes, bytes.slice()), 0);

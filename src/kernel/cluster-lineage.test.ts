@@ -36,7 +36,7 @@ test('a copy descends from its original, and is no recovery of it', () => {
   assert.ok(isRecoveryOf(recoveredClusterId(copy), copy));
 });
 
-test('each plan behind the data counts, so that no version is given twice', () => {
+test('plansBehind() counts every recovery and copy, so that no version is issued twice', () => {
   const names = ['demo', 'demo-recovered-2', copiedClusterId('demo-recovered-2', '1a2b3c4d')];
   names.push(recoveredClusterId(names[2] ?? ''));
   assert.deepEqual(names.map(plansBehind), [0, 2, 3, 4]);

@@ -34,7 +34,7 @@ test('a disk that fills up rises through the levels at their thresholds', () => 
   ]);
 });
 
-test('a level ends a little below where it began', () => {
+test('a level is left only slightly below its threshold (hysteresis)', () => {
   assert.deepEqual(levels('exhausted', 96, 95.1, 94.9, 89, 88.1, 87.9, 78, 77.9), [
     'exhausted',
     'exhausted',
@@ -52,12 +52,12 @@ test('a disk may fall or rise by several levels at once', () => {
   assert.deepEqual(levels('roomy', 98, 10), ['exhausted', 'roomy']);
 });
 
-test('a disk of unknown size counts as roomy', () => {
+test('a disk of unknown size has the level "roomy"', () => {
   const space = { capacityBytes: 0, freeBytes: 0 };
   assert.equal(diskLevel(space, { thresholds, before: 'full' }), 'roomy');
 });
 
-test('data is refused from full on, and texts never say more than is used', () => {
+test('writes are rejected from the level "full" up, and the displayed usage is rounded down', () => {
   const all = ['roomy', 'crowded', 'full', 'exhausted'] as const;
   assert.deepEqual(all.map(rejectsWrites), [false, false, true, true]);
   assert.deepEqual(all.map(rankOf), [0, 1, 2, 3]);

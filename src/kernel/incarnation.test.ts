@@ -17,7 +17,7 @@ function startAgain(from: Start, times: number): Start {
   return start;
 }
 
-test('each start goes on from all that came before it', () => {
+test('each incarnation continues from all earlier ones', () => {
   let start = startAgain(NEVER_STARTED, 1);
   const seen = [start.incarnation];
   for (let round = 0; round < 40; round += 1) {
@@ -31,7 +31,7 @@ test('each start goes on from all that came before it', () => {
   );
 });
 
-test('of two processes that began from copies neither goes on from the other', () => {
+test('neither of two incarnations that started from copies continues from the other', () => {
   const common = startAgain(NEVER_STARTED, 3);
   for (const [a, b] of [
     [1, 1],
@@ -44,7 +44,7 @@ test('of two processes that began from copies neither goes on from the other', (
   }
 });
 
-test('however often a copy is refused, it does not forget what it is a copy of', () => {
+test('a copy keeps its lineage however often it is rejected', () => {
   const common = startAgain(NEVER_STARTED, 3);
   const original = startAgain(common, 2);
   let copy = startAgain(common, 1);
@@ -57,7 +57,7 @@ test('however often a copy is refused, it does not forget what it is a copy of',
   }
 });
 
-test('numbers of a release that only counted are followed, in both directions', () => {
+test('the counter incarnations of an older release are compatible in both directions', () => {
   const counted: Start = { incarnation: 6, earlier: [] };
   const start = nextStart(counted, random);
   assert.ok(continuesFrom(start, 6));
@@ -66,7 +66,7 @@ test('numbers of a release that only counted are followed, in both directions', 
   assert.ok(!continuesFrom(counted, 7));
 });
 
-test('a disk that lost writes goes on, as it cannot tell what it has forgotten', () => {
+test('an incarnation after lost writes continues from those that the disk forgot', () => {
   const common = startAgain(NEVER_STARTED, 3);
   const forgotten = startAgain(common, 2);
   const start = nextStart(startAfterLoss(common), random);

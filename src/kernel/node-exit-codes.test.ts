@@ -11,7 +11,7 @@ test('a drained store and one that a recovery left behind have exit codes of the
   assert.equal(nodeExitCodeOf(undefined), 1);
 });
 
-test('a disk that no node can start with has an exit code for each reason', () => {
+test('each reason why a disk prevents the start has its own exit code', () => {
   const faults = ['foreign', 'forgottenMember', 'damaged'] as const;
   const codes = faults.map((fault) => nodeExitCodeOf(new DiskFaultError(fault, 'It is so')));
   assert.deepEqual(codes, [5, 6, 7]);

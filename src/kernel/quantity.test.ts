@@ -27,7 +27,7 @@ test('parseSize() reads bytes and units in any case', () => {
   for (const [text, bytes] of Object.entries(cases)) assert.equal(parseSize(text), bytes, text);
 });
 
-test('parseDuration() wants a unit, except behind 0', () => {
+test('parseDuration() requires a unit, except for 0', () => {
   const cases: Record<string, number | undefined> = {
     '250ms': 250,
     '1.5s': 1500,
@@ -41,7 +41,7 @@ test('parseDuration() wants a unit, except behind 0', () => {
   for (const [text, ms] of Object.entries(cases)) assert.equal(parseDuration(text), ms, text);
 });
 
-test('counted() tells one from many', () => {
+test('counted() chooses singular or plural', () => {
   assert.deepEqual(
     [0, 1, 2].map((count) => counted(count, 'key')),
     ['0 keys', '1 key', '2 keys'],

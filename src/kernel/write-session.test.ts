@@ -27,7 +27,7 @@ describe('WriteSession', () => {
     assert.deepEqual([first.sequence, second.sequence], [1, 2]);
   });
 
-  test('lesson 4: nothing at or above the oldest open write is called acknowledged', () => {
+  test('lesson 4: no sequence at or above the oldest open write is reported as acknowledged', () => {
     const session = openSession();
     const slow = session.begin();
     session.begin().end();
@@ -36,7 +36,7 @@ describe('WriteSession', () => {
     assert.equal(session.begin().stamp.acknowledgedBelow, 3);
   });
 
-  test('more open writes than the bound are refused, and ending one admits the next', () => {
+  test('open writes beyond the limit are rejected, and ending one admits the next', () => {
     const session = openSession();
     const open = Array.from({ length: 4 }, () => session.begin());
     assert.throws(
@@ -71,7 +71,7 @@ describe('WriteSession', () => {
     assert.ok(equalBytes(session.begin().stamp.clientId, renewed));
   });
 
-  test('a floor at the end of time or without meaning is not followed there', () => {
+  test('a session floor that is malformed or far in the future is not adopted', () => {
     const session = openSession();
     const before = session.begin().stamp.clientId;
     for (const floor of [new Uint8Array(16).fill(0xff), Uint8Array.of(1)]) {
@@ -82,7 +82,7 @@ describe('WriteSession', () => {
     assert.equal(clientId[0], before[0], 'the years are still the same');
   });
 
-  test('one stuck write does not keep shards from forgetting: a new session is begun', () => {
+  test('a stuck write starts a new session, so that shards can still discard old results', () => {
     const session = openSession({ outstandingMax: 10, spanMax: 5 });
     const stuck = session.begin();
     for (let write = 0; write < 4; write += 1) session.begin().end();

@@ -15,12 +15,12 @@ const REPORT: NodeReport = {
   damaged: [{ shardId: 5, reason: 'a flipped byte' }],
 };
 
-test('a report is read as it was written, with its bytes', () => {
+test('a report round-trips, including its byte arrays', () => {
   const text = encodeFile('report', REPORT);
   assert.deepEqual(decodeFile('report', { name: 'a', text }), REPORT);
 });
 
-test('what was changed, cut off or is something else is refused with its name', () => {
+test('a modified, truncated or foreign file is rejected with its name', () => {
   const text = encodeFile('report', REPORT);
   for (const wrong of [
     text.replace('"storeId": 1', '"storeId": 2'),

@@ -117,8 +117,8 @@ function refusal(pattern: RegExp): (error: unknown) => boolean {
   return (error) => error instanceof MatrixError && pattern.test(error.text);
 }
 
-describe('who goes on', () => {
-  test('a shard with a majority is left alone, one without it goes on alone', () => {
+describe('the choice of survivors', () => {
+  test('a shard with a majority is untouched, and one without restarts from a single replica', () => {
     const left = { id: 5, range: '-m' };
     const helpless = { id: 6, range: 'm-', replicas: '21@1 22@3 23@4' };
     const made = plan([report(1, [left, helpless]), report(2, [left])], 'n3 n4');
@@ -126,12 +126,12 @@ describe('who goes on', () => {
     assert.equal(made.untouched, 1);
   });
 
-  test('nothing is recovered that can elect a leader', () => {
+  test('a shard that can elect a leader is not recovered', () => {
     const reports = [report(1, [{}]), report(2, [{}])];
     assert.throws(() => plan(reports, 'n3 n4'), refusal(/^Nothing needs to be recovered/));
   });
 
-  test('the newest end of log goes on: the term first, a learner as well', () => {
+  test('the replica with the newest log is chosen, by term first, even if it is a learner', () => {
     const replicas = '11@1 12@2* 13@3 14@4 15@5';
     const cases = [
       [[7, 5], [6, 90], 'n1'],
@@ -146,7 +146,7 @@ describe('who goes on', () => {
     }
   });
 
-  test('a change of members that the election would bring in counts', () => {
+  test('a membership change that an election would commit is taken into account', () => {
     const four = shard({ replicas: '11@1 12@2 13@3 14@4' });
     const growing = (storeId: number): NodeReport => {
       const one = replica(storeId, {});
@@ -158,7 +158,7 @@ describe('who goes on', () => {
     assert.deepEqual(shown(plan([growing(1), growing(2)], 'n3 n4')), ['5 from n1: -']);
   });
 
-  test('a replica that a split is still to make counts as a voter', () => {
+  test('a replica that a pending split will create counts as a voter', () => {
     const half = { id: 6, range: '-m', generation: 2, replicas: '21@1 22@2 23@3' };
     const rest = { range: 'm-', generation: 2, last: [6, 20] } as const;
     const behind = report(2, [{ last: [6, 20], settled: 'm-', created: [shard(half)] }]);
@@ -167,8 +167,8 @@ describe('who goes on', () => {
   });
 });
 
-describe('who holds which keys', () => {
-  test('Prophet hears of no shard that a split may still make, or not', () => {
+describe('the assignment of key ranges', () => {
+  test('the state of Prophet omits a shard that an undecided split may create', () => {
     const half = shard({ id: 6, range: '-m', generation: 2, replicas: '21@1 22@2 23@3' });
     const ahead = report(1, [{ last: [6, 20], settled: 'm-', created: [half] }]);
     const wish = { lost: ['n3', 'n4'], acceptsEmpty: false, prophets: ['n1', 'n2'], now: NOW };
@@ -181,7 +181,7 @@ describe('who holds which keys', () => {
     );
   });
 
-  test('what a split has given away is cut out of a survivor that missed the split', () => {
+  test('a split-off range is removed from a survivor that missed the split', () => {
     const wide = { replicas: '11@1 13@3 14@4' };
     const part = { id: 6, range: 'g-m', generation: 3, replicas: '22@2 23@3 24@4' };
     const made = plan([report(1, [wide]), report(2, [part])], 'n3 n4');
@@ -198,7 +198,7 @@ describe('who holds which keys', () => {
     assert.ok(made.epoch.generation > 3);
   });
 
-  test('a split that nobody has applied counts nothing against a shard that is there', () => {
+  test('an unapplied split takes no keys from an existing shard', () => {
     const replicas = '11@1 13@3 14@4';
     const intended = shard({ id: 8, range: '-t', generation: 3, replicas: '41@1 43@3 44@4' });
     const ahead = report(1, [{ replicas, settled: 't-', created: [intended] }]);
@@ -212,14 +212,14 @@ describe('who holds which keys', () => {
     }
   });
 
-  test('keys of which nothing is left begin empty only if somebody says so', () => {
+  test('a range without any survivor is recreated empty only on request', () => {
     const half = { range: 'm-', replicas: '11@1 13@3 14@4' };
     const reports = [report(1, [half]), report(2, [])];
     assert.throws(() => plan(reports, 'n3 n4'), refusal(/\(first key\) to "m".*--accept-empty/));
     assert.deepEqual(shown(plan(reports, 'n3 n4', true)), ['5 from n1: m-', 'empty on n1: -m']);
   });
 
-  test('whatever survivors hold, every key has one shard afterwards', () => {
+  test('every key belongs to exactly one shard afterwards, for any survivors', () => {
     const key = fc.constantFrom('', 'a', 'b', 'c', 'd', 'e', 'f');
     const piece = fc.record({ start: key, end: key, generation: fc.integer({ min: 1, max: 4 }) });
     fc.assert(
@@ -287,15 +287,15 @@ test('split-off keys continue from a replica of their shard, not from its unappl
   assert.ok(shown(plan(reports, 'n4 store-5 store-6 store-7')).includes('20 from n3: -f'));
 });
 
-describe('reports that do not fit', () => {
+describe('inconsistent reports', () => {
   const helpless = { replicas: '11@1 13@3 14@4' };
   const good = [report(1, [helpless]), report(2, [])];
 
-  test('a node that is neither reported nor declared lost is not forgotten', () => {
+  test('a node that is neither reported nor declared lost is an error', () => {
     assert.throws(() => plan(good, 'n3'), refusal(/^No report for n4 \(store 4\)/));
   });
 
-  test('who is reported is not lost, and who is unknown cannot be', () => {
+  test('neither a reported nor an unknown node can be declared lost', () => {
     assert.throws(
       () => plan(good, 'n3 n4 n2'),
       refusal(/^n2 is listed in --lost but has a report/),
@@ -303,7 +303,7 @@ describe('reports that do not fit', () => {
     assert.throws(() => plan(good, 'n3 n4 n7'), refusal(/^n7 is not part of the cluster/));
   });
 
-  test('reports of two clusters, or two of one node, are refused', () => {
+  test('reports of two clusters, or two of one node, are rejected', () => {
     const other = report(2, [], { clusterId: 'other' });
     assert.throws(() => plan([report(1, []), other], 'n3 n4'), refusal(/different clusters/));
     assert.throws(() => plan([...good, report(2, [])], 'n3 n4'), refusal(/n2 has more than one/));

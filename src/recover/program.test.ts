@@ -16,7 +16,7 @@ const REPORT = encodeFile('report', {
   damaged: [],
 });
 
-test('a report is read alike however it was saved on its way', async (context) => {
+test('a report is read the same in every supported encoding', async (context) => {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-test-'));
   context.after(() => rm(directory, { recursive: true }));
   const file = join(directory, 'node0.report');

@@ -64,7 +64,7 @@ describe('Retry', () => {
     assert.equal(attempts.length, 1);
   });
 
-  test('it waits longer and longer between attempts, up to the maximum', async () => {
+  test('the backoff between attempts grows up to the maximum', async () => {
     const { answer, attempts } = await request([BUSY, BUSY, BUSY, BUSY, BUSY, BUSY, 'done']);
     assert.equal(answer, 'done');
     const waits = attempts.slice(1).map(({ atMs }, index) => atMs - (attempts[index]?.atMs ?? 0));
@@ -74,13 +74,13 @@ describe('Retry', () => {
     }
   });
 
-  test('no attempt goes on behind the deadline', async () => {
+  test('no attempt continues past the deadline', async () => {
     const course = await request([BUSY], { deadline: 50 });
     assert.equal(outcomeOf(course), 'TIMEOUT not-applied');
     for (const { atMs, mayTakeMs } of course.attempts) assert.ok(atMs + mayTakeMs <= 50.5);
   });
 
-  test('lesson 4: no refusal makes a write undone that may have happened before', async () => {
+  test('lesson 4: a rejection does not make a write "not applied" after an attempt with an unknown outcome', async () => {
     const refused = new MatrixError('INVALID_ARGUMENT', 'No');
     assert.equal(outcomeOf(await request([refused])), 'INVALID_ARGUMENT not-applied');
     assert.equal(outcomeOf(await request([TIMED_OUT, refused])), 'OUTCOME_UNKNOWN unknown');
@@ -89,7 +89,7 @@ describe('Retry', () => {
     assert.equal(outcomeOf(read), 'INVALID_ARGUMENT not-applied');
   });
 
-  test('nothing is sent for a caller who has gone', async () => {
+  test('nothing is sent after the caller has aborted', async () => {
     const course = await request(['done'], { signal: AbortSignal.abort() });
     assert.equal(outcomeOf(course), 'UNAVAILABLE not-applied');
     assert.deepEqual(course.attempts, []);
@@ -148,7 +148,7 @@ async function writeTo(targets: readonly Target[]): Promise<readonly string[]> {
 }
 
 describe('Retry with attempts that take time', () => {
-  test('it waits twice as long after each timeout, and asks no target twice at once', async () => {
+  test('the attempt timeout doubles after each timeout, and no target gets two attempts at once', async () => {
     const events = await writeTo([HUNG, HUNG, HUNG, HUNG]);
     const asked = events.filter((event) => event.includes('ask'));
     assert.deepEqual(asked, ['0 ask 0', '100 ask 1', '300 ask 2', '600 ask 3']);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Availability } from './availability.ts';
 
-test('counts lie in spans from the start, and empty spans are there', () => {
+test('outcomes are counted in spans from the start, including empty spans', () => {
   const availability = new Availability();
   availability.resume(0);
   availability.count('ok', 10);
@@ -14,7 +14,7 @@ test('counts lie in spans from the start, and empty spans are there', () => {
   assert.deepEqual(spans, [{ ok: 1, fail: 1, unknown: 0 }, none, none, { ...none, unknown: 1 }]);
 });
 
-test('the longest silence is between two successes, or from the last one until now', () => {
+test('the longest outage is between two successes, or between the last one and now', () => {
   const availability = new Availability();
   availability.resume(100);
   availability.count('ok', 150);
@@ -25,7 +25,7 @@ test('the longest silence is between two successes, or from the last one until n
   assert.deepEqual(availability.summary(951).longestSilence, { fromMs: 450, tookMs: 501 });
 });
 
-test('a pause is no silence and no time of asking', () => {
+test('a pause counts neither as an outage nor as active time', () => {
   const availability = new Availability();
   availability.resume(0);
   availability.count('ok', 10);

@@ -53,7 +53,7 @@ const isGood = (operations: readonly Operation[]): boolean =>
   checkLinearizable(operations).type === 'linearizable';
 
 describe('a batch', () => {
-  test('is good when all of it is there, whenever it was seen', () => {
+  test('is accepted if all its writes are visible together, at any time', () => {
     for (const ending of [all, unknown]) {
       const before = history(
         ['begin', 'a', 'b'],
@@ -68,7 +68,7 @@ describe('a batch', () => {
     assert.ok(isGood(history(['begin', 'a', 'b'], ['end', unknown], ['read', 'a', 'old', 1])));
   });
 
-  test('is convicted when one key was written and another one was not', () => {
+  test('is a violation if one key was written and another was not', () => {
     for (const ending of [all, unknown]) {
       const torn = history(
         ['begin', 'a', 'b'],
@@ -80,7 +80,7 @@ describe('a batch', () => {
     }
   });
 
-  test('is convicted when its writes happen one after the other', () => {
+  test('is a violation if its writes take effect one after the other', () => {
     const slow = history(
       ['begin', 'a', 'b'],
       ['read', 'a', VALUE, 5],
@@ -91,7 +91,7 @@ describe('a batch', () => {
     assert.ok(!isGood(slow));
   });
 
-  test('is convicted when it has two versions', () => {
+  test('is a violation if it has two versions', () => {
     const torn = history(
       ['begin', 'a', 'b'],
       ['end', unknown],
@@ -101,7 +101,7 @@ describe('a batch', () => {
     assert.ok(!isGood(torn));
   });
 
-  test('that is refused changes nothing, and has a reason', () => {
+  test('that is rejected must change nothing, and must have a failed condition', () => {
     const end: Step = ['end', (position) => refused(position + 1)];
     const conditional = (operations: readonly Operation[], precondition: Precondition) =>
       operations.map((one) => {

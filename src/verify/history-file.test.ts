@@ -79,7 +79,7 @@ function bare({ id: _id, start: _start, end: _end, ...rest }: Operation): object
 }
 
 describe('a history in a file', () => {
-  test('is read as it was written, each operation on one line', () => {
+  test('round-trips, with one operation per line', () => {
     const property = fc.property(fc.array(operation, { maxLength: 8 }), (operations) => {
       const lines = [headerLine(), ...operations.map(operationLine)];
       for (const line of lines) assert.doesNotMatch(line, /[\n\r]/);
@@ -90,7 +90,7 @@ describe('a history in a file', () => {
     fc.assert(property, { numRuns: 500 });
   });
 
-  test('keeps which operation ended before another began, and the same moment is concurrent', () => {
+  test('preserves the real-time order, and treats equal times as concurrent', () => {
     const property = fc.property(fc.array(operation, { maxLength: 8 }), (operations) => {
       const back = readLines([headerLine(), ...operations.map(operationLine)]);
       const positions = back.flatMap(({ start, end }) =>
@@ -107,7 +107,7 @@ describe('a history in a file', () => {
     fc.assert(property, { numRuns: 500 });
   });
 
-  test('is judged as in memory', () => {
+  test('gets the same verdict as in memory', () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const random = new SeededRandom(seed);
       const options = { random, operations: 200, processes: 5, unknownPercent: 5 };
@@ -121,7 +121,7 @@ describe('a history in a file', () => {
     }
   });
 
-  test('is a documented form that other programs can write', () => {
+  test('has a documented format that other programs can write', () => {
     const lines = [
       '{"format":"matrixkv-history","version":1}',
       '{"process":1,"key":"k","operation":"put","arguments":{"value":"a","if":"absent"},"result":{"applied":true,"existed":false,"version":1},"start":10,"end":20,"outcome":"ok"}',
@@ -147,12 +147,12 @@ const GOOD = {
 };
 const GET = { operation: 'get', arguments: {}, result: { found: false } };
 
-describe('a wrong history is refused with the line and the reason', () => {
+describe('an invalid history is rejected with the line and the reason', () => {
   const cases: readonly (readonly [string, unknown, RegExp])[] = [
     ['no JSON', '{"process":1', /line 2 is invalid: .*JSON/],
     ['no object', [], /not a JSON object/],
     ['no process', { ...GOOD, process: undefined }, /"process" is not a non-negative integer/],
-    ['a key that is no text', { ...GOOD, key: 7 }, /"key" is not a string/],
+    ['a key that is not a string', { ...GOOD, key: 7 }, /"key" is not a string/],
     ['an unknown operation', { ...GOOD, operation: 'set' }, /"operation" is "set"/],
     ['no arguments', { ...GOOD, arguments: null }, /"arguments" is not an object/],
     ['a put without value', { ...GOOD, arguments: {} }, /"value" is not a string/],
@@ -169,9 +169,13 @@ describe('a wrong history is refused with the line and the reason', () => {
     ],
     ['an unknown field', { ...GOOD, node: 1 }, /the field "node" is unknown/],
     ['an unknown outcome', { ...GOOD, outcome: 'maybe' }, /"outcome" is "maybe"/],
-    ['an answer without result', { ...GOOD, result: null }, /"result" is not an object/],
-    ['a result without answer', { ...GOOD, outcome: 'fail' }, /"result" must be null/],
-    ['an answer without end', { ...GOOD, end: null }, /"end" is required when "outcome" is ok/],
+    ['a success without a result', { ...GOOD, result: null }, /"result" is not an object/],
+    ['a failure with a result', { ...GOOD, outcome: 'fail' }, /"result" must be null/],
+    [
+      'a success without an end time',
+      { ...GOOD, end: null },
+      /"end" is required when "outcome" is ok/,
+    ],
     ['an end before the start', { ...GOOD, end: 9 }, /"end" is 9, before "start" at 10/],
     ['a start with a fraction', { ...GOOD, start: 0.5 }, /"start" is not a non-negative integer/],
     ['the result of a get for a put', { ...GOOD, result: { found: false } }, /field "found"/],
@@ -200,7 +204,7 @@ describe('a wrong history is refused with the line and the reason', () => {
     });
   }
 
-  test('another file, a newer format, no file', () => {
+  test('a foreign file, a newer format and an empty file', () => {
     assert.throws(
       () => readLines(['{"level":30,"msg":"started"}']),
       /first line must be \{"format"/,
@@ -211,7 +215,7 @@ describe('a wrong history is refused with the line and the reason', () => {
     assert.throws(() => readLines([]), /it is empty/);
   });
 
-  test('whatever the text, it is read or refused', () => {
+  test('arbitrary text is either parsed or rejected', () => {
     const json = fc.oneof(
       fc.json(),
       fc.string(),

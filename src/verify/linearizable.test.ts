@@ -51,8 +51,8 @@ function verdictOf(history: readonly Operation[]): string {
   return checkLinearizable(history).type;
 }
 
-describe('a good history is accepted', () => {
-  test('writes and reads one after the other', () => {
+describe('a linearizable history is accepted', () => {
+  test('sequential writes and reads', () => {
     const history = sequence(
       [GET, ABSENT],
       [put('a'), written(1)],
@@ -97,18 +97,18 @@ describe('a good history is accepted', () => {
     assert.equal(verdictOf(history), 'linearizable');
   });
 
-  test('an operation without an answer at the end counts as unknown', () => {
+  test('an operation without a response at the end counts as unknown', () => {
     const history = new History(() => 0);
     history.begin({ process: 0, key: 'k', action: put('a') });
     history.end(history.begin({ process: 1, key: 'k', action: GET }), found('a', 4));
     assert.equal(verdictOf(history.operations()), 'linearizable');
   });
 
-  test('a failed write is as if it had never been asked for', () => {
+  test('a failed write has no effect', () => {
     assert.equal(verdictOf(sequence([put('a'), FAIL], [GET, ABSENT])), 'linearizable');
   });
 
-  test('compare-and-set succeeds at its version and answers the current one otherwise', () => {
+  test('compare-and-set succeeds at its version, and otherwise returns the current one', () => {
     const swap = (value: string, version: number): Action => ({
       type: 'put',
       value,
@@ -127,10 +127,14 @@ describe('a good history is accepted', () => {
   });
 });
 
-describe('a bad history is refused', () => {
+describe('a non-linearizable history is rejected', () => {
   const cases: Readonly<Record<string, readonly Operation[]>> = {
     'a stale read': sequence([put('a'), written(1)], [put('b'), written(2)], [GET, found('a', 1)]),
-    'a read that goes back': sequence([put('a'), UNKNOWN], [GET, found('a', 1)], [GET, ABSENT]),
+    'a read that returns an older state than an earlier read': sequence(
+      [put('a'), UNKNOWN],
+      [GET, found('a', 1)],
+      [GET, ABSENT],
+    ),
     'an acknowledged write that is lost': sequence([put('a'), written(1)], [GET, ABSENT]),
     'a lost update: two swaps from the same version': together(
       [put('a'), written(1)],
@@ -151,12 +155,15 @@ describe('a bad history is refused', () => {
     'an unknown write seen before it began': sequence([GET, found('a', 1)], [put('a'), UNKNOWN]),
     'a failed write that is seen': sequence([put('a'), FAIL], [GET, found('a', 1)]),
     'a value that was never written': sequence([GET, found('ghost', 1)]),
-    'a version that stands still': sequence([put('a'), written(1)], [put('b'), written(1, true)]),
+    'a version that does not increase': sequence(
+      [put('a'), written(1)],
+      [put('b'), written(1, true)],
+    ),
     'a version that differs between write and read': sequence(
       [put('a'), written(1)],
       [GET, found('a', 2)],
     ),
-    'an unknown write without room for its version': sequence(
+    'an unknown write for which no version is left': sequence(
       [put('a'), written(1)],
       [put('b'), UNKNOWN],
       [{ type: 'delete', precondition: { type: 'version', version: 1 } }, refused(2)],
@@ -166,11 +173,11 @@ describe('a bad history is refused', () => {
       [put('a'), written(1)],
       [{ type: 'put', value: 'b', precondition: { type: 'absent' } }, written(2)],
     ),
-    'a refusal without a reason': sequence(
+    'a rejection although the condition held': sequence(
       [put('a'), written(1)],
       [{ type: 'put', value: 'b', precondition: { type: 'version', version: 1 } }, refused(1)],
     ),
-    'a delete that does not know that the key was there': sequence(
+    'a delete that reports an existing key as absent': sequence(
       [put('a'), written(1)],
       [{ type: 'delete' }, written(2, false)],
     ),
@@ -179,7 +186,7 @@ describe('a bad history is refused', () => {
     test(name, () => assert.equal(verdictOf(history), 'violation'));
   }
 
-  test('the explanation names the key, the answer that broke it, and what was open', () => {
+  test('the explanation names the key, the violating response and the open operations', () => {
     const history = sequence(
       [put('a'), written(1)],
       [put('lost'), UNKNOWN],
@@ -199,7 +206,7 @@ describe('a bad history is refused', () => {
   });
 });
 
-test('an answer older than one that was known before is explained by these two', () => {
+test('a response that is older than an earlier one is explained by these two operations', () => {
   const history = sequence([put('a'), written(1)], [put('b'), written(2)], [GET, found('a', 1)]);
   const verdict = checkLinearizable(history);
   assert.ok(verdict.type === 'violation');
@@ -207,7 +214,7 @@ test('an answer older than one that was known before is explained by these two',
 });
 
 describe('generated histories', () => {
-  test('long ones from a real atomic key are accepted', () => {
+  test('long ones from an atomic register are accepted', () => {
     for (let seed = 1; seed <= 12; seed += 1) {
       const history = generateHistory({
         random: new SeededRandom(seed),
@@ -219,7 +226,7 @@ describe('generated histories', () => {
     }
   });
 
-  test('long ones with one answer from the past are refused', () => {
+  test('long ones with one stale response are rejected', () => {
     for (let seed = 1; seed <= 12; seed += 1) {
       const random = new SeededRandom(seed);
       const options = { random, operations: 1_000, processes: 8, unknownPercent: 3 };
@@ -228,7 +235,7 @@ describe('generated histories', () => {
     }
   });
 
-  test('short ones, good and spoiled, are judged as by trying every order', () => {
+  test('short ones, valid and invalid, get the same verdict as from a brute-force search', () => {
     const counts = { linearizable: 0, violation: 0 };
     for (let seed = 1; seed <= 3_000; seed += 1) {
       const random = new SeededRandom(seed);
@@ -247,7 +254,7 @@ describe('generated histories', () => {
   });
 });
 
-test('a search that reaches its bound says that it is undecided', () => {
+test('a search that reaches its limit reports that it is undecided', () => {
   const options = { random: new SeededRandom(1), operations: 100, processes: 4, unknownPercent: 0 };
   const verdict = checkLinearizable(generateHistory(options), { stepsMaxPerKey: 50 });
   assert.equal(verdict.type, 'undecided');

@@ -20,25 +20,25 @@ function told(items: string, page: Partial<ScannedPage> & { readonly next?: stri
     .join(' ');
 }
 
-test('a single page tells of every key', () => {
+test('a single page covers every key', () => {
   assert.equal(told('bd', {}), 'a? b+ c- d+');
   assert.equal(told('db', { isReverse: true }), 'a- b+ c- d+');
   assert.equal(told('', {}), 'a? b? c? d?');
 });
 
-test('a page that goes on tells of nothing behind its last key', () => {
+test('a page with a continuation covers no key after its last one', () => {
   assert.equal(told('b', { next: 'more' }), 'a? b+');
   assert.equal(told('c', { next: 'more', isReverse: true }), 'c+ d?');
   assert.equal(told('', { next: 'more' }), '');
 });
 
-test('a later page tells of nothing up to the last key of the pages before', () => {
+test('a later page covers no key up to the last key of the earlier pages', () => {
   assert.equal(told('d', { behind: 'a' }), 'b? c? d+');
   assert.equal(told('a', { behind: 'c', isReverse: true }), 'a+ b?');
   assert.equal(told('', { behind: 'b', next: 'more' }), '');
   assert.equal(told('', { behind: 'b' }), 'c? d?');
 });
 
-test('a key that nobody asked for is told of as well', () => {
+test('a returned key is covered even if it was not requested', () => {
   assert.equal(told('ax', { next: 'more' }), 'a+ b- c- d- x+');
 });

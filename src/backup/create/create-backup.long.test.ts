@@ -198,7 +198,7 @@ describe('createBackup()', () => {
       await world.verify();
     }));
 
-  it('retries a void snapshot, but neither forever nor after a final error', () =>
+  it('retries an invalidated snapshot, but neither forever nor after a permanent error', () =>
     inWorld(async (world) => {
       for (const [failures, error, attemptsExpected] of [
         [3, unavailable(), 4],
@@ -253,7 +253,7 @@ describe('createBackup()', () => {
       assert.equal(world.cluster.pins.size, 0);
     }));
 
-  it('keeps to the rate, and renews the lease and the lock meanwhile', () =>
+  it('respects the rate limit, and renews the lease and the lock meanwhile', () =>
     inWorld(async (world) => {
       const creating = world.create({ bytesPerSecondMax: 20 });
       await world.wait(600_000);

@@ -75,7 +75,7 @@ describe('Chunker', () => {
     }
   });
 
-  it('cuts elsewhere with another seed', () => {
+  it('chooses other boundaries with another seed', () => {
     const random = new SeededRandom(1);
     const entries = entriesWith(500, () => 50);
     const [one, other] = [1, 2].map((seed) => boundariesOf(chunksOf(entries, random, seed)));

@@ -94,7 +94,7 @@ test('an abort ends a hanging body', async (t) => {
   await assert.rejects(store.get('x', 4, controller.signal), { name: 'AbortError' });
 });
 
-test('get() tells a missing object from a missing bucket', async (t) => {
+test('get() distinguishes a missing object from a missing bucket', async (t) => {
   const store = await open(t, [listing(), reject(404, 'NoSuchKey'), reject(404, 'NoSuchBucket')]);
   assert.equal(await store.get('x', 4), undefined);
   await assert.rejects(store.get('x', 4), /the bucket bucket does not exist/);
@@ -200,7 +200,7 @@ test("every rejection keeps the server's own message", async (t) => {
   }
 });
 
-test('put() reports a full storage without retries, so that a prune can go on', async (t) => {
+test('put() reports a full storage without retries, so that a prune can continue', async (t) => {
   for (const full of [reject(507, 'XMinioStorageFull'), reject(403, 'QuotaExceeded')]) {
     const store = await open(t, [listing(), full, send(200, '')]);
     await assert.rejects(store.put('x', new Uint8Array(1)), { code: 'DISK_FULL' });

@@ -24,7 +24,7 @@ test('accessOf() lets admin imply monitor, but no access to keys', () => {
   assert.deepEqual([canMonitor, canAdminister, readable, writable], [true, true, [], []]);
 });
 
-test('covers() accepts only keys that start with a whole prefix', () => {
+test('covers() accepts only keys that start with a complete prefix', () => {
   const keys = ['shop/', 'shop/a', 'shop', 'shop0', ''];
   const covered = keys.filter((key) => covers([utf8('shop/')], utf8(key)));
   assert.deepEqual(covered, ['shop/', 'shop/a']);

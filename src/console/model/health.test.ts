@@ -74,7 +74,7 @@ test('healthOf() gives the shards time to report to a new leader of Prophet', ()
   assert.deepEqual(tones, ['neutral', 'critical']);
 });
 
-test('securityWarnings() is silent about nodes on loopback and about other checks', () => {
+test('securityWarnings() ignores nodes on loopback, and other checks', () => {
   const nodes = [{ name: 'node1', authEnabled: false, isUnprotected: false }];
   const checks = [{ name: 'tls' }, { name: 'disk', warning: 'the disk is crowded' }];
   assert.deepEqual(securityWarnings(nodes, { checks }), []);

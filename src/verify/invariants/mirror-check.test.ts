@@ -27,7 +27,7 @@ function check(
   return checkMirrors({ ...history, ...other }) ?? 'passed';
 }
 
-test('a watch owes only the changes after its listing', () => {
+test('a watch must report only the changes after its listing', () => {
   assert.equal(check([1, 2, 3].map(event)), 'passed');
   assert.equal(check([event(3)], { listedMs: 2.5 }), 'passed');
   assert.equal(check([event(1)], { final: undefined }), 'passed');

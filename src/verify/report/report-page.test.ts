@@ -55,8 +55,8 @@ function drawn(operations: readonly Operation[]): (id: number) => string {
   return (id) => bars.find((bar) => bar.includes(`data-operation="${id}"`)) ?? '';
 }
 
-describe('the picture of a violation shows', () => {
-  test('a stale read, what was newer, and who wrote the old value', () => {
+describe('the diagram of a violation shows', () => {
+  test('a stale read, the newer write, and the write of the old value', () => {
     const bar = drawn(
       sequence([put('a'), written(1)], [put('b'), written(2)], [GET, found('a', 1)]),
     );
@@ -66,14 +66,14 @@ describe('the picture of a violation shows', () => {
     assert.match(bar(2), /<title>#2 process 2 5\.000\.\.6\.000 ms: get/);
   });
 
-  test('a lost write: the read that finds nothing, behind the order that was found', () => {
+  test('a lost write: the read that finds nothing, after the linearized operations', () => {
     const bar = drawn(sequence([put('a'), written(1)], [put('b'), UNKNOWN], [GET, ABSENT]));
     assert.match(bar(0), /<circle class="place".*>1<\/text>/);
     assert.match(bar(1), /mark-open open.*outcome unknown.*may apply later/);
     assert.match(bar(2), /mark-culprit.*= absent</);
   });
 
-  test('a doubled write: its value comes back', () => {
+  test('a write that was applied twice, whose value reappears', () => {
     const bar = drawn(
       sequence([put('a'), written(1)], [put('b'), written(2)], [GET, found('a', 3)]),
     );
@@ -89,14 +89,14 @@ describe('the picture of a violation shows', () => {
     assert.match(bar(1), />2<\/text>/);
   });
 
-  test('a write that was said to have failed, when its value is seen', () => {
+  test('a write that was reported as failed, but whose value is read', () => {
     const bar = drawn(sequence([put('a'), { type: 'fail' }], [GET, found('a', 1)]));
     assert.match(bar(0), /mark-source.*error: not applied/);
     assert.match(bar(1), /mark-culprit/);
   });
 });
 
-test('whatever keys and values hold stays text', () => {
+test('markup in keys and values is escaped', () => {
   const nasty = '</svg><script>alert("1")</script>&\u0000\ud800';
   const operations = sequence([put(nasty), written(1)], [GET, found(nasty, 2)]).map(
     (operation) => ({
@@ -110,7 +110,7 @@ test('whatever keys and values hold stays text', () => {
   assert.ok(page.isWellFormed() && !page.includes('\u0000'));
 });
 
-test('a long history is cut to what can be read, with the evidence in it', () => {
+test('a long history is truncated to a readable size, and keeps the evidence', () => {
   for (let seed = 1; seed <= 30; seed += 1) {
     const random = new SeededRandom(seed);
     const good = generateHistory({ random, operations: 600, processes: 8, unknownPercent: 4 });
@@ -135,7 +135,7 @@ function checkLayout({ bars, width, ticks }: ReturnType<typeof layOut>): void {
   for (const bar of bars) {
     const letters = Math.max(bar.label.request.length, bar.label.response.length);
     assert.ok(bar.right - bar.left >= letters * 6.7, 'The words fit');
-    assert.ok(bar.right <= width, 'It lies within the picture');
+    assert.ok(bar.right <= width, 'It is within the diagram');
     for (const other of bars) {
       if (other === bar || other.lane !== bar.lane) continue;
       assert.ok(other.right <= bar.left || bar.right <= other.left, 'No bar covers another');
@@ -147,7 +147,7 @@ function checkLayout({ bars, width, ticks }: ReturnType<typeof layOut>): void {
   });
 }
 
-test('the page of a good run shows answers over time and the longest silence', () => {
+test('the page of a successful run shows responses over time and the longest outage', () => {
   const availability = new Availability();
   availability.resume(0);
   for (let ms = 0; ms < 2_000; ms += 100) availability.count('ok', ms);
@@ -167,7 +167,7 @@ test('the page of a good run shows answers over time and the longest silence', (
   assert.ok(!page.includes('class="timeline"'));
 });
 
-test('the page of an undecided run says that this is no verdict', () => {
+test('the page of an undecided run says that it has no verdict', () => {
   const page = reportPage({
     verdict: { type: 'undecided', key: 'k', steps: 77 },
     operations: [],

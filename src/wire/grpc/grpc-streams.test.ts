@@ -22,7 +22,7 @@ function reasonOf(port: number): Promise<string | undefined> {
 }
 
 describe('dialDuplex()', () => {
-  test('says in few words why there is no connection', async (context) => {
+  test('reports briefly why the connection failed', async (context) => {
     const server = createServer();
     context.after(() => server.close());
     server.listen(0, '127.0.0.1');
@@ -33,7 +33,7 @@ describe('dialDuplex()', () => {
     assert.equal(await reasonOf(1), 'connection refused');
   });
 
-  test('takes as much ahead as servers do', async (context) => {
+  test('uses the same flow-control window as the servers', async (context) => {
     const server = createHttp2Server().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const address = server.address();

@@ -28,8 +28,8 @@ const ECHO: Service = {
   },
 };
 
-describe('a service description joined to grpc-js', () => {
-  test('gives paths, names and kinds of streams', () => {
+describe('a service description adapted to grpc-js', () => {
+  test('provides paths, names and stream types', () => {
     const definition = toServiceDefinition(ECHO);
     assert.deepEqual(Object.keys(definition), ['sayOnce', 'sayMany']);
     assert.equal(definition['sayOnce']?.path, '/test.Echo/SayOnce');
@@ -38,7 +38,7 @@ describe('a service description joined to grpc-js', () => {
     assert.equal(definition['sayMany']?.responseStream, true);
   });
 
-  test('turns fields into bytes and bytes into a whole message with plain byte arrays', () => {
+  test('serializes fields, and deserializes a complete message with Uint8Array fields', () => {
     const method = toServiceDefinition(ECHO)['sayOnce'];
     assert.ok(method);
     const sent = method.requestSerialize({ key: new Uint8Array([1, 2]) });
@@ -49,13 +49,13 @@ describe('a service description joined to grpc-js', () => {
     assert.deepEqual(method.responseSerialize(received), sent);
   });
 
-  test('leaves the bytes of requests to who wants to read them', () => {
+  test('toServiceOfBytes() passes the bytes of a request through undecoded', () => {
     const method = toServiceOfBytes(ECHO)['sayOnce'];
     const broken = Buffer.of(0xff);
     assert.equal(method?.requestDeserialize(broken), broken);
   });
 
-  test('carries a real call and a refusal', async () => {
+  test('carries a real call and an error', async () => {
     const sayOnce: handleUnaryCall<ScanItem, ScanItemInit> = (call, answer) => {
       if (call.request.version === 0) answer({ code: status.INVALID_ARGUMENT });
       else answer(null, { version: call.request.version * 2 });

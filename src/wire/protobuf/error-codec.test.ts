@@ -45,7 +45,7 @@ const HINTED = new MatrixError('EPOCH_NOT_MATCH', 'Shard 1 was split', {
 });
 
 describe('error codec', () => {
-  test('every error survives the way out and back', () => {
+  test('every error round-trips', () => {
     fc.assert(
       fc.property(errors, (error) => {
         assert.deepEqual(shape(decodeError(encodeError(error))), shape(error));
@@ -53,7 +53,7 @@ describe('error codec', () => {
     );
   });
 
-  test('hints travel with the error', () => {
+  test('hints are encoded with the error', () => {
     assert.deepEqual(shape(decodeError(encodeError(HINTED))), shape(HINTED));
   });
 
@@ -69,14 +69,14 @@ describe('error codec', () => {
     assert.equal(error.outcome, 'not-applied');
   });
 
-  test('advice that is not given is the one of the code', () => {
+  test('missing retry advice defaults to that of the code', () => {
     const wire = sent(new MatrixError('NOT_LEADER', 'Ask another', { retry: 'no' }));
     assert.equal(fromErrorMessage(wire).retry, 'no');
     wire.retry = RetryAdvice.UNSPECIFIED;
     assert.equal(fromErrorMessage(wire).retry, 'elsewhere');
   });
 
-  test('a broken hint is left out, not thrown', () => {
+  test('a malformed hint is dropped without throwing', () => {
     const wire = sent(HINTED);
     for (const shard of wire.shards) shard.epoch = undefined;
     const error = fromErrorMessage(wire);
@@ -84,13 +84,13 @@ describe('error codec', () => {
     assert.equal(error.hint, undefined);
   });
 
-  test('texts are cut to a bound and stay valid text', () => {
+  test('texts are truncated to a limit, and remain valid text', () => {
     const wire = sent(new MatrixError('INTERNAL', `${'x'.repeat(1023)}\u{1f600}`));
     assert.equal(wire.message.length, 1024);
     assert.ok(wire.message.isWellFormed());
   });
 
-  test('texts of a peer that knows no bound are cut when they come in', () => {
+  test('oversized texts from a peer are truncated on receipt', () => {
     const wire = sent(new MatrixError('UNAVAILABLE', 'Away'));
     wire.message = 'x'.repeat(2 ** 20);
     assert.equal(fromErrorMessage(wire).text.length, 1024);
@@ -98,7 +98,7 @@ describe('error codec', () => {
     assert.ok(fromErrorMessage(wire).text.length < 1200);
   });
 
-  test('garbage is no error, and never throws', () => {
+  test('decodeError() never throws on arbitrary bytes', () => {
     assert.equal(decodeError(new Uint8Array(0)), undefined);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
@@ -109,7 +109,7 @@ describe('error codec', () => {
 });
 
 describe('status', () => {
-  test('every error survives as status and trailer', () => {
+  test('every error round-trips as status and trailer', () => {
     fc.assert(
       fc.property(errors, (error) => {
         assert.deepEqual(shape(fromStatus(toStatus(error))), shape(error));
@@ -117,14 +117,14 @@ describe('status', () => {
     );
   });
 
-  test('a status that gRPC clients repeat by themselves means that nothing was applied', () => {
+  test('a status that gRPC clients retry automatically means that nothing was applied', () => {
     const UNAVAILABLE = 14;
     assert.equal(toStatus(new MatrixError('UNAVAILABLE', 'Away')).code, UNAVAILABLE);
     const lost = new MatrixError('UNAVAILABLE', 'Lost on the way', { outcome: 'unknown' });
     assert.notEqual(toStatus(lost).code, UNAVAILABLE);
   });
 
-  test('a status without trailer keeps the outcome open', () => {
+  test('a status without a trailer has an unknown outcome, unless its code rules that out', () => {
     const error = fromStatus({ code: 14, details: 'Connection dropped' });
     assert.equal(error.code, 'UNAVAILABLE');
     assert.equal(error.outcome, 'unknown');

@@ -125,7 +125,7 @@ function plainValue(field: DescField, value: unknown): unknown {
 
 describe('generated codecs', () => {
   for (const codec of codecs) {
-    test(`${codec.typeName} is what protobuf means by it, both ways`, () => {
+    test(`${codec.typeName} encodes and decodes as protobuf specifies`, () => {
       const schema = schemaOf(codec);
       const check = (message: Message, other: Message): void => {
         const bytes = toBinary(schema, message);
@@ -142,7 +142,7 @@ describe('generated codecs', () => {
     });
   }
 
-  test('there is one for every message', () => {
+  test('every message has a codec', () => {
     const messages = [...registry].filter(({ kind }) => kind === 'message');
     assert.ok(messages.length > 50);
     const names = messages.map(({ typeName }) => typeName).sort();
@@ -168,7 +168,7 @@ function refuses(codec: AnyCodec, text: string, reason: RegExp): void {
 }
 
 describe('reading a message', () => {
-  test('fields that only a newer release knows are skipped, whatever they are', () => {
+  test('unknown fields of any wire type are skipped', () => {
     const known = { generation: 3, confVersion: 4 };
     const unknown = [
       '18 ffffffffffffffffff01',
@@ -182,7 +182,7 @@ describe('reading a message', () => {
     assert.deepEqual(Epoch.decode(hex('08 03 9a0600 10 04')), known);
   });
 
-  test('lists of numbers are read packed and one by one', () => {
+  test('repeated numbers are read packed and unpacked', () => {
     const { fullStoreIds } = StoreHeartbeatResponse.decode(hex('2a 03 01 8002 28 07 2a 01 09'));
     assert.deepEqual(fullStoreIds, [1, 256, 7, 9]);
     const one = '000000000000f03f';
@@ -193,7 +193,7 @@ describe('reading a message', () => {
     assert.deepEqual(sleep, [true, false, true]);
   });
 
-  test('a message that is cut off is refused at every place but between its fields', () => {
+  test('a truncated message is rejected everywhere except at a field boundary', () => {
     const replicas = [{ replicaId: 300, storeId: 2, role: 1 }] as const;
     const bytes = Shard.encode({ id: 300, start: hex('01'), epoch: { generation: 9 }, replicas });
     const whole: number[] = [];
@@ -208,7 +208,7 @@ describe('reading a message', () => {
     assert.deepEqual(whole, [0, 3, 6, 10, bytes.length]);
   });
 
-  test('numbers pass up to 2^53-1 and not beyond', () => {
+  test('numbers are accepted up to 2^53-1, and not beyond', () => {
     const largest = { generation: Number.MAX_SAFE_INTEGER, confVersion: 2 ** 52 };
     assert.deepEqual(Epoch.decode(Epoch.encode(largest)), largest);
     refuses(Epoch, '08 8080808080808010', /Field 1 exceeds 2\^53-1/);
@@ -217,7 +217,7 @@ describe('reading a message', () => {
     refuses(ScanRequest, '18 8080808010', /exceeds 32 bits/);
   });
 
-  test('what protobuf does not allow is refused', () => {
+  test('invalid protobuf is rejected', () => {
     refuses(Epoch, '0a 01 00', /wire type 2, expected 0/);
     refuses(Shard, '10 01', /wire type 0, expected 2/);
     refuses(Epoch, '1b 1c', /unknown wire type 3/);
@@ -228,14 +228,14 @@ describe('reading a message', () => {
     refuses(Shard, '22 ffffffff07 08', /is truncated/);
   });
 
-  test('byte strings are plain arrays, and views of what was received', () => {
+  test('bytes fields are Uint8Array views of the received buffer', () => {
     const bytes = Buffer.from(Shard.encode({ start: hex('0102') }));
     const { start } = Shard.decode(bytes);
     assert.deepEqual(start, Uint8Array.of(1, 2));
     assert.equal(start.buffer, bytes.buffer);
   });
 
-  test('a label that is called like the prototype of all objects is only a label', () => {
+  test('a label named __proto__ is an ordinary label', () => {
     const labels = JSON.parse('{"__proto__":"a","zone":"b"}');
     const store = StoreDescriptor.decode(StoreDescriptor.encode({ labels }));
     assert.deepEqual(Object.entries(store.labels), Object.entries(labels));
@@ -244,14 +244,14 @@ describe('reading a message', () => {
 });
 
 describe('writing a message', () => {
-  test('what is left out has its default, and costs nothing', () => {
+  test('an omitted field has its default, and takes no bytes', () => {
     assert.equal(Shard.encode({}).length, 0);
     assert.equal(Shard.encode({ id: 0, start: hex(''), replicas: [], epoch: undefined }).length, 0);
     assert.equal(ScanResponse.decode(ScanResponse.encode({})).next, undefined);
     assert.equal(ScanResponse.decode(ScanResponse.encode({ next: hex('') })).next?.length, 0);
   });
 
-  test('a number that is no safe integer is a bug, and spoils no other message', () => {
+  test('an unsafe integer fails an assertion, and corrupts no other message', () => {
     for (const generation of [-1, 0.5, 2 ** 53, Number.NaN]) {
       assert.throws(() => Epoch.encode({ generation, confVersion: 1 }), { name: 'AssertionError' });
     }

@@ -15,7 +15,7 @@ function drawMessage(seal: number): ScanResponseInit {
   return { items, next: Uint8Array.of(seal) };
 }
 
-test('messages of all sizes stay what they are while others are written', () => {
+test('messages of all sizes keep their bytes while others are written', () => {
   const messages = Array.from({ length: 400 }, (_, number) => drawMessage(number % 256));
   const written = messages.map((message) => ScanResponse.encode(message));
   written.forEach((bytes, at) => {
@@ -23,7 +23,7 @@ test('messages of all sizes stay what they are while others are written', () => 
   });
 });
 
-test('messages in parts have room for a head, and large values are not copied', () => {
+test('multi-part messages reserve space for a header, and large values are not copied', () => {
   const messages = Array.from({ length: 400 }, (_, number) => drawMessage(number % 256));
   const written = messages.map((message) => ScanResponse.encodeWithHeader(5, message));
   for (const [first] of written) first?.fill(0xff, 0, 5);
@@ -35,7 +35,7 @@ test('messages in parts have room for a head, and large values are not copied', 
   assert.ok(ScanResponse.encodeWithHeader(5, { items: [{ value, version: 1 }] }).includes(value));
 });
 
-test('nothing is left of a message that could not be written', () => {
+test('a message that fails to encode leaves no bytes behind', () => {
   const large = { value: new Uint8Array(50_000), version: 1 };
   const small = {
     key: Uint8Array.of(1),

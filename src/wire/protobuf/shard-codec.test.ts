@@ -45,7 +45,7 @@ function isInvalid(error: unknown): boolean {
 }
 
 describe('shard codec', () => {
-  test('a shard survives the way out and back', () => {
+  test('a shard round-trips', () => {
     fc.assert(
       fc.property(shards, (shard) => {
         assert.deepEqual(fromShard(sent(shard)), shard);
@@ -53,23 +53,23 @@ describe('shard codec', () => {
     );
   });
 
-  test('a shard without epoch is refused', () => {
+  test('a shard without an epoch is rejected', () => {
     assert.throws(() => fromShard({ ...sent(SHARD), epoch: undefined }), isInvalid);
   });
 
-  test('a role from a newer peer is refused', () => {
+  test('an unknown role from a newer peer is rejected', () => {
     const wire = sent(SHARD);
     for (const replica of wire.replicas) replica.role = ReplicaRole.UNSPECIFIED;
     assert.throws(() => fromShard(wire), isInvalid);
   });
 
-  test('a replica without an id is refused, as 0 names nothing', () => {
+  test('a replica without an id is rejected, because 0 is no valid id', () => {
     const wire = sent(SHARD);
     for (const replica of wire.replicas) replica.replicaId = 0;
     assert.throws(() => fromShard(wire), isInvalid);
   });
 
-  test('a range with a bound that no key can have is refused', () => {
+  test('a range with a bound that no key can have is rejected', () => {
     const longest = new Uint8Array(KEY_BYTES_CEILING);
     assert.equal(fromShard(sent({ ...SHARD, end: longest })).end.length, KEY_BYTES_CEILING);
     const beyond = new Uint8Array(KEY_BYTES_CEILING + 1);

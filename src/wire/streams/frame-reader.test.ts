@@ -24,7 +24,7 @@ function readAll(reader: FrameReader, ...chunks: readonly Uint8Array[]): readonl
   return frames;
 }
 
-test('frames are the same wherever the network cuts them', () => {
+test('frames are the same wherever the network splits them', () => {
   const sent: readonly Frame[] = [
     { kind: open, body: Buffer.from('name') },
     { kind: message, body: Buffer.alloc(0) },
@@ -41,7 +41,7 @@ test('frames are the same wherever the network cuts them', () => {
   }
 });
 
-test('a frame of any size is put together', () => {
+test('a frame of any size is reassembled', () => {
   for (const size of [100_000, 4 * MIB, 4 * MIB + 1, 20 * MIB]) {
     const body = new Uint8Array(size);
     for (let at = 0; at < size; at += 997) body[at] = at;
@@ -54,7 +54,7 @@ test('a frame of any size is put together', () => {
   }
 });
 
-test('a length takes no memory before the bytes have come', () => {
+test('an announced length allocates no memory before the bytes arrive', () => {
   const readers = Array.from({ length: 100 }, () => new FrameReader());
   const before = process.memoryUsage().arrayBuffers;
   const head = smallFrame(message, EMPTY);
@@ -64,7 +64,7 @@ test('a length takes no memory before the bytes have come', () => {
   assert.ok(taken < 5 * MIB * readers.length, `${taken} bytes`);
 });
 
-test('what can be no frame is refused by its head', () => {
+test('an invalid frame is rejected by its header', () => {
   const tooLong = (kind: (typeof FRAME_KINDS)[keyof typeof FRAME_KINDS], bytes: number) => {
     const head = smallFrame(kind, EMPTY);
     new DataView(head.buffer).setUint32(1, bytes);
@@ -82,7 +82,7 @@ test('what can be no frame is refused by its head', () => {
   }
 });
 
-test('no frame needs a chunk that is said to be spent, however they are cut', () => {
+test('no frame refers to a chunk that was released, however the bytes are split', () => {
   const bodies = [3, 40, 0, 7, 100, 1].map((length) => Buffer.alloc(length, length));
   for (let size = 1; size <= 50; size += 1) {
     const bytes = Buffer.concat(bodies.map((body) => smallFrame(FRAME_KINDS.message, body)));

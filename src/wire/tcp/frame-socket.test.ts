@@ -20,7 +20,7 @@ async function connected(): Promise<readonly [Socket, Socket]> {
   return [near, far.on('error', () => {})];
 }
 
-test('finish() waits a bounded time for one who reads nothing, whatever he sends', async () => {
+test('finish() waits a bounded time for a peer that does not read, even if it keeps sending', async () => {
   const clock = new ManualClock();
   const [near, far] = await connected();
   const frames = new FrameSocket(near, clock);
@@ -37,7 +37,7 @@ test('finish() waits a bounded time for one who reads nothing, whatever he sends
   assert.equal(near.destroyed, true);
 });
 
-test('finish() leaves no timer behind a connection that has closed', async () => {
+test('finish() leaves no timer after the connection has closed', async () => {
   const manual = new ManualClock();
   const running = new Set<() => void>();
   const clock: Clock = {

@@ -116,7 +116,7 @@ async function connected(): Promise<{
 }
 
 describe('a stream of frames', () => {
-  test('carries what was written before it was there, and ends when both ends have ended', async () => {
+  test('delivers what was written before it connected, and closes once both sides have ended', async () => {
     const { dialled, heard, accepted, acceptedHeard } = await connected();
     dialled.write({ clusterId: 'one' });
     dialled.write({ clusterId: 'x'.repeat(200_000) });
@@ -130,7 +130,7 @@ describe('a stream of frames', () => {
     assert.deepEqual(heard.said, ['two', 'end']);
   });
 
-  test('brings the word of the accepting end, and of nobody else', async () => {
+  test('delivers the error of the accepting side, and does not trust one from the dialing side', async () => {
     const { accepted, heard } = await connected();
     accepted.destroy(new MatrixError('STORE_MISMATCH', 'Somebody else lives here'));
     assert.equal((await heard.closed)?.code, 'STORE_MISMATCH');
@@ -145,7 +145,7 @@ describe('a stream of frames', () => {
     assert.equal((await stranger.closed)?.code, 'UNAVAILABLE');
   });
 
-  test('hands out nothing while it is paused, and everything later', async () => {
+  test('delivers nothing while it is paused, and everything after it resumes', async () => {
     const frames = ['one', 'two', 'three'].map((clusterId) =>
       smallFrame(message, OperateResponse.encode({ clusterId })),
     );
@@ -170,7 +170,7 @@ describe('a stream of frames', () => {
   });
 
   for (const isPaused of [false, true]) {
-    test(`is given up when the other end says nothing for long, ${isPaused ? 'paused or not' : 'and not before'}`, async () => {
+    test(`is closed at the idle timeout, ${isPaused ? 'even while paused' : 'and not before'}`, async () => {
       const { dialled, heard, accepted, clock } = await connected();
       for (let beat = 1; beat <= 10; beat += 1) {
         clock.advance(BEAT_MS);
@@ -193,7 +193,7 @@ describe('dialTcp()', () => {
     'says nothing': (_socket, clock) => clock.advance(SILENCE_MS),
   };
   for (const [what, answer] of Object.entries(answers)) {
-    test(`asks by gRPC who ${what}, and leaves out nothing`, async () => {
+    test(`falls back to gRPC without losing a message if the server ${what}`, async () => {
       const clock = new ManualClock();
       let first = '';
       const address = await serve((socket) => {
@@ -221,13 +221,13 @@ describe('dialTcp()', () => {
     });
   }
 
-  test('says in few words that nobody is there', async () => {
+  test('reports briefly that nothing listens at the address', async () => {
     const heard = listener();
     dial(await findFreeAddress(), heard);
     assert.equal((await heard.closed)?.text, 'connection refused');
   });
 
-  test('opens nothing for an owner who has given up', async () => {
+  test('opens no stream after the caller has destroyed the link', async () => {
     const gone = Promise.withResolvers<unknown>();
     const address = await serve((socket) => {
       socket.once('data', () => link.destroy(OVER)).once('close', gone.resolve);
@@ -257,7 +257,7 @@ describe('acceptTcp()', () => {
     'sends nonsense': Buffer.concat([FRAMES_PREFACE, FRAMES_PREFACE]),
   };
   for (const [what, bytes] of Object.entries(openings)) {
-    test(`sends away who ${what}`, async () => {
+    test(`disconnects a client that ${what}`, async () => {
       const clock = new ManualClock();
       const streams = new Map([served(STREAM, () => assert.fail('Nothing is to be served'))]);
       const address = await serve((socket) => {
