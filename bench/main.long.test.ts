@@ -63,7 +63,7 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     ['--api http --ask leader', 'MatrixKV over HTTP'],
     ['--api grpc --ask all', 'MatrixKV over gRPC'],
   ] as const) {
-    test(`measures ${name} beside etcd in the same way (${flags})`, {
+    test(`compares ${name} with etcd under the same load (${flags})`, {
       skip: process.env['MATRIXKV_BENCH_ETCD'] !== '1',
     }, async () => {
       const program = startProgram([
@@ -101,7 +101,7 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     });
   }
 
-  test('measures how soon a cluster recovers', async () => {
+  test('measures the recovery time of a cluster', async () => {
     const options = ['--recover', '--data', '1MB', '--rounds', '1', '--output', 'json'];
     const { recovery } = await reportOf(startProgram([BENCH, ...options]));
     assert.ok(isObject(recovery));
@@ -161,7 +161,7 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     }
   });
 
-  test('ends at Ctrl-C, and leaves nothing behind', async () => {
+  test('exits on Ctrl-C and cleans up', async () => {
     const directory = await makeDirectory();
     try {
       const program = startProgram([BENCH, ...SMALL, '--seconds', '100'], {

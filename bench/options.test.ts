@@ -9,7 +9,7 @@ function parse(...argv: readonly string[]): BenchOptions {
   return options;
 }
 
-test('--quick makes less of everything where nothing else is said', () => {
+test('--quick lowers the defaults, and explicit options override it', () => {
   const quick = parse('--quick');
   assert.deepEqual([quick.comparison.valueBytes, quick.comparison.rounds], [[128], 1]);
   assert.equal(quick.recovery.dataBytes, 1e8);
@@ -19,7 +19,7 @@ test('--quick makes less of everything where nothing else is said', () => {
   assert.deepEqual(other.recovery, { rounds: 5, dataBytes: 2e9 });
 });
 
-test('each mode has its own measure of time and data where nothing else is said', () => {
+test('each mode has its own default duration and data size', () => {
   assert.equal(parse().comparison.seconds, 1.5);
   assert.deepEqual(parse('--grow').growth, { sizes: [1e8, 1e9, 4e9], seconds: 5 });
   assert.deepEqual(parse('--grow', '--data', '2GB,5MB').growth.sizes, [5e6, 2e9]);
@@ -28,7 +28,7 @@ test('each mode has its own measure of time and data where nothing else is said'
   assert.deepEqual(parse('--shards', '5000').shards, { shards: 5_000, seconds: 30 });
 });
 
-test('each scenario has its own defaults, and can run beside etcd', () => {
+test('each scenario has its own defaults, and can run against etcd', () => {
   const { mode, scenarios } = parse(
     '--scenarios',
     'txn,watch',
@@ -44,7 +44,7 @@ test('each scenario has its own defaults, and can run beside etcd', () => {
   ]);
 });
 
-test('wrong words are refused with what can be said instead', () => {
+test('invalid arguments are rejected with the valid alternatives', () => {
   for (const [argv, expected] of [
     [['--against', 'tikv'], /--against tikv is not known: use etcd/],
     [['--against', 'etcd', '--http'], /choose one/],

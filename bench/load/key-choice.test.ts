@@ -16,13 +16,13 @@ function draw(isZipfian: boolean): readonly number[] {
   return counts.toSorted((a, b) => b - a);
 }
 
-test('keyChoice() draws all keys alike', () => {
+test('keyChoice() picks keys uniformly', () => {
   const counts = draw(false);
   // The mean is 200, its standard deviation 14.
   assert.ok((counts[0] ?? 0) < 300 && (counts.at(-1) ?? 0) > 100, `${counts[0]}, ${counts.at(-1)}`);
 });
 
-test('keyChoice() draws hot keys as Zipf says, and the cold ones too', () => {
+test('keyChoice() follows a Zipf distribution, and also picks cold keys', () => {
   const counts = draw(true);
   const share = (counts[0] ?? 0) / DRAWS;
   // One in the sum of 1 / rank ^ 0.99.

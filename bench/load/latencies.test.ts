@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { countOf, LatencyCounts, percentile } from './latencies.ts';
 
-test('percentile() is off by less than one in 64, from microseconds to minutes', () => {
+test('percentile() has a relative error below 1/64, from microseconds to minutes', () => {
   for (const unit of [0.001, 0.1, 1, 60]) {
     const counts = new LatencyCounts();
     for (let number = 1; number <= 1_000; number += 1) counts.add(number * unit);
@@ -18,6 +18,6 @@ test('percentile() is off by less than one in 64, from microseconds to minutes',
   }
 });
 
-test('percentile() of nothing is no number', () => {
+test('percentile() returns NaN without samples', () => {
   assert.equal(percentile([], 0.5), Number.NaN);
 });

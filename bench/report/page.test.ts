@@ -45,7 +45,7 @@ function resultOf(measurements: readonly Measurement[]): Result {
   };
 }
 
-test('a result becomes a page with the medians of the rounds, and charts to them', () => {
+test('a result is rendered as a page with the medians of the rounds and their charts', () => {
   const rounds = [300, 100, 200].flatMap((rate, round) => [
     measured('MatrixKV', round, rate * 10),
     measured('etcd', round, rate),
@@ -62,6 +62,6 @@ test('a result becomes a page with the medians of the rounds, and charts to them
   assert.match(operations?.svg ?? '', /width="500".*>2,000<.*\n.*width="50".*>200</);
 });
 
-test('readResult() refuses what is no result', () => {
+test('readResult() rejects an invalid result', () => {
   assert.throws(() => readResult('{"format": 7}'), /not a result in format 1/);
 });
