@@ -11,7 +11,7 @@ const ROW = /^\| (?<number>\d+) \|/gm;
 /** Matches a lesson in a test name. Golden tests derive that prefix from the script's name. */
 const NAMED = /['`"{ ]lesson (?<number>\d+): /g;
 
-test('each lesson of docs/internals/lessons.md has tests, and no test has another lesson', () => {
+test('each lesson in docs/internals/lessons.md has tests, and no test cites an unknown lesson', () => {
   const told = numbersIn('docs/internals/lessons.md', ROW);
   const tested = globSync(TESTS, { cwd: ROOT }).flatMap((path) => numbersIn(path, NAMED));
   assert.ok(tested.length > 100, `Only ${tested.length} tests of lessons were found`);

@@ -26,7 +26,7 @@ const NPM_SCRIPT = /\bnpm run (?<name>[\w:]+)/g;
 /** The number may be on the next line of a comment. */
 const ADR = /\bADR(?:\s|\/\/|\*|#)+(?<number>\d{4})\b/g;
 
-test('every link of a page leads to a file, and to a heading in it', () => {
+test('every link in the docs resolves to a file and a heading', () => {
   const broken = PAGES.flatMap((page) =>
     found(read(page).replace(FENCED, ''), LINK)
       .filter((target) => !/^[a-z]+:/.test(target) && !leadsSomewhere(page, target))
@@ -35,7 +35,7 @@ test('every link of a page leads to a file, and to a heading in it', () => {
   assert.deepEqual(broken, []);
 });
 
-test('every source file and folder that a page names is there', () => {
+test('every source file and folder that a page names exists', () => {
   const unknown = PAGES.flatMap((page) =>
     found(read(page).replace(FENCED, ''), CODE)
       .filter((text) => (SOURCE_NAME.test(text) || PATH_IN_ROOM.test(text)) && !isThere(text))
@@ -44,7 +44,7 @@ test('every source file and folder that a page names is there', () => {
   assert.deepEqual(unknown, []);
 });
 
-test('every source file that a comment names is there', () => {
+test('every source file that a comment names exists', () => {
   const unknown = SOURCES.filter((path) => !path.endsWith('.md')).flatMap((path) =>
     found(read(path), COMMENT)
       .flatMap((comment) => found(comment, NAMED_SOURCE))
@@ -54,7 +54,7 @@ test('every source file that a comment names is there', () => {
   assert.deepEqual(unknown, []);
 });
 
-test('every method that a page names beside its file is there', () => {
+test('every method that a page names next to its file exists', () => {
   const places = PAGES.flatMap((page) =>
     [...read(page).matchAll(METHODS)].map(({ groups }) => ({ page, ...groups })),
   ) as { page: string; file: string; methods: string }[];
@@ -72,7 +72,7 @@ test('every method that a page names beside its file is there', () => {
   assert.deepEqual(unknown, []);
 });
 
-test('the sizes of rooms in docs/internals/reading.md are true within a tenth', () => {
+test('the module sizes in docs/internals/reading.md are accurate within 10 %', () => {
   const rows = [
     ...read('docs/internals/reading.md').matchAll(/`(?<room>src\/[\w/]+)` \| (?<lines>[\d,]+) \|/g),
   ];
@@ -111,7 +111,7 @@ test('every ADR that code or pages name has a page', () => {
   assert.deepEqual(unknown, []);
 });
 
-test('the anchor of a heading is what GitHub makes of it', () => {
+test('the anchor of a heading matches the one that GitHub generates', () => {
   const text =
     '# If you come from `etcd`, or TiKV\n\n## [Linked](x.md): A-b_c\n## Twice\n## Twice\n';
   assert.deepEqual(

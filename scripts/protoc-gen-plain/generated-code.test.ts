@@ -13,7 +13,7 @@ function filesIn(folder: string): Record<string, string> {
   return Object.fromEntries(paths.map((path) => [path, readFileSync(join(folder, path), 'utf8')]));
 }
 
-test('src/wire/gen is what `npm run gen` makes of proto/', () => {
+test('src/wire/gen matches the output of `npm run gen`', () => {
   const output = mkdtempSync(join(tmpdir(), 'matrixkv-gen-'));
   after(() => rmSync(output, { recursive: true }));
   const buf = join(ROOT, 'node_modules/.bin/buf');
