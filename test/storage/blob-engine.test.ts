@@ -142,7 +142,7 @@ test('pages and values are those of an engine without blob files, in snapshots t
   assert.ok(disk.contents.size > 5 && !disk.contents.has(1), 'Files were made and collected');
 });
 
-test('after the loss of power every write is there, and the last one whole or not', async () => {
+test('every write survives a power loss, and the last one is atomic', async () => {
   for (let seed = 1; seed <= 40; seed += 1) {
     const disk = new Disk(seed);
     const plain = new MemoryEngine();
@@ -172,7 +172,7 @@ for (const [garbageBytes, times] of [
   [1_000_000, 2],
   [0, 1.125],
 ] as const) {
-  test(`with ${garbageBytes} bytes to spare, files take ${times} times their data`, async () => {
+  test(`with ${garbageBytes} bytes of garbage allowed, files take ${times} times their data`, async () => {
     const disk = new Disk();
     const engine = await disk.open({ ...LIMITS, garbageBytes });
     await fill(engine, 1_000);
@@ -185,7 +185,7 @@ for (const [garbageBytes, times] of [
   });
 }
 
-test('nothing is left of what is deleted and compacted, once no snapshot reads it', async () => {
+test('deleted and compacted values leave no files or records once no snapshot reads them', async () => {
   const disk = new Disk();
   const engine = await disk.open();
   await fill(engine, 110);
@@ -213,7 +213,7 @@ test('lesson 16: on a full disk a few deletes free space, and snapshots cost non
   assert.ok(bytesIn(disk.contents) <= 91_000, `${bytesIn(disk.contents)} bytes`);
 });
 
-test('a snapshot keeps no file that came after it', async () => {
+test('a snapshot retains no file that was created after it', async () => {
   const disk = new Disk();
   const engine = await disk.open();
   await fill(engine, 20);
@@ -223,7 +223,7 @@ test('a snapshot keeps no file that came after it', async () => {
   assert.deepEqual([...disk.contents.keys()], [1, 20, 21]);
 });
 
-test('garbage goes though nobody writes on, and a close does not wait for that', async () => {
+test('garbage is collected without further writes, and close() does not wait for it', async () => {
   const disk = new Disk();
   const first = await disk.open();
   await fill(first, 1_000);
@@ -237,7 +237,7 @@ test('garbage goes though nobody writes on, and a close does not wait for that',
   assert.equal(disk.contents.size, 0);
 });
 
-test('a file whose usage has vanished costs no value', async () => {
+test('a missing usage record loses no value', async () => {
   const disk = new Disk();
   await fill(await disk.open(), 20);
   await new MemoryEngine({ state: disk.state }).write([{ type: 'delete', key: blobUsageKey(1) }]);
@@ -246,7 +246,7 @@ test('a file whose usage has vanished costs no value', async () => {
   assert.deepEqual(engine.get(keyOf(0)), put(0).value);
 });
 
-test('a value that is a pointer is a value', async () => {
+test('a value that looks like a pointer is returned unchanged', async () => {
   const disk = new Disk();
   const engine = await disk.open();
   await fill(engine, 1);
@@ -255,7 +255,7 @@ test('a value that is a pointer is a value', async () => {
   assert.deepEqual(engine.get(keyOf(0)), value);
 });
 
-test('a pointer with any bit turned over is damage, and never an older value', async () => {
+test('a pointer with any flipped bit is reported as corrupt, and never yields an older value', async () => {
   const disk = new Disk();
   const engine = await disk.open();
   await fill(engine, 5, 'old');
@@ -275,7 +275,7 @@ for (const [what, key] of [
   ['usage', blobUsageKey(1)],
   ['key list', blobListKey({ file: 1, offset: 0 })],
 ] as const) {
-  test(`a damaged ${what} costs no value`, async () => {
+  test(`a corrupt ${what} loses no value`, async () => {
     const disk = new Disk();
     await fill(await disk.open(), 20);
     disk.state.decay(key, disk.stored(key).toReversed());
@@ -287,7 +287,7 @@ for (const [what, key] of [
   });
 }
 
-test('a file that is missing is told of once, and its values are damaged', async () => {
+test('a missing file is reported once, and its values are corrupt', async () => {
   const disk = new Disk();
   await fill(await disk.open(), 10);
   disk.contents.delete(1);
@@ -297,7 +297,7 @@ test('a file that is missing is told of once, and its values are damaged', async
   assert.deepEqual(disk.losses, ['blob file 1 has 0 of 1000 bytes']);
 });
 
-test('whichever write fails in the background, the owner hears of it without another', async () => {
+test('any failed background write is reported to the owner without a further write', async () => {
   for (let writes = 0; ; writes += 1) {
     const disk = new Disk();
     const engine = await disk.open();

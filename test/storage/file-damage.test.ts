@@ -43,18 +43,18 @@ async function outcomeOf(known: KnownDatabase, directory: string): Promise<strin
   }
 }
 
-describe('damaged files', () => {
+describe('corrupt files', () => {
   let known: KnownDatabase;
   before(async () => {
     known = await KnownDatabase.make(openAt);
   });
   after(() => known.remove());
 
-  test('a database that nothing happened to is opened', async () => {
+  test('an intact database opens', async () => {
     assert.equal(await outcomeOf(known, await known.copy()), 'right');
   });
 
-  test('lesson 23: a file that is cut or flipped anywhere is noticed or does no harm', async (context) => {
+  test('lesson 23: a truncation or bit flip anywhere in a file is detected or harmless', async (context) => {
     const seed = Number(process.env['MATRIXKV_SEED'] ?? Date.now() % 1_000_000);
     context.diagnostic(`seed ${seed}`);
     const random = new SeededRandom(seed);
@@ -75,7 +75,7 @@ describe('damaged files', () => {
     }
   });
 
-  test('lesson 23: a log that is broken anywhere has lost writes', async () => {
+  test('lesson 23: a bit flip anywhere in a log is reported as lost writes', async () => {
     const [log = ''] = await known.files(/\.log$/);
     for (const at of [0, 4, 6, 100, LOG_BLOCK_BYTES + 1]) {
       const directory = await known.copy();
@@ -84,7 +84,7 @@ describe('damaged files', () => {
     }
   });
 
-  test('a log whose last record a dying process left unfinished is no damage', async () => {
+  test('a last record that a crash left torn is not corruption', async () => {
     const [log = ''] = await known.files(/\.log$/);
     // The fragments of the write that was on its way: the second landed, of the first only zeros.
     for (const rest of [
@@ -99,7 +99,7 @@ describe('damaged files', () => {
     }
   });
 
-  test('a log that lost whole blocks has lost writes', async () => {
+  test('a log that lost entire blocks is reported as lost writes', async () => {
     const [log = ''] = await known.files(/\.log$/);
     const directory = await known.copy();
     const path = join(directory, 'db', log);

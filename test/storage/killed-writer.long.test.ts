@@ -19,7 +19,7 @@ import { until } from '../process/until.ts';
 const WRITER = fileURLToPath(new URL('steady-writer.ts', import.meta.url));
 const ROUNDS = Number(process.env['MATRIXKV_ROUNDS'] ?? 8);
 
-test('kill -9 in the middle of writes leaves a whole database', {
+test('kill -9 in the middle of writes leaves an intact database', {
   timeout: 600_000,
 }, async (context) => {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-killed-'));

@@ -28,7 +28,7 @@ const openAt = (directory: string): Promise<Engine> =>
 
 const entry = (index: number): string => `entry ${index} `.repeat(index % 50);
 
-describe('a damaged Raft log', () => {
+describe('corruption of the Raft log', () => {
   let parent = '';
   let usedBytes = 0;
 
@@ -68,11 +68,11 @@ describe('a damaged Raft log', () => {
     return loss ?? 'whole';
   }
 
-  test('is whole when nothing happened to it', async () => {
+  test('is not reported for an intact log', async () => {
     assert.equal(await outcomeOf(async () => {}), 'whole');
   });
 
-  test('lesson 23: tells of each place that is flipped or cut', async () => {
+  test('lesson 23: is reported for a bit flip or a truncation at any position', async () => {
     const random = new SeededRandom(5);
     for (let round = 0; round < 24; round += 1) {
       const at = random.below(usedBytes);
@@ -84,7 +84,7 @@ describe('a damaged Raft log', () => {
     }
   });
 
-  test('lesson 24: tells of a file that is gone', async () => {
+  test('lesson 24: is reported for a missing file', async () => {
     assert.match(await outcomeOf((path) => rm(path)), /^synced writes are missing/);
   });
 });

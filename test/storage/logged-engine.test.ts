@@ -150,11 +150,11 @@ async function contentOf(engine: LoggedEngine): Promise<Content> {
   return content;
 }
 
-test('after the loss of power the log is there, with the state of one moment', async () => {
+test('after a power loss the log is intact, and the state is that of one point in time', async () => {
   for (let seed = 1; seed <= 40; seed += 1) await liveThrough(seed);
 });
 
-test('a log that gets nothing but probes of the disk is written over, too', async () => {
+test('a WAL that receives only disk probes is recycled too', async () => {
   const random = new SeededRandom(1);
   const files = new PowerlessFiles(random);
   const clock = new HandClock();

@@ -75,11 +75,11 @@ async function liveThrough(seed: number): Promise<void> {
   }
 }
 
-test('what was acknowledged survives each loss of power, and nothing else turns up', async () => {
+test('acknowledged records survive each power loss, and no other records appear', async () => {
   for (let seed = 1; seed <= SEEDS; seed += 1) await liveThrough(seed);
 });
 
-test('a record that is damaged before the end is a loss, and the log goes on before it', async () => {
+test('a corrupt record before the end is reported as a loss, and the log continues from before it', async () => {
   const random = new SeededRandom(7);
   for (let round = 0; round < 100; round += 1) {
     const files = new PowerlessFiles(random);
@@ -99,7 +99,7 @@ test('a record that is damaged before the end is a loss, and the log goes on bef
   }
 });
 
-test('a segment that is missing in the middle is a loss', async () => {
+test('a missing segment in the middle is reported as a loss', async () => {
   const files = new PowerlessFiles(new SeededRandom(1));
   const { log } = await open(files);
   for (let count = 0; count < 30; count += 1) await log.append([Buffer.alloc(500)]);
@@ -115,7 +115,7 @@ test('a segment that is missing in the middle is a loss', async () => {
   assert.deepEqual([after.losses, after.log.last], [[], 8]);
 });
 
-test('files are written over when their records are released', async () => {
+test('segment files are recycled once their records are released', async () => {
   const files = new PowerlessFiles(new SeededRandom(1));
   const { log } = await open(files);
   for (let count = 0; count < 500; count += 1) {
@@ -125,7 +125,7 @@ test('files are written over when their records are released', async () => {
   assert.ok(files.files.size <= 4, `${files.files.size} files`);
 });
 
-test('a value that is made to look like a record does not pass for one', async () => {
+test('a value that is crafted to look like a record is not read as one', async () => {
   const files = new PowerlessFiles(new SeededRandom(3));
   const { log } = await open(files);
   await log.append([Buffer.alloc(40, 1)]);
@@ -143,7 +143,7 @@ test('a value that is made to look like a record does not pass for one', async (
   assert.equal((await open(others)).log.last, 0);
 });
 
-test('real files keep records from one start to the next', async () => {
+test('real files keep their records across restarts', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-log-'));
   try {
     for (const life of [0, 1, 2]) {
@@ -184,7 +184,7 @@ async function recordsIn(files: LogFiles, from = 1): Promise<readonly number[]> 
   return [...records.keys()];
 }
 
-test('a new segment that got no record gives way to one that has room', async () => {
+test('a new segment without records is replaced by one that is large enough', async () => {
   const files = new PowerlessFiles(new SeededRandom(1));
   const { log } = await open(files);
   await log.append([Buffer.alloc(SEGMENT_BYTES - 200)]);
@@ -202,7 +202,7 @@ test('a new segment that got no record gives way to one that has room', async ()
   assert.deepEqual(await recordsIn(files, 2), [2]);
 });
 
-test('files that are too small are removed, and no two have one number', async () => {
+test('undersized files are removed, and no file number is reused', async () => {
   const files = new PowerlessFiles(new SeededRandom(1));
   for (const number of [4, 7, 9]) files.files.set(number, Buffer.alloc(100));
   const { log } = await open(files);
@@ -211,7 +211,7 @@ test('files that are too small are removed, and no two have one number', async (
   assert.deepEqual([...files.files.keys()], [10]);
 });
 
-test('a start writes again what the last process may have written to memory only', async () => {
+test('a start rewrites what the last process may have left only in the page cache', async () => {
   const files = new PowerlessFiles(new SeededRandom(1));
   const { log } = await open(files);
   await log.append([Buffer.from('a')]);

@@ -169,7 +169,7 @@ async function run(victim: number, at: number): Promise<{ isKilled: boolean; ind
   return { isKilled, indexes: observed.indexes };
 }
 
-test('lesson 1: killed at any write, no store holds another state at the same applied index', async () => {
+test('lesson 1: after a kill at any write, all stores have the same state at the same applied index', async () => {
   // The first store leads in most runs; the third follows.
   for (const victim of [1, 3]) {
     let killed = 0;

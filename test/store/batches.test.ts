@@ -35,7 +35,7 @@ async function send(cluster: StoreCluster, batch: BatchCommand): Promise<BatchRe
   return cluster.settle(node.store.writeBatch({ shardId: id, command }, deadline));
 }
 
-test('lesson 4: a batch that its leader could not answer is applied once under the next one', async () => {
+test('lesson 4: a batch that its leader could not acknowledge is applied once under the next leader', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   const command = batchOf(cluster, put('a', '1'), put('b', '1'));
@@ -49,7 +49,7 @@ test('lesson 4: a batch that its leader could not answer is applied once under t
   assert.deepEqual([await cluster.get('a'), await cluster.get('b')], ['2', '1']);
 });
 
-test('a batch over the border of a shard is refused in words, and writes nothing', async () => {
+test('a batch that crosses a shard boundary is rejected with a message, and writes nothing', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   const { epoch } = (await cluster.leaderOf(1)).shard.meta;

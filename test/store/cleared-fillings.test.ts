@@ -19,7 +19,7 @@ function outcomeOf(receiving: Promise<void>): Promise<string> {
   );
 }
 
-test('lesson 9: a removed shard that a late split makes again takes no other one along', async () => {
+test('lesson 9: a removed shard that a late split recreates does not destroy the data of another shard', async () => {
   const cluster = new StoreCluster();
   const { store, disk } = await cluster.add(4);
   const two = shardMeta(2, ['30@1', '32@2', '31@4'], { end: 'm', generation: 2 });
@@ -53,7 +53,7 @@ test('lesson 9: a removed shard that a late split makes again takes no other one
   assert.equal(store.shard(3), undefined);
 });
 
-test('lesson 9: who is behind cannot have the data of another shard deleted', async () => {
+test("lesson 9: a stale peer cannot cause the deletion of another shard's data", async () => {
   const cluster = new StoreCluster();
   const { store } = await cluster.add(4);
   const three = shardMeta(3, ['40@1', '41@4'], { start: 'f', end: 'm', generation: 3 });

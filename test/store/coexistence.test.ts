@@ -26,7 +26,7 @@ test("Prophet's replica and the first shard can be created in any order and at o
   }
 });
 
-test('messages for user shards are taken in while the replica of Prophet is opened', async () => {
+test('messages for user shards are accepted while the replica of Prophet is opening', async () => {
   const cluster = new StoreCluster();
   const { store } = await cluster.add(1);
   const created = store.createReplica(PROPHET, MEMBER);
@@ -37,7 +37,7 @@ test('messages for user shards are taken in while the replica of Prophet is open
   await cluster.settle(created);
 });
 
-test('a first replica is created once, however often it is asked for', async () => {
+test('an initial replica is created once, however often it is requested', async () => {
   const cluster = new StoreCluster();
   const { store } = await cluster.add(1);
   await cluster.settle(Promise.all([1, 2, 3].map(() => store.createInitial(FIRST))));
@@ -47,7 +47,7 @@ test('a first replica is created once, however often it is asked for', async () 
   assert.deepEqual(cluster.failures, []);
 });
 
-test('a first replica keeps the vote that a message made it give before', async () => {
+test('an initial replica keeps a vote that it granted before it was created', async () => {
   const cluster = new StoreCluster();
   const { store } = await cluster.add(1);
   const granted: number[] = [];
@@ -67,7 +67,7 @@ test('a first replica keeps the vote that a message made it give before', async 
   assert.equal(store.shard(1)?.term, 9);
 });
 
-test('a first replica keeps a vote that is still on its way to the disk', async () => {
+test('an initial replica keeps a vote that is still being written', async () => {
   const cluster = new StoreCluster();
   const { store, disk } = await cluster.add(1);
   cluster.fate = ({ number }) => (number === 1 ? 'hang' : 'done');

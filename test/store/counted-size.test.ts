@@ -7,7 +7,7 @@ import { StoreCluster } from './store-cluster.ts';
 
 const CAPACITY = 1024;
 
-test('a shard that is counted too large is not cut to pieces, and still splits when it is large', async () => {
+test('a shard whose size is overestimated is not split early, and still splits when it is large', async () => {
   const cluster = new StoreCluster({ shardCapacityBytes: CAPACITY });
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   await cluster.bootstrap([1, 2, 3]);
@@ -44,7 +44,7 @@ test('a shard that is counted too large is not cut to pieces, and still splits w
   assert.deepEqual(cluster.failures, []);
 });
 
-test('a shard that grows by overwriting alone is split as well', async () => {
+test('a shard that grows only by overwrites is split too', async () => {
   const cluster = new StoreCluster({ shardCapacityBytes: CAPACITY });
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   await cluster.bootstrap([1, 2, 3]);
@@ -63,7 +63,7 @@ test('a shard that grows by overwriting alone is split as well', async () => {
   assert.ok(node.store.shards().length >= 2, `${node.store.shards().length} shards`);
 });
 
-test('a write that is counted but not on disk yet does not keep its shard from splitting', async () => {
+test('a write that is counted but not yet on disk does not prevent a split', async () => {
   const cluster = new StoreCluster({ shardCapacityBytes: CAPACITY });
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   await cluster.bootstrap([1, 2, 3]);

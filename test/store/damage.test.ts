@@ -92,7 +92,7 @@ function endOf(promise: Promise<unknown>): Promise<string> {
   );
 }
 
-test('lesson 23: a follower that applies a write to a damaged value goes out of service alone', async () => {
+test('lesson 23: a follower that applies a write to a corrupt value quarantines only that replica', async () => {
   const cluster = await twoShards();
   const node = followerOf(cluster, 1);
   await cluster.flip(node.storeId, data('a'));
@@ -103,7 +103,7 @@ test('lesson 23: a follower that applies a write to a damaged value goes out of 
   await restServes(cluster, node.storeId);
 });
 
-test('lesson 23: a leader that applies a write to a damaged value hands on, and its writer is told the truth', async () => {
+test('lesson 23: a leader that applies a write to a corrupt value transfers its leadership, and reports an unknown outcome', async () => {
   const cluster = await twoShards();
   const { node } = await cluster.leaderOf(1);
   await cluster.flip(node.storeId, data('a'));
@@ -114,11 +114,11 @@ test('lesson 23: a leader that applies a write to a damaged value hands on, and 
   assert.ok(isOut(node, 1));
   // It was in the log of a majority, so that the next leader has it.
   assert.equal(await cluster.get('a'), 'new');
-  assert.ok(cluster.scheduler.now() - begun < 500, 'The heir need not wait for a time-out');
+  assert.ok(cluster.scheduler.now() - begun < 500, 'The transferee need not wait for a timeout');
   await restServes(cluster, node.storeId);
 });
 
-test('lesson 23: damage is written down once the turn that met it has ended', async () => {
+test('lesson 23: a quarantine is persisted after the turn that found the corruption has ended', async () => {
   const cluster = await twoShards();
   const node = followerOf(cluster, 1);
   await cluster.flip(node.storeId, data('a'));
@@ -138,7 +138,7 @@ test('lesson 23: damage is written down once the turn that met it has ended', as
   assert.equal(records.entries.length, 1);
 });
 
-test('lesson 23: of a turn that meets damage nothing reaches the disk, not even a split', async () => {
+test('lesson 23: a turn that finds corruption writes nothing to disk, not even a split', async () => {
   const cluster = await twoShards();
   const node = followerOf(cluster, 1);
   await cluster.flip(node.storeId, data('c'));
@@ -183,12 +183,12 @@ test('lesson 23: of a turn that meets damage nothing reaches the disk, not even 
   await cluster.until(() => node.store.shard(created)?.keys === 1, 'the new shard comes here');
 });
 
-test('lesson 23: a read of a damaged value is no answer, and soon another replica has one', async () => {
+test('lesson 23: a read of a corrupt value fails, and another replica soon serves it', async () => {
   for (const kind of ['get', 'scan'] as const) {
     const cluster = await twoShards();
     const { node } = await cluster.leaderOf(1);
     await cluster.flip(node.storeId, data('b'));
-    assert.equal(await cluster.get('a'), 'old', 'What is not damaged is served');
+    assert.equal(await cluster.get('a'), 'old', 'Intact values are served');
     const deadline = node.clock.now() + 10_000;
     const [key, start, end] = [Buffer.from('b'), Buffer.from('a'), Buffer.from('m')];
     const scan = { start, end, limit: 10, reverse: false, keysOnly: false };
@@ -204,7 +204,7 @@ test('lesson 23: a read of a damaged value is no answer, and soon another replic
   }
 });
 
-test('a scan blames no replica for a record that was written anew meanwhile', async () => {
+test('a scan quarantines no replica for a record that was overwritten meanwhile', async () => {
   const cluster = await twoShards();
   const { node } = await cluster.leaderOf(1);
   const key = data('b');
@@ -227,7 +227,7 @@ test('a scan blames no replica for a record that was written anew meanwhile', as
   assert.equal(await cluster.get('b'), 'old');
 });
 
-test('lesson 23: a leader that looks for a place to split meets damage and splits nothing', async () => {
+test('lesson 23: a leader that finds corruption while it searches for a split key does not split', async () => {
   const cluster = await twoShards();
   const { node, shard } = await cluster.leaderOf(1);
   await cluster.flip(node.storeId, data('b'));
@@ -239,7 +239,7 @@ test('lesson 23: a leader that looks for a place to split meets damage and split
   assert.equal((await cluster.leaderOf(1)).shard.meta.epoch.generation, 1);
 });
 
-test('lesson 23: a snapshot carries no damage to other stores', async () => {
+test('lesson 23: a snapshot spreads no corruption to other stores', async () => {
   for (const key of [data('b'), SESSION, machineStateKey(1)]) {
     const cluster = await twoShards();
     await cluster.add(4);
@@ -257,7 +257,7 @@ test('lesson 23: a snapshot carries no damage to other stores', async () => {
   }
 });
 
-test('lesson 23: a replica with a damaged record stays out of service after a restart', async () => {
+test('lesson 23: a replica with a corrupt record stays quarantined after a restart', async () => {
   const kinds: Readonly<Record<string, Uint8Array>> = {
     'hard state': hardStateKey(1),
     'apply state': applyStateKey(1),
@@ -294,7 +294,7 @@ test('lesson 23: a replica with a damaged record stays out of service after a re
   }
 });
 
-test('lesson 23: what a running store has put out of service is not opened again by a restart', async () => {
+test('lesson 23: a restart does not reopen a replica that the running store has quarantined', async () => {
   const cluster = await twoShards();
   const { storeId } = followerOf(cluster, 1);
   await cluster.flip(storeId, data('a'));
@@ -315,7 +315,7 @@ test('lesson 23: what a running store has put out of service is not opened again
   await restServes(cluster, storeId);
 });
 
-test('lesson 23: a damaged meta record is written anew from its copy, and the copy from it', async () => {
+test('lesson 23: a corrupt meta record is rebuilt from its copy, and vice versa', async () => {
   for (const key of [metaKey(1), metaCopyKey(1)]) {
     const cluster = await twoShards();
     const { storeId } = followerOf(cluster, 1);
@@ -335,7 +335,7 @@ test('lesson 23: a damaged meta record is written anew from its copy, and the co
   }
 });
 
-test('lesson 23: a replica that no longer knows who it is learns it from its group', async () => {
+test('lesson 23: a replica that has lost its metadata learns its id from its group', async () => {
   const cluster = await twoShards();
   const { storeId } = followerOf(cluster, 1);
   cluster.kill(storeId);
@@ -352,7 +352,7 @@ test('lesson 23: a replica that no longer knows who it is learns it from its gro
   assert.equal(third.store.quarantined()[0]?.replicaId, 9 + storeId, 'It is written down');
 });
 
-test('lesson 23: an old message does not make a replica another one, which might forget its vote', async () => {
+test('lesson 23: a stale message does not leave a replica with an old id, under which it might forget its vote', async () => {
   const cluster = await twoShards();
   const { storeId } = followerOf(cluster, 1);
   await cluster.changeMembers(1, { type: 'remove', replicaId: 9 + storeId });
@@ -379,7 +379,7 @@ test('lesson 23: an old message does not make a replica another one, which might
   }
 });
 
-test('lesson 23: the group replaces a damaged replica, and its store is given a sound one', async () => {
+test('lesson 23: the group replaces a corrupt replica, and its store gets a healthy one', async () => {
   for (const role of ['leader', 'follower']) {
     const cluster = await twoShards();
     const node = role === 'leader' ? (await cluster.leaderOf(1)).node : followerOf(cluster, 1);
@@ -418,7 +418,7 @@ test('lesson 23: the group replaces a damaged replica, and its store is given a 
   }
 });
 
-test('a crash at any write of a replacement leaves a replica that is out of service, or none', async () => {
+test('a crash at any write of a replacement leaves a quarantined replica, or none', async () => {
   for (let at = 1; at <= 8; at += 1) {
     const cluster = await twoShards();
     const { storeId } = followerOf(cluster, 1);
@@ -454,7 +454,7 @@ test('a crash at any write of a replacement leaves a replica that is out of serv
   }
 });
 
-test('lesson 23: a message meets a damaged vote or tombstone, and nobody votes on it', async () => {
+test('lesson 23: a replica with a corrupt vote or tombstone grants no vote', async () => {
   const meta = shardMeta(7, ['70@1', '71@2', '72@4'], { start: 'm' });
   const vote = {
     type: 'vote',
@@ -507,12 +507,12 @@ test('lesson 23: a message meets a damaged vote or tombstone, and nobody votes o
 });
 
 for (const [what, spoil] of Object.entries(SPOILT_STAGINGS)) {
-  test(`lesson 23: a snapshot with ${what} leaves no half of a replica`, async () => {
+  test(`lesson 23: a snapshot with ${what} leaves no partial replica`, async () => {
     await installDamaged(spoil);
   });
 }
 
-test('lesson 23: a snapshot that is damaged while it is installed leaves no half of a replica', async () => {
+test('lesson 23: a snapshot that is corrupted during its installation leaves no partial replica', async () => {
   const cluster = await twoShards();
   const node = await cluster.add(4);
   const get = node.engine.get.bind(node.engine);
@@ -562,7 +562,7 @@ async function installDamaged(spoil: (cluster: StoreCluster) => Promise<void>): 
   assert.deepEqual(cluster.failures, []);
 }
 
-test('lesson 23: a scan that meets a damaged record fails, and is not just shorter', async () => {
+test('lesson 23: a scan that reaches a corrupt record fails instead of returning fewer keys', async () => {
   const cluster = await twoShards();
   const { node } = await cluster.leaderOf(1);
   const key = dataKey(Buffer.from('b'));

@@ -27,7 +27,7 @@ function endOf(promise: Promise<unknown>): Promise<string> {
   );
 }
 
-test('lesson 15: a store whose disk hangs loses its leaderships and the cluster goes on', async () => {
+test('lesson 15: a store whose disk hangs loses its leaderships, and the cluster continues', async () => {
   const cluster = await threeStores();
   await cluster.put('a', '1');
   const { node } = await cluster.leaderOf(1);
@@ -54,7 +54,7 @@ test('lesson 15: a store whose disk hangs loses its leaderships and the cluster 
   assert.deepEqual(cluster.failures, []);
 });
 
-test('requests to a store whose disk hangs are answered by their deadline', async () => {
+test('requests to a store whose disk hangs end by their deadline', async () => {
   const cluster = await threeStores();
   await cluster.put('a', '1');
   const { node } = await cluster.leaderOf(1);
@@ -74,7 +74,7 @@ test('requests to a store whose disk hangs are answered by their deadline', asyn
   for (const code of codes) assert.ok(code === 'TIMEOUT' || code === 'NOT_LEADER', code);
 });
 
-test('a rejected write ends the process, and nothing of it was acknowledged', async () => {
+test('a failed disk write stops the process, and nothing of it was acknowledged', async () => {
   for (let at = 1; at <= 6; at += 1) {
     const cluster = new StoreCluster();
     const node = await cluster.add(1);
@@ -109,7 +109,7 @@ test('a rejected write ends the process, and nothing of it was acknowledged', as
   }
 });
 
-test('whoever writes beside the replicas hears of a failed write', async () => {
+test('every caller of writeDurably() gets the error of a failed write', async () => {
   const cluster = new StoreCluster();
   const node = await cluster.add(1);
   cluster.fate = () => 'fail';
@@ -126,7 +126,7 @@ test('whoever writes beside the replicas hears of a failed write', async () => {
   assert.equal(cluster.failures.length, 1);
 });
 
-test('a stop waits for the write in flight and settles everybody', async () => {
+test('a stop waits for the write in flight, and settles all waiters', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   cluster.fate = ({ storeId }) => (storeId === node.storeId ? 'hang' : 'done');
@@ -145,7 +145,7 @@ test('a stop waits for the write in flight and settles everybody', async () => {
   assert.deepEqual(cluster.failures, []);
 });
 
-test('lesson 23: a disk that cannot be read ends the start and puts no replica out of service', async () => {
+test('lesson 23: an unreadable disk fails the start, and quarantines no replica', async () => {
   const cluster = await threeStores();
   await cluster.put('a', '1');
   await cluster.flushed();
@@ -178,7 +178,7 @@ test('lesson 23: a disk that cannot be read ends the start and puts no replica o
   await cluster.until(() => node.store.shard(1)?.leaderReplicaId !== 0, 'it takes part again');
 });
 
-test('lesson 23: a disk that fails to read ends the process, whoever reads', async () => {
+test('lesson 23: a disk read error stops the process, whichever operation reads', async () => {
   for (const reader of ['get', 'scan', 'write'] as const) {
     const cluster = await threeStores();
     await cluster.put('a', '1');
@@ -203,7 +203,7 @@ test('lesson 23: a disk that fails to read ends the process, whoever reads', asy
   }
 });
 
-test('lesson 23: a disk that fails while a removal is proved ends the process, and not the asker', async () => {
+test('lesson 23: a read error while a removal is verified stops the process, and does not throw at the caller', async () => {
   const cluster = await threeStores();
   const { node, shard } = await cluster.leaderOf(1);
   cluster.readFailure = ({ storeId }) =>
@@ -216,7 +216,7 @@ test('lesson 23: a disk that fails while a removal is proved ends the process, a
   assert.ok(cluster.failures.length > 0);
 });
 
-test('a damaged replica is kept out of service, and what it held stays claimed', async () => {
+test('a corrupt replica stays quarantined, and its range stays reserved', async () => {
   const cluster = await threeStores();
   await cluster.put('a', '1');
   const { node } = await cluster.leaderOf(1);
@@ -237,7 +237,7 @@ test('a damaged replica is kept out of service, and what it held stays claimed',
   assert.equal(await cluster.get('a'), '1');
 });
 
-test('a member of Prophet whose replica is damaged still says that it has a history', async () => {
+test('a Prophet member with a corrupt replica still reports that it has a history', async () => {
   const cluster = new StoreCluster();
   const node = await cluster.add(1);
   const hasHistory = async (of: TestNode): Promise<boolean | undefined> => {

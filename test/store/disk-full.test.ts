@@ -41,7 +41,7 @@ function learn(cluster: StoreCluster, full: readonly TestNode[]): void {
   for (const { store } of cluster.nodes.values()) store.learnFullStores(ids);
 }
 
-test('lesson 16: a leader on a full disk refuses new data, takes deletes, and reads', async () => {
+test('lesson 16: a leader on a full disk rejects new data, and serves deletes and reads', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   node.store.diskIsAt('crowded');
@@ -60,7 +60,7 @@ test('lesson 16: a leader on a full disk refuses new data, takes deletes, and re
   assert.equal(await write(cluster, 'c', '1'), 'done');
 });
 
-test('a follower on a full disk holds nobody up, a majority of them does', async () => {
+test('one follower on a full disk blocks no write, but a majority does', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   const [one, two] = followersOf(cluster, node);
@@ -87,7 +87,7 @@ test('a full follower and an unreachable one leave no majority for new data', as
   assert.equal(await write(cluster, 'a', undefined), 'done');
 });
 
-test('what Prophet said about full disks counts for a while only', async () => {
+test("Prophet's information about full disks expires", async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   learn(cluster, followersOf(cluster, node));
@@ -96,7 +96,7 @@ test('what Prophet said about full disks counts for a while only', async () => {
   assert.equal(await write(cluster, 'b', '1'), 'done');
 });
 
-test('a learner on a full disk counts in no majority', async () => {
+test('a learner on a full disk does not count towards any majority', async () => {
   const cluster = await threeStores();
   const learner = await cluster.add(4);
   await cluster.changeMembers(1, { type: 'add-learner', replicaId: 20, storeId: 4 });
@@ -108,7 +108,7 @@ test('a learner on a full disk counts in no majority', async () => {
   assert.equal(await write(cluster, 'b', '1'), 'done');
 });
 
-test('lesson 16: a store that is held stands aside, and takes part again where it stood', async () => {
+test('lesson 16: a held store stops writing, and catches up when it resumes', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   node.store.diskIsAt('exhausted');
@@ -131,7 +131,7 @@ test('lesson 16: a store that is held stands aside, and takes part again where i
   assert.deepEqual(cluster.failures, []);
 });
 
-test('a leader that is held without having handed over loses its leadership', async () => {
+test('a leader that is held before it has transferred its leadership loses it', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   node.store.hold();
@@ -144,7 +144,7 @@ test('a leader that is held without having handed over loses its leadership', as
   assert.equal(await write(cluster, 'b', '1'), 'done');
 });
 
-test('a store that is held can be stopped', async () => {
+test('a held store can be stopped', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   node.store.hold();
@@ -155,7 +155,7 @@ test('a store that is held can be stopped', async () => {
   assert.deepEqual(cluster.failures, []);
 });
 
-test('a store with a full disk takes no snapshot in until there is room', async () => {
+test('a store with a full disk accepts no snapshot until it has space', async () => {
   const cluster = await threeStores({ logEntriesMax: 20 });
   const { node } = await cluster.leaderOf(1);
   const [away] = followersOf(cluster, node);
@@ -207,7 +207,7 @@ async function onVolumes(limits = {}) {
   return { cluster, measure, leader, followers: followersOf(cluster, leader) };
 }
 
-test('a leader admits of a burst only what fits in all its copies', async () => {
+test('a leader admits only as much of a burst as fits on all its replicas', async () => {
   const { cluster, measure, leader } = await onVolumes();
   await measure(leader, 87);
   const generation = leader.store.shard(1)?.meta.epoch.generation ?? 0;

@@ -42,7 +42,7 @@ async function splitAt(cluster: StoreCluster, node: TestNode, key: string): Prom
   await cluster.until(() => node.store.shards().length > before, 'the shard is split');
 }
 
-test('lesson 4: a write that its leader could not answer is applied once under the next one', async () => {
+test('lesson 4: a write that its leader could not acknowledge is applied once under the next leader', async () => {
   const cluster = await threeStores();
   await cluster.put('a', '0');
   const { node } = await cluster.leaderOf(1);
@@ -67,7 +67,7 @@ test('lesson 4: a write that its leader could not answer is applied once under t
   for (const state of states) assert.equal(state, states[0]);
 });
 
-test('lesson 4: a call that is repeated behind a split gets its answer from the new shard', async () => {
+test('lesson 4: a call that is retried after a split gets its result from the new shard', async () => {
   const cluster = await threeStores();
   const command = { ...cluster.command('a', '1', 1), precondition: { type: 'absent' } } as const;
   const first = await send(cluster, command);
@@ -78,7 +78,7 @@ test('lesson 4: a call that is repeated behind a split gets its answer from the 
   assert.deepEqual(await send(cluster, right), first, 'the old shard remembers it too');
 });
 
-test('lesson 4: a leader that is cut off does not know the fate of its writes', async () => {
+test('lesson 4: a partitioned leader reports an unknown outcome for its writes', async () => {
   const cluster = await threeStores();
   await cluster.put('a', '0');
   const { node } = await cluster.leaderOf(1);
@@ -103,7 +103,7 @@ test('lesson 4: a leader that is cut off does not know the fate of its writes', 
   assert.equal(await cluster.get('a'), '0', 'it was overwritten');
 });
 
-test('a read whose key was split away while it waited is refused', async () => {
+test('a read whose key was split away while it waited is rejected', async () => {
   const cluster = await threeStores();
   await cluster.put('a', '1');
   await cluster.put('z', '1');
@@ -125,7 +125,7 @@ test('a read whose key was split away while it waited is refused', async () => {
   assert.equal(await cluster.get('z'), '1');
 });
 
-test('a write that a split overtakes in the log is refused when it is applied', async () => {
+test('a write that a split overtakes in the log is rejected when it is applied', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   await cluster.put('b', '1');
@@ -168,7 +168,7 @@ test('a shard with an empty value is carried over in a snapshot', async () => {
   assert.equal(await cluster.get('a'), '');
 });
 
-test('bytes that are no command are answered and kill no store', async () => {
+test('an undecodable command gets a result, and crashes no store', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   const replica = node.store.replica(1);

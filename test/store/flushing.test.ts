@@ -28,7 +28,7 @@ test('a put costs each store one write', async () => {
   assert.ok(writes <= 3 * 50 + 5, `${writes} writes`);
 });
 
-test('what is applied gets to the engine after a while, and is read before that', async () => {
+test('applied writes are flushed to the engine after a delay, and are readable before that', async () => {
   const cluster = await trio();
   const { node } = await cluster.leaderOf(1);
   const isFlushed = (): boolean => node.engine.get(dataKey(utf8('key'))) !== undefined;
@@ -39,7 +39,7 @@ test('what is applied gets to the engine after a while, and is read before that'
   assert.equal(isFlushed(), true);
 });
 
-test('entries behind a command that nobody can read are applied as well', async () => {
+test('entries after an undecodable command are applied too', async () => {
   const cluster = await trio();
   const { node } = await cluster.leaderOf(1);
   const hash = encodeHashCommand({ type: 'compute-hash' });

@@ -86,7 +86,7 @@ function largest(cluster: StoreCluster): number {
   return Math.max(...shards.map(({ sizeBytes }) => sizeBytes));
 }
 
-test('lesson 22: ten times the capacity, loaded in order, fill no shard beyond twice of it', async () => {
+test('lesson 22: a sequential load of ten times the capacity fills no shard beyond twice the capacity', async () => {
   const cluster = await threeStores();
   const { largestBytes, held } = await load(cluster);
   // What is on its way when a shard reaches the bound still comes on top.
@@ -96,7 +96,7 @@ test('lesson 22: ten times the capacity, loaded in order, fill no shard beyond t
   assert.deepEqual(cluster.failures, []);
 });
 
-test('lesson 21: while Prophet is away a shard grows, and nobody waits for its split', async () => {
+test('lesson 21: a shard keeps growing while Prophet is unavailable, and no write waits for its split', async () => {
   const cluster = await threeStores();
   const { allocateIds, scheduler } = cluster;
   cluster.allocateIds = () =>
@@ -113,7 +113,7 @@ test('lesson 21: while Prophet is away a shard grows, and nobody waits for its s
   );
 });
 
-test('deletes are taken while new data waits for a split', async () => {
+test('deletes are accepted while new data waits for a split', async () => {
   const cluster = await threeStores();
   await cluster.put('k1', 'small');
   const { node } = await cluster.leaderOf(1);
@@ -132,7 +132,7 @@ test('deletes are taken while new data waits for a split', async () => {
   assert.equal(await cluster.settle(attempt(cluster, 'k3', VALUE)), undefined);
 });
 
-test('a key that is too large for its shard can be written again and again', async () => {
+test('a key that is too large for its shard can be overwritten repeatedly', async () => {
   const cluster = await threeStores();
   await cluster.put('k', 'x'.repeat(2 * CAPACITY));
   // The range before the key is cut off; what is left has no other place to cut.
@@ -143,7 +143,7 @@ test('a key that is too large for its shard can be written again and again', asy
   }
 });
 
-test('lesson 22: of many shards that have grown too large, a store splits few at a time, and all in the end', async () => {
+test('lesson 22: a store splits only a few oversized shards at a time, and eventually all of them', async () => {
   const shards = 40;
   const cluster = new StoreCluster({ shardCapacityBytes: CAPACITY });
   await cluster.add(1);

@@ -33,7 +33,7 @@ async function hashesAt(cluster: StoreCluster, index: number): Promise<readonly 
   });
 }
 
-test('replicas come to the same hash at an index, however many entries a turn applies', async () => {
+test('replicas compute the same hash at an index, however many entries a turn applies', async () => {
   const cluster = await threeStores();
   await cluster.put('a', '1');
   const { node } = await cluster.leaderOf(1);
@@ -69,7 +69,7 @@ async function compare(cluster: StoreCluster): Promise<void> {
   await cluster.settle(node.store.hashes.verify(claim, deadline).catch(() => {}));
 }
 
-test('lesson 23: a replica whose state differs from a majority goes out of service, leader or not', async () => {
+test('lesson 23: a replica whose state differs from the majority is quarantined, even the leader', async () => {
   for (const role of ['leader', 'follower'] as const) {
     const cluster = await threeStores();
     await cluster.put('a', 'right');
@@ -78,7 +78,7 @@ test('lesson 23: a replica whose state differs from a majority goes out of servi
     assert.ok(wrong);
     await compare(cluster);
     await cluster.run(1000);
-    assert.ok(!wrong.store.isQuarantined(1), 'equal states convict nobody');
+    assert.ok(!wrong.store.isQuarantined(1), 'equal states quarantine no replica');
     // A record that is whole, and wrong: no checksum tells.
     const key = dataKey(Buffer.from('a'));
     const value = encodeValue(key, { version: 1, value: Buffer.from('wrong') });
@@ -92,7 +92,7 @@ test('lesson 23: a replica whose state differs from a majority goes out of servi
   }
 });
 
-test('lesson 23: a damaged value that nobody asks for is found by the comparison', async () => {
+test('lesson 23: the consistency check finds a corrupt value that no client reads', async () => {
   const cluster = await threeStores();
   await cluster.put('a', 'v');
   const { node } = await cluster.leaderOf(1);

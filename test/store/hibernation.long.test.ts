@@ -44,7 +44,7 @@ test('lesson 19: many idle shards cost no more than few, in messages, writes and
   assert.ok(many.awake <= 6, `${many.awake} replicas are awake at once`);
 });
 
-test('lesson 19: a store that is silent for a moment wakes few of the many shards that rely on it', async () => {
+test('lesson 19: a briefly unreachable store wakes only a few of the many shards that rely on it', async () => {
   const cluster = await hibernatingCluster(MANY);
   cluster.allow = ({ from }) => from.storeId !== 1;
   await cluster.run(2_300);
@@ -55,7 +55,7 @@ test('lesson 19: a store that is silent for a moment wakes few of the many shard
   await untilHibernating(cluster);
 });
 
-test('lesson 19: a store that starts again with many shards begins with a few of them', async () => {
+test('lesson 19: a store that restarts with many shards wakes only a few of them at first', async () => {
   const cluster = await hibernatingCluster(MANY);
   cluster.kill(3);
   await cluster.add(3);
@@ -65,7 +65,7 @@ test('lesson 19: a store that starts again with many shards begins with a few of
   await untilHibernating(cluster);
 });
 
-test('lesson 19: of many shards that lost their leader, one that is asked for does not wait for the others', async () => {
+test('lesson 19: a requested shard does not wait for the many others that also lost their leader', async () => {
   const cluster = await hibernatingCluster(MANY);
   const ids = Array.from({ length: MANY }, (_, position) => shardIdAt(position));
   const led = ids.filter((id) => cluster.leader(id)?.node.storeId === 1);

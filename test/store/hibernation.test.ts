@@ -15,7 +15,7 @@ import { StoreCluster } from './store-cluster.ts';
 const TURN_MS = 31_000;
 const MISSED_TURNS_MS = 70_000;
 
-test('lesson 19: a shard that has hibernated for long takes a write and a read at once', async () => {
+test('lesson 19: a shard that has hibernated for long serves a write and a read at once', async () => {
   const cluster = await hibernatingCluster(3);
   await cluster.run(5 * MINUTE_MS);
   const key = keyOf(1).toString();
@@ -29,7 +29,7 @@ test('lesson 19: a shard that has hibernated for long takes a write and a read a
 });
 
 for (const fault of ['dies', 'has a disk that hangs'] as const) {
-  test(`lesson 19: when a store ${fault}, the hibernating shards that it led are led elsewhere as soon as others`, async () => {
+  test(`lesson 19: when a store ${fault}, the hibernating shards that it led fail over as fast as active ones`, async () => {
     const cluster = await hibernatingCluster(30);
     const ids = Array.from({ length: 30 }, (_, position) => shardIdAt(position));
     const led = ids.filter((id) => cluster.leader(id)?.node.storeId === 1);
@@ -47,7 +47,7 @@ for (const fault of ['dies', 'has a disk that hangs'] as const) {
   });
 }
 
-test('lesson 19: a hibernating follower that is cut off notices it', async () => {
+test('lesson 19: a hibernating follower detects that it is partitioned', async () => {
   const cluster = await hibernatingCluster(3);
   cluster.allow = ({ from, to }) => from.storeId !== 3 && to.storeId !== 3;
   await cluster.run(FAIL_OVER_MS);
@@ -66,7 +66,7 @@ test('lesson 19: a hibernating follower that is cut off notices it', async () =>
   await untilHibernating(cluster);
 });
 
-test('lesson 19: a leader that vanishes while its store lives is missed after two turns', async () => {
+test('lesson 19: a leader that vanishes from a live store is replaced after two missed periodic heartbeats', async () => {
   const cluster = await hibernatingCluster(10);
   const { node, shard } = await cluster.leaderOf(shardIdAt(0));
   vanish(cluster, node.storeId, shard.meta.id);
@@ -74,7 +74,7 @@ test('lesson 19: a leader that vanishes while its store lives is missed after tw
   assert.ok(took < MISSED_TURNS_MS + FAIL_OVER_MS, `${took} ms`);
 });
 
-test('lesson 19: whoever asks for a vanished leader wakes its followers', async () => {
+test('lesson 19: a request for a vanished leader wakes its followers', async () => {
   const cluster = await hibernatingCluster(10);
   const { node, shard } = await cluster.leaderOf(shardIdAt(0));
   vanish(cluster, node.storeId, shard.meta.id);
@@ -86,7 +86,7 @@ test('lesson 19: whoever asks for a vanished leader wakes its followers', async 
   assert.ok(took < FAIL_OVER_MS, `${took} ms`);
 });
 
-test('lesson 19: a follower that vanishes while its store lives is reported after a turn', async () => {
+test('lesson 19: a follower that vanishes from a live store is reported after one periodic heartbeat', async () => {
   const cluster = await hibernatingCluster(10);
   const { node, shard } = await cluster.leaderOf(shardIdAt(0));
   const follower = shard.meta.replicas.find(({ storeId }) => storeId !== node.storeId);
@@ -100,7 +100,7 @@ test('lesson 19: a follower that vanishes while its store lives is reported afte
   );
 });
 
-test('lesson 19: no lost word leaves a shard without a leader, or awake for good', async () => {
+test('lesson 19: lost hibernation messages leave no shard leaderless or permanently awake', async () => {
   for (let seed = 1; seed <= 5; seed += 1) {
     const cluster = new StoreCluster({ seed });
     for (const storeId of [1, 2, 3]) await cluster.add(storeId);
@@ -127,7 +127,7 @@ test('lesson 19: no lost word leaves a shard without a leader, or awake for good
   }
 });
 
-test('lesson 19: a store that stops hands over shards that hibernate', async () => {
+test('lesson 19: a stopping store transfers the leadership of hibernating shards', async () => {
   const cluster = await hibernatingCluster(10);
   const { store } = (await cluster.leaderOf(shardIdAt(0))).node;
   const led = store.shards().filter(({ isLeader }) => isLeader);
@@ -151,7 +151,7 @@ function vanish(cluster: StoreCluster, storeId: number, shardId: number): void {
   assert.equal(store?.shard(shardId), undefined);
 }
 
-test('a hibernating leader has its turn, also where others reach all stores of its members', async () => {
+test('a hibernating leader sends its periodic heartbeat even if other shards reach the same stores', async () => {
   const cluster = new StoreCluster();
   for (const storeId of [1, 2, 3, 4, 5]) await cluster.add(storeId);
   const pairs = [

@@ -12,7 +12,7 @@ const ALL = {
   keysOnly: false,
 };
 
-test('a damaged record puts its replica out of service, also one that was read lately and is known by heart', async () => {
+test('a corrupt record quarantines its replica, even if it was read recently and is cached', async () => {
   for (const isKnown of [false, true]) {
     const cluster = new StoreCluster();
     for (const storeId of [1, 2, 3]) await cluster.add(storeId);

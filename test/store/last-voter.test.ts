@@ -45,7 +45,7 @@ async function removeOne(fate: WriteFate, at: number): Promise<'died' | 'lived'>
   return isDead ? 'died' : 'lived';
 }
 
-test('lesson 7: of two voters the last one leads, whenever it dies while the other is removed', async () => {
+test('lesson 7: the remaining one of two voters leads, whenever it crashes during the removal of the other', async () => {
   for (const fate of ['crash-before', 'crash-after'] as const) {
     let at = 1;
     while ((await removeOne(fate, at)) === 'died') at += 1;

@@ -89,7 +89,7 @@ test('lesson 18: the logs of all shards together stay within the budget of their
   await areEqual(cluster);
 });
 
-test('lesson 18: quiet logs give room first, and the busy one keeps its window', async () => {
+test('lesson 18: idle logs are truncated first, and the busy one keeps its window', async () => {
   const cluster = await manyShards();
   const [busy = '', ...quiet] = LETTERS;
   for (const letter of quiet.slice(0, 4)) await fill(cluster, letter);
@@ -110,7 +110,7 @@ test('lesson 18: quiet logs give room first, and the busy one keeps its window',
   }
 });
 
-test('lesson 18: who was away for a few entries of a quiet shard gets them from the log', async () => {
+test('lesson 18: a follower that missed a few entries of an idle shard catches up from the log', async () => {
   const cluster = await manyShards();
   await fill(cluster, 'a');
   await fill(cluster, 'c');
@@ -126,7 +126,7 @@ test('lesson 18: who was away for a few entries of a quiet shard gets them from 
   assert.equal(cluster.lines.begun.length, 0);
 });
 
-test('lesson 20: the log is held for a live snapshot however short of memory the store is', async () => {
+test('lesson 20: the log is retained for a running snapshot, however short of memory the store is', async () => {
   const limits = { ...LIMITS, allLogsBytesMax: 512 * KIB };
   const cluster = await manyShards(limits);
   await fill(cluster, 'a');

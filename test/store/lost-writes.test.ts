@@ -57,7 +57,7 @@ async function replace(
   await cluster.until(() => node.store.shard(1)?.replicaId === by, 'a sound one takes its place');
 }
 
-test('lesson 24: a store that forgot synced writes promises nothing, and is given new replicas', async () => {
+test('lesson 24: a store that lost fsynced writes neither votes nor acknowledges, and gets new replicas', async () => {
   const cluster = await threeStores();
   const kept = cluster.keep(3);
   await cluster.put('a', 'new');
@@ -83,7 +83,7 @@ test('lesson 24: a store that forgot synced writes promises nothing, and is give
   assert.equal(again.store.shard(1)?.replicaId, before + 1);
 });
 
-test('lesson 24: a replica that was forgotten as a whole does not come back with its next message', async () => {
+test('lesson 24: a replica that a store forgot entirely is quarantined at its next message', async () => {
   const cluster = await threeStores();
   await cluster.add(4);
   const kept = cluster.keep(4);
@@ -95,7 +95,7 @@ test('lesson 24: a replica that was forgotten as a whole does not come back with
   await cluster.goBack(4, kept);
   const promises = promisesOf(cluster, 4);
   const node = await cluster.add(4);
-  assert.deepEqual(node.store.quarantined(), [], 'Nothing here tells of it');
+  assert.deepEqual(node.store.quarantined(), [], 'The store has no record of it');
   await cluster.until(() => node.store.isQuarantined(1), 'its group addresses it');
   assert.equal(node.store.quarantined()[0]?.replicaId, 30);
   await cluster.run(5000);
@@ -104,7 +104,7 @@ test('lesson 24: a replica that was forgotten as a whole does not come back with
   assert.deepEqual(cluster.failures, []);
 });
 
-test('as long as Prophet gives no id, every replica that comes to such a store is damaged', async () => {
+test('a store that lost writes quarantines every new replica until Prophet allocates an id', async () => {
   const cluster = await threeStores();
   const { allocateIds } = cluster;
   cluster.allocateIds = () => Promise.reject(new Error('Prophet is away'));

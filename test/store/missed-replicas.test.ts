@@ -4,7 +4,7 @@ import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
 import { shardMeta } from './hand-made.ts';
 import { StoreCluster } from './store-cluster.ts';
 
-test('a dead replica is missed although a member of Prophet with the same number lives', async () => {
+test('a dead replica is reported as down although a Prophet member with the same id is alive', async () => {
   const cluster = new StoreCluster();
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   await cluster.bootstrap([1, 2, 3]);
@@ -29,7 +29,7 @@ test('a dead replica is missed although a member of Prophet with the same number
   );
 });
 
-test('a new leader misses nobody before there was a chance to answer', async () => {
+test('a new leader reports no follower as down before it had time to respond', async () => {
   const cluster = new StoreCluster();
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   await cluster.bootstrap([1, 2, 3]);

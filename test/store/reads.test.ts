@@ -21,7 +21,7 @@ function read(node: TestNode, key: string, generation = 1): Promise<string> {
   );
 }
 
-test('lesson 2: a leader paused for two election time-outs in the middle of a read answers nothing stale', async () => {
+test('lesson 2: a leader that is paused for two election timeouts during a read returns nothing stale', async () => {
   // The pause begins at different moments of the round of heartbeats that confirms the read.
   for (let beforeMs = 0; beforeMs < 2; beforeMs += 0.1) {
     const cluster = await threeStores();
@@ -55,7 +55,7 @@ test('lesson 2: a leader paused for two election time-outs in the middle of a re
   }
 });
 
-test('a read that waits while its shard is split is sent to the right half', async () => {
+test('a read whose key moves to a new shard while it waits fails with EPOCH_NOT_MATCH', async () => {
   const cluster = await threeStores();
   await cluster.fill(['a', 'z'], 'v');
   const { node, shard } = await cluster.leaderOf(1);
@@ -82,7 +82,7 @@ test('a read that waits while its shard is split is sent to the right half', asy
   assert.deepEqual(new Set(late), new Set(['EPOCH_NOT_MATCH']));
 });
 
-test('lesson 10: a wrong address is answered with all shards of the range that are here', async () => {
+test('lesson 10: a request with a stale route is rejected with all local shards that overlap its range', async () => {
   const cluster = await threeStores();
   await cluster.fill(['a', 'm', 'z'], 'v');
   const { node, shard } = await cluster.leaderOf(1);
@@ -102,7 +102,7 @@ test('lesson 10: a wrong address is answered with all shards of the range that a
   assert.deepEqual(ends, ['f', 'p']);
 });
 
-test("requests and steps on Prophet's group are for nobody but Prophet", async () => {
+test("client requests cannot address Prophet's group", async () => {
   const cluster = new StoreCluster();
   const node = await cluster.add(1);
   await cluster.bootstrap([1]);
@@ -111,7 +111,7 @@ test("requests and steps on Prophet's group are for nobody but Prophet", async (
   assert.equal(node.store.shard(0), undefined);
 });
 
-test('lesson 3: there is no lease: a leader that hands over answers nothing from before', async () => {
+test('lesson 3: a leader that transfers its leadership serves no stale read, because it has no lease', async () => {
   // The old leader's clock would say that its followers heard it a moment ago.
   for (let aheadMs = 0; aheadMs < 3; aheadMs += 0.1) {
     const cluster = await threeStores();
@@ -138,7 +138,7 @@ test('lesson 3: there is no lease: a leader that hands over answers nothing from
   }
 });
 
-test('lesson 5: a follower answers no read by itself, and says who leads', async () => {
+test('lesson 5: a follower serves no read itself, and names the leader', async () => {
   const cluster = await threeStores();
   await cluster.put('a', 'v');
   const { node } = await cluster.leaderOf(1);

@@ -47,7 +47,7 @@ async function isNothingLeft(cluster: StoreCluster, node: TestNode): Promise<voi
   assert.equal(node.engine.get(hardStateKey(1)), undefined);
 }
 
-test('lesson 9: nothing but a newer list of members without the replica ends it', async () => {
+test('lesson 9: only a newer configuration without the replica removes it', async () => {
   const { cluster, node } = await memberAlone();
   const before = await cluster.stateOf(4, META);
   const noProof: ShardMeta[] = [
@@ -75,7 +75,7 @@ test('lesson 9: nothing but a newer list of members without the replica ends it'
   await isNothingLeft(cluster, again);
 });
 
-test('a removed replica stays away, and a later one of its shard may come', async () => {
+test('a removed replica does not return, but a later replica of its shard may be created', async () => {
   const { cluster, node } = await memberAlone();
   node.store.acceptProof(WITHOUT_US);
   // As long as anything is left, nobody comes.
@@ -122,7 +122,7 @@ test('a destruction that a crash interrupts at any write is finished after the n
   }
 });
 
-test('a removal that is learnt from the group and from a proof at once destroys one replica', async () => {
+test('a removal that is learned from the group and from a proof at once destroys one replica', async () => {
   const cluster = new StoreCluster();
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   await cluster.bootstrap([1, 2, 3]);
@@ -157,7 +157,7 @@ test('a removal that is learnt from the group and from a proof at once destroys 
   assert.deepEqual(cluster.failures, []);
 });
 
-test('the next replica of a shard waits until nothing of the removed one is left', async () => {
+test('the next replica of a shard waits until the removed one is completely deleted', async () => {
   const cluster = new StoreCluster();
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   const meta = await cluster.bootstrap([1, 2, 3]);
@@ -182,7 +182,7 @@ test('the next replica of a shard waits until nothing of the removed one is left
   assert.equal(removed.store.replica(1)?.replicaId, 99);
 });
 
-test('a vote on its way to the disk is not sent once a newer replica took the place', async () => {
+test('a vote that is being written is not sent once a newer replica has replaced the voter', async () => {
   const cluster = new StoreCluster();
   const node = await cluster.add(4);
   let votes = 0;
@@ -200,7 +200,7 @@ test('a vote on its way to the disk is not sent once a newer replica took the pl
   assert.equal(votes, 0);
 });
 
-test('an uninitialised replica remembers its vote over a restart', async () => {
+test('an uninitialized replica remembers its vote across a restart', async () => {
   const cluster = new StoreCluster();
   const node = await cluster.add(4);
   const answers: boolean[] = [];
@@ -219,7 +219,7 @@ test('an uninitialised replica remembers its vote over a restart', async () => {
   assert.deepEqual(answers, [true, false]);
 });
 
-test('nothing is left of a replica that was given up before its snapshot had come', async () => {
+test('a replica that is removed before its snapshot arrives leaves nothing behind', async () => {
   const cluster = new StoreCluster();
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   await cluster.bootstrap([1, 2, 3]);

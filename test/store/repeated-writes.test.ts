@@ -24,7 +24,7 @@ async function slowLeader() {
   };
 }
 
-test('attempts of writes that share an entry get their own answers from it', async () => {
+test('attempts of writes that share an entry each get their own result', async () => {
   const { cluster, appended, large, write } = await slowLeader();
   const commands = [large('a'), large('b')];
   const firsts = commands.map((command) => write(command));
@@ -50,7 +50,7 @@ test('each attempt has its own deadline, and a later one still finds the entry',
   assert.equal(appended(), 1);
 });
 
-test('a write that is applied is answered from its session', async () => {
+test('a retry of an applied write gets its result from the session', async () => {
   const { cluster, appended, large, write } = await slowLeader();
   cluster.allow = () => true;
   const command = large('a');
@@ -81,7 +81,7 @@ test('writes of two clients with the same sequence are two writes', async () => 
   assert.equal((await cluster.get('b'))?.length, 4096);
 });
 
-test('a write that was refused when applied is judged anew', async () => {
+test('a write that was rejected at apply time is evaluated again on a retry', async () => {
   const { cluster, appended, large, write } = await slowLeader();
   cluster.allow = () => true;
   const command = large('a');

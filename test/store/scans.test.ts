@@ -73,7 +73,7 @@ async function scanAll(cluster: StoreCluster, range: Range): Promise<string[]> {
   return found;
 }
 
-test('pages go on over the borders of shards, forwards and backwards', async () => {
+test('pages continue across shard boundaries, forward and in reverse', async () => {
   const cluster = await threeShards();
   const ranges = [
     ['', ''],
@@ -95,7 +95,7 @@ test('pages go on over the borders of shards, forwards and backwards', async () 
   }
 });
 
-test('a shard that does not hold the beginning of the range refuses, rather than skip it', async () => {
+test('a shard that does not hold the start of the range rejects the scan instead of skipping keys', async () => {
   const cluster = await threeShards();
   const wrong: readonly (readonly [number, Range])[] = [
     [1, { start: 'b', end: 'z' }],
@@ -116,7 +116,7 @@ test('a shard that does not hold the beginning of the range refuses, rather than
   }
 });
 
-test('a page ends at its size, and at least one item is in it', async () => {
+test('a page ends at its size limit, and has at least one item', async () => {
   const cluster = await threeShards();
   const large = 'x'.repeat(700 * 1024);
   for (const key of ['ga', 'gb', 'gc']) await cluster.put(key, large);
@@ -125,7 +125,7 @@ test('a page ends at its size, and at least one item is in it', async () => {
   assert.ok(next !== undefined);
 });
 
-test('a count says how many keys of the range lie in the shard, and where the next one begins', async () => {
+test('a count returns the keys of the range in this shard, and where the next shard begins', async () => {
   const cluster = await threeShards();
   const node = cluster.nodes.get(1);
   assert.ok(node);

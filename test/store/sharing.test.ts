@@ -45,7 +45,7 @@ test('a shard with much to apply does not keep another one waiting', async () =>
   await cluster.settle(Promise.all(writes));
 });
 
-test('a removed replica of many keys is destroyed while the other shards go on', async () => {
+test('a large removed replica is destroyed while the other shards keep serving', async () => {
   const cluster = await twoShards();
   const node = cluster.nodes.get(1);
   const large = node?.store.shards()[1];

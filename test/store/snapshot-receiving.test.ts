@@ -52,7 +52,7 @@ async function stagedKeys(node: TestNode, shardId: number): Promise<number> {
   return page.entries.length;
 }
 
-test('lesson 23: what a peer has damaged is refused, and nothing of it stays', async () => {
+test('lesson 23: a corrupt snapshot from a peer is rejected, and leaves nothing behind', async () => {
   const { node, cluster } = await loneStore();
   const { header, chunks } = snapshotOf(META);
   const entry = dataEntry('b', 'v');
@@ -66,7 +66,7 @@ test('lesson 23: what a peer has damaged is refused, and nothing of it stays', a
   assert.deepEqual(cluster.failures, []);
 });
 
-test('an append behind a snapshot that waits for its installation is not confirmed and lost', async () => {
+test('an append after a snapshot that awaits installation is never acknowledged and then lost', async () => {
   const { cluster, node } = await loneStore();
   const confirmed: number[] = [];
   cluster.allow = ({ message }) => {
@@ -109,7 +109,7 @@ test('a snapshot for a replica that was removed here does not bring it back', as
   assert.equal(node.store.shard(1)?.replicaId, 30);
 });
 
-test('a replica removed while its snapshot comes in does not come back with the last chunk', async () => {
+test('a replica that is removed during its snapshot does not return with the last chunk', async () => {
   const { cluster, node } = await loneStore();
   await cluster.settle(node.store.createInitial(META));
   const { chunks, held, received } = beginSnapshot(node);
@@ -159,7 +159,7 @@ test('chunks of two snapshots of one shard never mix', async () => {
   assert.equal(node.store.shard(1)?.replicaId, 30);
 });
 
-test('of two leaders that send a snapshot of one shard at a time the second is refused', async () => {
+test('the second of two leaders that concurrently send a snapshot of one shard is rejected', async () => {
   const { cluster, node } = await loneStore();
   const { header, chunks } = snapshotOf(META);
   const held = new HeldChunks(chunks);
@@ -184,7 +184,7 @@ function heldSnapshot(node: TestNode, id: number) {
   return { held, received };
 }
 
-test('a third and a fourth snapshot wait for a token, and a fifth is refused at once', async () => {
+test('a third and a fourth snapshot wait for a token, and a fifth is rejected at once', async () => {
   const { cluster, node } = await loneStore();
   const four = [1, 2, 3, 4].map((id) => heldSnapshot(node, id));
   await assert.rejects(heldSnapshot(node, 5).received, { code: 'UNAVAILABLE' });
@@ -197,7 +197,7 @@ test('a third and a fourth snapshot wait for a token, and a fifth is refused at 
   assert.equal(node.store.shards().length, 4);
 });
 
-test('a snapshot that would be refused anyway does not wait', async () => {
+test('a snapshot that would be rejected anyway does not wait', async () => {
   const { cluster, node } = await loneStore();
   for (const id of [1, 2]) heldSnapshot(node, id);
   await assert.rejects(
@@ -206,19 +206,19 @@ test('a snapshot that would be refused anyway does not wait', async () => {
   );
 });
 
-test('a snapshot that has waited is judged by what holds then', async () => {
+test('a queued snapshot is validated again when it gets its token', async () => {
   const { cluster, node } = await loneStore();
   const [first, second] = [heldSnapshot(node, 1), heldSnapshot(node, 2)];
   const [third, twin] = [heldSnapshot(node, 3), heldSnapshot(node, 3)];
   for (const { held } of [first, second]) held.pass(1);
   await assert.rejects(cluster.settle(twin.received), /the shard is busy on this store/);
   const next = heldSnapshot(node, 4);
-  assert.equal(node.store.snapshots.receiving, 2, 'the refused one has given its token back');
+  assert.equal(node.store.snapshots.receiving, 2, 'the rejected one has returned its token');
   for (const { held } of [third, next]) held.pass(1);
   await cluster.settle(Promise.all([third.received, next.received]));
 });
 
-test('a snapshot that waits does not begin on a store that has stopped', async () => {
+test('a queued snapshot does not start on a store that has stopped', async () => {
   const { cluster, node } = await loneStore();
   const two = [heldSnapshot(node, 1), heldSnapshot(node, 2)];
   const third = heldSnapshot(node, 3);
@@ -228,7 +228,7 @@ test('a snapshot that waits does not begin on a store that has stopped', async (
   await assert.rejects(cluster.settle(third.received), /was rejected: the store is stopping/);
 });
 
-test('lesson 20: two snapshots come in at a time, and a third is told to wait', async () => {
+test('lesson 20: a store receives two snapshots at a time, and rejects a third until one has finished', async () => {
   const { cluster, node } = await loneStore();
   const send = (id: number) => heldSnapshot(node, id);
   const two = [send(1), send(2)];
@@ -243,7 +243,7 @@ test('lesson 20: two snapshots come in at a time, and a third is told to wait', 
   assert.equal(node.store.shards().length, 3);
 });
 
-test('an installed snapshot takes the place of a wider state and of a log that went astray', async () => {
+test('an installed snapshot replaces a wider state and a divergent log', async () => {
   const { cluster, node } = await loneStore();
   const wide = snapshotOf(META, 20, ['a', 'b', 'x', 'y'], 'old');
   await cluster.settle(node.store.receiveSnapshot(wide.header, passing(wide.chunks)));
@@ -269,7 +269,7 @@ test('an installed snapshot takes the place of a wider state and of a log that w
   assert.equal(left.entries.length, 0);
 });
 
-test('a first replica does not take the place of one that installs a snapshot', async () => {
+test('an initial replica does not replace one that is installing a snapshot', async () => {
   for (let ms = 0; ms < 8; ms += 0.1) {
     const { cluster, node } = await loneStore();
     const { header, chunks } = snapshotOf(META);
@@ -288,7 +288,7 @@ test('a first replica does not take the place of one that installs a snapshot', 
   }
 });
 
-test('a snapshot that ends after a newer replica of the shard was addressed is refused', async () => {
+test('a snapshot that ends after a newer replica of the shard was addressed is rejected', async () => {
   const { cluster, node } = await loneStore();
   const { chunks, held, received } = beginSnapshot(node);
   await cluster.run(10);
@@ -303,7 +303,7 @@ test('a snapshot that ends after a newer replica of the shard was addressed is r
   assert.equal(await stagedKeys(node, 1), 0);
 });
 
-test('a snapshot that was refused or cut leaves nothing on disk', async () => {
+test('a rejected or interrupted snapshot leaves nothing on disk', async () => {
   const { cluster, node } = await loneStore();
   const { header, chunks } = snapshotOf(META);
   await assert.rejects(
@@ -316,7 +316,7 @@ test('a snapshot that was refused or cut leaves nothing on disk', async () => {
   assert.equal(node.store.snapshots.receiving, 0);
 });
 
-test('what a crash left of a half-received snapshot is cleared at the next start', async () => {
+test('a partly received snapshot that a crash left behind is cleared at the next start', async () => {
   const { cluster, node } = await loneStore();
   const { held } = beginSnapshot(node);
   held.pass(2);
@@ -327,7 +327,7 @@ test('what a crash left of a half-received snapshot is cleared at the next start
   assert.equal(await stagedKeys(again, 1), 0);
 });
 
-test('a new replica is filled in place, and a crash or a cut leaves nothing of that', async () => {
+test('a new replica receives its snapshot in place, and a crash or an interruption leaves none of it', async () => {
   const spoilt = [undefined, stagingHeaderKey(1), stagingKey(1, 0)];
   for (const record of spoilt) {
     const { cluster, node } = await loneStore();
@@ -350,7 +350,7 @@ test('a new replica is filled in place, and a crash or a cut leaves nothing of t
   }
 });
 
-test('lesson 23: a replica that is damaged while it is filled leaves its range clean to the next', async () => {
+test('lesson 23: a replica that is corrupted during its snapshot leaves its range clean for the next one', async () => {
   const { cluster, node } = await loneStore();
   const { chunks, held, received } = beginSnapshot(node);
   held.pass(1);
@@ -376,7 +376,7 @@ test('lesson 23: a replica that is damaged while it is filled leaves its range c
   assert.deepEqual(cluster.failures, []);
 });
 
-test('a snapshot with keys outside of its shard is refused before they are installed', async () => {
+test('a snapshot with keys outside of its shard is rejected before they are installed', async () => {
   const { cluster, node } = await loneStore();
   const meta = shardMeta(1, ['10@1', '20@4'], { start: 'a', end: 'm' });
   const { header } = snapshotOf(meta, 20, ['b']);
@@ -389,7 +389,7 @@ test('a snapshot with keys outside of its shard is refused before they are insta
   assert.equal(node.store.shard(1), undefined);
 });
 
-test("a snapshot makes no member of Prophet's group", async () => {
+test("a snapshot cannot create a member of Prophet's group", async () => {
   const { cluster, node } = await loneStore();
   const meta = shardMeta(0, ['1@0', '2@0']);
   const { header, chunks } = handMadeSnapshot({ meta, from: 1, to: 2, last: LAST });
@@ -399,7 +399,7 @@ test("a snapshot makes no member of Prophet's group", async () => {
   assert.equal(node.store.replica(0), undefined);
 });
 
-test('a snapshot that comes to its end while the node stops is refused', async () => {
+test('a snapshot that completes while the node stops is rejected', async () => {
   const { cluster, node } = await loneStore();
   const { chunks, held, received } = beginSnapshot(node);
   held.pass(1);
@@ -409,7 +409,7 @@ test('a snapshot that comes to its end while the node stops is refused', async (
   await assert.rejects(cluster.settle(received));
 });
 
-test('stopping in the middle of an installation settles everything and the next start ends it', async () => {
+test('a stop during an installation settles all waiters, and the next start completes it', async () => {
   for (let ms = 0; ms < 12; ms += 0.25) {
     const { cluster, node } = await loneStore();
     const { header, chunks } = snapshotOf(META);

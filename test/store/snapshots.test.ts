@@ -53,7 +53,7 @@ async function heldSnapshot(): Promise<{
   return { cluster, release };
 }
 
-test('lesson 20: a cut stream is retried until the snapshot is there', async () => {
+test('lesson 20: an interrupted stream is retried until the snapshot arrives', async () => {
   const cluster = await clusterOf([1, 2, 3]);
   await cluster.fill(KEYS, VALUE);
   let cuts = 0;
@@ -97,7 +97,7 @@ test('lesson 20: snapshots are admitted by tokens on either side, and all arrive
   }
 });
 
-test('lesson 20: the log is held for a live snapshot', async () => {
+test('lesson 20: the log is retained for a running snapshot', async () => {
   const limits = { logEntriesMax: 20 };
   const cluster = await clusterOf([1, 2, 3], { limits });
   await cluster.fill(KEYS, 'v');
@@ -119,7 +119,7 @@ test('lesson 20: the log is held for a live snapshot', async () => {
   await isEqualOn(cluster, [1, 4]);
 });
 
-test('lesson 20: the log stays held when the sender is elected again meanwhile', async () => {
+test('lesson 20: the log stays retained if the sender is reelected meanwhile', async () => {
   const cluster = await clusterOf([1, 2], { limits: { logEntriesMax: 20 } });
   await cluster.fill(KEYS, 'v');
   const sender = (await cluster.leaderOf(1)).node;
@@ -160,7 +160,7 @@ test('a snapshot whose sender dies in the middle comes from the next leader', as
   await isEqualOn(cluster, [leader, 4]);
 });
 
-test('a leader that comes back sends no second snapshot while the first is on its way', async () => {
+test('a returning leader sends no second snapshot while the first is in flight', async () => {
   const { cluster, release } = await heldSnapshot();
   const sender = cluster.leader(1)?.node;
   const meta = cluster.leader(1)?.shard.meta;
@@ -193,7 +193,7 @@ test('a leader that comes back sends no second snapshot while the first is on it
   await isEqualOn(cluster, [sender.storeId, 4]);
 });
 
-test('lesson 20: a snapshot that takes longer than its leader leads is taken all the same', async () => {
+test('lesson 20: a snapshot is accepted even if its sender loses the leadership during the transfer', async () => {
   const { cluster, release } = await heldSnapshot();
   const sender = cluster.lines.begun[0]?.from ?? 0;
   await cluster.until(() => {
@@ -254,7 +254,7 @@ test('a receiver that crashes at any write of a snapshot ends with the state of 
   }
 });
 
-test('a follower with an older, wider state that crashes at any write of a snapshot ends equal', async () => {
+test('a follower with an older, wider state converges after a crash at any write of a snapshot', async () => {
   let crashes = 0;
   for (let at = 1; at < 40; at += 1) {
     const limits = { logEntriesMax: 1 };

@@ -56,7 +56,7 @@ async function bytesIn(directory: string): Promise<number> {
   return bytes;
 }
 
-test('lesson 16: what is deleted on a full disk gives its space back', async () => {
+test('lesson 16: deletes on a full disk free space', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-space-'));
   const engine = await LevelEngine.open({ directory, observer: NOOP_OBSERVER });
   const store = await startStore(engine);

@@ -58,7 +58,7 @@ async function follower(cluster: StoreCluster): Promise<number> {
   return storeId;
 }
 
-test('lesson 8: two stores split and go on while a third one has not heard of it', async () => {
+test('lesson 8: two stores split and continue while a third has not yet received the split', async () => {
   const cluster = await clusterOf([1, 2, 3]);
   const late = await follower(cluster);
   const early: string[] = [];
@@ -88,7 +88,7 @@ test('lesson 8: two stores split and go on while a third one has not heard of it
   assert.equal(cluster.lines.begun.length, 0, 'no snapshot was needed');
 });
 
-test('lesson 8: a new shard elects with the store that heard of the split last', async () => {
+test('lesson 8: a new shard elects a leader with the store that applied the split last', async () => {
   const cluster = await clusterOf([1, 2, 3]);
   const late = await follower(cluster);
   const { node: leader } = await cluster.leaderOf(1);
@@ -182,7 +182,7 @@ function voteRequest(created: ShardMeta, term: number): Envelope {
   };
 }
 
-test('lesson 8: a vote given before the split is not forgotten by it', async () => {
+test('lesson 8: a split keeps a vote that was granted before it', async () => {
   const { cluster, node, created, split } = await lateSnapshot();
   cluster.allow = ({ shardId }) => shardId === 1;
   node.store.receive(voteRequest(created, 50));
@@ -197,7 +197,7 @@ test('lesson 8: a vote given before the split is not forgotten by it', async () 
   await checkEqual(cluster);
 });
 
-test('lesson 8: a vote asked for in the turn of the split does not undo it', async () => {
+test('lesson 8: a vote request in the turn of the split does not undo the split', async () => {
   for (const order of ['split first', 'vote first']) {
     const { cluster, node, created, split } = await lateSnapshot();
     const messages = [split(), voteRequest(created, 50)];
@@ -219,7 +219,7 @@ function hardStateOf(node: TestNode, shardId: number): ReturnType<typeof decodeH
   return decodeHardState(key, bytes);
 }
 
-test('a store that gets a snapshot in place of a split has the new shard as soon', async () => {
+test('a store that gets a snapshot instead of a split also gets the new shard promptly', async () => {
   const cluster = new StoreCluster({ limits: { logEntriesMax: 4 } });
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   await cluster.bootstrap([1, 2, 3]);
@@ -229,7 +229,7 @@ test('a store that gets a snapshot in place of a split has the new shard as soon
   for (let n = 0; n < 50; n += 1) await cluster.put(`z${n}`, 'more');
   const { store } = await cluster.add(late);
   await cluster.until(() => store.shard(1)?.meta.epoch.generation === 2, 'the split is known');
-  assert.equal(cluster.lines.begun.length, 1, 'a snapshot told of it');
+  assert.equal(cluster.lines.begun.length, 1, 'a snapshot carried the split');
   const from = cluster.scheduler.now();
   await cluster.until(() => store.shard(created.id) !== undefined, 'the new shard is there');
   assert.ok(cluster.scheduler.now() - from < 2_000, `${cluster.scheduler.now() - from} ms`);

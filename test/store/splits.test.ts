@@ -25,7 +25,7 @@ function split(cluster: StoreCluster, key: string): void {
   assert.deepEqual(leader.node.store.takeStep(step), { type: 'taken' });
 }
 
-test('lesson 8: a store that applies a split late makes its part without a snapshot', async () => {
+test('lesson 8: a store that applies a split late creates the new replica without a snapshot', async () => {
   const cluster = await threeStores();
   await cluster.fill(['a', 'm', 'z'], 'before');
   const { node } = await cluster.leaderOf(1);
@@ -95,7 +95,7 @@ test('a replica that is added right after a split does not wait for that split',
   assert.ok(cluster.scheduler.now() - begun < 3000);
 });
 
-test('a split that a crash interrupts at any write leaves two whole shards', async () => {
+test('a split that a crash interrupts at any write leaves two intact shards', async () => {
   let crashes = 0;
   for (let at = 1; at < 12; at += 1) {
     const cluster = await threeStores();
@@ -132,7 +132,7 @@ test('a split that a crash interrupts at any write leaves two whole shards', asy
   assert.ok(crashes > 3, `crashed ${crashes} times`);
 });
 
-test('a vote that is asked for before the split is given after it', async () => {
+test('a vote that is requested before the split is granted after it', async () => {
   const cluster = new StoreCluster();
   const node = await cluster.add(4);
   const granted: number[] = [];
@@ -160,7 +160,7 @@ test('a vote that is asked for before the split is given after it', async () => 
 
 /** Replicas 20 of shard 1 and 40 of shard 2 live on store 4; the split of 1 creates 2. */
 for (const order of ['split first', 'vote first'] as const) {
-  test(`a core that votes in the turn of its own split, ${order}, spoils nothing`, async () => {
+  test(`a replica that votes in the turn of its own split keeps its hard state (${order})`, async () => {
     const cluster = new StoreCluster();
     const node = await cluster.add(4);
     const granted: number[] = [];

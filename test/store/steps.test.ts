@@ -21,7 +21,7 @@ function othersOf(cluster: StoreCluster, node: TestNode): TestNode[] {
   return [...cluster.nodes.values()].filter((other) => other !== node);
 }
 
-test('a step is for the leader, and for the shard as it was seen', async () => {
+test('a step is accepted only by the leader, and only at the current epoch', async () => {
   const cluster = await threeStores();
   const { node, shard } = await cluster.leaderOf(1);
   const { epoch } = shard.meta;
@@ -42,7 +42,7 @@ test('a step is for the leader, and for the shard as it was seen', async () => {
   assert.equal(take(node, step), 'taken');
 });
 
-test('lesson 7: a change that would leave no healthy quorum is refused', async () => {
+test('lesson 7: a change that would leave no healthy quorum is rejected', async () => {
   const cluster = await threeStores();
   const { node, shard } = await cluster.leaderOf(1);
   const { epoch, replicas } = shard.meta;
@@ -81,7 +81,7 @@ test('a learner is promoted only once it has caught up', async () => {
   await cluster.until(() => take(node, promote) === 'taken', 'it is promoted');
 });
 
-test('leadership goes to the voter that a step names, and to nobody else', async () => {
+test('leadership is transferred only to the voter that a step names', async () => {
   const cluster = await threeStores();
   const { node, shard } = await cluster.leaderOf(1);
   const { epoch, replicas } = shard.meta;
@@ -94,7 +94,7 @@ test('leadership goes to the voter that a step names, and to nobody else', async
   await cluster.until(isMoved, 'it leads');
 });
 
-test('keys to split at that are not inside the shard, or not in order, split nothing', async () => {
+test('split keys that are outside the shard or out of order split nothing', async () => {
   let splits = 0;
   const count = (name: string): void => {
     splits += name === 'matrixkv_shard_splits_total' ? 1 : 0;
@@ -117,7 +117,7 @@ test('keys to split at that are not inside the shard, or not in order, split not
   assert.equal(splits, 1);
 });
 
-test('a split at n keys that was asked for makes n + 1 shards', async () => {
+test('a requested split at n keys creates n + 1 shards', async () => {
   const cluster = await threeStores();
   const { node, shard } = await cluster.leaderOf(1);
   const keys = ['d', 'm', 't'].map((key) => Buffer.from(key));
@@ -131,7 +131,7 @@ test('a split at n keys that was asked for makes n + 1 shards', async () => {
   assert.deepEqual(cluster.failures, []);
 });
 
-test('a transfer of leadership is answered while members change', async () => {
+test('a leader transfer during a membership change causes no internal error', async () => {
   const cluster = await threeStores();
   await cluster.add(4);
   const { node, shard } = await cluster.leaderOf(1);
@@ -152,7 +152,7 @@ test('a transfer of leadership is answered while members change', async () => {
   assert.equal(await cluster.get('b'), 'after');
 });
 
-test('a follower that is away is reported as down and as behind', async () => {
+test('an unreachable follower is reported as down and lagging', async () => {
   const cluster = await threeStores();
   const { node, shard } = await cluster.leaderOf(1);
   assert.ok(shard.health.every(({ downMs, isPending }) => downMs === 0 && !isPending));

@@ -30,7 +30,7 @@ test('an acknowledged write survives the death of its leader', async () => {
   assert.equal(await cluster.get('a'), '2');
 });
 
-test('all stores die at once and find everything again', async () => {
+test('all stores crash at once and recover all data', async () => {
   const cluster = await threeStores();
   for (let n = 0; n < 50; n += 1) await cluster.put(`k${n}`, `v${n}`);
   for (const storeId of [1, 2, 3]) cluster.kill(storeId);

@@ -12,7 +12,7 @@ const CORES_MAX = 1024;
 
 const VOTE = { type: 'vote', to: 10, term: 9, last: { term: 5, index: 5 } } as const;
 
-test('however many shards a peer makes up, a bounded number of cores is kept for them', async () => {
+test('the number of Raft cores for unknown shards is bounded, however many a peer invents', async () => {
   const cluster = new StoreCluster();
   const { store } = await cluster.add(1);
   const granted: number[] = [];
