@@ -38,7 +38,7 @@ describe('a chaos run', () => {
     return directory;
   }
 
-  test('of twenty seconds ends well, and says what it did', { timeout: 240_000 }, async (t) => {
+  test('of twenty seconds passes, and reports its results', { timeout: 240_000 }, async (t) => {
     const history = join(await temporary(), 'history.jsonl');
     const args = ['--duration', '20s', '--seed', String(SEED), '--history', history];
     const run = startProgram([MAIN, ...args, '--faults', KINDS]);
@@ -58,7 +58,7 @@ describe('a chaos run', () => {
     assert.equal(checkLinearizable(operations).type, 'linearizable');
   });
 
-  test('needs neither rights nor tools', { timeout: 240_000 }, async (t) => {
+  test('needs neither privileges nor external tools', { timeout: 240_000 }, async (t) => {
     const args = ['--duration', '15s', '--seed', String(PROXIES_SEED), '--network', 'proxies'];
     const run = startProgram([MAIN, ...args, '--faults', 'kill,pause,partition,slow-line,split'], {
       // No unshare, no mount, no compiler.
@@ -70,7 +70,7 @@ describe('a chaos run', () => {
     assert.match(run.output(), /^Network: TCP proxies on loopback/m);
   });
 
-  test('convicts a node that answers with old values', { timeout: 240_000 }, async () => {
+  test('detects a node that returns stale values', { timeout: 240_000 }, async () => {
     const kinds: readonly FaultKind[] = ['transfer'];
     const surroundings = await Surroundings.open({
       directory: await temporary(),
@@ -105,7 +105,7 @@ describe('a chaos run', () => {
     assert.ok(convictions.length > 0, report.findings.join('\n'));
   });
 
-  test('that is told to stop leaves nothing behind', { timeout: 120_000 }, async () => {
+  test('that is interrupted cleans up', { timeout: 120_000 }, async () => {
     const run = startProgram([MAIN, '--duration', '10m', '--seed', String(SEED)]);
     await until({ what: 'the cluster is ready', withinMs: 60_000 }, () =>
       run.output().includes('The cluster is ready') ? '' : `more than: ${run.output()}`,

@@ -6,13 +6,13 @@ import { NodeKeeper } from './node-keeper.ts';
 
 const PATIENCE_MS = 30_000;
 
-describe('the keeper of nodes', { timeout: 120_000 }, () => {
+describe('the node keeper', { timeout: 120_000 }, () => {
   let close = async (): Promise<void> => {};
   afterEach(async () => {
     await close();
   });
 
-  test('starts a node again, and reports it unless it was told to end or has an excuse', async () => {
+  test('restarts a node, and reports the exit unless it was requested or expected', async () => {
     const findings: string[] = [];
     const nodes = await PlainNodes.prepare({ nodes: 1 });
     const keeper = new NodeKeeper({ nodes, onFinding: (sentence) => findings.push(sentence) });
@@ -50,7 +50,7 @@ describe('the keeper of nodes', { timeout: 120_000 }, () => {
     assert.equal(findings.length, 1);
   });
 
-  test('freezes a node, which then lives but does nothing', async () => {
+  test('freezes a node, which stays alive but does nothing', async () => {
     const nodes = await PlainNodes.prepare({ nodes: 1 });
     const keeper = new NodeKeeper({ nodes, onFinding: assert.fail });
     close = async () => {

@@ -33,7 +33,7 @@ describe('the directory of a run', () => {
     await writeFile(join(directory, 'owner.json'), JSON.stringify({ ...owner, started: '1' }));
   }
 
-  test('is removed with its processes by the next run when its own was killed', async () => {
+  test('is removed with its processes by the next run if its own run was killed', async () => {
     const directory = await makeRunDirectory(parent);
     await mkdir(join(directory, 'node1'));
     const frozen = startFrozen(directory);
@@ -43,7 +43,7 @@ describe('the directory of a run', () => {
     assert.equal((await frozen.ended).signal, 'SIGKILL');
   });
 
-  test('is left alone while its run lives, when it is kept, and when it is somebody else’s', async () => {
+  test('is not removed while its run is alive, if it is kept, or if it is foreign', async () => {
     const living = await makeRunDirectory(parent);
     const frozen = startFrozen(living);
     const kept = await makeRunDirectory(parent);

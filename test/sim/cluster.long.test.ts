@@ -78,7 +78,7 @@ describe('a simulated cluster of real nodes', () => {
     assert.deepEqual(await runCluster(FROM, { restores: true }), first);
   });
 
-  test('does the same again with the same seed, and something else with another', async () => {
+  test('repeats a run with the same seed, and differs with another', async () => {
     for (const seed of [FROM, FROM + 1, FROM + 2]) {
       const first = await runCluster(seed);
       assert.deepEqual(await runCluster(seed), first);

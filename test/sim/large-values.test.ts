@@ -16,7 +16,7 @@ const NAMES = ['one', 'two', 'three'];
 const VALUE_BYTES = 3 * 2 ** 20;
 const WRITES = 8;
 
-test('a replica that was away gets a snapshot with values of megabytes', async () => {
+test('a replica that was down gets a snapshot with values of megabytes', async () => {
   const scheduler = new Scheduler();
   const world = new World({
     scheduler,

@@ -45,7 +45,7 @@ function assertServed({ silenceMsMax }: SceneSeen, withinMs: number): void {
 }
 
 describe('a simulated cluster', () => {
-  test('answers every call without faults, also while shards split', async () => {
+  test('serves every call without faults, also while shards split', async () => {
     for (const splits of [false, true]) {
       const scene = { splits, keys: 12, faultsMs: 8_000 };
       const { operations, succeeded, unknown } = await runScene(scene);
@@ -55,7 +55,7 @@ describe('a simulated cluster', () => {
     }
   });
 
-  test('does its work in every set-up', async () => {
+  test('serves every call in every topology', async () => {
     for (const nodes of [THREE, FOUR, FIVE, SIX]) {
       const scene = { nodes, rolesApart: nodes === SIX, splits: true, keys: 12, faultsMs: 5_000 };
       const seen = await runScene(scene);
@@ -66,7 +66,7 @@ describe('a simulated cluster', () => {
 });
 
 describe('processes: a simulated cluster', () => {
-  test('hardly misses nodes that are stopped one after the other', async () => {
+  test('has no unknown outcome while nodes are stopped one after the other', async () => {
     const faults = THREE.map((node, at) =>
       once({ type: 'stop', node, downMs: 1_000 }, 5_000 * (at + 1)),
     );
@@ -74,7 +74,7 @@ describe('processes: a simulated cluster', () => {
     assert.equal(unknown, 0);
   });
 
-  test('lesson 14: is upgraded node by node, and answers every call soon', async () => {
+  test('lesson 14: serves every call promptly during a rolling upgrade', async () => {
     const faults = [once({ type: 'upgrade', downMs: 500 }, 5_000)];
     const scene = { nodes: FOUR, splits: true, keys: 12 };
     const seen = await runScene({ ...scene, faults, faultsMs: 25_000 });
@@ -85,25 +85,25 @@ describe('processes: a simulated cluster', () => {
     assert.deepEqual(versions, ['2.0.0', '2.0.0', '2.0.0', '2.0.0']);
   });
 
-  test('has another leader soon when one is killed', async () => {
+  test('elects a new leader promptly when one is killed', async () => {
     const faults = repeated({ type: 'crash-in-write', node: BUSIEST, downMs: 3_000 }, TIMES);
     assertServed(await runScene({ faults }), FAIL_OVER_MS);
   });
 
-  test('comes back from blackouts', async () => {
+  test('recovers from power outages', async () => {
     const at = [3_000, 6_000, 6_500, 9_000, 12_000, 15_000, 18_000];
     const faults = at.map((atMs) => once({ type: 'blackout', downMs: 500 }, atMs));
     await runScene({ splits: true, faults });
   });
 
-  test('brings followers that were away up to date by snapshots', async () => {
+  test('catches up lagging followers by snapshot', async () => {
     const faults = THREE.map((node, at) =>
       once({ type: 'crash', node, downMs: 3_000 }, 4_000 + 5_000 * at),
     );
     await runScene({ splits: true, logEntriesMax: 8, faults, keys: 12 });
   });
 
-  test('lesson 20: stands the loss of either side of a snapshot', async () => {
+  test('lesson 20: survives the loss of the sender or the receiver of a snapshot', async () => {
     const ends = ['snapshot-sender', 'snapshot-receiver'] as const;
     const faults = THREE.flatMap((node, at) => {
       const next = ends[at % 2] ?? 'snapshot-sender';
@@ -116,7 +116,7 @@ describe('processes: a simulated cluster', () => {
     assert.ok((counts['crash-in-write'] ?? 0) > 0, 'No snapshot was hit');
   });
 
-  test('lesson 8: stands the loss of a node that has just split a shard', async () => {
+  test('lesson 8: survives the loss of a node that has just split a shard', async () => {
     const node = { next: 'splitter' } as const;
     for (const type of ['crash', 'isolate', 'pause'] as const) {
       const fault: Fault =
@@ -127,7 +127,7 @@ describe('processes: a simulated cluster', () => {
     }
   });
 
-  test('lesson 2: reads nothing old after a pause in the middle of a read', async () => {
+  test('lesson 2: returns no stale value after a pause in the middle of a read', async () => {
     const fault: Fault = { type: 'pause', node: { next: 'reader' }, forMs: 4_000 };
     const seen = await runScene({ keys: 2, clients: 10, faults: repeated(fault, TIMES) });
     assert.equal(seen.faults['pause'], TIMES.count);
@@ -137,13 +137,13 @@ describe('processes: a simulated cluster', () => {
 
 describe('the network: a simulated cluster', () => {
   for (const type of ['isolate', 'mute', 'deafen'] as const) {
-    test(`has another leader soon when somebody would ${type} the one it has`, async () => {
+    test(`elects a new leader promptly after the fault "${type}" on its leader`, async () => {
       const faults = repeated({ type, node: BUSIEST, forMs: 4_000 }, TIMES);
       assertServed(await runScene({ faults }), FAIL_OVER_MS);
     });
   }
 
-  test('loses little when connections are reset', async () => {
+  test('keeps serving when connections are reset', async () => {
     const faults = repeated({ type: 'disconnect', node: BUSIEST }, TIMES);
     assertServed(await runScene({ faults }), 1_000);
   });
@@ -162,7 +162,7 @@ describe('clocks: a simulated cluster', () => {
     assert.equal(unknown, 0);
   });
 
-  test('is not disturbed by one that slept: late ticks come once, not in a burst', async () => {
+  test('starts no pre-vote on a node that resumes from a pause, because late ticks do not burst', async () => {
     const asked = new Map<string, number>();
     const onBegin = ({ world, scheduler }: RunSeen): void => {
       scheduler.after(6_900, () => asked.set('before', world.lookout.preVotesOf('four')));
@@ -193,7 +193,7 @@ describe('Prophet: a simulated cluster', () => {
     assertServed(seen, 1_500);
   });
 
-  test('serves on while the leader of Prophet is killed, isolated or stands still', async () => {
+  test('keeps serving while the leader of Prophet is killed, isolated or paused', async () => {
     const node = PROPHET_LEADER;
     const faults = [
       once({ type: 'crash', node, downMs: 3_000 }, 4_000),
@@ -214,7 +214,7 @@ describe('Prophet: a simulated cluster', () => {
 });
 
 describe('disks: a simulated cluster', () => {
-  test('ADR 0012: has another leader soon when the disk of one hangs', async () => {
+  test('ADR 0012: elects a new leader promptly when the disk of a leader hangs', async () => {
     const faults = repeated({ type: 'stall-disk', node: BUSIEST, forMs: 5_000 }, TIMES);
     assertServed(await runScene({ faults }), FAIL_OVER_MS);
   });
@@ -224,7 +224,7 @@ describe('disks: a simulated cluster', () => {
     { role: 'busiest-leader', silenceMs: FAIL_OVER_MS },
     { role: 'follower', silenceMs: 250 },
   ] as const) {
-    test(`lesson 15: serves on while the disk of a ${role} takes ten seconds to sync`, async () => {
+    test(`lesson 15: keeps serving while an fsync of a ${role} takes ten seconds`, async () => {
       const node = { role };
       const faults = [
         once({ type: 'stall-disk', node, forMs: 10_000 }, 3_000),
@@ -238,7 +238,7 @@ describe('disks: a simulated cluster', () => {
     });
   }
 
-  test('lesson 15: has another leader of Prophet once the one it has must write, and cannot', async () => {
+  test('lesson 15: elects a new Prophet leader once the current one must write to a stalled disk', async () => {
     const faults = [
       once({ type: 'stall-disk', node: PROPHET_LEADER, forMs: 10_000 }, 4_000),
       // A store that starts registers, and that has to be written down.
@@ -255,12 +255,12 @@ describe('disks: a simulated cluster', () => {
     assert.ok(hanging !== undefined && other !== hanging, `${other} leads after ${hanging}`);
   });
 
-  test('serves on while a disk is a hundred times slower', async () => {
+  test('keeps serving while a disk is a hundred times slower', async () => {
     const fault: Fault = { type: 'slow-disk', node: BUSIEST, factor: 100, forMs: 5_000 };
     assertServed(await runScene({ faults: repeated(fault, TIMES) }), FAIL_OVER_MS);
   });
 
-  test('lesson 16: heals by itself when full disks have space again', async () => {
+  test('lesson 16: recovers automatically when full disks have space again', async () => {
     const fill = (node: string): Fault => ({ type: 'fill-disk', node, percent: 100, forMs: 5_000 });
     const faults = THREE.map((node) => once(fill(node), 5_000));
     const seen = await runScene({ faults });
@@ -268,12 +268,12 @@ describe('disks: a simulated cluster', () => {
     assert.ok(successesIn(seen, { fromMs: 15_000, untilMs: 20_000 }) > 100);
   });
 
-  test('goes on without a node whose write failed, and takes it back', async () => {
+  test('continues without a node whose write failed, and lets it rejoin', async () => {
     const faults = THREE.map((node, at) => once({ type: 'fail-write', node }, 4_000 * (at + 1)));
     assertServed(await runScene({ faults }), FAIL_OVER_MS);
   });
 
-  test('lesson 23: replaces damaged replicas, with a store to spare and without', async () => {
+  test('lesson 23: replaces corrupt replicas, with and without a spare store', async () => {
     for (const nodes of [THREE, FOUR]) {
       const faults = repeated(
         { type: 'flip-bit', node: BUSIEST, records: ['data', 'session', 'log', 'hard-state'] },
@@ -296,7 +296,7 @@ describe('disks: a simulated cluster', () => {
     }
   });
 
-  test('lesson 23: goes on without a damaged member of Prophet', async () => {
+  test('lesson 23: continues without a corrupt Prophet member', async () => {
     const faults = [
       // Right before the end of the process, as records of stores are written again now and then.
       once({ type: 'flip-bit', node: 'one', records: ['prophet'] }, 8_000),
@@ -309,7 +309,7 @@ describe('disks: a simulated cluster', () => {
     assertServed(seen, FAIL_OVER_MS);
   });
 
-  test('makes replicas of a lost machine anew on the spare one', async () => {
+  test('re-replicates the replicas of a lost machine to the spare one', async () => {
     for (const node of ['one', 'four']) {
       const faults = [once({ type: 'lose', node }, 12_000)];
       const { machines } = await runScene({ nodes: FOUR, splits: true, faults, keys: 12 });
@@ -320,7 +320,7 @@ describe('disks: a simulated cluster', () => {
     }
   });
 
-  test('lesson 12: takes a machine with a new disk for a new store', async () => {
+  test('lesson 12: treats a machine with a new disk as a new store', async () => {
     const faults = [once({ type: 'wipe', node: 'four', downMs: 1_000 }, 12_000)];
     const { prophet } = await runScene({ nodes: FOUR, splits: true, faults, keys: 12 });
     const [old, fresh, ...others] = [...prophet.stores.values()].filter(
@@ -335,7 +335,7 @@ describe('disks: a simulated cluster', () => {
     assert.ok(!holders.includes(old?.id ?? 0), 'The old store still counts');
   });
 
-  test('makes up for a wiped store at once, and refuses its old disk when that comes back', async () => {
+  test('re-replicates a wiped store at once, and rejects its old disk when that returns', async () => {
     const seen = await runScene({
       nodes: SIX,
       rolesApart: true,
@@ -350,7 +350,7 @@ describe('disks: a simulated cluster', () => {
     assert.deepEqual([fresh?.state, fresh?.address], ['serving', 'six']);
   });
 
-  test('takes the old disk back while replicas on it count, and the newer one after it', async () => {
+  test('accepts the old disk while its replicas are still members, and then the newer disk', async () => {
     const seen = await runScene({
       nodes: SIX,
       rolesApart: true,
@@ -366,7 +366,7 @@ describe('disks: a simulated cluster', () => {
     ]);
   });
 
-  test('has its replicas in all zones, whichever stores came first', async () => {
+  test('spreads replicas over all zones, whichever stores registered first', async () => {
     for (const seed of [1, 2, 3]) {
       const { prophet } = await runScene({ seed, nodes: FIVE, zones: 3, faultsMs: 2_000 });
       for (const { replicas } of prophet.shards.values()) {
@@ -376,7 +376,7 @@ describe('disks: a simulated cluster', () => {
     }
   });
 
-  test('is spared a second loss until what the first one took is made anew', async () => {
+  test('gets no second machine loss injected until the first is re-replicated', async () => {
     const scene = { nodes: FIVE, splits: true, keys: 12 };
     const first = once({ type: 'lose', node: 'four' }, 12_000);
     const soon = [first, once({ type: 'lose', node: 'five' }, 12_500)];

@@ -42,7 +42,7 @@ async function failuresOf(fault: ToyFault): Promise<ReadonlySet<string>> {
 }
 
 describe('a run of a correct store', () => {
-  test('passes with every seed, and clients get most of what they ask for', async () => {
+  test('passes with every seed, and most client requests succeed', async () => {
     let unknown = 0;
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const report = await simulate(alone(optionsFor(seed, 'none')));
@@ -52,18 +52,18 @@ describe('a run of a correct store', () => {
     assert.ok(unknown > 0, 'Some crash must have hit a call');
   });
 
-  test('is the same run again with the same seed', async () => {
+  test('is identical with the same seed', async () => {
     const first = await simulate(alone(optionsFor(7, 'none')));
     assert.deepEqual(await simulate(alone(optionsFor(7, 'none'))), first);
   });
 
-  test('is another run with another seed', async () => {
+  test('differs with another seed', async () => {
     const first = await simulate(alone(optionsFor(7, 'none')));
     assert.notEqual((await simulate(alone(optionsFor(8, 'none')))).digest, first.digest);
   });
 });
 
-describe('a run finds', () => {
+describe('a run detects', () => {
   const cases: readonly (readonly [ToyFault, string])[] = [
     ['answers-before-the-disk', 'not-linearizable'],
     ['reads-the-past', 'not-linearizable'],

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, test } from 'node:test';
 import { makeDirectory, removeDirectory } from '../../process/temporary-directory.ts';
 import { reviewLogs } from './log-review.ts';
 
-describe('the review of logs', () => {
+describe('the log review', () => {
   let directory = '';
   beforeEach(async () => {
     directory = await makeDirectory();
@@ -24,7 +24,7 @@ describe('the review of logs', () => {
     return JSON.stringify({ level, msg });
   }
 
-  test('finds errors, each kind once', async () => {
+  test('reports each kind of error once', async () => {
     const damaged = entry('error', 'Replica is corrupt and was quarantined');
     const found = await review(entry('info', 'x'), damaged, damaged, entry('warn', 'y'));
     assert.deepEqual(found, [
@@ -32,7 +32,7 @@ describe('the review of logs', () => {
     ]);
   });
 
-  test('does not mind what faults explain', async () => {
+  test('ignores errors that faults explain', async () => {
     const found = await review(
       entry('error', 'Too many stores are down; re-replication is paused'),
       entry('error', 'Disk is nearly full: delete keys or enlarge the volume'),
@@ -42,7 +42,7 @@ describe('the review of logs', () => {
     assert.deepEqual(found, []);
   });
 
-  test('finds what is no log at all', async () => {
+  test('reports output that is not a log line', async () => {
     const [found, ...more] = await review('TypeError: x is undefined', '    at y (z.ts:1:2)');
     assert.match(
       found ?? '',

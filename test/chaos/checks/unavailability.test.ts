@@ -12,14 +12,14 @@ const GOOD = { isSuccess: true };
 const BAD = { isSuccess: false };
 
 describe('unavailability', () => {
-  test('is the time from asking to the answer', () => {
+  test('is the time from a request to its successful response', () => {
     const { gaps, watched } = watch();
     watched.asked(1, 100);
     watched.ended(1, { nowMs: 130, ...GOOD });
     assert.deepEqual(gaps, [{ slot: 1, fromMs: 100, toMs: 130 }]);
   });
 
-  test('goes on through failures, also while nobody asks again', () => {
+  test('continues through failures, also between retries', () => {
     const { gaps, watched } = watch();
     watched.asked(1, 100);
     watched.ended(1, { nowMs: 150, ...BAD });
@@ -28,7 +28,7 @@ describe('unavailability', () => {
     assert.deepEqual(gaps, [{ slot: 1, fromMs: 100, toMs: 1_000 }]);
   });
 
-  test('is not counted while nobody wants the key', () => {
+  test('is not counted while no client requests the key', () => {
     const { gaps, watched } = watch();
     watched.asked(1, 0);
     watched.ended(1, { nowMs: 10, ...GOOD });
@@ -40,7 +40,7 @@ describe('unavailability', () => {
     );
   });
 
-  test('ends with any success, and begins anew for those who still wait', () => {
+  test('ends with any success, and restarts for requests that still wait', () => {
     const { gaps, watched } = watch();
     watched.asked(1, 0);
     watched.asked(1, 50);
@@ -52,7 +52,7 @@ describe('unavailability', () => {
     ]);
   });
 
-  test('is of one key each, and what was never answered counts until the end', () => {
+  test('is tracked per key, and a request without a response counts until the end', () => {
     const { gaps, watched } = watch();
     watched.asked(1, 0);
     watched.asked(2, 10);
@@ -65,8 +65,8 @@ describe('unavailability', () => {
   });
 });
 
-describe('who is to blame for a gap', () => {
-  test('the fault that it meets, or its aftermath', () => {
+describe('the attribution of a gap', () => {
+  test('blames the fault that overlaps it or has just ended', () => {
     const log = new FaultLog();
     const end = log.begin('kill', 1_000);
     log.take({ slot: 1, fromMs: 500, toMs: 900 });
@@ -92,7 +92,7 @@ describe('who is to blame for a gap', () => {
     ]);
   });
 
-  test('and how much of it came after the end of the fault', () => {
+  test('records how much of it came after the end of the fault', () => {
     const log = new FaultLog();
     log.take({ slot: 1, fromMs: 0, toMs: 1_000 });
     const end = log.begin('pause', 5_000);
@@ -104,7 +104,7 @@ describe('who is to blame for a gap', () => {
     assert.equal(log.figures()[0]?.longestAfterMs, 700);
   });
 
-  test('several together, but two of one kind are that kind', () => {
+  test('blames overlapping faults together, unless they are of one kind', () => {
     const log = new FaultLog();
     log.begin('kill', 0);
     log.begin('kill', 10);
@@ -125,7 +125,7 @@ describe('who is to blame for a gap', () => {
     );
   });
 
-  test('faults that were over long ago are forgotten, those that last are not', () => {
+  test('forgets faults that ended long ago, but not ongoing ones', () => {
     const log = new FaultLog();
     log.begin('kill', 0)(100);
     log.begin('pause', 0);

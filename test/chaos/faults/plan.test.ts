@@ -23,13 +23,13 @@ function parse(...argv: readonly string[]): ReturnType<typeof parseOptions> {
 }
 
 describe('the plan of a chaos run', () => {
-  test('is the same for the same seed, and another for another', () => {
+  test('is the same for the same seed, and differs for another', () => {
     assert.deepEqual(draw(5), draw(5));
     assert.notDeepEqual(draw(5), draw(6));
     assert.equal(describePlan(draw(5)).split('\n').length, draw(5).length);
   });
 
-  test('has every kind, one and several and all nodes, and ends in time', () => {
+  test('has every kind of fault, on one, several and all nodes, and ends in time', () => {
     const plan = draw(1);
     assert.deepEqual(new Set(plan.map(({ fault }) => fault.kind)), new Set(FAULT_KINDS));
     const sizes = plan.flatMap(({ fault }) => (fault.kind === 'kill' ? [fault.nodes.length] : []));
@@ -38,13 +38,13 @@ describe('the plan of a chaos run', () => {
     for (const [index, { atMs }] of plan.entries()) assert.ok(atMs >= (plan[index - 1]?.atMs ?? 0));
   });
 
-  test('has no fault that was not asked for, and none that is not possible', () => {
+  test('has only faults that were requested and are possible', () => {
     const kinds = new Set(draw(2, { kinds: ['kill', 'wipe'] }).map(({ fault }) => fault.kind));
     assert.deepEqual(kinds, new Set(['kill', 'wipe']));
     assert.deepEqual(draw(2, { kinds: ['wipe'], nodes: 3 }), []);
   });
 
-  test('wipes one disk at a time, and no fault meets another of its kind', () => {
+  test('wipes one disk at a time, and never overlaps two faults of one kind', () => {
     for (const [index, one] of draw(3).entries()) {
       for (const other of draw(3).slice(index + 1)) {
         const doMeet = other.atMs < one.atMs + one.fault.forMs;
@@ -53,7 +53,7 @@ describe('the plan of a chaos run', () => {
     }
   });
 
-  test('cuts some from others, never a node from itself', () => {
+  test('partitions nodes from others, never a node from itself', () => {
     for (const { fault } of draw(4, { kinds: ['partition'] })) {
       if (fault.kind !== 'partition') continue;
       assert.ok(fault.from.length > 0 && fault.to.length > 0);
@@ -64,7 +64,7 @@ describe('the plan of a chaos run', () => {
 });
 
 describe('the options of a chaos run', () => {
-  test('have defaults, and the command for a run repeats them', () => {
+  test('have defaults, and the printed command reproduces them', () => {
     const options = parse();
     assert.ok(options !== 'help');
     assert.deepEqual(options, {
@@ -86,7 +86,7 @@ describe('the options of a chaos run', () => {
     }
   });
 
-  test('are refused with the value and a remedy', () => {
+  test('are rejected with the value and a remedy', () => {
     const cases: readonly [readonly string[], RegExp][] = [
       [['--duration', '5'], /--duration 5 is not a duration from 5s to 24h, such as 5m/],
       [['--duration', '1s'], /--duration 1s/],
@@ -106,7 +106,7 @@ describe('the options of a chaos run', () => {
     }
   });
 
-  test('name kinds in any order, and it is the same plan', () => {
+  test('give the same plan for any order of the kinds', () => {
     const [one, other] = [parse('--faults', 'wipe,kill'), parse('--faults', 'kill, wipe,kill')];
     assert.deepEqual(one, other);
   });

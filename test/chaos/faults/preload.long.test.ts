@@ -71,7 +71,7 @@ describe('a preloaded library', () => {
     };
   }
 
-  test('sets the wall clock of one node wrong, and no other clock', async (t) => {
+  test('skews the wall clock of one node, and no other clock', async (t) => {
     const preload = made?.preload;
     if (preload === undefined) {
       t.skip(made?.preload === undefined ? made?.reason : '');
@@ -102,7 +102,7 @@ describe('a preloaded library', () => {
     }
   });
 
-  test('slows syncs down, and lets one that hangs go on', async (t) => {
+  test('slows down fsync, and releases a hanging one', async (t) => {
     const preload = made?.preload;
     if (preload === undefined) {
       t.skip(made?.preload === undefined ? made?.reason : '');
@@ -125,7 +125,7 @@ describe('a preloaded library', () => {
     }
   });
 
-  test('says that there is no compiler where there is none', async () => {
+  test('reports a missing compiler', async () => {
     const path = process.env['PATH'];
     process.env['PATH'] = directory;
     try {

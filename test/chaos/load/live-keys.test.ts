@@ -30,7 +30,7 @@ const PUT = { process: 1, action: { type: 'put', value: 'v1' } } as const;
 const ABSENT = { type: 'ok', result: { type: 'absent' } } as const;
 
 describe('live keys', () => {
-  test('a key that was asked for often enough retires, and its slot has a new one', () => {
+  test('a key retires after enough operations, and its slot gets a new one', () => {
     const { keys, retired, seen } = build();
     const first = keys.name(0);
     let operations = 0;
@@ -55,7 +55,7 @@ describe('live keys', () => {
     assert.equal(retired.size, 1);
   });
 
-  test('a key is judged when its last call is over', () => {
+  test('a key is checked when its last call has ended', () => {
     const { keys, retired } = build();
     const name = keys.name(1);
     const late = keys.begin(1, PUT);
@@ -65,7 +65,7 @@ describe('live keys', () => {
     assert.deepEqual([...retired.keys()], [name]);
   });
 
-  test('what a scan read is an operation of each key, but not of one that retired meanwhile', () => {
+  test('a scan counts as a read of each key, except of one that retired meanwhile', () => {
     const { keys, retired, seen } = build();
     const [one, other] = [keys.name(0), keys.name(1)];
     const marks = keys.mark();
@@ -89,7 +89,7 @@ describe('live keys', () => {
 });
 
 describe('stored values', () => {
-  test('have many sizes, and a wrong byte shows', () => {
+  test('have many sizes, and a corrupt byte is detected', () => {
     const sizes = new Set<number>();
     for (let number = 1; number <= 300; number += 1) {
       const stored = widen(`v${number}`, 1_000);

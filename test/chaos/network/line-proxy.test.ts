@@ -39,7 +39,7 @@ class Peer {
   }
 }
 
-describe('a line through a proxy', () => {
+describe('a link through a proxy', () => {
   const closers: (() => unknown)[] = [];
   afterEach(async () => {
     for (const close of closers.splice(0)) await close();
@@ -94,7 +94,7 @@ describe('a line through a proxy', () => {
     return { near, far };
   }
 
-  test('is cut in one direction only, and what waited comes when it is healed, in order', async () => {
+  test('is cut in one direction only, and delivers the buffered data in order when it heals', async () => {
     const world = await build();
     const { near, far } = await connected(world);
     world.there.set(false);
@@ -111,7 +111,7 @@ describe('a line through a proxy', () => {
     await far.hears('a12');
   });
 
-  test('tells nobody of an end while it is cut', async () => {
+  test('does not forward a connection reset while it is cut', async () => {
     const world = await build();
     const { near, far } = await connected(world);
     world.there.set(false);
@@ -125,7 +125,7 @@ describe('a line through a proxy', () => {
     await until({ what: 'the end', withinMs: WITHIN_MS }, () => (far.ending === '' ? 'none' : ''));
   });
 
-  test('answers no new connection until both directions are open', async () => {
+  test('serves no new connection until both directions are open', async () => {
     const world = await build();
     for (const gate of [world.there, world.back]) {
       const before = world.arrived.length;
@@ -141,7 +141,7 @@ describe('a line through a proxy', () => {
     }
   });
 
-  test('passes on that nobody listens', async () => {
+  test('forwards a refused connection', async () => {
     const world = await build();
     world.server.close();
     const near = world.dial();
@@ -150,7 +150,7 @@ describe('a line through a proxy', () => {
     );
   });
 
-  test('passes on the end of one direction while the other still speaks', async () => {
+  test('forwards a half-close while the other direction continues', async () => {
     const world = await build();
     const { near, far } = await connected(world);
     near.socket.end('z');
@@ -162,7 +162,7 @@ describe('a line through a proxy', () => {
     await near.hears('by');
   });
 
-  test('delays, keeps the order, and slows a sender down that nobody hears', async () => {
+  test('delays data, keeps its order, and applies backpressure to a blocked sender', async () => {
     const world = await build();
     const { near, far } = await connected(world);
     world.there.spoil({ delayMs: 60, lossPercent: 30 });

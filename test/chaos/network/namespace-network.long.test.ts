@@ -7,7 +7,7 @@ import { runTool } from '../tools.ts';
 const TRIAL = fileURLToPath(new URL('namespace-probe.ts', import.meta.url));
 
 describe('network namespaces', () => {
-  test('lines are cut one way and both ways, made bad, and healed', async (t) => {
+  test('links are cut one way and both ways, degraded, and healed', async (t) => {
     const world = await findWorld({ wantsNetwork: true });
     if (!world.hasNetwork) {
       t.skip(world.missing);

@@ -79,8 +79,8 @@ async function run(settings: RunSettings): Promise<Ran> {
   return { operations: workload.operations(), availability, endMs: scheduler.now() };
 }
 
-describe('the workload against a store that is right', () => {
-  test('asks everything there is, and is found linearizable', async () => {
+describe('the workload against a correct store', () => {
+  test('issues every kind of operation, and is found linearizable', async () => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const { operations } = await run({ seed });
       const verdict = checkLinearizable(operations);
@@ -101,7 +101,7 @@ describe('the workload against a store that is right', () => {
     }
   });
 
-  test('tells how long nobody got an answer, and ends in an outage', async () => {
+  test('reports the longest outage, and can end during one', async () => {
     const { availability, endMs } = await run({
       seed: 1,
       during: (store) => {
@@ -122,7 +122,7 @@ describe('the workload against a store that is right', () => {
     assert.ok(fail > 100 && endMs < 32 * SECOND);
   });
 
-  test('ends early when its history is full or too much is unknown', async () => {
+  test('ends early if its history is full or too many outcomes are unknown', async () => {
     const full = await run({ seed: 1, operationsMax: 500 });
     assert.ok(full.operations.length >= 500 && full.operations.length < 530);
     const unknown = await run({ seed: 1, unknownMax: 10 });
@@ -130,7 +130,7 @@ describe('the workload against a store that is right', () => {
     assert.ok(count >= 10 && count < 15, `${count} unknown`);
   });
 
-  test('reads every key in the end', async () => {
+  test('reads every key at the end', async () => {
     const { operations } = await run({ seed: 2 });
     const last = operations.slice(-KEYS.length);
     assert.deepEqual(
@@ -140,7 +140,7 @@ describe('the workload against a store that is right', () => {
   });
 });
 
-describe('the workload convicts a store with', () => {
+describe('the workload detects a store with', () => {
   const bugs: readonly Bug[] = [
     'stale read',
     'stale scan',
@@ -198,7 +198,7 @@ describe('a checking run', () => {
     return { result, recorded, left: store.keys(), endMs: scheduler.now() };
   }
 
-  test('changes its keys when a history is full, judges each, and leaves nothing', async () => {
+  test('switches keys when a history is full, checks each history, and cleans up', async () => {
     const { result, recorded, left } = await check('none', { operationsMaxPerRound: 500 });
     assert.equal(result.verdict.type, 'linearizable');
     assert.ok(result.rounds > 3 && recorded.length === result.rounds, `${result.rounds} rounds`);
@@ -208,7 +208,7 @@ describe('a checking run', () => {
     assert.deepEqual(left, []);
   });
 
-  test('ends with the first violation, and has its history', async () => {
+  test('stops at the first violation, and keeps its history', async () => {
     const changes = { operationsMaxPerRound: 2_000, durationMs: 300 * SECOND };
     const { result, recorded, left, endMs } = await check('lost write', changes);
     assert.ok(result.verdict.type === 'violation' && endMs < 100 * SECOND);
@@ -216,7 +216,7 @@ describe('a checking run', () => {
     assert.deepEqual(left, []);
   });
 
-  test('remembers that a round was undecided, and goes on', async () => {
+  test('records that a round was undecided, and continues', async () => {
     const changes = { operationsMaxPerRound: 500, stepsMaxPerKey: 50 };
     const { result, recorded } = await check('none', changes);
     assert.equal(result.verdict.type, 'undecided');
@@ -224,7 +224,7 @@ describe('a checking run', () => {
     assert.ok(result.rounds > 3);
   });
 
-  test('ends soon when it is told to', async () => {
+  test('stops promptly on request', async () => {
     let isStopped = false;
     const changes = {
       isStopped: () => isStopped,

@@ -26,7 +26,7 @@ function bounds(
   return boundsOfCount(history.operations(), { keys: ['k'], start });
 }
 
-test('a key counts when it was there all the time, and not when it never was', () => {
+test('a key counts if it existed throughout, and not if it never existed', () => {
   assert.deepEqual(bounds([]), { min: 0, max: 0 });
   assert.deepEqual(bounds([[PUT, APPLIED]]), { min: 1, max: 1 });
   assert.deepEqual(bounds([[PUT, FAIL]]), { min: 0, max: 0 });
@@ -38,7 +38,7 @@ test('a key counts when it was there all the time, and not when it never was', (
   assert.deepEqual(bounds([[PUT, APPLIED]], [PUT]), { min: 1, max: 1 });
 });
 
-test('a key that may have come or gone counts as both', () => {
+test('a key that may or may not have existed widens the bounds', () => {
   const either = { min: 0, max: 1 };
   assert.deepEqual(bounds([], [PUT]), either);
   assert.deepEqual(bounds([[PUT, APPLIED]], [DELETE]), either);

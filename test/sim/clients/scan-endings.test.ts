@@ -6,7 +6,7 @@ import { drawScan } from './scan-endings.ts';
 
 const ALL = ['a', 'b', 'c', 'd', 'e'];
 
-test('a scan is about the keys in its range and no others', () => {
+test('a scan observes the keys in its range and no others', () => {
   const random = new SeededRandom(1);
   const sizes = new Set<number>();
   for (let round = 0; round < 500; round += 1) {

@@ -11,7 +11,7 @@ import { shrink } from './shrink.ts';
 import { Totals } from './totals.ts';
 
 describe('the options', () => {
-  test('read back what a command was written for', () => {
+  test('round-trip through the printed command', () => {
     const reductions: readonly Reduction[] = [
       {},
       { keep: [] },
@@ -28,7 +28,7 @@ describe('the options', () => {
 });
 
 describe('planted bugs', () => {
-  test('are all meant when none is named', () => {
+  test('are all selected if none is named', () => {
     assert.equal(readOptions(['--mutants']).mutants, MUTANTS);
     const named = readOptions(['--mutants', 'second-vote,vote-forgotten', '--jobs', '2']).mutants;
     assert.deepEqual(
@@ -37,14 +37,14 @@ describe('planted bugs', () => {
     );
   });
 
-  test('are refused when there is no such, or when their runs were to be cut down', () => {
+  test('are rejected if the name is unknown, or together with --shrink', () => {
     for (const words of [['none'], ['second-vote', '--seed', '1', '--shrink']]) {
       assert.throws(() => readOptions(['--mutants', ...words]), CommanderError);
     }
   });
 });
 
-describe('cutting down', () => {
+describe('shrinking', () => {
   /** Fails as long as all of these stay. */
   async function least(
     wanted: Reduction & { readonly keep: readonly number[] },
@@ -62,7 +62,7 @@ describe('cutting down', () => {
     });
   }
 
-  test('keeps just what the failure needs', async () => {
+  test('keeps only what the failure needs', async () => {
     const smallest = await least({ keep: [2, 11, 19], clients: 2, nodes: 4 });
     assert.deepEqual(smallest.keep, [2, 11, 19]);
     assert.ok(smallest.without?.includes('drift'));
@@ -71,13 +71,13 @@ describe('cutting down', () => {
     assert.equal(smallest.nodes, 4);
   });
 
-  test('notices that a failure needs no fault at all', async () => {
+  test('detects that a failure needs no fault at all', async () => {
     assert.deepEqual((await least({ keep: [] })).keep, []);
   });
 });
 
 describe('a search', () => {
-  test('runs each seed once, in several processes, and its totals tell what happened', async () => {
+  test('runs each seed once, in several processes, and reports the totals', async () => {
     const outcomes: SeedOutcome[] = [];
     const totals = new Totals();
     await search({
@@ -132,7 +132,7 @@ describe('a search', () => {
   });
 });
 
-test('progress is a bar for people, and a line now and then for logs', () => {
+test('progress is a bar on a terminal, and an occasional line in logs', () => {
   let now = 0;
   const shown = (isTerminal: boolean): string => {
     let text = '';

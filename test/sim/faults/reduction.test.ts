@@ -55,7 +55,7 @@ describe('a reduction', () => {
     assert.deepEqual(reducePlan(plan, { reduction: { keep: [] }, nodes: NODES }).faults, []);
   });
 
-  test('leaves out what befalls nodes that are not there', () => {
+  test('omits the faults of nodes that do not exist', () => {
     const reduction = { nodes: 2 };
     const { nodes } = reduceRun(drawn, reduction);
     assert.deepEqual(nodes, ['one', 'two']);
@@ -63,7 +63,7 @@ describe('a reduction', () => {
     assert.deepEqual(faults, [plan.faults[0], plan.faults[3]]);
   });
 
-  test('takes every part out that it names, and nothing else', () => {
+  test('removes exactly the parts that it names', () => {
     for (const part of PARTS) {
       const reduction = { without: [part] };
       const run = reduceRun(drawn, reduction);

@@ -29,13 +29,13 @@ async function disk(): Promise<MemoryEngine> {
   return engine;
 }
 
-test('a replica, a tombstone, and the vote of one that never had a state belong there', async () => {
+test('a replica, a tombstone and the vote of an uninitialized replica are no leftovers', async () => {
   const engine = await disk();
   await engine.write([{ type: 'put', key: hardStateKey(3), value: Uint8Array.of(1) }]);
   assert.equal(await findLeftover(engine), undefined);
 });
 
-test('whatever else is left is found', async () => {
+test('any other record is reported as a leftover', async () => {
   const value = Uint8Array.of(1);
   const ofReplicas = [hardStateKey(2), garbageKey(2), stagingKey(3, 0), historyKey(2, 0)];
   const ofKeys = [timerKey(value), leaseKey({ name: value, version: 1 })];

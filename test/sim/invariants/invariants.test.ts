@@ -37,15 +37,15 @@ beforeEach(() => {
   }
 });
 
-describe('what is watched after every write', () => {
-  test('is content with a replica that commits and applies what a majority has', () => {
+describe('the invariants that are checked after every write', () => {
+  test('accept a replica that commits and applies what a majority has', () => {
     invariants.sent(SENDER, proposal({ index: 6 }));
     for (const name of MACHINES) write(name, append(6, 'a'));
     invariants.sent(SENDER, heartbeat({ from: 10, commit: 6 }));
     for (const name of MACHINES) write(name, apply(6, { key: 'a', version: 1 }));
   });
 
-  test('notices two leaders of one term', () => {
+  test('detect two leaders of one term', () => {
     invariants.sent(SENDER, heartbeat({ from: 10, commit: 5 }));
     refuses(
       () => invariants.sent(SENDER, heartbeat({ from: 11, commit: 5 })),
@@ -53,12 +53,12 @@ describe('what is watched after every write', () => {
     );
   });
 
-  test('notices a commit that no majority has on disk', () => {
+  test('detect a commit that no majority has on disk', () => {
     write('one', append(6, 'a'));
     refuses(() => invariants.sent(SENDER, heartbeat({ from: 10, commit: 6 })), /on no majority/);
   });
 
-  test('notices a commit for which a learner was counted', () => {
+  test('detect a commit for which a learner was counted', () => {
     const roles: readonly ReplicaDescriptor['role'][] = ['voter', 'voter', 'learner'];
     const replicas = META.replicas.map((replica, at) => ({
       ...replica,
@@ -77,20 +77,20 @@ describe('what is watched after every write', () => {
     );
   });
 
-  test('does not take different entries for the same', () => {
+  test('do not count different entries at one index towards a majority', () => {
     write('one', append(6, 'a'));
     write('two', append(6, 'b'));
     refuses(() => invariants.sent(SENDER, heartbeat({ from: 10, commit: 6 })), /on no majority/);
   });
 
-  test('still counts what a wiped disk once held', () => {
+  test('still count what a wiped disk once held', () => {
     for (const name of ['one', 'two']) write(name, append(6, 'a'));
     invariants.wiped('two');
     invariants.sent(SENDER, proposal({ index: 6 }));
     invariants.sent(SENDER, heartbeat({ from: 10, commit: 6 }));
   });
 
-  test('notices an entry of an older term that is committed by counting', () => {
+  test('detect an entry of an older term that is committed by counting replicas', () => {
     for (const name of MACHINES) write(name, append(6, 'a'));
     invariants.sent(SENDER, proposal({ index: 6, term: TERM - 1 }));
     refuses(
@@ -104,30 +104,30 @@ describe('what is watched after every write', () => {
     invariants.sent(SENDER, proposal({ index: 8, commit: 7 }));
   });
 
-  test('notices different entries applied at one index', () => {
+  test('detect different entries applied at one index', () => {
     write('one', append(6, 'a'));
     write('one', apply(6));
     write('two', append(6, 'b'));
     refuses(() => write('two', apply(6)), /another entry 6/);
   });
 
-  test('notices an entry that is applied before it is in the log', () => {
+  test('detect an entry that is applied before it is in the log', () => {
     refuses(() => write('one', apply(6)), /not in its log/);
   });
 
-  test('notices an applied index that goes back', () => {
+  test('detect an applied index that decreases', () => {
     write('one', append(6, 'a'));
     write('one', apply(6));
     refuses(() => write('one', apply(5)), /went back/);
   });
 
-  test('notices different states at one applied index', () => {
+  test('detect different states at one applied index', () => {
     for (const name of MACHINES) write(name, append(6, 'a'));
     write('one', apply(6, { key: 'a', version: 1 }));
     refuses(() => write('two', apply(6)), /states of shard 1 at index 6 on one and two differ/);
   });
 
-  test('notices a term, a commit or a vote that is taken back', () => {
+  test('detect a term, a commit index or a vote that is reverted', () => {
     const first = { term: TERM, vote: 10, commit: 5 };
     write('one', (batch) => putHardState(batch, 1, first));
     for (const [wrong, expected] of [
@@ -139,7 +139,7 @@ describe('what is watched after every write', () => {
     }
   });
 
-  test('notices a vote that leaves before it is on disk', () => {
+  test('detect a vote that is sent before it is on disk', () => {
     const vote = (granted: boolean): ReturnType<typeof envelope> =>
       envelope(META, { type: 'vote-response', from: 10, to: 11, term: TERM, granted });
     invariants.sent(SENDER, vote(false));
@@ -151,7 +151,7 @@ describe('what is watched after every write', () => {
     invariants.sent(SENDER, vote(true));
   });
 
-  test('notices the word for an entry that is not on disk', () => {
+  test('detect the acknowledgement of an entry that is not on disk', () => {
     const accepted = (index: number): ReturnType<typeof envelope> =>
       envelope(META, { type: 'append-response', from: 10, to: 11, term: TERM, index });
     invariants.sent(SENDER, accepted(5));
@@ -160,7 +160,7 @@ describe('what is watched after every write', () => {
     invariants.sent(SENDER, accepted(6));
   });
 
-  test('notices a removed replica whose id could come back', () => {
+  test('detect a removed replica whose id could be reused', () => {
     const without = shardMeta(1, ['10@1', '11@2'], { confVersion: 2 });
     write('one', (batch) => writeFirstState(batch, without, 10));
     refuses(() => write('three', (batch) => batch.delete(metaKey(1))), /forgot/);
@@ -173,7 +173,7 @@ describe('what is watched after every write', () => {
     );
   });
 
-  test('notices a wiped disk that votes under its old id', () => {
+  test('detect a wiped disk that votes under its old id', () => {
     const vote = { type: 'vote-response', to: 11, term: TERM, granted: true } as const;
     invariants.wiped('one');
     for (const from of [13, 10]) {
@@ -184,7 +184,7 @@ describe('what is watched after every write', () => {
     }
   });
 
-  test('lets a disk that comes back whole vote, but not for what is on the other one', () => {
+  test('allow an intact disk that returns to vote, but not its replacement under the same id', () => {
     const vote = { type: 'vote-response', to: 11, term: TERM, granted: true } as const;
     const send = (): void => invariants.sent('one', envelope(META, { ...vote, from: 10 }));
     const vow = (): void =>
@@ -198,7 +198,7 @@ describe('what is watched after every write', () => {
     refuses(send, /votes after one lost its disk/);
   });
 
-  test('notices two changes of members that are under way at once', () => {
+  test('detect two concurrent membership changes', () => {
     const change = (index: number, commit: number, term = TERM): ReturnType<typeof envelope> =>
       proposal({ index, commit, term, kind: 'conf' });
     invariants.sent('one', change(6, 5));
@@ -209,7 +209,7 @@ describe('what is watched after every write', () => {
     invariants.sent('one', change(8, 7));
   });
 
-  test('notices a hole and an overlap between shards', () => {
+  test('detect a gap and an overlap between shards', () => {
     const left = shardMeta(2, ['20@1'], { end: 'm', generation: 2 });
     const right = (start: string): ShardMeta =>
       shardMeta(1, ['10@1', '11@2', '12@3'], { start, generation: 2 });
@@ -227,7 +227,7 @@ describe('what is watched after every write', () => {
     });
   });
 
-  test('follows a split that reaches a disk first together with the removal of its replica', () => {
+  test('follow a split that first reaches a disk together with the removal of its replica', () => {
     const left = shardMeta(2, ['20@1'], { end: 'm', generation: 2 });
     const splitAndRemove = (start: string) => (batch: ApplyBatch) => {
       const meta = shardMeta(1, ['11@2', '12@3'], { start, generation: 2, confVersion: 2 });
@@ -243,7 +243,7 @@ describe('what is watched after every write', () => {
     );
   });
 
-  test('takes no range from the tombstone of a replica that has missed a split', () => {
+  test('take no range from the tombstone of a replica that has missed a split', () => {
     const meta = shardMeta(1, ['11@2', '12@3'], { generation: 2, confVersion: 2 });
     write('one', (batch) => putTombstone(batch, { meta, replicaId: 10 }));
     write('two', (batch) => {
@@ -252,18 +252,18 @@ describe('what is watched after every write', () => {
     });
   });
 
-  test('notices a removal without proof', () => {
+  test('detect a removal without proof', () => {
     const bury = (batch: ApplyBatch): void => putTombstone(batch, { meta: META, replicaId: 12 });
     refuses(() => write('three', bury), /still a member/);
   });
 
-  test('takes a newer list of members as proof', () => {
+  test('accept a newer configuration as proof', () => {
     const without = shardMeta(1, ['10@1', '11@2'], { confVersion: 2 });
     write('one', (batch) => writeFirstState(batch, without, 10));
     write('three', (batch) => putTombstone(batch, { meta: META, replicaId: 12 }));
   });
 
-  test('notices a value that is written again under another version', () => {
+  test('detect a value that is written again under another version', () => {
     for (const name of MACHINES) write(name, append(6, 'a'));
     write('one', apply(6, { key: 'a', version: 1 }));
     write('one', append(7, 'a'));

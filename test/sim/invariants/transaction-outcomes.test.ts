@@ -48,17 +48,17 @@ test('accepts a repeated prepare, and an abort after the commit is forgotten', (
   store(...COMMITTED, prepare('b'), resolve('c', 7), ['a', FORGET], prepare('c'), late);
 });
 
-test('notices a transaction that is resolved both ways, in either order', () => {
+test('detects a transaction that is resolved both ways, in either order', () => {
   const drop = resolve('c', NOT_COMMITTED);
   assert.throws(() => store(...COMMITTED, drop), /as committed with version 7 and as aborted/);
   assert.throws(() => store(drop, ...COMMITTED), /as aborted and as committed with version 7/);
 });
 
-test('notices a commit of a key that was never locked', () => {
+test('detects a commit of a key that was never locked', () => {
   assert.throws(() => store(prepare('b'), ['a', COMMIT]), /commits without a lock on \W?c/);
 });
 
-test('notices a commit record that is forgotten while a lock remains', () => {
+test('detects a commit record that is forgotten while a lock remains', () => {
   assert.throws(() => store(...COMMITTED, ['a', COMMIT, FORGET]), /before its lock on \W?c/);
 });
 

@@ -10,7 +10,7 @@ import { runTargetedScenario, SCENARIO_NAMES } from './targeted-scenarios.ts';
 /** Runs of each targeted scenario without a bug. */
 const HEALTHY_RUNS = 3;
 
-describe('the simulator notices that', { concurrency: 2 }, () => {
+describe('the simulator detects that', { concurrency: 2 }, () => {
   for (const mutant of MUTANTS) {
     test(`${mutant.text} (${mutant.name})`, async ({ signal }) => {
       const { failure, runs } = await hunt(mutant, { from: 1, signal });
@@ -21,7 +21,7 @@ describe('the simulator notices that', { concurrency: 2 }, () => {
 
 describe('without a bug', () => {
   for (const name of SCENARIO_NAMES) {
-    test(`all is well in ${name}`, async () => {
+    test(`the scenario ${name} passes`, async () => {
       for (let seed = 1; seed <= HEALTHY_RUNS; seed += 1) await runTargetedScenario(name, seed);
     });
   }

@@ -10,7 +10,7 @@ import { MUTANTS } from './mutants.ts';
 import { edited, SOURCE } from './planting.ts';
 
 describe('a planted bug', () => {
-  test('still fits the source, which can be read with it', () => {
+  test('still applies to the source, and the result parses', () => {
     for (const { name, edits } of MUTANTS) {
       for (const [file, ofFile] of Map.groupBy(edits, (edit) => edit.file)) {
         const source = readFileSync(join(SOURCE, file), 'utf8');
@@ -19,7 +19,7 @@ describe('a planted bug', () => {
     }
   });
 
-  test('is refused where its piece of source is missing or stands twice', () => {
+  test('is rejected if its source fragment is missing or occurs twice', () => {
     const edit = { file: 'x.ts', replace: 'a', by: 'b' };
     assert.equal(edited('cad', [edit]), 'cbd');
     assert.throws(() => edited('cd', [edit]), /Stands 0 times in x.ts/);

@@ -28,7 +28,7 @@ function lead(lookout: Lookout, from: string, meta = PROPHET, sent: Sent = { ter
   lookout.hear(from, envelope(meta, message));
 }
 
-test('whoever sends for the newest term leads, whatever an older leader still says', () => {
+test('the sender with the highest term is the leader, even if an older leader still sends', () => {
   const lookout = new Lookout(new SeededRandom(1));
   assert.equal(lookout.find('prophet-leader'), undefined);
   lead(lookout, 'one', PROPHET, { term: 3 });
@@ -50,7 +50,7 @@ test('the busiest leader is the one that sent most entries in its term', () => {
   assert.deepEqual(new Set(leaders), new Set(['two', 'three']));
 });
 
-test('a follower is who answers the busiest leader', () => {
+test('a follower is a node that responds to the busiest leader', () => {
   const lookout = new Lookout(new SeededRandom(1));
   const first = shardMeta(5, ['6@1', '7@2']);
   lead(lookout, 'one', first, { term: 2, entries: 1 });
@@ -61,7 +61,7 @@ test('a follower is who answers the busiest leader', () => {
   assert.equal(lookout.find('follower'), 'two');
 });
 
-test('a sight is told once, to all who wait for it', () => {
+test('an observed event is reported once to each waiter', () => {
   const lookout = new Lookout(new SeededRandom(1));
   const seen: string[] = [];
   for (const sight of ['reader', 'splitter', 'snapshot-sender', 'snapshot-receiver'] as const) {

@@ -5,7 +5,7 @@ import { Scheduler } from './scheduler.ts';
 import { SimulatedClock } from './simulated-clock.ts';
 
 describe('the scheduler', () => {
-  test('runs events in the order of their times, and of their asking at the same time', async () => {
+  test('runs events in the order of their times, and simultaneous ones in scheduling order', async () => {
     const scheduler = new Scheduler();
     const random = new SeededRandom(5);
     const asked = Array.from({ length: 500 }, (_, index) => ({
@@ -52,7 +52,7 @@ describe('the scheduler', () => {
     assert.equal(scheduler.eventsRun(), 0);
   });
 
-  test('an event that asks for another one at once lets time go on', async () => {
+  test('time advances although an event keeps scheduling another one without a delay', async () => {
     const scheduler = new Scheduler();
     const again = (): void => {
       scheduler.after(0, again);
@@ -62,7 +62,7 @@ describe('the scheduler', () => {
     assert.ok(scheduler.eventsRun() > 500);
   });
 
-  test('stops as soon as the condition holds, and goes on where it stopped', async () => {
+  test('stops as soon as the condition holds, and resumes where it stopped', async () => {
     const scheduler = new Scheduler();
     let count = 0;
     for (let at = 1; at <= 10; at += 1) {
@@ -76,7 +76,7 @@ describe('the scheduler', () => {
     assert.equal(count, 6);
   });
 
-  test('what an event throws ends the run', async () => {
+  test('an exception in an event ends the run', async () => {
     const scheduler = new Scheduler();
     scheduler.after(1, () => {
       throw new TypeError('Broken');
@@ -93,7 +93,7 @@ describe('the scheduler', () => {
     await assert.rejects(scheduler.run({ untilMs: 10 }), TypeError);
   });
 
-  test('the digest tells runs apart by what happened and when', async () => {
+  test('the digest distinguishes runs by their events and times', async () => {
     const digestOf = async (delayMs: number, label: string): Promise<string> => {
       const scheduler = new Scheduler();
       scheduler.after(delayMs, () => scheduler.record(label));
@@ -129,7 +129,7 @@ describe('the clock of a simulated process', () => {
     await scheduler.run({ untilMs: 10 });
   });
 
-  test('a paused process hears everything late, in order, and before anything newer', async () => {
+  test('a paused process gets its events late, in order, and before any newer one', async () => {
     const scheduler = new Scheduler();
     const clock = new SimulatedClock({ scheduler });
     const heard: string[] = [];

@@ -87,7 +87,7 @@ describe('the simulated disk', () => {
     assert.equal(disk.crash(), 'idle');
   });
 
-  test('a stalled disk ends no write until the stall is over', async () => {
+  test('a stalled disk completes no write until the stall ends', async () => {
     const { scheduler, disk, engine } = await rig();
     disk.troubles.stall(1_000);
     const state = write(engine, 'a');
@@ -110,7 +110,7 @@ describe('the simulated disk', () => {
     assert.equal(fast.isDurable, true);
   });
 
-  test('a disk says how full it is, and takes no write when it is full', async () => {
+  test('a disk reports its usage, and rejects writes when it is full', async () => {
     const { scheduler, disk, engine } = await rig();
     const empty = disk.space();
     disk.troubles.fill(90, 1_000);
@@ -145,7 +145,7 @@ describe('the simulated disk', () => {
     assert.deepEqual([...seen].sort(), ['a', undefined]);
   });
 
-  test('reads of a disk that can hardly be read fail now and then, and never lie', async () => {
+  test('reads of a flaky disk fail intermittently, and never return wrong data', async () => {
     const { scheduler, disk, engine } = await rig();
     write(engine, 'a');
     await scheduler.run({ untilMs: 10 });
@@ -162,7 +162,7 @@ describe('the simulated disk', () => {
     assert.ok(Array.from({ length: 100 }, () => read(engine)).every((value) => value === 'a'));
   });
 
-  test('a bit that is flipped stays flipped, also for those who opened the disk before', async () => {
+  test('a flipped bit persists, also for handles that were opened before', async () => {
     const { scheduler, disk, engine } = await rig();
     write(engine, 'a');
     await scheduler.run({ untilMs: 10 });
@@ -177,7 +177,7 @@ describe('the simulated disk', () => {
     assert.equal(read(await disk.open(new SimulatedClock({ scheduler }))), value);
   });
 
-  test('a disk that takes the place of another is empty', async () => {
+  test('a replacement disk is empty', async () => {
     const { scheduler, disk, clock, engine } = await rig();
     write(engine, 'a');
     await scheduler.run({ untilMs: 10 });
@@ -188,7 +188,7 @@ describe('the simulated disk', () => {
     assert.equal(read(await disk.open(new SimulatedClock({ scheduler }))), undefined);
   });
 
-  test('a disk that was replaced can be put in again, and taken out', async () => {
+  test('a replaced disk can be reinserted and removed again', async () => {
     const { scheduler, disk, clock, engine } = await rig();
     assert.equal(disk.hasFormer, false);
     write(engine, 'a');

@@ -15,7 +15,7 @@ const THERE = { from: 'a', to: 'b' };
 const BACK = { from: 'b', to: 'a' };
 
 describe('the simulated network', () => {
-  test('a calm one delivers everything within its latency', () => {
+  test('without faults delivers everything within its latency', () => {
     const { network } = rig();
     for (let count = 0; count < 100; count += 1) {
       const delivery = network.deliveryOf(THERE);
@@ -47,7 +47,7 @@ describe('the simulated network', () => {
     assert.equal(network.deliveryOf(THERE).type, 'deliver');
   });
 
-  test('what goes into a clogged direction arrives when the clog is over', () => {
+  test('data that is sent into a clogged direction arrives when the clog ends', () => {
     const { network, time } = rig();
     network.clog(THERE, 100);
     time.ms = 99;
@@ -56,7 +56,7 @@ describe('the simulated network', () => {
     assert.equal(network.deliveryOf(THERE).type, 'deliver');
   });
 
-  test('bad quality breaks streams now and then', () => {
+  test('a degraded link breaks streams intermittently', () => {
     const { network } = rig();
     network.setQuality({ ...CALM_NETWORK, breaksPer10000: 1_000 });
     const types = Array.from({ length: 200 }, () => network.deliveryOf(THERE).type);
@@ -81,7 +81,7 @@ describe('the plan of a run', () => {
     assert.notDeepEqual(planOf(3), planOf(4));
   });
 
-  test('has each kind of fault in some seeds and lacks it in others, all in the span', () => {
+  test('has each kind of fault in only some seeds, and all faults within the time span', () => {
     const plans = Array.from({ length: 100 }, (_, seed) => planOf(seed));
     for (const kind of ['crash', 'pause', 'stall-disk', 'partition', 'one-way', 'clog']) {
       const having = plans.filter(({ faults }) => faults.some(({ fault }) => fault.type === kind));
@@ -93,7 +93,7 @@ describe('the plan of a run', () => {
     }
   });
 
-  test('is told in words', () => {
+  test('has a readable description', () => {
     const plan = { ...planOf(1), faults: [] };
     const fault = { type: 'partition', nodes: ['a', 'b'], forMs: 5 } as const;
     const text = describePlan({ ...plan, faults: [{ atMs: 7, fault }] });

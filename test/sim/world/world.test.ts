@@ -155,7 +155,7 @@ function assertAbout(counts: readonly number[], expected: readonly number[]): vo
 }
 
 describe('a world of two nodes', () => {
-  test('without faults brings every heartbeat once and in order', async () => {
+  test('without faults delivers every heartbeat once and in order', async () => {
     const run = rig([]);
     assertAbout(await heardDuring(run, DURING), [ALL, ALL]);
     const numbers = run.heard.get('two') ?? [];
@@ -165,25 +165,25 @@ describe('a world of two nodes', () => {
     );
   });
 
-  test('a partition silences both, and ends', async () => {
+  test('a partition blocks both directions, and ends', async () => {
     const run = rig([{ type: 'partition', nodes: ['one'], forMs: 4_000 }]);
     assertAbout(await heardDuring(run, DURING), [0, 0]);
     assertAbout(await heardDuring(run, AFTER), [ALL, ALL]);
   });
 
-  test('a cut in one direction silences only that one', async () => {
+  test('a one-way cut blocks only that direction', async () => {
     const run = rig([{ type: 'one-way', from: 'one', to: 'two', forMs: 4_000 }]);
     assertAbout(await heardDuring(run, DURING), [ALL, 0]);
   });
 
-  test('a crash silences both and breaks the connections; a restart joins again', async () => {
+  test('a crash stops both directions and breaks the connections, and a restart reconnects', async () => {
     const run = rig([{ type: 'crash', node: 'two', downMs: 4_000 }]);
     assertAbout(await heardDuring(run, DURING), [0, 0]);
     assert.ok(run.unreachable.includes('one > two'));
     assertAbout(await heardDuring(run, AFTER), [ALL, ALL]);
   });
 
-  test('a paused node hears nothing and says nothing, and takes everything in afterwards', async () => {
+  test('a paused node neither receives nor sends, and receives everything afterwards', async () => {
     const run = rig([{ type: 'pause', node: 'two', forMs: 4_000 }]);
     assertAbout(await heardDuring(run, DURING), [0, 0]);
     await run.scheduler.run({ untilMs: 5_500 });
@@ -192,7 +192,7 @@ describe('a world of two nodes', () => {
     assertAbout(await heardDuring(run, AFTER), [ALL, ALL]);
   });
 
-  test('one that is muted still hears, and one that is deafened is still heard', async () => {
+  test('a muted node still receives, and a deafened node still sends', async () => {
     const muted = rig([{ type: 'mute', node: 'one', forMs: 4_000 }]);
     assertAbout(await heardDuring(muted, DURING), [ALL, 0]);
     assertAbout(await heardDuring(muted, AFTER), [ALL, ALL]);
@@ -202,14 +202,14 @@ describe('a world of two nodes', () => {
     assertAbout(await heardDuring(isolated, DURING), [0, 0]);
   });
 
-  test('a disconnect breaks the connections, which are made anew', async () => {
+  test('a disconnect breaks the connections, which are reestablished', async () => {
     const run = rig([{ type: 'disconnect', node: 'one' }]);
     assertAbout(await heardDuring(run, AFTER), [ALL, ALL]);
     assert.ok(run.unreachable.includes('one > two'));
     assert.ok(run.unreachable.includes('two > one'));
   });
 
-  test('an upgrade starts every machine anew, one after the other', async () => {
+  test('an upgrade restarts every machine, one after the other', async () => {
     const run = rig([{ type: 'upgrade', downMs: 1_000 }]);
     await run.scheduler.run({ untilMs: 20_000 });
     const started = (version: string): string[] =>
@@ -218,7 +218,7 @@ describe('a world of two nodes', () => {
     assert.deepEqual(started('2.0.0'), ['one 2.0.0', 'two 2.0.0']);
   });
 
-  test('a fault may wait for what somebody does, and befalls whoever does it', async () => {
+  test('a fault can wait for an action, and hits the node that performs it', async () => {
     const run = rig([{ type: 'crash', node: { next: 'reader' }, downMs: 1_000_000 }]);
     await run.scheduler.run({ untilMs: 3_000 });
     assert.deepEqual(run.world.faultsInjected(), {});
@@ -229,7 +229,7 @@ describe('a world of two nodes', () => {
     assert.deepEqual([one?.endpoint() === undefined, two?.endpoint() === undefined], [false, true]);
   });
 
-  test('a fault of whoever plays a role that nobody plays does not happen', async () => {
+  test('a fault that targets a role is skipped if no node has that role', async () => {
     const run = rig([{ type: 'crash', node: { role: 'prophet-leader' }, downMs: 1_000 }]);
     await run.scheduler.run({ untilMs: 3_000 });
     assert.deepEqual(run.world.faultsInjected(), {});
@@ -287,7 +287,7 @@ describe('a world in which a write fails', () => {
     return scheduler;
   }
 
-  test('starts a process again that ends because of it', async () => {
+  test('restarts a process that exits because of it', async () => {
     let ends = 0;
     const scheduler = failing((ports, error) => {
       ends += 1;
@@ -297,7 +297,7 @@ describe('a world in which a write fails', () => {
     assert.equal(ends, 1);
   });
 
-  test('is over when the process goes on', async () => {
+  test('fails the run if the process keeps running', async () => {
     const scheduler = failing(() => {});
     await assert.rejects(
       scheduler.run({ untilMs: 5_000 }),
@@ -305,7 +305,7 @@ describe('a world in which a write fails', () => {
     );
   });
 
-  test('is over when a process ends for no good reason', async () => {
+  test('fails the run if a process exits for another reason', async () => {
     const scheduler = failing((ports) => ports.ended(new Error('I had enough')));
     await assert.rejects(scheduler.run({ untilMs: 5_000 }), /I had enough/);
   });
