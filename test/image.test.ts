@@ -40,7 +40,7 @@ test('the image starts nodes with the flags that all nodes are started with', ()
   assert.deepEqual(entry, ['node', ...RUNTIME_FLAGS, '/app/dist/node/main.js']);
 });
 
-test('the build gets every file that it names', () => {
+test('the build context has every file that the Dockerfile names', () => {
   const kept = [...IGNORED.matchAll(/^!(.+)$/gm)].map(([, path = '']) => path);
   for (const path of kept) {
     assert.ok(existsSync(new URL(`../${path}`, import.meta.url)), `${path} is not there`);
@@ -56,7 +56,7 @@ test('the build gets every file that it names', () => {
   );
 });
 
-test('Compose runs the published set-up: the nodes agree about each other and are where users look', () => {
+test('Compose runs the default local cluster, with consistent names, addresses and ports', () => {
   const published = planCluster({}, undefined).nodes;
   const services = Object.entries(compose.services).filter(
     ([, { profiles }]) => profiles === undefined,

@@ -46,7 +46,7 @@ async function ttlsIn(cluster: SnapshotCluster, { id, shards }: ClusterSnapshot)
   return ttls;
 }
 
-test('a snapshot has the remaining TTLs, and reads past a whole scan of leased keys', async () => {
+test('a snapshot has the remaining TTLs, and reads past a full page of leased keys', async () => {
   const cluster = await SnapshotCluster.start(['z']);
   const { id: lease } = await grant(cluster);
   const leased = Array.from({ length: 1010 }, (_, index) => put(`a${index}`, { lease }));

@@ -31,7 +31,7 @@ describe('Client', () => {
     }
   });
 
-  test("bytes are their caller's again as soon as a call is made", async () => {
+  test('the caller may reuse its buffers as soon as a call is made', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1']);
     const [key, value] = [Buffer.from('key'), Buffer.alloc(20_000, 'a')];
@@ -58,7 +58,7 @@ describe('Client', () => {
     assert.equal((await cluster.settle(kv.put('x', 'small'))).applied, true);
   });
 
-  test('compareAndSet() writes for the first and tells the second what is there', async () => {
+  test('compareAndSet() writes for the first caller, and returns the current item to the second', async () => {
     const cluster = await NodeCluster.start(3);
     const kv = cluster.client('client', ['n1']);
     const first = await cluster.settle(kv.compareAndSet('a', { version: 0, value: '1' }));
@@ -73,7 +73,7 @@ describe('Client', () => {
     assert.equal((await cluster.settle(kv.get('a')))?.text, '3');
   });
 
-  test('scan() gives a range in order, in reverse, by prefix and up to a limit', async () => {
+  test('scan() returns a range in order, in reverse, by prefix and up to a limit', async () => {
     const cluster = await NodeCluster.start(3);
     const kv = cluster.client('client', ['n1']);
     const names = ['a1', 'a2', 'a3', 'b1'];
@@ -87,7 +87,7 @@ describe('Client', () => {
     assert.deepEqual(await scanned({ start: 'b', end: 'a' }), []);
   });
 
-  test('many keys at once keep their order, and parallelScan() finds all of them', async () => {
+  test('multi-key calls keep the order of their keys, and parallelScan() finds all of them', async () => {
     const cluster = await NodeCluster.start(3);
     const kv = cluster.client('client', ['n2']);
     await cluster.leader();
@@ -112,7 +112,7 @@ describe('Client', () => {
     );
   });
 
-  test('putMany() calls nothing written only when nothing is', async () => {
+  test('putMany() reports "not applied" only if no key was written', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1']);
     const code = 'INVALID_ARGUMENT';
@@ -126,7 +126,7 @@ describe('Client', () => {
     assert.equal((await cluster.settle(kv.get('a')))?.text, '1');
   });
 
-  test('batch() writes all or nothing, and tells what was there', async () => {
+  test('batch() writes atomically, and reports the previous state of each key', async () => {
     const cluster = await NodeCluster.start(3);
     const kv = cluster.client('client', ['n1']);
     const old = await cluster.settle(kv.put('old', '1'));
@@ -179,7 +179,7 @@ describe('Client', () => {
     assert.equal(await cluster.settle(kv.deleteRange({ all: true })), 0);
   });
 
-  test('deleteRange() deletes nothing by a bound that was left empty by mistake', async () => {
+  test('deleteRange() deletes nothing if a bound was left empty by mistake', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1']);
     await cluster.settle(kv.put('a', '1'));
@@ -204,7 +204,7 @@ describe('Client', () => {
     assert.equal(await cluster.settle(kv.count()), 1);
   });
 
-  test('goes on when the node that it uses is gone', async () => {
+  test('fails over when its node is gone', async () => {
     const cluster = await NodeCluster.start(3);
     const kv = cluster.client('client', ['n1', 'n2', 'n3']);
     await cluster.settle(kv.put('a', '1'));
@@ -215,7 +215,7 @@ describe('Client', () => {
     assert.equal((await cluster.settle(kv.put('a', '2'))).existed, true);
   });
 
-  test('says which node cannot be reached when none can', async () => {
+  test('names the unreachable node when no node is reachable', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['nowhere:1']);
     await assert.rejects(cluster.settle(kv.put('a', '1', { timeoutMs: 500 })), (error: unknown) => {
@@ -227,7 +227,7 @@ describe('Client', () => {
     });
   });
 
-  test('fails at once when its only node is lost, and comes back to it, if it is not to wait', async () => {
+  test('without waitForReady, fails at once when its only node is lost, and reconnects later', async () => {
     const cluster = await NodeCluster.start(3);
     const options = { discover: false, waitForReady: false, timeoutMs: Number.POSITIVE_INFINITY };
     const kv = cluster.client('client', ['n1'], {}, options);
@@ -248,7 +248,7 @@ describe('Client', () => {
     assert.match(found ?? 'nothing', /^[12]$/);
   });
 
-  test('asks no other node than it was told of, if it is not to discover them', async () => {
+  test('without discovery, uses only the configured endpoints', async () => {
     const cluster = await NodeCluster.start(3);
     const [pinned, free] = [false, true].map((discover) =>
       cluster.client(`discover: ${discover}`, ['n1'], {}, { discover }),
@@ -261,7 +261,7 @@ describe('Client', () => {
     await assert.rejects(cluster.settle(pinned.get('a')), { text: /Cannot reach n1/ });
   });
 
-  test('refuses what plain JavaScript hands in by mistake, and writes nothing', async () => {
+  test('rejects arguments of the wrong type from JavaScript, and writes nothing', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1']);
     await cluster.settle(kv.put('a', '1'));
@@ -287,7 +287,7 @@ describe('Client', () => {
     assert.equal((await cluster.settle(kv.get('a')))?.text, '1');
   });
 
-  test('refuses a bound or a condition under a wrong name, rather than go without it', async () => {
+  test('rejects a misnamed bound or condition instead of ignoring it', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1']);
     await cluster.settle(kv.putMany(['a', 'b', 'c'].map((name) => [name, name] as const)));
@@ -313,7 +313,7 @@ describe('Client', () => {
     assert.deepEqual(await cluster.settle(collect(kv.scan())), ['a=a', 'b=b', 'c=c']);
   });
 
-  test('takes objects that have fields of their owner beside its own', async () => {
+  test('accepts option objects with unrelated fields of the application', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1']);
     const context = { timeoutMs: 5_000, id: 7, version: 'v1', state: 'open', to: new Date(0) };
@@ -325,7 +325,7 @@ describe('Client', () => {
     assert.equal(await cluster.settle(kv.deleteRange({ ...context, start: 'b' })), 1);
   });
 
-  test('refuses numbers that are none, and takes those without end', async () => {
+  test('rejects NaN and non-numbers, and accepts Infinity', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1'], { callsInFlight: 1 });
     await cluster.settle(kv.putMany(['a', 'b', 'c'].map((name) => [name, name] as const)));
@@ -348,7 +348,7 @@ describe('Client', () => {
     await cluster.settle(kv.getMany(['a', 'b'], { timeoutMs: endless }));
   });
 
-  test('a signal ends the waiting, and close() waits for what is on its way', async () => {
+  test('a signal aborts a call, and close() waits for calls in flight', async () => {
     const cluster = await NodeCluster.start(3);
     const kv = cluster.client('client', ['n1']);
     const abort = new AbortController();

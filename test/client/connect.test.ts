@@ -16,7 +16,7 @@ const run = promisify(execFile);
 const PROGRAM_MS_MAX = 60_000;
 
 describe('connect()', () => {
-  test('takes the address that users know from HTTP', async () => {
+  test('accepts the HTTP address of a node', async () => {
     const node = await startMemoryNode();
     for (const endpoint of [`127.0.0.1:${node.port}`, `http://127.0.0.1:${node.port}/`]) {
       const kv = await connect({ endpoints: [endpoint] });
@@ -27,7 +27,7 @@ describe('connect()', () => {
     await node.close();
   });
 
-  test('says at once that nobody is there, if it is not to wait', async () => {
+  test('without waitForReady, fails at once if no node is reachable', async () => {
     const port = await findFreePorts(2);
     const endpoints = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
     const timeoutMs = Number.POSITIVE_INFINITY;
@@ -38,7 +38,7 @@ describe('connect()', () => {
     });
   });
 
-  test('refuses what is no address', async () => {
+  test('rejects an invalid address', async () => {
     for (const endpoints of [
       [],
       ['127.0.0.1'],
@@ -50,14 +50,14 @@ describe('connect()', () => {
     }
   });
 
-  test('refuses what is no list of addresses', async () => {
+  test('rejects an invalid list of addresses', async () => {
     for (const options of [undefined, {}, { endpoints: '127.0.0.1:8080' }, { endpoints: [8080] }]) {
       const answer: Promise<unknown> = Reflect.apply(connect, undefined, [options]);
       await assert.rejects(answer, { code: 'INVALID_ARGUMENT', text: /array of addresses/ });
     }
   });
 
-  test('lets the program end although somebody accepts the connection and never answers', async () => {
+  test('lets the process exit although a server accepts the connection and never responds', async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const address = server.address();

@@ -127,7 +127,7 @@ describe('Client', () => {
     });
   }
 
-  test('notices nothing when the node that it uses stops in good order', async () => {
+  test('is unaffected by a graceful shutdown of its node', async () => {
     const { cluster, kv } = await clusterWithClient(3, ['n1', 'n2', 'n3']);
     const leader = await cluster.leader();
     const slowestMs = await slowestDuring({ cluster, kv }, async () => {
@@ -137,7 +137,7 @@ describe('Client', () => {
     assert.ok(slowestMs < 500, `${slowestMs}`);
   });
 
-  test('follows a leader that moves', async () => {
+  test('follows a leader change', async () => {
     const { cluster, kv } = await clusterWithClient(3, ['n1']);
     const slowestMs = await slowestDuring({ cluster, kv }, async () => {
       for (const name of ['n1', 'n2', 'n3', 'n1']) {
@@ -154,7 +154,7 @@ describe('Client', () => {
     assert.ok(slowestMs < 500, `${slowestMs}`);
   });
 
-  test('stays with the node that it can reach when answers name others', async () => {
+  test('stays with the reachable node when responses point to unreachable ones', async () => {
     const { cluster, kv } = await clusterWithClient(4, ['n4']);
     const isOpen = (address: string): boolean => address === 'client' || address === 'n4';
     cluster.isCut = ({ from, to }) =>
@@ -168,7 +168,7 @@ describe('Client', () => {
     assert.ok(slowestMs < 500, `${slowestMs}`);
   });
 
-  test('does not wait for a node that accepts the connection and never greets', async () => {
+  test('does not wait for a node that accepts the connection and never sends its greeting', async () => {
     const { cluster, kv } = await clusterWithClient(3, ['n1', 'n2']);
     cluster.isCut = ({ from, to }) => from === 'n1' && to === 'client';
     const begunMs = cluster.scheduler.now();
@@ -176,7 +176,7 @@ describe('Client', () => {
     assert.ok(cluster.scheduler.now() - begunMs < 500);
   });
 
-  test('leaves a node that falls silent, however short the time of its calls is', async () => {
+  test('leaves an unresponsive node, however short the timeouts of its calls are', async () => {
     const { cluster } = await clusterWithClient(3, ['n1']);
     const { name: leader } = await cluster.leader();
     const others = [...cluster.members.keys()].filter((name) => name !== leader);
@@ -190,7 +190,7 @@ describe('Client', () => {
     assert.equal((await cluster.settle(kv.get('a', { timeoutMs })))?.text, '1');
   });
 
-  test('comes through to a busy node although many others want the same', async () => {
+  test('completes its calls on an overloaded node while other clients compete', async () => {
     const { cluster, kv } = await clusterWithClient(3, ['n1']);
     // The nodes of this cluster take 1000 calls at a time, and send the others away for a second.
     const others = Array.from({ length: 3 }, (_, at) => cluster.client(`client ${at}`, ['n1']));

@@ -20,7 +20,7 @@ for (const [waiters, clients, isSplit] of [
   [10, 10, true],
 ] as const) {
   const where = `${clients} clients${isSplit ? ' and another shard' : ''}`;
-  test(`a hand-over takes at most 10 writes with ${waiters} waiters in ${where}`, async (t) => {
+  test(`a handover takes at most 10 writes with ${waiters} waiters in ${where}`, async (t) => {
     const queues = await QueueCluster.start();
     const { cluster, counts } = queues;
     if (isSplit) await queues.split(utf8('job#'));

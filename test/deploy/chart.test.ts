@@ -30,13 +30,13 @@ function describe(object: JsonObject): string {
   return `${object['kind']} ${namespace}/${name}`;
 }
 
-test('helm lint finds nothing wrong', { skip }, async () => {
+test('helm lint passes', { skip }, async () => {
   assert.match(await runProgram(helm, ['lint', '--strict', CHART]), /0 chart\(s\) failed/);
 });
 
 for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.values.yaml'))) {
   const name = file.replace('.values.yaml', '');
-  test(`the objects of ${name} are as written`, { skip }, async () => {
+  test(`the objects of ${name} match the golden file`, { skip }, async () => {
     const path = join(GOLDEN, `${name}.yaml`);
     const actual = await template('--values', join(GOLDEN, file));
     if (isRewriting) await writeFile(path, actual);
@@ -51,7 +51,7 @@ test('the chart has the same CRDs as deploy/crds', async () => {
   }
 });
 
-test('the CRDs outlive the release, and can be left to others', { skip }, async () => {
+test('the CRDs outlive the release, and crds.install=false omits them', { skip }, async () => {
   const isDefinition = (object: JsonObject) => object['kind'] === 'CustomResourceDefinition';
   const texts = await Promise.all(CRD_FILES.map((file) => readFile(join(CRDS, file), 'utf8')));
   const definitions = texts.map((text) => parse(text));
@@ -68,7 +68,9 @@ test('the chart has the version of the product', async () => {
   assert.deepEqual([chart.version, chart.appVersion], [version, version]);
 });
 
-test('the operator has no rights outside of the namespaces that it watches', { skip }, async () => {
+test('the operator has no permissions outside the namespaces that it watches', {
+  skip,
+}, async () => {
   const options = ['rbac.readNodes=false', 'rbac.extendUserRoles=false', 'test.cluster=demo'];
   const narrow = ['--set', `watchNamespaces={one,two},${options.join(',')}`];
   const rights = (await objects(...narrow)).map(describe).filter((line) => line.includes('Role'));
@@ -135,7 +137,7 @@ const MISTAKES: readonly (readonly [mistake: string, complaint: RegExp])[] = [
 ];
 
 for (const [mistake, complaint] of MISTAKES) {
-  test(`the chart refuses ${mistake}`, { skip }, async () => {
+  test(`the chart rejects ${mistake}`, { skip }, async () => {
     await assert.rejects(template('--set', mistake), complaint);
   });
 }

@@ -167,7 +167,7 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     return server().call({ method: 'POST', path: `${CLUSTERS}${query}`, body });
   }
 
-  test('the API server writes out every default', async () => {
+  test('the API server fills in every default', async () => {
     const { status, body } = await make('first', SMALLEST, '?dryRun=All');
     assert.equal(status, 201, String(body));
     assert.deepEqual(isObject(body) && body['spec'], {
@@ -184,7 +184,7 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
   });
 
   for (const [over, complaint] of REFUSED) {
-    test(`refuses ${JSON.stringify(over)}`, async () => {
+    test(`rejects ${JSON.stringify(over)}`, async () => {
       const { status, body } = await make('first', overlay(SMALLEST, over), '?dryRun=All');
       assert.match(complaintIn(body), complaint);
       assert.equal(status, 422);
@@ -221,12 +221,12 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
   });
 
   for (const name of ['1st', 'a.b', 'orders-peers', 'a'.repeat(41)]) {
-    test(`refuses the name ${name}`, async () => {
+    test(`rejects the name ${name}`, async () => {
       assert.match(complaintIn((await make(name, SMALLEST, '?dryRun=All')).body), /metadata.name/);
     });
   }
 
-  test('a cluster can be changed where that is possible, and else hears why not', async () => {
+  test('mutable fields can be changed, and a change of an immutable one is rejected with the reason', async () => {
     assert.equal((await make('changing', SMALLEST)).status, 201);
     const path = `${CLUSTERS}/changing`;
     const change = (spec: JsonObject) =>
@@ -270,7 +270,7 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     assert.match(complaintIn((await scale(2)).body), /must be at least spec.replication/);
   });
 
-  test('a misspelt field is named in a warning', async () => {
+  test('a misspelled field is named in a warning', async () => {
     const { status, warnings } = await make(
       'first',
       overlay(SMALLEST, { data: { replcas: 5 } }),

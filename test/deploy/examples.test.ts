@@ -65,7 +65,7 @@ test('the examples run the version of this product', async () => {
   }
 });
 
-test('a misspelt field is found', () => {
+test('a misspelled field is detected', () => {
   const spec = { version: '0.1.0', data: { replcas: 4, storage: { size: '1Gi' } } };
   assert.deepEqual(complaintsAbout({ spec }), ['/spec/data must NOT have additional properties']);
 });

@@ -40,7 +40,7 @@ suite('The chart on an API server', { skip: kube.skip || helmProgram.skip }, () 
     return await runProgram(helmProgram, [command, RELEASE, ...options, ...where]);
   }
 
-  test('helm takes over a definition that kubectl had made, when it is told to', async () => {
+  test('helm adopts a CRD that kubectl created, with --take-ownership', async () => {
     const definition = parse(await readFile(join(DEPLOY, 'crds/matrixkvclusters.yaml'), 'utf8'));
     // Of an older version: helm would not mind what is as it wants it.
     definition.spec.versions[0].additionalPrinterColumns.pop();
@@ -74,7 +74,7 @@ suite('The chart on an API server', { skip: kube.skip || helmProgram.skip }, () 
     assert.equal((await call({ method: 'DELETE', path: `${path}?dryRun=All` })).status, 200);
   });
 
-  test('the release is upgraded without further options, and leaves all clusters behind', async () => {
+  test('the release upgrades without further options, and an uninstall keeps all clusters', async () => {
     await helm('upgrade', CHART, '--set', 'replicas=3');
     await helm('uninstall');
     assert.equal((await call({ method: 'GET', path: `${CLUSTERS}/precious` })).status, 200);

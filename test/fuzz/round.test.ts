@@ -29,7 +29,7 @@ const FAULTS: Readonly<Record<string, (reader: ByteReader) => readonly [number, 
 };
 
 for (const [fault, decode] of Object.entries(FAULTS)) {
-  test(`a decoder that ${fault} is found out, and again from the same seed`, async () => {
+  test(`a decoder that ${fault} is detected, reproducibly from the same seed`, async () => {
     const finding = await runRound(faulty(decode), 7);
     assert.ok(finding);
     assert.match(
@@ -40,7 +40,7 @@ for (const [fault, decode] of Object.entries(FAULTS)) {
   });
 }
 
-test('a decoder that believes a length is found out', async () => {
+test('a decoder that allocates by an untrusted length is detected', async () => {
   const believing = faulty((reader) => {
     const number = reader.u32();
     if (number > 2 ** 30) Buffer.alloc(2 ** 26);
@@ -50,7 +50,7 @@ test('a decoder that believes a length is found out', async () => {
   assert.match(String((await runRound(believing, 7))?.error), /bytes of memory/);
 });
 
-test('a sound decoder passes', async () => {
+test('a correct decoder passes', async () => {
   assert.equal(
     await runRound(
       faulty((reader) => [reader.u32(), reader.u8()]),
@@ -60,7 +60,7 @@ test('a sound decoder passes', async () => {
   );
 });
 
-test('the options of a hunt say what is wrong with them', () => {
+test('invalid options of a fuzz run are rejected with the cause', () => {
   const given = { targets: TARGETS, drawSeed: () => 5 };
   assert.partialDeepStrictEqual(parseOptions(['--duration', '5m'], given), {
     seed: 5,

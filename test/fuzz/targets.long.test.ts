@@ -6,7 +6,7 @@ import { TARGETS } from './targets.ts';
 const SEED = 1;
 
 for (const target of TARGETS) {
-  test(`${target.name} takes whatever comes`, async () => {
+  test(`${target.name} handles arbitrary input`, async () => {
     const finding = await runRound(target, SEED);
     if (finding !== undefined) assert.fail(describeFinding(finding));
   });

@@ -9,7 +9,7 @@ import { ALERT_NAMES, RULES } from './shipped-files.ts';
 
 const CASES = join(import.meta.dirname, 'alert-cases.yaml');
 
-test('every alert has a case in which it fires and one in which it is silent', () => {
+test('every alert has a case in which it fires and one in which it does not', () => {
   const { tests }: { tests: { name: string }[] } = parse(readFileSync(CASES, 'utf8'));
   const kinds = tests.map(({ name }) => /^\w+ (?:fires|is silent)/.exec(name)?.[0]);
   const expected = ALERT_NAMES.flatMap((name) => [`${name} fires`, `${name} is silent`]);

@@ -9,7 +9,7 @@ import { NodeCluster } from './node-cluster.ts';
 const PAUSES_MS = [0, 250, 500, 1_000, 1_500, 2_000, 3_000];
 const NAMES = ['n1', 'n2', 'n3'];
 
-test('a new cluster that was ready serves without any one node, however soon it goes', async () => {
+test('a new cluster survives the loss of any one node, however soon after it became ready', async () => {
   for (const pauseMs of PAUSES_MS) {
     for (const gone of NAMES) {
       const cluster = await NodeCluster.start(NAMES.length);

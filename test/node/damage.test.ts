@@ -36,7 +36,7 @@ async function untilHealed(cluster: NodeCluster): Promise<void> {
 }
 
 for (const nodes of [3, 4]) {
-  test(`lesson 23: a cluster of ${nodes} replaces a damaged replica by itself`, async () => {
+  test(`lesson 23: a cluster of ${nodes} replaces a corrupt replica automatically`, async () => {
     const cluster = await NodeCluster.start(nodes);
     await cluster.write('n1', 'a', OLD);
     await cluster.write('n1', 'b', 'old');
@@ -61,7 +61,7 @@ for (const nodes of [3, 4]) {
       await untilHealed(cluster);
       const after = await replicasOf(cluster);
       assert.equal(after.filter((id) => before.includes(id)).length, 2, 'One is new');
-      assert.ok(!after.includes(damage?.replicaId ?? 0), 'The damaged one is gone');
+      assert.ok(!after.includes(damage?.replicaId ?? 0), 'The corrupt replica is gone');
       assert.equal(await cluster.read(victim.name, 'a'), NEW);
       assert.equal(await cluster.read(victim.name, 'b'), 'old');
       assert.deepEqual(cluster.failures, []);

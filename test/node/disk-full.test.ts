@@ -17,7 +17,7 @@ function readiness(member: TestMember): string {
   return `${isReady ? 'ready' : 'not ready'}: ${told?.problem || told?.warning || 'well'}`;
 }
 
-test('lesson 16: writes end with DISK_FULL where most disks are full, and come back by themselves', async () => {
+test('lesson 16: writes fail with DISK_FULL while most disks are full, and resume automatically', async () => {
   const cluster = await NodeCluster.start(3);
   const members = [...cluster.members.values()];
   assert.equal(await cluster.write('n1', 'a', '1'), 'done');
@@ -40,7 +40,7 @@ test('lesson 16: writes end with DISK_FULL where most disks are full, and come b
   assert.deepEqual(await cluster.diskLevels('n1'), ['roomy', 'roomy', 'roomy']);
 });
 
-test('lesson 16: a leader on a full disk hands over, and writes go on elsewhere', async () => {
+test('lesson 16: a leader on a full disk transfers its leadership, and writes continue', async () => {
   const cluster = await NodeCluster.start(3);
   await cluster.write('n1', 'a', '1');
   const full = await cluster.leader();
@@ -52,7 +52,7 @@ test('lesson 16: a leader on a full disk hands over, and writes go on elsewhere'
   assert.notEqual(await cluster.leader(), full);
 });
 
-test('lesson 16: a replica moves off a full disk to a store that has room', async () => {
+test('lesson 16: a replica moves from a full disk to a store with free space', async () => {
   const cluster = await NodeCluster.start(4);
   await cluster.write('n1', 'a', '1');
   const holders = (await cluster.stores('n1')).filter(({ shards }) => shards > 0);
@@ -66,7 +66,7 @@ test('lesson 16: a replica moves off a full disk to a store that has room', asyn
   assert.equal(await cluster.read('n1', 'a'), '1');
 });
 
-test('lesson 16: a crowded disk gets no replica, a roomy one does', async () => {
+test('lesson 16: a store gets no replica while its disk is "crowded", and gets one once it is "roomy"', async () => {
   const cluster = await NodeCluster.start(4, { storeDownAfterMs: 20_000 });
   await cluster.write('n1', 'a', '1');
   const stores = await cluster.stores('n1');
@@ -85,7 +85,7 @@ test('lesson 16: a crowded disk gets no replica, a roomy one does', async () => 
   assert.equal(await shardsOf(spare.name), 1);
 });
 
-test('lesson 16: a node without any space stands aside, and comes back by itself', async () => {
+test('lesson 16: a node without free space stops writing, and resumes automatically', async () => {
   const cluster = await NodeCluster.start(3);
   await cluster.write('n1', 'a', '1');
   const { prophet } = await cluster.settle(clusterView(cluster, 'n1'));
@@ -146,7 +146,7 @@ test('lesson 16: the ballast lets deletes work where all disks are exhausted', a
   );
 });
 
-test('lesson 16: a lone node without any space says so, and waits for space', async () => {
+test('lesson 16: a single node without free space reports it, and waits for space', async () => {
   const cluster = await NodeCluster.start(1);
   const lone = cluster.member('n1');
   assert.equal(await cluster.write('n1', 'a', '1'), 'done');
@@ -158,7 +158,7 @@ test('lesson 16: a lone node without any space says so, and waits for space', as
   assert.equal(await cluster.write('n1', 'a'), 'done');
 });
 
-test('lesson 16: nodes without any space when they start wait for it', async () => {
+test('lesson 16: nodes that start without free space wait for it', async () => {
   const cluster = await NodeCluster.open(3, { usedPercent: 100 });
   await cluster.run(20_000);
   for (const member of cluster.members.values()) {
@@ -170,7 +170,7 @@ test('lesson 16: nodes without any space when they start wait for it', async () 
   assert.equal(await cluster.write('n1', 'a', '1'), 'done');
 });
 
-test('a node without any space can be stopped', async () => {
+test('a node without free space can be stopped', async () => {
   const cluster = await NodeCluster.start(3);
   const [first] = [...cluster.members.values()];
   assert.ok(first);
@@ -200,7 +200,7 @@ for (const nodes of [1, 3]) {
   });
 }
 
-test('a store that is being emptied makes its node not ready', async () => {
+test('a draining store makes its node not ready', async () => {
   const cluster = await NodeCluster.start(4);
   await cluster.write('n1', 'a', '1');
   const [drained] = (await cluster.stores('n1')).filter(({ name }) => name === 'n4');

@@ -106,20 +106,20 @@ function record(disks: MemberDisks, incarnation: number, earlier: readonly numbe
   return disks.remember(member, { isAtOwnAddress: true });
 }
 
-test('a node takes part as soon as all members of Prophet have answered, or are not there', async () => {
+test('a node participates once every Prophet member has responded or is unreachable', async () => {
   assert.equal(await new Start({ b: 'remembers', c: 'refuses' }).begin(1), 'takes part');
   const slow = new Start({ b: 'remembers', c: 'silent' });
   assert.equal(await slow.begin(500), 'waits');
   assert.equal(await new Start({ b: 'remembers', c: 'silent' }).begin(1_100), 'takes part');
 });
 
-test('a new data directory is nobody’s copy, and waits for nobody', async () => {
+test('a new data directory cannot be a copy, and waits for no member', async () => {
   const start = new Start({ b: 'silent', c: 'silent' }, []);
   assert.equal(await start.begin(1), 'takes part');
   assert.deepEqual(start.asked, []);
 });
 
-test('a node that one member knows from a later start does not take part', async () => {
+test('a node does not participate if a member knows a later incarnation of it', async () => {
   assert.equal(await new Start({ b: 'remembers', c: 'knows better' }).begin(1), 'LEFT_BEHIND');
 });
 
@@ -137,7 +137,7 @@ test('the members that respond record a start before the node participates', asy
   assert.equal(await record(b, 25, [10]), 'left-behind');
 });
 
-test('members that were away are asked again, and all of them when the node has its next number', async () => {
+test('unreachable members are asked again, and all members after a new incarnation', async () => {
   const start = new Start({ b: 'remembers', c: 'refuses' });
   await start.begin(1);
   assert.deepEqual(start.asked.splice(0), ['b', 'c', 'b']);

@@ -116,7 +116,7 @@ for (const key of ['a/dead', 'b/stuck']) {
   });
 }
 
-test('the end of a lease deletes its other keys, and other leases end, beside stuck keys', async () => {
+test('the end of a lease deletes its other keys, and other leases end, despite stuck keys', async () => {
   const { cluster, call } = await startStuck(async ({ call, put }) => {
     const grant = async (ttlMs: number) =>
       (await call((kv, context) => kv.grant({ name: utf8('c'), ttlMs }, context))).id;

@@ -56,7 +56,7 @@ test('a lease keeps its keys in any shards while it is renewed, and then deletes
   assert.equal(await records(LEASES), 0);
 });
 
-test('a revoked lease has no keys, and takes no more', async () => {
+test('a revoked lease has no keys, and accepts no more', async () => {
   const { grant, revoke, bind, keys, put } = await start();
   const [lease, other] = [await grant('b', 60_000), await grant('b', 60_000)];
   await bind(lease, ['a', 'b', 'c']);

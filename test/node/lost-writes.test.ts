@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { readLoss } from '../../src/node/storage/loss-record.ts';
 import { NodeCluster } from './node-cluster.ts';
 
-test('lesson 24: a node that forgot that it is a member of Prophet does not vote again, and serves on', async () => {
+test('lesson 24: a node that forgot its Prophet membership does not vote again, and keeps serving', async () => {
   const cluster = await NodeCluster.start(3, { forgetful: 'n3' });
   const { node, disk } = cluster.member('n3');
   const { checks } = node.admin.health();

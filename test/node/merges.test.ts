@@ -181,7 +181,7 @@ for (const isSplitAgain of [false, true]) {
   });
 }
 
-test('counting whole shards and scanning empty ones reads no data', async (t) => {
+test('counting entire shards and scanning empty ones reads no data', async (t) => {
   const { cluster, call, remove, split, fill, count } = await start({ mergeAfterMs: 0 });
   await fill('c', 2);
   await split('c1');

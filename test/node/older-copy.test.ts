@@ -10,7 +10,7 @@ import { NodeCluster } from './node-cluster.ts';
 
 const STARTS = 25;
 
-test('an older copy of a disk is refused however often it is started', async () => {
+test('an older copy of a disk is rejected however often it is started', async () => {
   const cluster = await NodeCluster.start(3);
   await cluster.run(2_000);
   const older = cluster.member('n3').state.clone();
@@ -22,7 +22,7 @@ test('an older copy of a disk is refused however often it is started', async () 
   }
 });
 
-test('a number that may not be on the disk is told to nobody, and nothing older is written behind it', async () => {
+test('an incarnation is announced only once it is durable, and no older one is written after it', async () => {
   const written: { readonly value: Uint8Array; readonly done: () => void }[] = [];
   const told: number[] = [];
   const identity = new OwnIdentity({
@@ -56,7 +56,7 @@ test('a number that may not be on the disk is told to nobody, and nothing older 
   assert.deepEqual([told, earlier], [[incarnation], [5, 4]]);
 });
 
-test('an id that comes while the next number is on its way to the disk is kept with it', async () => {
+test('a store id that arrives while a new incarnation is being written is persisted with it', async () => {
   const written: Uint8Array[] = [];
   const identity = new OwnIdentity({
     ident: {

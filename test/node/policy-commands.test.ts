@@ -48,7 +48,7 @@ function failAt(step: number): (count: number) => void {
   };
 }
 
-test('an administrator deletes herself together with her role', async () => {
+test('an administrator deletes their own user together with its role', async () => {
   const { mkv, state, addUser } = await start();
   await addUser('bob', ADMIN);
   const out = 'OK, deleted user alice with its tokens and its own role\n';
@@ -56,7 +56,7 @@ test('an administrator deletes herself together with her role', async () => {
   assert.deepEqual(state(), { users: ['bob:bob'], roles: ['bob:1'] });
 });
 
-test('an administrator revokes her own permission together with a role', async () => {
+test('an administrator revokes their own permission together with a role', async () => {
   for (const role of ['readers', 'alice']) {
     const { mkv, state } = await start();
     await mkv('role grant readers --read a/');
@@ -127,7 +127,7 @@ test('another administrator prevents the warning only if it can sign in', async 
   }
 });
 
-test('token create leaves no file that would block its repetition', async () => {
+test('token create leaves no file that would block a retry', async () => {
   const { mkv, directory, beforeChange } = await start();
   const file = join(directory, 'new.token');
   const wasThere: boolean[] = [];

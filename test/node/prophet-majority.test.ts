@@ -7,7 +7,7 @@ import { NodeCluster } from './node-cluster.ts';
 const SOON_MS = 2_000;
 const DEADLINE_MS = 10_000;
 
-test('without a majority of Prophet every node soon says so, and names who is missing', async () => {
+test('every node soon reports a lost Prophet majority, and names the missing members', async () => {
   const cluster = await NodeCluster.start(4);
   for (const name of ['n1', 'n3']) await cluster.settle(cluster.member(name).node.stop());
   for (const name of ['n2', 'n4']) {
@@ -35,7 +35,7 @@ test('without a majority of Prophet every node soon says so, and names who is mi
   }
 });
 
-test('lesson 21: members of Prophet that lost their majority say so, and stay ready', async () => {
+test('lesson 21: Prophet members that lost their majority report it, and stay ready', async () => {
   for (const isLeaderLeft of [true, false]) {
     const cluster = await NodeCluster.start(3);
     const warning = (name: string): string =>

@@ -104,7 +104,7 @@ test('a member with an empty disk waits while it is alone', async () => {
   assert.equal(start.result, 'votes');
 });
 
-test('one member with a history outweighs any number without: the leader must be asked', async () => {
+test('a member with an empty disk must ask the leader if any other member has a history', async () => {
   const start = new Start({ b: 'none', c: 'some', leader: undefined });
   assert.equal(await start.run(waitUntilMayVote), 'waiting');
   start.others.leader = false;
@@ -112,12 +112,12 @@ test('one member with a history outweighs any number without: the leader must be
   assert.equal(start.result, 'votes');
 });
 
-test('a member that took part before never votes from an empty disk', async () => {
+test('a member that has participated before never votes from an empty disk', async () => {
   const start = new Start({ b: 'some', c: 'some', leader: true });
   assert.equal(await start.run(waitUntilMayVote), 'forgottenMember');
 });
 
-test('a member does not vote before enough others remember its disk', async () => {
+test('a member does not vote until enough others have recorded its disk', async () => {
   const first = new Start({ b: 'none', c: 'away', leader: undefined });
   await first.run(waitUntilMayVote);
   assert.deepEqual([...first.introducedTo], ['b']);
@@ -129,7 +129,7 @@ test('a member does not vote before enough others remember its disk', async () =
   assert.equal(late.result, 'votes');
 });
 
-test('a member whose lost disk had voted is recognised before any leader has heard of it', async () => {
+test('a member whose lost disk had voted is recognized before any leader knows of it', async () => {
   for (const remembers of ['b', 'c'] as const) {
     const start = new Start({ b: 'some', c: 'some', leader: false, remembers });
     assert.equal(await start.run(waitUntilMayVote), 'forgottenMember');
@@ -138,7 +138,7 @@ test('a member whose lost disk had voted is recognised before any leader has hea
   assert.equal(await early.run(waitUntilMayVote), 'forgottenMember');
 });
 
-test('claimMember() asks until a leader answers, and refuses a second disk', async () => {
+test('claimMember() retries until a leader responds, and rejects a second disk', async () => {
   const start = new Start({ b: 'some', c: 'some', leader: undefined });
   assert.equal(await start.run(claimMember), 'waiting');
   start.others.leader = false;

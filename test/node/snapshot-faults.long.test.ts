@@ -128,7 +128,7 @@ test('a shard without a majority fails the attempt before any write pauses', asy
   assert.deepEqual(pauses, ['matrixkv_backup_snapshots_total failed']);
 });
 
-test('the pause ends by itself if the coordinator dies, and a second one cannot extend it', async () => {
+test('the pause expires if the coordinator dies, and a second one cannot extend it', async () => {
   const cluster = await startSpread();
   await cluster.beginUntil('confirm', { pauseMaxMs: 1000 });
   cluster.nodes.kill('n1');

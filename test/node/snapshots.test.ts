@@ -55,7 +55,7 @@ test('writes wait during the pause and keep their deadlines, while reads continu
   await cluster.release(snapshot);
 });
 
-test('a write after the pause has expired voids the attempt, also on a new leader', async () => {
+test('a write after the pause has expired invalidates the attempt, also on a new leader', async () => {
   for (const leader of ['n2', 'n3']) {
     // If n1 led nothing, Prophet could give it the shard, and its local calls are not held back.
     await reset(['n2', 'n3', 'n1']);

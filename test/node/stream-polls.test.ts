@@ -37,7 +37,7 @@ async function start() {
   return { node, stream, park, change };
 }
 
-test('an expiring put is answered as a put, and reads report lifetimes', async () => {
+test('a put with a TTL gets the response of a put, and reads report lifetimes', async () => {
   const { node, stream } = await start();
   const call = async (request: StreamRequest) => (await stream.operate({ request }))[0];
   const granted = await call({ case: 'grant', value: { name: key, ttlMs: 2000 } });

@@ -130,7 +130,7 @@ test('the initial state and the changes during its listing give an exact mirror'
   );
 });
 
-test('a watcher behind the size limit gets HISTORY_GONE, while one that keeps up goes on', async () => {
+test('a watcher behind the size limit gets HISTORY_GONE, while one that keeps up continues', async () => {
   const { watch, put, counts } = await start({ historyBytesMax: 500 });
   const [slow, fast] = [await watch(only('a')), await watch(only('a'))];
   for (let round = 0; round < 20; round += 1) {

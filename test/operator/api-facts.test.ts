@@ -38,13 +38,13 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
     await fake?.close();
   });
 
-  test('an apply that changes nothing leaves the version alone', async () => {
+  test('an apply that changes nothing keeps the resource version', async () => {
     const map = objectOf(KINDS.configMap, 'same', { data: { a: '1' } });
     const first = await apply(map);
     assert.equal((await apply(map)).metadata.resourceVersion, first.metadata.resourceVersion);
   });
 
-  test('an apply drops what it named before, and leaves what others have put there', async () => {
+  test('an apply removes the fields that it no longer names, and keeps those of other managers', async () => {
     const map = (data: Fields): KubeObject => objectOf(KINDS.configMap, 'drop', { data });
     const first = await apply(map({ a: '1', b: '1' }));
     await api.replace(KINDS.configMap, {
@@ -69,14 +69,14 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
     assert.deepEqual([names, after['ports']], [['B', 'C', 'D'], undefined]);
   });
 
-  test('what is final in a stateful set is refused with 422', async () => {
+  test('a change of an immutable field of a StatefulSet is rejected with 422', async () => {
     await apply(statefulSet('final', {}));
     const spec = { ...specOf(statefulSet('final', {})), serviceName: 'other' };
     const changed = { ...statefulSet('final', {}), spec } as KubeObject;
     await assert.rejects(apply(changed), isRejection(422, 'Invalid'));
   });
 
-  test('a generation grows with the specification and with nothing else', async () => {
+  test('the generation increases only when the spec changes', async () => {
     const cluster = (labels: Readonly<Record<string, string>>, replicas: number): KubeObject => {
       const spec = { version: '0.1.0', data: { replicas, storage: { size: '1Gi' } } };
       const object = objectOf(KINDS.cluster, 'grow', { spec });
@@ -93,7 +93,7 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
     assert.deepEqual(fieldsOf(grown)['status'], { observedGeneration: 1 });
   });
 
-  test('a status needs its object', async () => {
+  test('a status update fails if the object does not exist', async () => {
     const status = objectOf(KINDS.cluster, 'absent', { status: { observedGeneration: 1 } });
     await assert.rejects(
       api.apply(status, { subresource: 'status' }),
@@ -117,7 +117,7 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
     assert.deepEqual(await api.get(KINDS.configMap, keyOf(map)), second);
   });
 
-  test('a watch tells of an object that a selector lets go as deleted', async () => {
+  test('a watch reports an object that no longer matches its selector as deleted', async () => {
     const labelled = (labels: Readonly<Record<string, string>>): KubeObject => {
       const object = objectOf(KINDS.configMap, 'label', {});
       return { ...object, metadata: { ...object.metadata, labels } };
@@ -141,7 +141,7 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
     assert.deepEqual(types, ['ADDED', 'MODIFIED', 'DELETED']);
   });
 
-  test('a pod on a machine stays until its kubelet is done with it', async () => {
+  test('a deleted pod on a Node stays until its kubelet has terminated it', async () => {
     const spec = { nodeName: 'none', containers: [{ name: 'node', image: 'none' }] };
     const pod = await apply(objectOf(KINDS.pod, 'bound', { spec }));
     const { uid = '' } = pod.metadata;
@@ -155,7 +155,7 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
   });
 
   // A real one has forgotten its first version only once it was started again.
-  test('a watch from a forgotten version says 410 in its stream', async () => {
+  test('a watch from a compacted resource version gets 410 in its stream', async () => {
     const where = { namespace: 'kube-facts', resourceVersion: '1' };
     const events = await api.watch(KINDS.configMap, where, new AbortController().signal);
     await assert.rejects(
@@ -166,7 +166,7 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
     );
   });
 
-  test('the time of a lease needs six digits, and its holder may be absent', async () => {
+  test('the time of a Lease needs six fractional digits, and its holder may be absent', async () => {
     const lease = (renewTime: string): KubeObject =>
       objectOf(KINDS.lease, 'time', { spec: { renewTime } });
     await assert.rejects(api.create(lease('2026-12-20T10:00:00.000Z')), isRejection(400));

@@ -43,7 +43,7 @@ describe('The package', PATIENCE, () => {
     return project;
   }
 
-  test('works when it is installed from a git address', PATIENCE, async () => {
+  test('works when it is installed from a git URL', PATIENCE, async () => {
     const source = join(directory, 'source');
     await mkdir(source);
     const project = await install('from-git', await makeGitSource(source));
@@ -53,7 +53,7 @@ describe('The package', PATIENCE, () => {
     assert.ok(!home.includes('src'), home.join(', '));
   });
 
-  test('works on every Node that it names when it is packed', PATIENCE, async (context) => {
+  test('works on every supported Node version when it is packed', PATIENCE, async (context) => {
     const manifest = parseObject(await readFile(join(REPOSITORY, 'package.json'), 'utf8'));
     assert.equal(stringIn(objectIn(manifest, 'engines'), 'node'), `>=${OLDER_NODES[0]}`);
     const project = await install('packed', await packWorkTree(directory));

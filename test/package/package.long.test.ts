@@ -109,7 +109,7 @@ describe('The packed package', () => {
     return outfile;
   }
 
-  test('holds programs, declarations of the client, and no sources', () => {
+  test('contains the programs and the type declarations of the client, but no sources', () => {
     const code = installed.files.filter((path) => /\.[cm]?[jt]s$/.test(path));
     const wanted = /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:client|kernel)\/[^/]*\.d\.ts$/;
     assert.ok(code.length > 0);
@@ -240,7 +240,7 @@ describe('The packed package', () => {
     assert.match(list.output(), /the region is missing or invalid/);
   });
 
-  test('brings mkv, which finds its other programs', async () => {
+  test('provides mkv, which finds its other programs', async () => {
     const help = await mustRun([process.execPath, installed.mkv, 'recover', '--help']);
     assert.match(help, /mkv recover/);
   });

@@ -29,7 +29,7 @@ describe('connections', () => {
     await nodes?.close();
   });
 
-  test('idle clients at both ports do not take the files of the storage', {
+  test('idle clients on both ports do not exhaust the file descriptors of the storage', {
     timeout: 120_000,
   }, async () => {
     const launcher = ['sh', '-c', `ulimit -n ${OPEN_FILES} && exec "$0" "$@"`];

@@ -57,7 +57,7 @@ describe('copied data directories', { timeout: 240_000 }, () => {
     return copy;
   }
 
-  test('a copy beside the original changes nothing there, and ends nobody', async () => {
+  test('a copy that runs next to the original cluster neither changes it nor stops its nodes', async () => {
     const original = await startCluster(4, PATIENT);
     await writeAll(original.url(0), 'original');
     // The node that will be away must stay a member, or nobody calls its address. A replica whose
@@ -89,7 +89,7 @@ describe('copied data directories', { timeout: 240_000 }, () => {
     for (const index of [0, 1, 2]) await assertAll(original.url(index), 'original');
   });
 
-  test('a clone of a running node waits while the original lives', async () => {
+  test('a clone of a running node waits while the original is alive', async () => {
     const original = await startCluster(4);
     const clone = await placeFor(original);
     await copyNode(original, { index: 3, to: clone });
@@ -104,7 +104,7 @@ describe('copied data directories', { timeout: 240_000 }, () => {
     await clone.untilReady([3], PATIENCE_MS);
   });
 
-  test('an older copy of one node does not take part', async () => {
+  test('an older copy of one node does not participate', async () => {
     const cluster = await startCluster(3);
     await cluster.stop(1);
     const copy = await placeFor(cluster);
@@ -133,7 +133,7 @@ describe('copied data directories', { timeout: 240_000 }, () => {
     await assertAll(cluster.url(2), 'new');
   });
 
-  test('copies of different moments become a cluster of their own, beside the original', async () => {
+  test('copies from different times become a separate cluster next to the original', async () => {
     const original = await startCluster(3);
     await writeAll(original.url(0), 'early');
     const copy = await placeFor(original);

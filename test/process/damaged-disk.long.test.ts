@@ -18,7 +18,7 @@ const SUCCESSES = 200;
 const CHECKPOINTS = 4;
 const VICTIM = 2;
 
-describe('damaged disks', () => {
+describe('corrupt disks', () => {
   let nodes: PlainNodes | undefined;
   let load: RecordedClients | undefined;
   after(async () => {
@@ -50,7 +50,7 @@ describe('damaged disks', () => {
     });
   }
 
-  test('lesson 23: a node with damaged files says so, and nobody is served anything old', {
+  test('lesson 23: a node reports its corrupt files, and no client reads stale data', {
     timeout: 110_000,
   }, async () => {
     const cluster = await PlainNodes.prepare({ nodes: 3 });

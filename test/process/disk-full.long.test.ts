@@ -67,7 +67,7 @@ describe('full disks', { timeout: 300_000, skip }, () => {
     mounted.push(directory);
   }
 
-  test('lesson 16: a full volume refuses new data, takes deletes, and recovers by itself', async () => {
+  test('lesson 16: a full volume rejects new data, accepts deletes, and recovers automatically', async () => {
     nodes = await PlainNodes.prepare({ nodes: 3 });
     const small = [0, 1];
     for (const index of small) await mount(nodes.dataDirectory(index));
@@ -94,7 +94,7 @@ describe('full disks', { timeout: 300_000, skip }, () => {
     for (const index of [0, 1, 2]) assert.ok(nodes.isRunning(index), nodes.output(index));
   });
 
-  test('lesson 16: a write that finds no space ends the node, whose ballast lets it start again', async () => {
+  test('lesson 16: a write that finds no space stops the node, and the ballast lets it restart', async () => {
     nodes = await PlainNodes.prepare({ nodes: 1 });
     const directory = nodes.dataDirectory(0);
     await mount(directory);
@@ -202,7 +202,7 @@ async function fillWithKeys(
     const late = await put(nodes, 'late');
     if (late.status === 507 && warned.every(Boolean)) return late;
   }
-  return assert.fail('It was never refused for good');
+  return assert.fail('It was never rejected permanently');
 }
 
 async function writeUntilRefused(nodes: PlainNodes, written: string[]): Promise<void> {

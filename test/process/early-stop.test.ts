@@ -19,7 +19,7 @@ describe('a stop during the start', { timeout: 60_000 }, () => {
   let nodes: PlainNodes | undefined;
   after(() => nodes?.close());
 
-  test('a node ends by itself before it has opened its storage', async () => {
+  test('a node exits gracefully before it has opened its storage', async () => {
     nodes = await PlainNodes.prepare({ nodes: 1, start: { environment: { NODE_OPTIONS } } });
     const node = await nodes.start(0);
     assert.deepEqual(await node.ended, { code: 0, signal: undefined });

@@ -114,7 +114,7 @@ const HTTP: readonly HttpRow[] = [
   ['timeout', `GET /v1/kv/k?timeout=${TIMEOUT_MS}`, undefined, INVALID],
   ['id', `GET /v1/stores/${Number.MAX_SAFE_INTEGER}0/safety`, undefined, INVALID],
   ['address and headers', `GET /v1/kv/${'k'.repeat(640 * 1024)}`, undefined, '431 TOO_LARGE'],
-  ['body of an order', 'POST /v1/shards/1/leader', () => ' '.repeat(40_960), TOO_LARGE],
+  ['body of an admin request', 'POST /v1/shards/1/leader', () => ' '.repeat(40_960), TOO_LARGE],
   ...Object.entries(BATCHES).map(
     ([name, writes]): HttpRow => [
       name,

@@ -67,7 +67,7 @@ async function scrapeOperatorRegistry(): Promise<string> {
   return await program.metricsText().finally(program.close);
 }
 
-test('a fresh node exports the counters that alerts use at 0', async () => {
+test('a new node exports the counters that alerts use at 0', async () => {
   const text = await scrape(nodes.url(0));
   for (const series of [
     'matrixkv_requests_total{protocol="native",operation="put",code="OVERLOADED"}',

@@ -24,7 +24,7 @@ function mkv(
   return spawnSync('sh', ['-c', line, process.execPath, MKV], options);
 }
 
-test('arguments that are no text are refused, with the way that takes bytes', () => {
+test('arguments that are not valid UTF-8 are rejected with a hint on how to pass bytes', () => {
   for (const command of [
     'set $BYTE value',
     'set key val$BYTE',
@@ -39,7 +39,7 @@ test('arguments that are no text are refused, with the way that takes bytes', ()
   }
 });
 
-test('U+FFFD is a character like others where it is known to be one', (context) => {
+test('U+FFFD is accepted if the raw argument is known to contain it', (context) => {
   if (process.platform !== 'linux') return context.skip('only Linux tells');
   assert.equal(mkv('set $MARK value').status, 3);
   // npx has read the arguments before, and nobody can tell any more.

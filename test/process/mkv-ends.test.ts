@@ -13,7 +13,7 @@ const MKV = fileURLToPath(new URL('../../bin/mkv.js', import.meta.url));
 const BUSY = 'data:text/javascript,setInterval(() => {}, 2 ** 30)';
 const PATIENCE_MS = 60_000;
 
-test('mkv ends when its work is done, whatever is still under way', () => {
+test('mkv exits when its command is done, even with pending background work', () => {
   const args = ['--import', BUSY, MKV, 'status', '--endpoint', UNUSED_ADDRESS];
   const { status, signal } = spawnSync(process.execPath, args, { timeout: PATIENCE_MS });
   assert.deepEqual({ status, signal }, { status: 3, signal: null });

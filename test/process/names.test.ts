@@ -5,11 +5,11 @@ import { after, describe, test } from 'node:test';
 import { call } from './http-calls.ts';
 import { PlainNodes } from './plain-nodes.ts';
 
-describe('the names of a node', { timeout: 60_000 }, () => {
+describe('the host names of a node', { timeout: 60_000 }, () => {
   let nodes: PlainNodes | undefined;
   after(() => nodes?.close());
 
-  test('on loopback a node is called by its own names, and by those that it is told', async () => {
+  test('a node on loopback accepts only its own names and those of --http-names', async () => {
     nodes = await PlainNodes.prepare({ nodes: 1 });
     const advertised = ['--http-advertise', 'kv.example.com:80'];
     await nodes.start(0, ...advertised, '--http-names', 'Proxy.example.com,app.example.com');

@@ -24,7 +24,7 @@ function assertRefused({ code, output }: CommandResult, sentence: RegExp): void 
   assert.doesNotMatch(output, /^ +at /m, 'No stack trace');
 }
 
-describe('refusals', { timeout: 300_000 }, () => {
+describe('startup errors', { timeout: 300_000 }, () => {
   const clusters: LocalCluster[] = [];
   const directories: string[] = [];
   let nodes: PlainNodes | undefined;
@@ -52,7 +52,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     assert.ok(status === 200 || status === 201, `Status ${status}`);
   }
 
-  test('an occupied HTTP or peer port is named, and nothing is written', async () => {
+  test('an HTTP or peer port that is in use is named, and nothing is written', async () => {
     for (const offset of [2, 1_001]) {
       const cluster = await prepare();
       const port = cluster.port + offset;
@@ -70,7 +70,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     }
   });
 
-  test('a file in the place of the directory is left as it is', async () => {
+  test('a file at the path of the directory is left unchanged', async () => {
     const path = join(await temporary(), 'file');
     await writeFile(path, 'mine');
     assertRefused(await mkv('local', '--dir', path), /Cannot use .*file as a directory/);
@@ -79,7 +79,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     assert.equal(await readFile(path, 'utf8'), 'mine');
   });
 
-  test('a directory that cannot be written is refused', { skip: IS_ROOT }, async () => {
+  test('an unwritable directory is rejected', { skip: IS_ROOT }, async () => {
     const path = join(await temporary(), 'locked');
     await mkdir(path, { mode: 0o500 });
     assertRefused(await mkv('local', '--dir', path), /Cannot write to the directory .*locked/);
@@ -87,7 +87,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     assert.deepEqual(await readdir(path), []);
   });
 
-  test("a directory with a person's own files is neither used nor reset", async () => {
+  test('a directory with foreign files is neither used nor reset', async () => {
     const path = await temporary();
     await writeFile(join(path, 'thesis.txt'), 'mine');
     for (const reset of [[], ['--reset']]) {
@@ -96,7 +96,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     assert.deepEqual(await readdir(path), ['thesis.txt']);
   });
 
-  test('a second supervisor of a directory is refused, and the first runs on', async () => {
+  test('a second supervisor of a directory is rejected, and the first keeps running', async () => {
     const cluster = await prepare();
     await cluster.start();
     await write(cluster, 'before');
@@ -110,7 +110,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     assert.deepEqual(await cluster.interrupt(), { code: 0, signal: undefined });
   });
 
-  test('fewer nodes than there are, is refused, and the data is found by the next start', async () => {
+  test('a lower node count is rejected, and the next start finds the data', async () => {
     const cluster = await prepare();
     await cluster.start();
     await write(cluster, 'kept');
@@ -121,7 +121,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     assert.equal((await call(`${cluster.url(1)}/v1/kv/k`)).body, 'kept');
   });
 
-  test('the data directory of another cluster, or of another node, is refused unharmed', async () => {
+  test('the data directory of another cluster or node is rejected and left unchanged', async () => {
     const owner = await PlainNodes.prepare({ nodes: 1 });
     nodes = owner;
     await owner.start(0);
@@ -148,7 +148,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     assert.equal((await call(`${owner.url(0)}/v1/kv/k`)).body, 'kept');
   });
 
-  test('a data directory in use by a running node is refused to a second one', async () => {
+  test('a second node cannot open the data directory of a running one', async () => {
     nodes = await PlainNodes.prepare({ nodes: 2, flags: ['--max-replicas', '1'] });
     await nodes.start(0);
     await nodes.untilAlive(0, 30_000);
@@ -160,7 +160,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     await callJson(`${nodes.url(0)}/v1/health`);
   });
 
-  test('the local cluster repeats the sentence of a node that refuses', async () => {
+  test('the local cluster prints the error message of a node that fails to start', async () => {
     const cluster = await prepare();
     await cluster.start();
     await write(cluster, 'kept');

@@ -53,7 +53,7 @@ describe('start order', { timeout: 300_000 }, () => {
     await assertServes(nodes);
   });
 
-  test('one after the other, each long after the one before', async () => {
+  test('one after the other, with long delays', async () => {
     nodes = await PlainNodes.prepare({ nodes: 4 });
     for (const index of [0, 1, 2, 3]) {
       await nodes.start(index);
@@ -62,7 +62,7 @@ describe('start order', { timeout: 300_000 }, () => {
     await assertServes(nodes);
   });
 
-  test('in reverse order, each long after the one before', async () => {
+  test('in reverse order, with long delays', async () => {
     nodes = await PlainNodes.prepare({ nodes: 4 });
     for (const index of [3, 2, 1, 0]) {
       await nodes.start(index);
@@ -71,7 +71,7 @@ describe('start order', { timeout: 300_000 }, () => {
     await assertServes(nodes);
   });
 
-  test('only the data node first: it waits, says so, and joins when the others come', async () => {
+  test('the data node first: it reports that it waits, and joins when the others start', async () => {
     nodes = await PlainNodes.prepare({ nodes: 4 });
     await nodes.start(3);
     const alone = nodes;

@@ -38,7 +38,7 @@ describe('mkv verify', { timeout: 110_000 }, () => {
     return items.length;
   }
 
-  test('finds a cluster linearizable whose leader is killed, and leaves no key', async () => {
+  test('finds a cluster linearizable although its leader is killed, and leaves no key', async () => {
     const history = join(directory, 'killed.jsonl');
     const report = join(directory, 'killed.html');
     const files = ['--history', history, '--report', report];
@@ -73,14 +73,14 @@ describe('mkv verify', { timeout: 110_000 }, () => {
     assert.equal(again.code, 0, again.output);
   });
 
-  test('convicts a cluster of which one node is answered for by a liar', async () => {
+  test('detects a proxy that serves stale reads for one node', async () => {
     const proxy = await startStaleProxy(cluster.url(0));
     try {
       const report = join(directory, 'stale.html');
       const files = ['--history', join(directory, 'stale.jsonl'), '--report', report];
       const few = ['--duration', '4s', '--keys', '2'];
       const { code, output } = await mkv('verify', '-e', proxy.url, ...few, ...files);
-      assert.ok(proxy.lies() > 0, 'It has lied');
+      assert.ok(proxy.lies() > 0, 'The proxy served a stale read');
       assert.equal(code, 6, output);
       assert.match(output, /^NOT LINEARIZABLE$/m);
       assert.match(output, /key "mkv-verify\/[0-9a-f]+\/1\/k\d"/);
@@ -91,7 +91,7 @@ describe('mkv verify', { timeout: 110_000 }, () => {
     }
   });
 
-  test('ends at Ctrl-C with its verdict, and leaves no key', async () => {
+  test('exits on Ctrl-C with its verdict, and leaves no key', async () => {
     const program = startProgram([
       MKV,
       'verify',

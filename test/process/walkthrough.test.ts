@@ -37,7 +37,7 @@ async function set(node: string, key: string, value: string): Promise<void> {
   assert.deepEqual([status, JSON.parse(body)], [200, { key, error: '' }]);
 }
 
-describe('the walk-through on four real processes', { timeout: 600_000 }, () => {
+describe('the walkthrough on four real processes', { timeout: 600_000 }, () => {
   let cluster: LocalCluster;
   before(async () => {
     cluster = await LocalCluster.prepare();
@@ -70,7 +70,7 @@ describe('the walk-through on four real processes', { timeout: 600_000 }, () => 
     );
   }
 
-  test('1: one command starts four nodes and tells what to try next', async (t) => {
+  test('1: one command starts four nodes and prints the next steps', async (t) => {
     const start = performance.now();
     const printed = await cluster.start();
     const took = performance.now() - start;
@@ -84,7 +84,7 @@ describe('the walk-through on four real processes', { timeout: 600_000 }, () => 
     assert.match(printed, /npx mkv local stop node3/);
   });
 
-  test('2: what one node was told, every node knows at once', async () => {
+  test('2: a write through one node is immediately visible on every node', async () => {
     await set(cluster.url(0), 'k1', 'v1');
     await assertEverywhere('k1', { key: 'k1', value: 'v1', found: true, error: '' });
     for (let round = 0; round < 20; round += 1) {
@@ -145,7 +145,7 @@ describe('the walk-through on four real processes', { timeout: 600_000 }, () => 
     await assertEverywhere('k1', { key: 'k1', value: 'v1', found: true, error: '' });
   });
 
-  test('4: a stopped node is missed by nobody, and comes back', async (t) => {
+  test('4: reads and writes continue while a node is stopped, and the node rejoins', async (t) => {
     // A replica on node3 comes with the balance after the split.
     await untilReplicated(NAMES);
     await until({ what: 'node3 holds a replica', withinMs: PATIENCE_MS }, async () =>
@@ -191,7 +191,7 @@ describe('the walk-through on four real processes', { timeout: 600_000 }, () => 
     });
   }
 
-  test('4: a node that is killed by kill -9 is replaced just so, also with many shards', async (t) => {
+  test('4: the replicas of a node are re-replicated after kill -9, also with many shards', async (t) => {
     for (let number = 0; number < 400; number += 1) {
       await set(cluster.url(number % 4), `many-${number}`, 'x'.repeat(100));
     }

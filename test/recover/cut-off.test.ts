@@ -38,7 +38,7 @@ import { restart } from './restarted-cluster.ts';
 const NOW = Date.UTC(2026, 11, 1);
 const KEYS = ['a', 'g', 'h', 'm', 'z'];
 
-test('what is newer elsewhere is cut out of the survivor that missed a split', async () => {
+test('a range that is newer elsewhere is removed from the survivor that missed a split', async () => {
   const wide = shardMeta(20, ['21@1', '22@3', '23@4']);
   const part = shardMeta(30, ['31@2', '32@3', '33@4'], { start: 'g', end: 'm', generation: 3 });
   const disks = new Map([
@@ -141,7 +141,7 @@ for (const survivor of ['an older', 'the only']) {
 // lagging members would create that shard, with a quorum, over whatever the plan puts there.
 for (const older of ['the split of the parent', 'the whole parent', 'no copy']) {
   for (const state of ['missed', 'have not applied']) {
-    test(`members that ${state} a split create no second shard beside ${older}`, async () => {
+    test(`members that ${state} a split create no second shard next to ${older}`, async () => {
       const members = ['35@5', '36@6', '37@7'];
       const before = shardMeta(30, members, { end: 'g', generation: 3 });
       const after = shardMeta(30, members, { start: 'c', end: 'g', generation: 4 });

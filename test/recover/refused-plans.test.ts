@@ -19,7 +19,7 @@ async function contentOf(engine: MemoryEngine): Promise<string> {
   return page.entries.map(({ key, value }) => `${key}=${value}`).join(';');
 }
 
-test('a plan is void once the node was started again, and for every other disk', async () => {
+test('a plan is rejected after the node has restarted, and on any other disk', async () => {
   const engine = new MemoryEngine();
   await openIdent(engine, { ...OWNER, random: new SeededRandom(1) });
   // Of a store that holds nothing yet: everything begins empty there.

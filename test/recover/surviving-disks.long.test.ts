@@ -43,7 +43,7 @@ interface Loss {
   readonly left: ReadonlyMap<string, Engine>;
 }
 
-test('lesson 17: whatever disks are lost at whatever moment, the rest is recovered whole', async (t) => {
+test('lesson 17: the surviving data is recovered completely, whichever disks are lost and when', async (t) => {
   const counts = { recovered: 0, restarts: 0, cut: 0, empty: 0, needless: 0, hopeless: 0 };
   const first = Number(process.env['MATRIXKV_SEED'] ?? 1);
   const random = new SeededRandom(first);

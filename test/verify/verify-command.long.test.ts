@@ -99,8 +99,8 @@ class OtherCluster extends MemoryAdmin {
   }
 }
 
-describe('a store that is right', () => {
-  test('is found linearizable, its own keys stay, and those of the run are removed', async () => {
+describe('a correct store', () => {
+  test('is found linearizable, and only the keys of the run are removed', async () => {
     const { url, kv } = await startNode();
     const context = { deadline: Number.POSITIVE_INFINITY };
     await kv.put({ key: Buffer.from('mine'), value: Buffer.from('1') }, context);
@@ -122,7 +122,7 @@ describe('a store that is right', () => {
     assert.match(out, new RegExp(`^Calls: +${answered} completed`, 'm'));
   });
 
-  test('tells scripts how it went', async () => {
+  test('gets a machine-readable result', async () => {
     const { url } = await startNode();
     const { code, out } = await verify('-e', url, '--duration', '1s', '--seed', '7', '-o', 'json');
     assert.equal(code, 0);
@@ -133,7 +133,7 @@ describe('a store that is right', () => {
     assert.ok(Number(json['answered']) > 0);
   });
 
-  test('that does not say which writes happened is asked until the end', async () => {
+  test('that returns unknown outcomes is verified until the end', async () => {
     const { url, kv } = await startNode();
     const run = verifyCalls(kv, '-e', url, '-o', 'json');
     await untilCalls(kv, 100);
@@ -149,7 +149,7 @@ describe('a store that is right', () => {
   });
 });
 
-describe('a store that is wrong is convicted of', () => {
+describe('verify detects', () => {
   for (const bug of BUGS) {
     test(bug, async () => {
       const { url, kv } = await startNode({ before: (sound) => new FaultyKv(sound, bug) });
@@ -172,7 +172,7 @@ describe('a store that is wrong is convicted of', () => {
     });
   }
 
-  test('keeps picture and history also when nobody asked for them', async () => {
+  test('the diagram and the history are saved even if they were not requested', async () => {
     const { url, kv } = await startNode({ before: (sound) => new FaultyKv(sound, 'a lost write') });
     const place = await mkdtemp(join(directory, 'place-'));
     const home = process.cwd();
@@ -222,14 +222,14 @@ describe('--workload', () => {
   }
 });
 
-describe('what cannot be verified', () => {
-  test('nobody there: exit code 3', async () => {
+describe('when verification is impossible', () => {
+  test('no reachable node: exit code 3', async () => {
     const { code, notes } = await verify('-e', await findFreeAddress(), '--timeout', '1s');
     assert.equal(code, 3);
     assert.match(notes, /No node is reachable at http:\/\/127\.0\.0\.1:\d+ /);
   });
 
-  test('a cluster that refuses everything: exit code 3, as nothing was judged', async () => {
+  test('a cluster that rejects everything: exit code 3, because nothing was checked', async () => {
     const { url, kv } = await startNode();
     const failing = setInterval(() => {
       kv.failure = new Error('Out of order');
@@ -244,7 +244,7 @@ describe('what cannot be verified', () => {
     }
   });
 
-  test('nodes of two clusters: exit code 2, and nothing is asked', async () => {
+  test('nodes of two clusters: exit code 2, and no operation is sent', async () => {
     const one = await startNode();
     const two = await startNode({ admin: new OtherCluster() });
     const { code, notes } = await verify('-e', `${one.url},${two.url}`);
@@ -256,7 +256,7 @@ describe('what cannot be verified', () => {
     assert.deepEqual(one.kv.calls, []);
   });
 
-  test('a history that cannot be written: exit code 5, and nothing is asked', async () => {
+  test('an unwritable history: exit code 5, and no operation is sent', async () => {
     const { url, kv } = await startNode();
     const { code, notes } = await verify('-e', url, '--history', join(directory, 'no/where.jsonl'));
     assert.equal(code, 5);
@@ -264,7 +264,7 @@ describe('what cannot be verified', () => {
     assert.deepEqual(kv.calls, []);
   });
 
-  test('a file that is missing, or no history', async () => {
+  test('a file that is missing or is not a history', async () => {
     const missing = await verify('--check', join(directory, 'missing.jsonl'));
     assert.equal(missing.code, 5);
     assert.match(missing.notes, /Cannot read .*missing\.jsonl: ENOENT/);
@@ -275,7 +275,7 @@ describe('what cannot be verified', () => {
     assert.match(foreign.notes, /Cannot read the history: line 1 is invalid/);
   });
 
-  test('wrong usage: exit code 2', async () => {
+  test('invalid usage: exit code 2', async () => {
     for (const args of [
       ['--duration', '0s'],
       ['--duration', '10'],

@@ -8,7 +8,7 @@ import { readSession } from '../session.ts';
 const WRONG = '0.0.404';
 const TELL_MS = 120_000;
 
-test('a version that does not exist', async (context) => {
+test('a nonexistent version is reported in the status', async (context) => {
   await underLoad({ context }, async ({ tell }) => {
     await changeCluster({ version: WRONG });
     const tookMs = await untilTrue('the status reports the cause', {
