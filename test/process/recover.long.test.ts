@@ -31,76 +31,72 @@ describe('a lost majority', () => {
     if (files !== '') await removeDirectory(files);
   });
 
-  test(
-    'lesson 17: the surviving data is recovered, and the lost nodes stay excluded',
-    TIME,
-    async (t) => {
-      files = await makeDirectory();
-      const cluster = await PlainNodes.prepare({ nodes: 4, flags: FLAGS });
-      nodes = cluster;
-      for (const index of [0, 1, 2, 3]) await cluster.start(index);
-      await cluster.untilReady([0, 1, 2, 3], PATIENCE_MS);
-      await writeAll(cluster.url(0), 'before');
-      await until({ what: 'several shards', withinMs: PATIENCE_MS }, async () => {
-        const shards = await readShards(cluster.url(0));
-        return shards.length >= 4 ? '' : `${shards.length} shards`;
-      });
-      await leadFromSurvivors(cluster.url(0));
+  test('lesson 17: survivors are recovered, and lost nodes stay out', TIME, async (t) => {
+    files = await makeDirectory();
+    const cluster = await PlainNodes.prepare({ nodes: 4, flags: FLAGS });
+    nodes = cluster;
+    for (const index of [0, 1, 2, 3]) await cluster.start(index);
+    await cluster.untilReady([0, 1, 2, 3], PATIENCE_MS);
+    await writeAll(cluster.url(0), 'before');
+    await until({ what: 'several shards', withinMs: PATIENCE_MS }, async () => {
+      const shards = await readShards(cluster.url(0));
+      return shards.length >= 4 ? '' : `${shards.length} shards`;
+    });
+    await leadFromSurvivors(cluster.url(0));
 
-      const [report0, report3, plan] = ['0.report', '3.report', 'the.plan'].map((name) =>
-        join(files, name),
-      ) as [string, string, string];
-      const early = await mkv('recover', 'collect', cluster.dataDirectory(0), '--to', report0);
-      assert.match(early.output, /another process is using it/);
-      await cluster.killAll();
+    const [report0, report3, plan] = ['0.report', '3.report', 'the.plan'].map((name) =>
+      join(files, name),
+    ) as [string, string, string];
+    const early = await mkv('recover', 'collect', cluster.dataDirectory(0), '--to', report0);
+    assert.match(early.output, /another process is using it/);
+    await cluster.killAll();
 
-      await run('collect', cluster.dataDirectory(0), '--to', report0);
-      await run('collect', cluster.dataDirectory(3), '--to', report3);
-      const forgetful = await mkv('recover', 'plan', report0, report3, '--to', plan);
-      assert.match(forgetful.output, /No report for .*node1.*--lost/);
-      const table = await run('plan', report0, report3, '--lost', 'node1,node2', '--to', plan);
-      t.diagnostic(table);
-      assert.match(table, /Prophet: 1 of 3 members .* new members: node0/);
-      const unasked = await mkv('recover', 'apply', cluster.dataDirectory(0), '--plan', plan);
-      assert.match(unasked.output, /Nothing was changed/);
-      for (const index of [0, 3, 0]) {
-        await run('apply', cluster.dataDirectory(index), '--plan', plan, '--yes');
-      }
-      assert.match(
-        await run('show', cluster.dataDirectory(3)),
-        /goes on as process-test-recovered-1/,
-      );
+    await run('collect', cluster.dataDirectory(0), '--to', report0);
+    await run('collect', cluster.dataDirectory(3), '--to', report3);
+    const forgetful = await mkv('recover', 'plan', report0, report3, '--to', plan);
+    assert.match(forgetful.output, /No report for .*node1.*--lost/);
+    const table = await run('plan', report0, report3, '--lost', 'node1,node2', '--to', plan);
+    t.diagnostic(table);
+    assert.match(table, /Prophet: 1 of 3 members .* new members: node0/);
+    const unasked = await mkv('recover', 'apply', cluster.dataDirectory(0), '--plan', plan);
+    assert.match(unasked.output, /Nothing was changed/);
+    for (const index of [0, 3, 0]) {
+      await run('apply', cluster.dataDirectory(index), '--plan', plan, '--yes');
+    }
+    assert.match(
+      await run('show', cluster.dataDirectory(3)),
+      /goes on as process-test-recovered-1/,
+    );
 
-      ghosts = await moveAway(cluster, [1, 2], files);
-      const members = `node0=${new URL(cluster.url(0)).hostname}:${Number(new URL(cluster.url(0)).port) + 1_000}`;
-      const flags = ['--cluster-id', RECOVERED, '--initial-prophet', members];
-      await cluster.start(0, ...flags);
-      await cluster.start(3, ...flags);
-      await cluster.untilReady([0, 3], PATIENCE_MS);
-      for (const node of [cluster.url(0), cluster.url(3)]) await assertAll(node, 'before');
-      await writeAll(cluster.url(3), 'after');
+    ghosts = await moveAway(cluster, [1, 2], files);
+    const members = `node0=${new URL(cluster.url(0)).hostname}:${Number(new URL(cluster.url(0)).port) + 1_000}`;
+    const flags = ['--cluster-id', RECOVERED, '--initial-prophet', members];
+    await cluster.start(0, ...flags);
+    await cluster.start(3, ...flags);
+    await cluster.untilReady([0, 3], PATIENCE_MS);
+    for (const node of [cluster.url(0), cluster.url(3)]) await assertAll(node, 'before');
+    await writeAll(cluster.url(3), 'after');
 
-      for (const index of [1, 2]) await cluster.start(index, ...flags, '--roles', 'data');
-      await cluster.untilReady([0, 1, 2, 3], PATIENCE_MS);
-      await until({ what: 'three replicas again', withinMs: PATIENCE_MS }, async () => {
-        const stores = await readStores(cluster.url(0));
-        const live = stores.filter(({ state }) => state === 'up').map(({ id }) => id);
-        if (live.length !== 4) return JSON.stringify(stores);
-        return await replicationProblem(cluster.url(0), { live, replicas: 3 });
-      });
+    for (const index of [1, 2]) await cluster.start(index, ...flags, '--roles', 'data');
+    await cluster.untilReady([0, 1, 2, 3], PATIENCE_MS);
+    await until({ what: 'three replicas again', withinMs: PATIENCE_MS }, async () => {
+      const stores = await readStores(cluster.url(0));
+      const live = stores.filter(({ state }) => state === 'up').map(({ id }) => id);
+      if (live.length !== 4) return JSON.stringify(stores);
+      return await replicationProblem(cluster.url(0), { live, replicas: 3 });
+    });
 
-      // With the old configuration the two are the majority of the old cluster.
-      const returned = await Promise.all([ghosts.start(1), ghosts.start(2)]);
-      for (const ghost of returned) {
-        assert.equal((await ghost.ended).code, NODE_EXIT_CODES.leftBehind, ghost.output());
-        assert.match(ghost.output(), /was recovered as process-test-recovered-1 without this node/);
-      }
-      const reconfigured = await ghosts.start(1, ...flags, '--roles', 'data');
-      assert.equal((await reconfigured.ended).code, NODE_EXIT_CODES.leftBehind);
-      assert.match(reconfigured.output(), /Otherwise its data must never rejoin the cluster/);
-      for (const node of cluster.urls()) await assertAll(node, 'after');
-    },
-  );
+    // With the old configuration the two are the majority of the old cluster.
+    const returned = await Promise.all([ghosts.start(1), ghosts.start(2)]);
+    for (const ghost of returned) {
+      assert.equal((await ghost.ended).code, NODE_EXIT_CODES.leftBehind, ghost.output());
+      assert.match(ghost.output(), /was recovered as process-test-recovered-1 without this node/);
+    }
+    const reconfigured = await ghosts.start(1, ...flags, '--roles', 'data');
+    assert.equal((await reconfigured.ended).code, NODE_EXIT_CODES.leftBehind);
+    assert.match(reconfigured.output(), /Otherwise its data must never rejoin the cluster/);
+    for (const node of cluster.urls()) await assertAll(node, 'after');
+  });
 });
 
 async function run(...args: readonly string[]): Promise<string> {
