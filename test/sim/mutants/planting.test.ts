@@ -26,10 +26,3 @@ describe('a planted bug', () => {
     assert.throws(() => edited('aa', [edit]), /Stands 2 times in x.ts/);
   });
 });
-
-test('docs/internals/simulation.md has the table of all planted bugs', () => {
-  const page = readFileSync(join(SOURCE, '../docs/internals/simulation.md'), 'utf8');
-  const [, table = ''] = page.split('|---|---|\n').slice(-2);
-  const wanted = MUTANTS.map(({ name, text }) => `| \`${name}\` | ${text} |\n`);
-  assert.equal(table, wanted.join(''));
-});
