@@ -200,7 +200,7 @@ export type OptionName = keyof typeof OPTIONS;
 
 type ExitCode = (typeof NODE_EXIT_CODES)[keyof typeof NODE_EXIT_CODES];
 
-export const EXITS: Readonly<Record<ExitCode, string>> = {
+const EXITS: Readonly<Record<ExitCode, string>> = {
   [NODE_EXIT_CODES.stopped]: 'graceful shutdown',
   [NODE_EXIT_CODES.failed]: 'failure; restart the node',
   [NODE_EXIT_CODES.usage]: 'invalid option or TLS files',
