@@ -3,7 +3,7 @@
 // a code, retry advice and the outcome of the write.
 
 import type { KeyRange } from '../kernel/bytes.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid, MatrixError } from '../kernel/errors.ts';
 import type {
   BatchResult,
   CountResult,
@@ -157,7 +157,7 @@ export class Client implements AsyncDisposable {
     const { endpoints, timeoutMs = CLIENT_LIMITS.timeoutMs } = options;
     const { discover = true, waitForReady = true } = options;
     if (endpoints.length === 0) {
-      throw new MatrixError('INVALID_ARGUMENT', 'No endpoints: specify at least one host:port');
+      throw invalid('No endpoints: specify at least one host:port');
     }
     const known = discover ? {} : { nodes: endpoints.length, places: 0 };
     const limits = { ...CLIENT_LIMITS, timeoutMs, ...given, ...known };
@@ -406,7 +406,7 @@ export class Client implements AsyncDisposable {
     if (typeof options !== 'object') {
       const text =
         'A lock takes options, and no callback: await the lock, and release it afterwards';
-      throw new MatrixError('INVALID_ARGUMENT', text);
+      throw invalid(text);
     }
     checkOptions(WRITE_CALLS.lock, [options]);
     return await this.#locks.acquire(key, options);

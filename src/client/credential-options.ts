@@ -1,7 +1,7 @@
 // Validates the options `token`, `tls.cert` and `tls.key`. No message quotes their values.
 
 import { isBearerToken, TOKEN_LENGTH_MAX } from '../kernel/bearer-token.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid } from '../kernel/errors.ts';
 import { type KeyPair, keyPairProblem } from '../tls/pem.ts';
 import type { Credentials } from './credentials.ts';
 import { resolveOption, textOf } from './option-values.ts';
@@ -68,8 +68,4 @@ function toKeyPair(pair: KeyPair): KeyPair {
   if (problem === undefined) return pair;
   const isPath = !pair.cert.includes('-----') || !pair.key.includes('-----');
   throw invalid(`${problem}${isPath ? ': pass the content of the file, not its path' : ''}`);
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

@@ -1,6 +1,6 @@
 // Parses node addresses, which users write as `host:port` or as an HTTP or HTTPS URL.
 
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid } from '../kernel/errors.ts';
 
 const REMEDY = 'use HOST:PORT, http://HOST:PORT or https://HOST:PORT, such as 127.0.0.1:8080';
 const HOST_PORT = /^[^/\s]+:\d+$/;
@@ -17,7 +17,7 @@ export function toAddresses(endpoints: readonly string[]): string[] {
     return endpoints.map(toAddress);
   }
   const text = "The endpoints must be an array of addresses: use { endpoints: ['127.0.0.1:8080'] }";
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(text);
 }
 
 /** Returns `host:port`. Throws INVALID_ARGUMENT for an invalid address. */
@@ -28,7 +28,7 @@ export function toAddress(text: string): string {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   const port = DEFAULT_PORTS.get(url?.protocol ?? '');
   if (url === undefined || port === undefined || url.href !== `${url.origin}/`) {
-    throw invalid(endpoint, `is not an address: ${REMEDY}`);
+    throw invalid(`Endpoint ${endpoint} is not an address: ${REMEDY}`);
   }
   return `${url.hostname}:${url.port === '' ? port : url.port}`;
 }
@@ -37,8 +37,4 @@ export function toAddress(text: string): string {
 export function schemeOf(endpoint: string): string | undefined {
   const text = endpoint.trim();
   return HOST_PORT.test(text) ? undefined : new URL(text).protocol;
-}
-
-function invalid(endpoint: string, wrong: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', `Endpoint ${endpoint} ${wrong}`);
 }

@@ -2,7 +2,7 @@
 
 import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid } from '../kernel/errors.ts';
 import { TTL_MS_MAX } from '../kernel/kv-limits.ts';
 import type {
   BatchEntry,
@@ -248,8 +248,4 @@ function describe(value: unknown): string {
     maxStringLength: 20,
     breakLength: Infinity,
   });
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

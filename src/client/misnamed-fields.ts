@@ -2,7 +2,7 @@
 // `write-options.ts` checks the options of writes.
 
 import { types } from 'node:util';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid } from '../kernel/errors.ts';
 import { isTypoOf, normalizeName } from '../kernel/restrictions.ts';
 
 interface Field {
@@ -32,14 +32,12 @@ export function rejectMisnamedKey(range: object): void {
 /** Throws INVALID_ARGUMENT for a second argument, because an ignored token would skip changes. */
 export function rejectMisplacedWatchOptions(second: unknown): void {
   if (second === undefined) return;
-  const text = 'A watch takes one object with its range and options, such as { key, token }';
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid('A watch takes one object with its range and options, such as { key, token }');
 }
 
 function rejectInPlaceOf(field: Field, { name, given }: { name: string; given: object }): void {
   if (field.name in Object(given)) return;
   const typed = normalizeName(name);
   if (!field.aliases.includes(typed) && !isTypoOf(field.name, { typed })) return;
-  const text = `Field ${JSON.stringify(name)} is unknown: did you mean "${field.name}"?`;
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(`Field ${JSON.stringify(name)} is unknown: did you mean "${field.name}"?`);
 }

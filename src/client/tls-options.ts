@@ -1,7 +1,7 @@
 // Validates the `tls` option, and turns it into the trust for each new connection.
 
 import { types } from 'node:util';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid } from '../kernel/errors.ts';
 import { certificateError, certificatesIn, mentionsCertificate } from '../tls/pem.ts';
 import { type Trust, trustOnly } from '../wire/tcp/server-trust.ts';
 import type { ClientOptions } from './client.ts';
@@ -63,8 +63,4 @@ function toPem(ca: unknown): string {
   throw invalid(
     `tls.ca is not a list of PEM certificates: pass the content of ca.crt, not its path${certificateError(pem)}`,
   );
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

@@ -3,7 +3,7 @@
 
 import { toMapKey } from '../kernel/bytes.ts';
 import { type Clock, sleep, type Timer } from '../kernel/clock.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid, MatrixError } from '../kernel/errors.ts';
 import type { BatchResult, Precondition } from '../kernel/kv-types.ts';
 import { unlessAborted } from '../kernel/promised.ts';
 import type { Random } from '../kernel/random.ts';
@@ -228,8 +228,4 @@ class Attempt {
 
 function checksOf({ key, onlyIf }: KeyUse): readonly Check[] {
   return onlyIf === undefined ? [] : [{ type: 'check', key, onlyIf }];
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

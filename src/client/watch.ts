@@ -3,7 +3,7 @@
 
 import { type KeyRange, keyAfter, view } from '../kernel/bytes.ts';
 import type { Clock } from '../kernel/clock.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid, MatrixError } from '../kernel/errors.ts';
 import { WATCH_TOKEN_LENGTH_MAX } from '../kernel/kv-limits.ts';
 import type { Semaphore } from '../kernel/semaphore.ts';
 import type { WatchEvent as Change, WatchRequest, WatchResult } from '../kernel/watch-types.ts';
@@ -246,15 +246,15 @@ function toWatchedRange(range: WatchedRange): KeyRange {
     const bounds = toKeyRange(range);
     if (bounds.start.length > 0 || bounds.end.length > 0) return bounds;
     // An unset variable must not watch all keys.
-    if ('key' in Object(range)) throw new MatrixError('INVALID_ARGUMENT', 'Key is undefined');
+    if ('key' in Object(range)) throw invalid('Key is undefined');
     rejectMisnamedKey(range);
     return bounds;
   }
   if ([range.prefix, range.start, range.end].some((bound) => bound !== undefined)) {
-    throw new MatrixError('INVALID_ARGUMENT', 'A watch takes a key or a range, but not both');
+    throw invalid('A watch takes a key or a range, but not both');
   }
   const key = toBytes(range.key);
-  if (key.length === 0) throw new MatrixError('INVALID_ARGUMENT', 'Key is empty');
+  if (key.length === 0) throw invalid('Key is empty');
   return { start: key, end: keyAfter(key) };
 }
 
@@ -263,5 +263,5 @@ function toToken(token: string | undefined): string | undefined {
   if (token === undefined) return undefined;
   const isText = typeof token === 'string' && token !== '';
   if (isText && token.length <= WATCH_TOKEN_LENGTH_MAX) return token;
-  throw new MatrixError('INVALID_ARGUMENT', 'Watch token is malformed: use the token of a watch');
+  throw invalid('Watch token is malformed: use the token of a watch');
 }

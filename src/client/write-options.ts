@@ -2,7 +2,7 @@
 // has put it: in the options, in an entry, or in an argument that the call does not have.
 
 import { types } from 'node:util';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid } from '../kernel/errors.ts';
 import {
   conditionAdvice,
   rejectIgnoredRestrictions,
@@ -185,8 +185,4 @@ function checkIsNoCondition({ type }: { readonly type?: unknown }, call: WriteCa
 
 function lifetimeAdvice(advice: string): WriteCall['rejects'] {
   return { ttlMs: advice, lease: advice };
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

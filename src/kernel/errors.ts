@@ -145,6 +145,10 @@ export class MatrixError extends Error {
   }
 }
 
+export function invalid(text: string): MatrixError {
+  return new MatrixError('INVALID_ARGUMENT', text);
+}
+
 /** Wraps the failure of one write when others may have been applied. */
 export function inPart(error: MatrixError): MatrixError {
   const { code, text, retry } = error;

@@ -3,7 +3,7 @@
 // would be locked out of the recovered cluster.
 
 import { equalBytes } from '../kernel/bytes.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid } from '../kernel/errors.ts';
 import { NO_ID, type StoreId } from '../kernel/ids.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 
@@ -26,17 +26,18 @@ export function checkReports(
   const clusterIds = [...new Set(reports.map(({ clusterId }) => clusterId))];
   const [clusterId = ''] = clusterIds;
   if (clusterIds.length > 1)
-    reject(`The reports belong to different clusters: ${clusterIds.join(', ')}`);
+    throw invalid(`The reports belong to different clusters: ${clusterIds.join(', ')}`);
   const names = reports.map(({ node }) => node);
   const twice = names.find((name, position) => names.indexOf(name) !== position);
-  if (twice !== undefined) reject(`Node ${twice} has more than one report: omit the older one`);
+  if (twice !== undefined)
+    throw invalid(`Node ${twice} has more than one report: omit the older one`);
   const missing = missingOnes(reports, prophet);
   const declared = new Set(lost);
   const isDeclared = ({ id, name }: LostStore): boolean =>
     declared.has(name) || (id !== NO_ID && declared.has(String(id)));
   const forgotten = missing.filter((store) => !isDeclared(store));
   if (forgotten.length > 0) {
-    reject(
+    throw invalid(
       `No report for ${forgotten.map(describeStore).join(', ')}: collect a report from every surviving ` +
         'disk, and list the other nodes in --lost',
     );
@@ -48,7 +49,7 @@ export function checkReports(
     const isReported = reports.some(({ node, storeId }) =>
       [node, String(storeId)].includes(unlisted),
     );
-    reject(
+    throw invalid(
       isReported
         ? `${unlisted} is listed in --lost but has a report: remove it from --lost or omit its report`
         : `${unlisted} is not part of the cluster; nodes that --lost can name: ${missing.map(describeStore).join(', ') || 'none'}`,
@@ -83,8 +84,4 @@ function storeIdsIn(reports: readonly NodeReport[]): readonly StoreId[] {
 
 export function describeStore({ id, name }: LostStore): string {
   return id === NO_ID ? `${name} (Prophet member)` : `${name} (store ${id})`;
-}
-
-function reject(text: string): never {
-  throw new MatrixError('INVALID_ARGUMENT', text);
 }

@@ -10,7 +10,7 @@ import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
 import { descendsFrom } from '../../kernel/cluster-lineage.ts';
 import { reportedVersion } from '../../kernel/cluster-version.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -177,7 +177,7 @@ export class Prophet {
   ): Promise<protocol.AllocateIdsResponse> {
     this.#lead();
     if (!Number.isInteger(count) || count < 1 || count > LIMITS.idsPerCallMax) {
-      throw new MatrixError('INVALID_ARGUMENT', `Cannot allocate ${count} ids at once`);
+      throw invalid(`Cannot allocate ${count} ids at once`);
     }
     // Only a split needs several ids: one for each new shard and replica.
     if (count > 1) checkSplit(this.#options.machine.state);
@@ -297,7 +297,7 @@ export class Prophet {
     }
     if (!local.configured.some((member) => member.name === name)) {
       this.#lead();
-      throw new MatrixError('INVALID_ARGUMENT', `Prophet has no member named ${name}`);
+      throw invalid(`Prophet has no member named ${name}`);
     }
     if (nonce.length === 0) {
       await this.#leadUpToDate(deadline);

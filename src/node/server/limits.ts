@@ -10,7 +10,7 @@ import {
   repeatedKey,
 } from '../../kernel/batches.ts';
 import { isEmptyRange } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../kernel/errors.ts';
 import {
   KEY_BYTES_MAX,
   LEASE_TTL_MS_MAX,
@@ -204,7 +204,7 @@ export function checkBatch(writes: readonly BatchEntry[], limits: ServerLimits):
   const repeated = repeatedKey(writes);
   if (repeated !== undefined) {
     const text = `Key ${describeKey(repeated)} appears twice in the batch: keys must be unique because the writes are unordered`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(text);
   }
   const bytesMax = limits.valueBytesMax + KEY_BYTES_MAX;
   const bytes = bytesOf(writes);
@@ -213,10 +213,7 @@ export function checkBatch(writes: readonly BatchEntry[], limits: ServerLimits):
 
 export function checkScanLimit(limit: number): void {
   if (!Number.isSafeInteger(limit) || limit < 1 || limit > SCAN_LIMIT_MAX) {
-    throw new MatrixError(
-      'INVALID_ARGUMENT',
-      `Limit ${limit} is not an integer between 1 and ${SCAN_LIMIT_MAX}`,
-    );
+    throw invalid(`Limit ${limit} is not an integer between 1 and ${SCAN_LIMIT_MAX}`);
   }
 }
 
@@ -249,10 +246,6 @@ function checkTtl(
 ): void {
   if (Number.isSafeInteger(ttlMs) && ttlMs >= min && ttlMs <= max) return;
   throw invalid(`${what} ${ttlMs} is not an integer between ${min} and ${max} milliseconds`);
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }
 
 function tooLarge(what: string, bytes: number, bytesMax: number): MatrixError {

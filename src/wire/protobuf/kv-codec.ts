@@ -3,7 +3,7 @@
 // the same shape on both sides need no conversion.
 
 import { BATCH_WRITES_MAX, hasLifetime } from '../../kernel/batches.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid } from '../../kernel/errors.ts';
 import type {
   BatchEntry,
   CountResult,
@@ -86,7 +86,7 @@ export function fromWriteRequest(request: PutRequest | DeleteRequest): WriteFiel
 
 export function checkedScan(scan: ScanRequest): ScanRequest {
   if (scan.limit >= 1 && scan.limit <= SCAN_LIMIT_CEILING) return scan;
-  throw new MatrixError('INVALID_ARGUMENT', `Scan limit ${scan.limit} is out of range`);
+  throw invalid(`Scan limit ${scan.limit} is out of range`);
 }
 
 export function toBatchRequest(writes: readonly BatchEntry[]): BatchRequestInit {
@@ -102,8 +102,7 @@ export function toBatchRequest(writes: readonly BatchEntry[]): BatchRequestInit 
 
 export function fromBatchRequest({ writes }: BatchRequest): readonly BatchEntry[] {
   if (writes.length === 0 || writes.length > BATCH_WRITES_MAX) {
-    const text = `A batch must have 1 to ${BATCH_WRITES_MAX} writes, not ${writes.length}`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(`A batch must have 1 to ${BATCH_WRITES_MAX} writes, not ${writes.length}`);
   }
   return writes.map(fromBatchWrite);
 }
@@ -144,13 +143,10 @@ export function fromCountResponse({ count, next }: CountResponse): CountResult {
 
 export function fromSession(session: Session | undefined): SessionStamp {
   if (session?.clientId.length !== CLIENT_ID_BYTES) {
-    throw new MatrixError('INVALID_ARGUMENT', 'A write needs a session with a client id');
+    throw invalid('A write needs a session with a client id');
   }
   if (session.acknowledgedBelow > session.sequence) {
-    throw new MatrixError(
-      'INVALID_ARGUMENT',
-      'Field acknowledged_below exceeds the sequence of the write',
-    );
+    throw invalid('Field acknowledged_below exceeds the sequence of the write');
   }
   return { ...session, clientId: session.clientId.slice() };
 }
@@ -183,8 +179,4 @@ function fromPrecondition(precondition: WirePrecondition | undefined): Precondit
     case undefined:
       throw invalid('Precondition is empty');
   }
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

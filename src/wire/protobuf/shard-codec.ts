@@ -1,8 +1,7 @@
 // Converts shards, replicas and epochs to and from protobuf. Incoming values are validated once,
 // here: a missing or out-of-range field is rejected with INVALID_ARGUMENT.
 
-import type { HintedShard } from '../../kernel/errors.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { type HintedShard, invalid } from '../../kernel/errors.ts';
 import type { Epoch, Replica, ReplicaInit, Shard, ShardInit } from '../gen/matrixkv/v1/shard_pb.ts';
 import { ReplicaRole } from '../gen/matrixkv/v1/shard_pb.ts';
 
@@ -29,14 +28,11 @@ export function fromShard(shard: Shard): HintedShard {
 /** Limits the size of a range bound, because nodes retain thousands of ranges. */
 export function checkedBound(bound: Uint8Array): Uint8Array {
   if (bound.length <= KEY_BYTES_CEILING) return bound;
-  throw new MatrixError(
-    'INVALID_ARGUMENT',
-    `A range bound of ${bound.length} bytes exceeds the limit of ${KEY_BYTES_CEILING}`,
-  );
+  throw invalid(`A range bound of ${bound.length} bytes exceeds the limit of ${KEY_BYTES_CEILING}`);
 }
 
 export function fromEpoch(epoch: Epoch | undefined): HintedShard['epoch'] {
-  if (epoch === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field epoch is missing');
+  if (epoch === undefined) throw invalid('Field epoch is missing');
   return epoch;
 }
 
@@ -46,7 +42,7 @@ export function toReplica({ replicaId, storeId, role }: HintedReplica): ReplicaI
 }
 
 export function fromReplica(replica: Replica | undefined): HintedReplica {
-  if (replica === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field replica is missing');
+  if (replica === undefined) throw invalid('Field replica is missing');
   return {
     replicaId: checkedId(replica.replicaId, 'replica.replica_id'),
     storeId: replica.storeId,
@@ -57,11 +53,11 @@ export function fromReplica(replica: Replica | undefined): HintedReplica {
 /** Rejects 0, which means that the id is not set. */
 export function checkedId(value: number, field: string): number {
   if (value !== 0) return value;
-  throw new MatrixError('INVALID_ARGUMENT', `Field ${field} must not be 0`);
+  throw invalid(`Field ${field} must not be 0`);
 }
 
 function fromRole(role: ReplicaRole): HintedReplica['role'] {
   if (role === ReplicaRole.VOTER) return 'voter';
   if (role === ReplicaRole.LEARNER) return 'learner';
-  throw new MatrixError('INVALID_ARGUMENT', `Field replica.role has the unknown value ${role}`);
+  throw invalid(`Field replica.role has the unknown value ${role}`);
 }

@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import type { Credential } from '../../../auth/credential.ts';
 import { must } from '../../../kernel/assert.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import type { Account, Admission, Ticket } from '../admission.ts';
 import { errorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';
@@ -86,7 +86,7 @@ export class RequestHandler {
   #handleNoRoute(exchange: Exchange, rawUrl: string): void {
     const { request, response } = exchange;
     if (hasMalformedContentType(request)) {
-      const error = new MatrixError('INVALID_ARGUMENT', 'Content-Type is not a valid media type');
+      const error = invalid('Content-Type is not a valid media type');
       this.#send(exchange, errorResponse(error));
       return;
     }
@@ -124,7 +124,7 @@ export class RequestHandler {
     const { admission, accountOf, runner } = this.#options;
     const { route, credential } = routed;
     if (request.httpVersion === '1.1' && request.headers.host === undefined) {
-      throw new MatrixError('INVALID_ARGUMENT', 'Missing Host header, required by HTTP/1.1');
+      throw invalid('Missing Host header, required by HTTP/1.1');
     }
     runner.authorize(route, credential);
     const own = accountOf(request.socket);

@@ -4,7 +4,7 @@
 // encoded as in `byte-text.ts`.
 
 import { BATCH_WRITES_MAX } from '../../../kernel/batches.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import type { BatchEntry, Lifetime, Precondition } from '../../../kernel/kv-types.ts';
 import { parseLeaseId } from '../../../kernel/lease-id.ts';
@@ -72,8 +72,4 @@ function preconditionIn(json: JsonObject): { precondition?: Precondition } {
   const isNested = typeof condition === 'object' && condition !== null;
   const found = isNested ? 'a list or an object' : JSON.stringify(condition);
   throw invalid(`Field "if" is ${found}, expected absent, present or a version`);
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

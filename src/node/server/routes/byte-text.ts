@@ -3,7 +3,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { utf8, view } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { stringField } from './json-body.ts';
 import type { Query } from './query.ts';
@@ -57,8 +57,7 @@ export function encodingIn(query: Query): Encoding {
 
 function checkedEncoding(encoding: string, what: string): Encoding {
   if (encoding === 'text' || encoding === 'base64') return encoding;
-  const text = `${what} is ${JSON.stringify(encoding)}, expected text or base64`;
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(`${what} is ${JSON.stringify(encoding)}, expected text or base64`);
 }
 
 /**
@@ -67,5 +66,5 @@ function checkedEncoding(encoding: string, what: string): Encoding {
 function fromBase64(text: string, name: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64');
   if (bytes.toString('base64') === text) return bytes;
-  throw new MatrixError('INVALID_ARGUMENT', `Field "${name}" is not base64`);
+  throw invalid(`Field "${name}" is not base64`);
 }

@@ -3,7 +3,7 @@
 // and for the routes that have always accepted anything.
 
 import { view } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import {
   conditionAdvice,
   rejectIgnoredRestrictions,
@@ -47,8 +47,7 @@ export function checkWriteHeaders(route: Route, headers: Headers): void {
   const isGiven = (name: string): boolean => headers[name] !== undefined;
   if (route.isConditional !== true && TAG_HEADERS.some(isGiven)) {
     const advice = 'only a write of one key does, and a batch takes "if" on each write';
-    const text = `This route does not accept precondition headers: ${advice}`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(`This route does not accept precondition headers: ${advice}`);
   }
   // If-Match takes precedence (RFC 9110, 13.1.4).
   if (isGiven('if-unmodified-since') && !isGiven('if-match')) {
@@ -73,5 +72,5 @@ function fieldsOf(body: Uint8Array): object {
 
 function unsupported(header: string, advice: string): MatrixError {
   const text = `This route does not support the header ${header}: ${advice}`;
-  return new MatrixError('INVALID_ARGUMENT', text);
+  return invalid(text);
 }

@@ -3,7 +3,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { view } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../kernel/json-reader.ts';
 import { type JsonLimits, limitJson } from './json-limits.ts';
 
@@ -119,8 +119,4 @@ function parse(text: string): unknown {
     const reason = error instanceof Error ? error.message : String(error);
     throw new MatrixError('INVALID_ARGUMENT', `Body is not JSON: ${reason}`, { cause: error });
   }
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

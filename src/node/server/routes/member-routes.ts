@@ -1,7 +1,7 @@
 // Requests that change Prophet's membership (ADR 0041). They respond with 202 once Prophet has
 // committed the request; `GET /v1/cluster` shows the progress.
 
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid } from '../../../kernel/errors.ts';
 import { NODE_NAME, readHostPort } from '../../../kernel/node-names.ts';
 import { formatHostPort } from '../../../kernel/quantity.ts';
 import type { AdminService } from '../../routing/services.ts';
@@ -93,8 +93,4 @@ function normalizeAddress(text: string): string {
     throw invalid(`${text} is a wildcard address: use an address that other nodes can reach`);
   }
   return formatHostPort(parsed);
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

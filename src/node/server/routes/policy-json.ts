@@ -4,7 +4,7 @@ import { type Permission, type TokenRecord, tokenId } from '../../../auth/policy
 import type { TokenRequest } from '../../../auth/policy-service.ts';
 import type { UserGrants } from '../../../auth/user-changes.ts';
 import { formatTime } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { bytesFromJson, bytesToJson } from './byte-text.ts';
 import {
@@ -80,8 +80,4 @@ function readPermission(object: JsonObject): Permission {
   }
   allowFields(object, ['type']);
   return { type };
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

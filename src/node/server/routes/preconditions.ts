@@ -2,7 +2,7 @@
 // HTTP: `If-Match: "17"` overwrites only that version, `If-Match: *` requires that the key exists,
 // and `If-None-Match: *` requires that it does not (RFC 9110, 13.1).
 
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid } from '../../../kernel/errors.ts';
 import type { Precondition } from '../../../kernel/kv-types.ts';
 import type { Headers } from './route.ts';
 import { headerOf } from './route.ts';
@@ -68,8 +68,4 @@ export function isNotModified(headers: Headers, version: number): boolean {
   if (ifNoneMatch.trim() === '*') return true;
   const tag = entityTag(version);
   return ifNoneMatch.split(',').some((part) => part.trim().replace(/^W\//, '') === tag);
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

@@ -4,7 +4,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { view } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid } from '../../../kernel/errors.ts';
 import { parseDuration } from '../../../kernel/quantity.ts';
 
 const BROKEN_ESCAPE = /%(?![0-9A-Fa-f]{2})/;
@@ -116,10 +116,7 @@ export function decodePercent(text: string, what: string): Uint8Array {
   if (!text.includes('%')) return source;
   const broken = BROKEN_ESCAPE.exec(text);
   if (broken !== null) {
-    throw new MatrixError(
-      'INVALID_ARGUMENT',
-      `${what} has an invalid percent escape at character ${broken.index + 1}`,
-    );
+    throw invalid(`${what} has an invalid percent escape at character ${broken.index + 1}`);
   }
   const bytes = Buffer.allocUnsafe(source.length);
   let length = 0;
@@ -138,8 +135,4 @@ export function decodePercent(text: string, what: string): Uint8Array {
 
 function decode(text: string, what: string): Uint8Array {
   return decodePercent(text.replaceAll('+', ' '), what);
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

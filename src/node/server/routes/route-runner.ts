@@ -6,7 +6,7 @@ import type { AccessControl, ClientConnection } from '../../../auth/access-contr
 import type { ClientSocket } from '../../../auth/caller.ts';
 import type { Credential } from '../../../auth/credential.ts';
 import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import type { Observer, Series } from '../../../kernel/observer.ts';
 import type { Ticket } from '../admission.ts';
 import { NOT_YET } from '../budget/reservation.ts';
@@ -227,10 +227,7 @@ function timeoutOf(query: Query, headers: Headers, limits: ServerLimits): number
     query.integer('timeout') ??
     (header === undefined ? limits.timeoutDefaultMs : parseInteger(header, 'X-Timeout-Ms'));
   if (timeoutMs < 1 || timeoutMs > limits.timeoutMaxMs) {
-    throw new MatrixError(
-      'INVALID_ARGUMENT',
-      `Timeout ${timeoutMs} is not between 1 and ${limits.timeoutMaxMs} milliseconds`,
-    );
+    throw invalid(`Timeout ${timeoutMs} is not between 1 and ${limits.timeoutMaxMs} milliseconds`);
   }
   return timeoutMs;
 }
@@ -243,8 +240,7 @@ function checkCompleteBody(headers: Headers, { length }: Uint8Array): void {
   const range = headerOf(headers, 'content-range')?.trim() ?? '';
   if (range !== '' && !coversWholeBody(range, length)) {
     // RFC 9110, 9.3.4.
-    const text = `Content-Range ${range} is partial, but only complete values can be written`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(`Content-Range ${range} is partial, but only complete values can be written`);
   }
   // The server decodes only the chunked transfer coding (RFC 9112, 6.1).
   const coding = headerOf(headers, 'transfer-encoding') ?? 'chunked';

@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { EMPTY, intersectRanges, isEmptyRange, prefixEnd, view } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv-types.ts';
 import { RangeDeletion } from '../../../kernel/range-deletion.ts';
 import type { CallContext, KvService } from '../../routing/services.ts';
@@ -131,7 +131,7 @@ async function deleteStep(
 function checkDeletedBounds(query: Query): void {
   const reject = (problem: string): never => {
     const remedy = 'use prefix, or start and end, or all=true for every key';
-    throw new MatrixError('INVALID_ARGUMENT', `${problem}: ${remedy}`);
+    throw invalid(`${problem}: ${remedy}`);
   };
   const given = ['all', 'prefix', 'start', 'end'].filter((name) => query.bytes(name) !== undefined);
   const empty = given.find((name) => query.bytes(name)?.length === 0);
@@ -175,10 +175,7 @@ function pageOf(query: Query, isReverse: boolean): KeyRange {
   const position = decodeScanToken(token);
   checkBound(position.next);
   if (position.isReverse !== isReverse) {
-    throw new MatrixError(
-      'INVALID_ARGUMENT',
-      'Parameter continue belongs to a scan in the other direction',
-    );
+    throw invalid('Parameter continue belongs to a scan in the other direction');
   }
   return isReverse ? { start: EMPTY, end: position.next } : { start: position.next, end: EMPTY };
 }
@@ -209,8 +206,5 @@ export function decodeScanToken(token: string): ScanPosition {
 }
 
 function invalidToken(): MatrixError {
-  return new MatrixError(
-    'INVALID_ARGUMENT',
-    'Parameter continue is not a valid continuation token',
-  );
+  return invalid('Parameter continue is not a valid continuation token');
 }

@@ -13,7 +13,7 @@ import {
   type SnapshotService,
 } from '../../../backup/api/snapshot-service.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { invalid } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { checkBound } from '../limits.ts';
@@ -122,8 +122,4 @@ function idOf({ params }: RouteRequest): string {
   const id = params['id'] ?? '';
   if (SNAPSHOT_ID.test(id)) return id;
   throw invalid('The snapshot id is not 32 hexadecimal digits');
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }
