@@ -20,6 +20,16 @@ export function reasonOf(error: unknown): string {
   return text;
 }
 
+/** The message of any thrown value, without its causes. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** The `code` of an error from Node, such as ENOENT, or '' if it has none. */
+export function systemCodeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : '';
+}
+
 /** The start of a foreign response, such as a proxy's error page, as one printable line. */
 export function excerptOf(text: string): string {
   const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();

@@ -9,6 +9,15 @@ export function parseObject(text: string): JsonObject {
   return value;
 }
 
+/** Empty for any other text, such as the error page of a proxy. */
+export function parseObjectOrEmpty(text: string): JsonObject {
+  try {
+    return parseObject(text);
+  } catch {
+    return {};
+  }
+}
+
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -11,7 +11,7 @@ import {
 } from '../../prophet/events/event-log.ts';
 import type { AdminService } from '../../routing/services.ts';
 import { REQUEST_SECONDS } from '../request-metrics.ts';
-import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { GET, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
 
 const EVENTS_DEFAULT = 100;
@@ -20,23 +20,18 @@ const EVENT_ID = /^(\d{1,15})-(\d{1,15})$/;
 export function activityRoutes(admin: AdminService): Route[] {
   return [
     {
-      method: 'GET',
+      ...GET,
       path: '/v1/events',
       permission: 'monitor',
       summary: 'Lists what Prophet did recently, and why: ?limit=&after=',
-      kind: 'read',
-      bodyBytesMax: 0,
       query: ['limit', 'after'],
       handle: (request) => events(admin, request),
     },
     {
-      method: 'GET',
+      ...GET,
       path: '/v1/stats',
       permission: 'monitor',
       summary: 'Request counts and latency histograms of every node since it started',
-      kind: 'read',
-      bodyBytesMax: 0,
-      query: [],
       handle: () => stats(admin),
     },
   ];

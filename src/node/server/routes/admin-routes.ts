@@ -10,7 +10,7 @@ import { bytesFromJson, bytesToJson } from './byte-text.ts';
 import { checkAdminBody } from './ignored-restrictions.ts';
 import { allowFields, idField, parseJsonObject } from './json-body.ts';
 import { parseInteger, type Query } from './query.ts';
-import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { DELETE, GET, POST, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
 import { decodeScanToken, encodeScanToken } from './scan-routes.ts';
 import { allShardsResponse, SHARDS_PER_PAGE_MAX } from './shard-list.ts';
@@ -18,114 +18,81 @@ import { allShardsResponse, SHARDS_PER_PAGE_MAX } from './shard-list.ts';
 const BODY_BYTES_MAX = 4096;
 
 export function adminRoutes(admin: AdminService): Route[] {
-  return [...storeRoutes(admin), ...shardRoutes(admin)];
-}
-
-function storeRoutes(admin: AdminService): Route[] {
   return [
     {
-      method: 'GET',
+      ...GET,
       path: '/v1/cluster',
       permission: 'monitor',
       summary:
         'Cluster status: id, Prophet members, and the number and health of stores and shards',
-      kind: 'read',
-      bodyBytesMax: 0,
-      query: [],
       handle: async ({ context }) => jsonResponse(await admin.cluster(context)),
     },
     {
-      method: 'GET',
+      ...GET,
       path: '/v1/stores',
       permission: 'monitor',
       summary: 'Lists all stores: address, state, size, and why a drain is blocked',
-      kind: 'read',
-      bodyBytesMax: 0,
-      query: [],
       handle: async ({ context }) => jsonResponse({ stores: await admin.stores(context) }),
     },
     {
-      method: 'GET',
+      ...GET,
       path: '/v1/stores/{id}/safety',
       permission: 'monitor',
       summary:
         'Checks whether it is safe to restart a store or destroy its disk, and lists blockers',
-      kind: 'read',
-      bodyBytesMax: 0,
-      query: [],
       handle: async (request) =>
         jsonResponse(await admin.safety(idOf(request, 'Store id'), request.context)),
     },
     {
-      method: 'POST',
+      ...POST,
       path: '/v1/stores/{id}/drain',
       permission: 'admin',
       summary: 'Starts draining a store: moves all its replicas to other stores',
-      kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
-      query: [],
-      handle: (request) => drain(admin, request),
+      handle: async (request) => {
+        const storeId = idOf(request, 'Store id');
+        checkAdminBody(request.body);
+        await admin.drain(storeId, request.context);
+        // The drain is asynchronous. `GET /v1/stores` shows the progress.
+        return jsonResponse({ storeId, draining: true }, 202);
+      },
     },
     {
-      method: 'DELETE',
+      ...DELETE,
       path: '/v1/stores/{id}/drain',
       permission: 'admin',
       summary: 'Cancels the drain and returns the store to service',
-      kind: 'write',
-      bodyBytesMax: 0,
-      query: [],
-      handle: (request) => cancelDrain(admin, request),
+      handle: async (request) => {
+        const storeId = idOf(request, 'Store id');
+        await admin.cancelDrain(storeId, request.context);
+        return jsonResponse({ storeId, draining: false });
+      },
     },
-  ];
-}
-
-function shardRoutes(admin: AdminService): Route[] {
-  return [
     {
-      method: 'GET',
+      ...GET,
       path: '/v1/shards',
       permission: 'monitor',
       summary: 'Lists shards: range, epoch, replicas, leader, size; ?local=&limit=&continue=',
-      kind: 'read',
-      bodyBytesMax: 0,
       query: ['local', 'limit', 'continue'],
       handle: (request) => shards(admin, request),
     },
     {
-      method: 'POST',
+      ...POST,
       path: '/v1/shards/split',
       permission: 'admin',
       summary: 'Splits a shard so that a shard starts at the key: {"key":"user:m"}',
-      kind: 'write',
       bodyBytesMax: KEY_BODY_BYTES_MAX,
-      query: [],
       handle: (request) => split(admin, request),
     },
     {
-      method: 'POST',
+      ...POST,
       path: '/v1/shards/{id}/leader',
       permission: 'admin',
       summary: 'Transfers the leadership of a shard to a store: {"storeId":2}',
-      kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
-      query: [],
       handle: (request) => transferLeader(admin, request),
     },
   ];
-}
-
-/** Responds with 202, because the drain is asynchronous. `GET /v1/stores` shows the progress. */
-async function drain(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
-  const storeId = idOf(request, 'Store id');
-  checkAdminBody(request.body);
-  await admin.drain(storeId, request.context);
-  return jsonResponse({ storeId, draining: true }, 202);
-}
-
-async function cancelDrain(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
-  const storeId = idOf(request, 'Store id');
-  await admin.cancelDrain(storeId, request.context);
-  return jsonResponse({ storeId, draining: false });
 }
 
 async function shards(

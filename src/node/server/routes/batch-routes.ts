@@ -7,21 +7,19 @@ import type { KvService } from '../../routing/services.ts';
 import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
 import { parseBatch } from './batch-json.ts';
 import { errorResponse } from './http-errors.ts';
-import type { Route } from './route.ts';
+import { POST, type Route } from './route.ts';
 import { jsonResponse, type RouteResponse } from './route.ts';
 
 export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
   return [
     {
-      method: 'POST',
+      ...POST,
       path: '/v1/batch',
       permission: 'read-or-write',
       summary:
         'Applies several writes atomically: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
-      kind: 'write',
       operation: 'batch',
       bodyBytesMax: batchBodyBytesMax(limits),
-      query: [],
       handle: async ({ body, context }) => {
         const writes = parseBatch(body);
         checkBatch(writes, limits);

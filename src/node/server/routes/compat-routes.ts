@@ -15,7 +15,7 @@ import { bytesToJson } from './byte-text.ts';
 import { LEGACY_WRITE } from './ignored-restrictions.ts';
 import { parseJsonObject, stringField } from './json-body.ts';
 import { preconditionIn } from './preconditions.ts';
-import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { GET, POST, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
 import { allShardsResponse } from './shard-list.ts';
 
@@ -28,11 +28,10 @@ export interface CompatOptions {
 export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
   return [
     {
-      method: 'POST',
+      ...POST,
       path: '/set',
       permission: 'write',
       summary: 'Writes a key: {"key":"k","value":"v"}',
-      kind: 'write',
       operation: 'put',
       isConditional: true,
       bodyBytesMax: setBodyBytesMax(limits),
@@ -41,11 +40,10 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
       errorFields: keyOfBody,
     },
     {
-      method: 'POST',
+      ...POST,
       path: '/delete',
       permission: 'write',
       summary: 'Deletes a key: {"key":"k"}',
-      kind: 'write',
       operation: 'delete',
       isConditional: true,
       bodyBytesMax: KEY_BODY_BYTES_MAX,
@@ -54,24 +52,20 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
       errorFields: keyOfBody,
     },
     {
-      method: 'GET',
+      ...GET,
       path: '/get',
       permission: 'read',
       summary: 'Reads a key: /get?key=k',
-      kind: 'read',
       operation: 'get',
-      bodyBytesMax: 0,
       query: 'any',
       handle: (request) => get(kv, request),
       errorFields: keyOfQuery,
     },
     {
-      method: 'GET',
+      ...GET,
       path: '/shards',
       permission: 'monitor',
       summary: 'Lists shards and their replicas; ?local=true for this node only',
-      kind: 'read',
-      bodyBytesMax: 0,
       query: 'any',
       handle: (request) => shards(admin, request),
     },

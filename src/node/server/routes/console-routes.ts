@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { reasonOf } from '../../../kernel/error-text.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { Headers, Route, RouteResponse } from './route.ts';
+import { type Headers, PROBE, type Route, type RouteResponse } from './route.ts';
 import { emptyResponse, headerOf, rawResponse, textResponse } from './route.ts';
 
 /** The same path from `src` in the repository, and from `dist` in the package and the image. */
@@ -53,13 +53,7 @@ interface ConsoleFile {
 
 type ConsoleFiles = ReadonlyMap<string, ConsoleFile>;
 
-const STATIC = {
-  method: 'GET',
-  permission: 'none',
-  kind: 'probe',
-  bodyBytesMax: 0,
-  query: 'any',
-} as const;
+const STATIC = { ...PROBE, permission: 'none' } as const;
 
 export function consoleRoutes(directory: URL = BUILD_DIRECTORY): Route[] {
   // The first request loads all files. A request then only selects one, and never names a path.

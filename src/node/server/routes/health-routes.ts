@@ -4,7 +4,7 @@
 
 import { formatTime } from '../../../kernel/clock.ts';
 import type { AdminService, Health, TlsHealth } from '../../routing/services.ts';
-import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { PROBE, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse, textResponse } from './route.ts';
 
 export interface MetricsText {
@@ -17,8 +17,6 @@ export interface HealthOptions {
   /** Returns the metrics in the Prometheus text format. */
   readonly metricsText: () => Promise<MetricsText>;
 }
-
-const PROBE = { method: 'GET', kind: 'probe', bodyBytesMax: 0, query: 'any' } as const;
 
 export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
   return [

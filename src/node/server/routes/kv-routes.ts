@@ -14,7 +14,7 @@ import { checkKey, checkLifetime, checkValue } from '../limits.ts';
 import { errorResponse } from './http-errors.ts';
 import { entityTag, isNotModified, preconditionIn, readMismatch } from './preconditions.ts';
 import { decodePercent, type Query } from './query.ts';
-import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { DELETE, GET, PUT, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 import { emptyResponse, jsonResponse, rawResponse } from './route.ts';
 
 export const KV_PREFIX = '/v1/kv/';
@@ -23,24 +23,20 @@ export const KEY_PATH = `${KV_PREFIX}{key}`;
 export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
   return [
     {
-      method: 'GET',
+      ...GET,
       path: KEY_PATH,
       permission: 'read',
       summary: 'Reads a key: the body is the raw value, and the ETag is its version',
-      kind: 'read',
       operation: 'get',
-      bodyBytesMax: 0,
-      query: [],
       isRaw: true,
       handle: (request) => get(kv, request),
     },
     {
-      method: 'PUT',
+      ...PUT,
       path: KEY_PATH,
       permission: 'write',
       summary:
         'Writes the body as the value: ?ttl=&lease=; use If-Match or If-None-Match for compare-and-set',
-      kind: 'write',
       operation: 'put',
       isConditional: true,
       bodyBytesMax: limits.valueBytesMax,
@@ -48,15 +44,12 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
       handle: (request) => put(kv, limits, request),
     },
     {
-      method: 'DELETE',
+      ...DELETE,
       path: KEY_PATH,
       permission: 'write',
       summary: 'Deletes a key; succeeds even if the key does not exist',
-      kind: 'write',
       operation: 'delete',
       isConditional: true,
-      bodyBytesMax: 0,
-      query: [],
       handle: (request) => remove(kv, request),
     },
   ];

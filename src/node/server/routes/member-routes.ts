@@ -6,7 +6,14 @@ import { NODE_NAME, readHostPort } from '../../../kernel/node-names.ts';
 import { formatHostPort } from '../../../kernel/quantity.ts';
 import type { AdminService } from '../../routing/services.ts';
 import { allowFields, flagField, parseJsonObject, stringField } from './json-body.ts';
-import { jsonResponse, type Route, type RouteRequest, type RouteResponse } from './route.ts';
+import {
+  DELETE,
+  jsonResponse,
+  POST,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+} from './route.ts';
 
 const BODY_BYTES_MAX = 4096;
 /** The maximum length of a DNS name. */
@@ -15,31 +22,26 @@ const HOST_LENGTH_MAX = 253;
 export function memberRoutes(admin: AdminService): Route[] {
   return [
     {
-      method: 'POST',
+      ...POST,
       path: '/v1/prophet/members',
       permission: 'admin',
       summary: 'Adds a member to Prophet: {"name":"node3","address":"10.0.0.4:9080"}',
-      kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
-      query: [],
       handle: (request) => add(admin, request),
     },
     {
-      method: 'DELETE',
+      ...DELETE,
       path: '/v1/prophet/members/{name}',
       permission: 'admin',
       summary: 'Removes a member from Prophet',
-      kind: 'write',
-      bodyBytesMax: 0,
       query: ['id', 'force'],
       handle: (request) => retire('remove', { admin, request }),
     },
     {
-      method: 'POST',
+      ...POST,
       path: '/v1/prophet/members/{name}/replace',
       permission: 'admin',
       summary: 'Replaces a Prophet member that lost its disk: it rejoins under a new id',
-      kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
       query: ['id'],
       handle: (request) => retire('replace', { admin, request }),

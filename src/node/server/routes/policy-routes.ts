@@ -18,28 +18,24 @@ import {
   permissionToJson,
   tokenToJson,
 } from './policy-json.ts';
-import { jsonResponse, type Route, type RouteRequest, type RouteResponse } from './route.ts';
+import {
+  DELETE,
+  GET,
+  jsonResponse,
+  POST,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+} from './route.ts';
 
 /** Fits the longest prefix with every byte escaped, and the most roles with the longest names. */
 const BODY_BYTES_MAX = 64 * 1024;
 
-const ADMIN = { permission: 'admin', bodyBytesMax: 0, query: [] } as const;
-const GET = { ...ADMIN, method: 'GET', kind: 'read' } as const;
-const POST = { ...ADMIN, method: 'POST', kind: 'write', bodyBytesMax: BODY_BYTES_MAX } as const;
-const DELETE = { ...ADMIN, method: 'DELETE', kind: 'write' } as const;
+const READ = { ...GET, permission: 'admin' } as const;
+const CHANGE = { ...POST, permission: 'admin', bodyBytesMax: BODY_BYTES_MAX } as const;
+const REMOVE = { ...DELETE, permission: 'admin' } as const;
 
 export function policyRoutes(service: PolicyService): Route[] {
-  const status: Route = {
-    ...GET,
-    path: '/v1/auth/status',
-    permission: 'monitor',
-    summary: 'Which nodes check credentials, and the revision of the policy that each one uses',
-    handle: async ({ context }) => jsonResponse(await service.status(context)),
-  };
-  return [status, ...roleRoutes(service), ...userRoutes(service), ...tokenRoutes(service)];
-}
-
-function roleRoutes(service: PolicyService): Route[] {
   const changing = (type: 'grant-permissions' | 'revoke-permissions'): Route['handle'] =>
     changeHandler(service, (request) => {
       const role = { name: nameOf(request), permissions: parsePermissions(request.body) };
@@ -48,6 +44,13 @@ function roleRoutes(service: PolicyService): Route[] {
   return [
     {
       ...GET,
+      path: '/v1/auth/status',
+      permission: 'monitor',
+      summary: 'Which nodes check credentials, and the revision of the policy that each one uses',
+      handle: async ({ context }) => jsonResponse(await service.status(context)),
+    },
+    {
+      ...READ,
       path: '/v1/auth/roles',
       summary: 'Lists the roles and their permissions',
       handle: async ({ context }) => {
@@ -58,36 +61,31 @@ function roleRoutes(service: PolicyService): Route[] {
       },
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/auth/roles/{name}/grant',
       summary: 'Creates or extends a role: {"permissions":[{"type":"read","prefix":"shop/"}]}',
       handle: changing('grant-permissions'),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/auth/roles/{name}/revoke',
       summary: 'Revokes permissions from a role',
       handle: changing('revoke-permissions'),
     },
     {
-      ...DELETE,
+      ...REMOVE,
       path: '/v1/auth/roles/{name}',
       summary: 'Deletes a role and revokes it from its users',
       handle: changeHandler(service, (request) => ({ type: 'delete-role', name: nameOf(request) })),
     },
-  ];
-}
-
-function userRoutes(service: PolicyService): Route[] {
-  return [
     {
-      ...GET,
+      ...READ,
       path: '/v1/auth/users',
       summary: 'Lists the users and their roles',
       handle: async ({ context }) => jsonResponse({ users: (await service.read(context)).users }),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/auth/users/{name}/grant',
       summary: 'Creates a user or grants it roles: {"roles":["shop"]}',
       handle: changeHandler(service, (request) => {
@@ -96,38 +94,33 @@ function userRoutes(service: PolicyService): Route[] {
       }),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/auth/users/{name}/revoke',
       summary: 'Revokes roles from a user, and permissions from its own role',
       handle: (request) => revokeFromUser(service, request),
     },
     {
-      ...DELETE,
+      ...REMOVE,
       path: '/v1/auth/users/{name}',
       summary: 'Deletes a user and its tokens, and with ?ownRole=true its own role',
       query: ['ownRole'],
       handle: (request) => deleteUser(service, request),
     },
-  ];
-}
-
-function tokenRoutes(service: PolicyService): Route[] {
-  return [
     {
-      ...GET,
+      ...READ,
       path: '/v1/auth/tokens',
       summary: 'Lists the API tokens, without their secrets',
       query: ['user'],
       handle: (request) => listTokens(service, request),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/auth/tokens',
       summary: 'Creates an API token and returns its secret once: {"user":"app"}',
       handle: (request) => createToken(service, request),
     },
     {
-      ...DELETE,
+      ...REMOVE,
       path: '/v1/auth/tokens/{id}',
       summary: 'Revokes an API token',
       handle: changeHandler(service, ({ params }) => {

@@ -4,13 +4,13 @@ import type { Policy } from '../../../auth/policy.ts';
 import { POLICY_LIMITS } from '../../../auth/policy-limits.ts';
 import { readPolicyJson } from '../../../backup/api/policy-json.ts';
 import { type RestoreService, SPLIT_KEYS_MAX } from '../../../backup/api/restore-service.ts';
-import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { numberIn } from '../../../kernel/json-reader.ts';
-import { checkBound, ENTRY_BYTES_CEILING, KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { ENTRY_BYTES_CEILING, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson, bytesToJson } from './byte-text.ts';
 import { allowFields, flagField, objectsField, parseJsonObject } from './json-body.ts';
-import { emptyResponse, jsonResponse, type Route, type RouteRequest } from './route.ts';
+import { emptyResponse, GET, jsonResponse, POST, type Route, type RouteRequest } from './route.ts';
+import { boundOf } from './scan-routes.ts';
 
 /** The JSON of a permission takes at most four times the bytes that it counts in the policy. */
 const POLICY_BODY_BYTES_MAX = 4 * POLICY_LIMITS.bytesMax;
@@ -22,24 +22,25 @@ interface Step extends Pick<Route, 'path' | 'summary' | 'bodyBytesMax'> {
 }
 
 export function restoreRoutes(service: RestoreService): Route[] {
-  const read = { method: 'GET', kind: 'read', bodyBytesMax: 0 } as const;
   return [
     {
-      ...read,
+      ...GET,
       path: '/v1/restore',
       permission: 'monitor',
       summary: 'Whether the cluster is empty, in use, being restored or restored',
-      query: [],
       handle: async ({ context }) => jsonResponse(await service.status(context)),
     },
     {
-      ...read,
+      ...GET,
       path: '/v1/restore/count',
       permission: 'admin',
       summary: 'Counts the restored keys: ?backupId=&start=&end=',
       query: ['backupId', 'start', 'end'],
       handle: async (request) => {
-        const range = { start: boundOf(request, 'start'), end: boundOf(request, 'end') };
+        const range = {
+          start: boundOf(request.query, 'start'),
+          end: boundOf(request.query, 'end'),
+        };
         const { count, next } = await service.count(backupIdOf(request), range, request.context);
         return jsonResponse({ count, ...(next && bytesToJson({ next }, 'base64')) });
       },
@@ -100,10 +101,9 @@ function stepsOf(service: RestoreService): readonly Step[] {
 
 function stepRoute({ run, ...step }: Step): Route {
   return {
+    ...POST,
     ...step,
-    method: 'POST',
     permission: 'admin',
-    kind: 'write',
     query: ['backupId'],
     handle: async (request) => {
       const backupId = backupIdOf(request);
@@ -118,12 +118,6 @@ function backupIdOf({ query }: RouteRequest): string {
   const backupId = query.text('backupId');
   if (backupId !== undefined) return backupId;
   throw new MatrixError('INVALID_ARGUMENT', 'Parameter backupId is missing');
-}
-
-function boundOf({ query }: RouteRequest, name: string): Uint8Array {
-  const bound = query.bytes(name) ?? EMPTY;
-  checkBound(bound);
-  return bound;
 }
 
 function readSplitKeys(body: Uint8Array): readonly Uint8Array[] {

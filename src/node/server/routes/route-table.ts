@@ -22,7 +22,7 @@ import { memberRoutes } from './member-routes.ts';
 import type { GivenNames } from './origin-check.ts';
 import { policyRoutes } from './policy-routes.ts';
 import { restoreRoutes } from './restore-routes.ts';
-import type { Route, RouteResponse } from './route.ts';
+import { PROBE, type Route, type RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
 import { snapshotRoutes } from './snapshot-routes.ts';
@@ -69,13 +69,7 @@ export function allRoutes(options: RouteOptions): Route[] {
 
 /** The routes that describe the API: the route list and the OpenAPI document. */
 function aboutRoutes(others: readonly Route[]): Route[] {
-  const probe = {
-    method: 'GET',
-    permission: 'none',
-    kind: 'probe',
-    bodyBytesMax: 0,
-    query: 'any',
-  } as const;
+  const probe = { ...PROBE, permission: 'none' } as const;
   const description: Route = {
     ...probe,
     path: '/v1/openapi.yaml',

@@ -51,6 +51,13 @@ export interface Route {
   adapt?(response: RouteResponse, headers: Headers): RouteResponse;
 }
 
+/** The defaults of each kind of route: no body and no query parameters. */
+export const GET = { method: 'GET', kind: 'read', bodyBytesMax: 0, query: [] } as const;
+export const PUT = { ...GET, method: 'PUT', kind: 'write' } as const;
+export const POST = { ...PUT, method: 'POST' } as const;
+export const DELETE = { ...PUT, method: 'DELETE' } as const;
+export const PROBE = { ...GET, kind: 'probe', query: 'any' } as const;
+
 export interface RouteRequest {
   /** The path, still percent-encoded, without the query. */
   readonly rawPath: string;

@@ -14,7 +14,7 @@ import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '
 import type { Encoding } from './byte-text.ts';
 import { bytesToJson, encodingIn } from './byte-text.ts';
 import type { Query } from './query.ts';
-import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { DELETE, GET, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
 
 /** A step covers at most one shard, so a request reaches as far as a scan. */
@@ -35,35 +35,29 @@ export interface ScanPosition {
 export function scanRoutes(kv: KvService, clock: Clock): Route[] {
   return [
     {
-      method: 'GET',
+      ...GET,
       path: '/v1/kv',
       permission: 'read',
       summary: 'Scans keys: ?prefix=&start=&end=&limit=&reverse=&keysOnly=&encoding=&continue=',
-      kind: 'read',
       operation: 'scan',
-      bodyBytesMax: 0,
       query: ['prefix', 'start', 'end', 'limit', 'reverse', 'keysOnly', 'encoding', 'continue'],
       handle: (request) => scan(kv, request),
     },
     {
-      method: 'GET',
+      ...GET,
       path: '/v1/count',
       permission: 'read',
       summary: 'Counts keys: ?prefix=&start=&end=&continue=',
-      kind: 'read',
       operation: 'count',
-      bodyBytesMax: 0,
       query: ['prefix', 'start', 'end', 'continue'],
       handle: (request) => count(kv, request),
     },
     {
-      method: 'DELETE',
+      ...DELETE,
       path: '/v1/range',
       permission: 'read-or-write',
       summary:
         'Deletes keys, or counts them in a dry run: ?prefix=&start=&end=&all=&dryRun=&continue=',
-      kind: 'write',
-      bodyBytesMax: 0,
       query: ['prefix', 'start', 'end', 'all', 'dryRun', 'continue'],
       handle: (request) => deleteRange(kv, clock, request),
     },
@@ -180,7 +174,7 @@ function pageOf(query: Query, isReverse: boolean): KeyRange {
   return isReverse ? { start: EMPTY, end: position.next } : { start: position.next, end: EMPTY };
 }
 
-function boundOf(query: Query, name: string): Uint8Array {
+export function boundOf(query: Query, name: string): Uint8Array {
   const bound = query.bytes(name) ?? EMPTY;
   checkBound(bound);
   return bound;

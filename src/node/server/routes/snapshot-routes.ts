@@ -20,8 +20,11 @@ import { checkBound } from '../limits.ts';
 import { allowFields, flagField, idField, parseJsonObject } from './json-body.ts';
 import { parseInteger } from './query.ts';
 import {
+  DELETE,
   emptyResponse,
+  GET,
   jsonResponse,
+  POST,
   type Route,
   type RouteRequest,
   type RouteResponse,
@@ -33,14 +36,12 @@ const SNAPSHOT_ID = /^[0-9a-f]{32}$/;
 /** Fits the most shard ids, each with 16 digits. */
 const RENEW_BYTES_MAX = 1024 * 1024;
 
-const ADMIN = { permission: 'admin', kind: 'write', bodyBytesMax: 0, query: [] } as const;
-
 export function snapshotRoutes(snapshots: SnapshotService): Route[] {
   return [
     {
-      ...ADMIN,
-      method: 'POST',
+      ...POST,
       path: '/v1/snapshots',
+      permission: 'admin',
       summary: 'Takes a snapshot of all shards for a backup: {"perShard"?, "pauseMaxMs"?}',
       bodyBytesMax: 1024,
       handle: async ({ body, context, audit }) => {
@@ -50,19 +51,18 @@ export function snapshotRoutes(snapshots: SnapshotService): Route[] {
       },
     },
     {
-      ...ADMIN,
-      method: 'GET',
+      ...GET,
       path: '/v1/snapshots/{id}/shards/{shard}',
+      permission: 'admin',
       summary: 'Reads one binary page of a shard from a snapshot: ?store=&start=',
-      kind: 'read',
       query: ['store', 'start'],
       isRaw: true,
       handle: (request) => readPage(snapshots, request),
     },
     {
-      ...ADMIN,
-      method: 'POST',
+      ...POST,
       path: '/v1/snapshots/{id}/renew',
+      permission: 'admin',
       summary: 'Extends the lease of a snapshot, and frees shards: {"doneShardIds"?}',
       bodyBytesMax: RENEW_BYTES_MAX,
       handle: async (request) => {
@@ -72,9 +72,9 @@ export function snapshotRoutes(snapshots: SnapshotService): Route[] {
       },
     },
     {
-      ...ADMIN,
-      method: 'DELETE',
+      ...DELETE,
       path: '/v1/snapshots/{id}',
+      permission: 'admin',
       summary: 'Releases a snapshot',
       handle: async (request) => {
         await snapshots.release(idOf(request), request.context);

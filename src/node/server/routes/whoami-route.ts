@@ -2,17 +2,15 @@
 
 import { formatTime } from '../../../kernel/clock.ts';
 import { permissionToJson } from './policy-json.ts';
-import { jsonResponse, type Route } from './route.ts';
+import { jsonResponse, PROBE, type Route } from './route.ts';
 
 const PATH = '/v1/auth/whoami';
 
 export const WHOAMI_ROUTE: Route = {
-  method: 'GET',
+  ...PROBE,
   path: PATH,
   permission: 'authenticated',
   summary: 'The user, roles and permissions of the credentials in this request',
-  kind: 'probe',
-  bodyBytesMax: 0,
   query: [],
   handle: ({ context }) => {
     const caller = context.credential?.authenticate(`GET ${PATH}`);
