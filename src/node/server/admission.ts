@@ -137,30 +137,17 @@ export class Admission {
     return this.#open(new Share(this.#peerResponses), undefined);
   }
 
-  /** Admits a request of which `bytes` have arrived, or throws OVERLOADED. */
-  enter(bytes: number, account?: Account): Ticket {
-    const isCounted = account?.isPeer !== true;
-    if (isCounted && this.#requests >= this.#limits.requestsInFlightMax) {
+  /**
+   * Admits a request of which `bytes` have arrived, or throws OVERLOADED. A peer's request takes no
+   * request slot.
+   */
+  enter(bytes: number, account?: Account, hasSlot = account?.isPeer !== true): Ticket {
+    if (hasSlot && this.#requests >= this.#limits.requestsInFlightMax) {
       throw this.#reject('requests', `${this.#requests} requests are in flight`);
     }
     this.takeBytes(bytes, { total: bytes, account });
-    if (isCounted) this.#requests += 1;
-    return new Ticket(this, { bytes, account });
-  }
-
-  /** Counts memory that belongs to no request yet, and so takes no slot. Throws OVERLOADED. */
-  hold(bytes: number, account: Account): Pick<Ticket, 'charge' | 'release'> {
-    let held = 0;
-    const charge = (more: number): void => {
-      this.takeBytes(more, { total: held + more, account });
-      held += more;
-    };
-    const release = (): void => {
-      this.#bytes -= held;
-      held = 0;
-    };
-    charge(bytes);
-    return { charge, release };
+    if (hasSlot) this.#requests += 1;
+    return new Ticket(this, { bytes, account, hasSlot });
   }
 
   /** Throws OVERLOADED if an announced body would not fit now, so that it need not be sent. */
@@ -176,9 +163,9 @@ export class Admission {
   }
 
   /** Called by a ticket when its last holder releases it. */
-  leave(bytes: number, account: Account | undefined, watcher: AbortController | undefined): void {
+  leave(bytes: number, hasSlot: boolean, watcher: AbortController | undefined): void {
     if (watcher !== undefined) this.#watchers.delete(watcher);
-    else if (account?.isPeer !== true) this.#requests -= 1;
+    else if (hasSlot) this.#requests -= 1;
     this.#bytes -= bytes;
     assert(this.#requests >= 0 && this.#bytes >= 0, 'More requests left than entered');
   }
@@ -322,8 +309,9 @@ export class Account implements ConnectionBudget, ReservationHost {
     return this.#admission.enter(bytes, this);
   }
 
-  hold(bytes: number): Pick<Ticket, 'charge' | 'release'> {
-    return this.#admission.hold(bytes, this);
+  /** Counts memory that belongs to no request yet, and so takes no slot. Throws OVERLOADED. */
+  hold(bytes: number): Ticket {
+    return this.#admission.enter(bytes, this, false);
   }
 
   /** Call this before the request's ticket is released, so that its memory stays counted. */
@@ -376,6 +364,7 @@ export class Ticket implements Admitted {
   readonly reads: Reservation | undefined;
   readonly #admission: Admission;
   readonly #account: Account | undefined;
+  readonly #hasSlot: boolean;
   #bytes: number;
   #holders = 1;
   #isReceiving = false;
@@ -383,11 +372,12 @@ export class Ticket implements Admitted {
 
   constructor(
     admission: Admission,
-    { bytes, account }: { readonly bytes: number; readonly account: Account | undefined },
+    { bytes, account, hasSlot }: { bytes: number; account: Account | undefined; hasSlot: boolean },
   ) {
     this.reads = account && new Reservation(account);
     this.#admission = admission;
     this.#account = account;
+    this.#hasSlot = hasSlot;
     this.#bytes = bytes;
   }
 
@@ -439,7 +429,7 @@ export class Ticket implements Admitted {
     this.#holders -= 1;
     if (this.#holders > 0) return;
     this.received();
-    this.#admission.leave(this.#bytes, this.#account, this.#watcher);
+    this.#admission.leave(this.#bytes, this.#hasSlot, this.#watcher);
     this.reads?.release();
   }
 }

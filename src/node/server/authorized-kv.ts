@@ -10,23 +10,15 @@ import { describeKey, describeKeyRange, leaseOf } from '../../kernel/batches.ts'
 import { EMPTY, equalBytes, intersectRanges, type KeyRange, keyAfter } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type {
-  BatchEntry,
-  Place,
-  ScanRequest,
-  ScanResult,
-  WriteResult,
-} from '../../kernel/kv-types.ts';
+import type { BatchEntry, Place, ScanRequest } from '../../kernel/kv-types.ts';
 import { type LeaseId, withoutSecret } from '../../kernel/lease-id.ts';
 import { promised } from '../../kernel/promised.ts';
-import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
+import type { WatchRequest } from '../../kernel/watch-types.ts';
 import { checkSessionTime, withoutRandomPart } from '../../kernel/write-session.ts';
 import type {
   CallContext,
-  DeleteRequest,
   GrantRequest,
   KvService,
-  Lease,
   PlaceService,
   PutRequest,
 } from '../routing/services.ts';
@@ -44,16 +36,15 @@ interface Call {
   readonly caller: Caller;
 }
 
-interface Guard<Request, Result> {
-  check(call: Call, request: Request): void;
-  run(request: Request, context: CallContext): Promise<Result>;
-}
-
 /** Without `--auth` it returns the service itself. */
 export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvService {
   if (!access.isEnabled) return kv;
   const guarded =
-    <Request, Result>(action: keyof KvService, { check, run }: Guard<Request, Result>) =>
+    <Request, Result>(
+      action: keyof KvService,
+      check: (call: Call, request: Request) => void,
+      run: (request: Request, context: CallContext) => Promise<Result>,
+    ) =>
     (request: Request, context: CallContext): Promise<Result> =>
       promised(() => {
         const call = authenticate(action, context);
@@ -63,54 +54,27 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
         return run(request, withClippedPlaces(context, call.caller)).catch(throwWithoutHints);
       });
   return {
-    get: guarded('get', {
-      check: (call, key) => checkKey(call, { access: 'read', key }),
-      run: (key, context) => kv.get(key, context),
-    }),
-    put: guarded<PutRequest, WriteResult>('put', {
-      check: checkPut,
-      run: (put, context) => kv.put(put, context),
-    }),
-    delete: guarded<DeleteRequest, WriteResult>('delete', {
-      check: checkWrite,
-      run: (request, context) => kv.delete(request, context),
-    }),
-    batch: guarded('batch', {
-      check: checkBatch,
-      run: (writes, context) => kv.batch(writes, context),
-    }),
-    scan: guarded<ScanRequest, ScanResult>('scan', {
-      check: checkRange,
-      run: (scan, context) => kv.scan(scan, context),
-    }),
-    count: guarded('count', {
-      check: checkRange,
-      run: (range, context) => kv.count(range, context),
-    }),
-    deleteRange: guarded('deleteRange', {
-      check: checkDeletedRange,
-      run: (range, context) => kv.deleteRange(range, context),
-    }),
-    grant: guarded<GrantRequest, Lease>('grant', {
-      check: checkLease,
-      run: (grant, context) => kv.grant({ ...grant, hasSecret: true }, context),
-    }),
-    renew: guarded<LeaseId, Lease>('renew', {
-      check: checkLease,
-      run: (id, context) => kv.renew(id, context),
-    }),
-    revoke: guarded<LeaseId, void>('revoke', {
-      check: checkLease,
-      run: (id, context) => kv.revoke(id, withWritableKeys(id, context)),
-    }),
-    watch: guarded<WatchRequest, WatchResult>('watch', {
-      check: checkRange,
-      run: async (request, context) => {
-        const result = await kv.watch(request, context);
-        // The caller may have lost the permission while the poll waited.
-        checkRange(authenticate('watch', context), request);
-        return result;
-      },
+    get: guarded('get', checkRead, (request, context) => kv.get(request, context)),
+    put: guarded('put', checkPut, (request, context) => kv.put(request, context)),
+    delete: guarded('delete', checkWrite, (request, context) => kv.delete(request, context)),
+    batch: guarded('batch', checkBatch, (request, context) => kv.batch(request, context)),
+    scan: guarded('scan', checkRange, (request: ScanRequest, context) => kv.scan(request, context)),
+    count: guarded('count', checkRange, (request, context) => kv.count(request, context)),
+    deleteRange: guarded('deleteRange', checkDeletedRange, (request, context) =>
+      kv.deleteRange(request, context),
+    ),
+    grant: guarded('grant', checkLease, (grant: GrantRequest, context) =>
+      kv.grant({ ...grant, hasSecret: true }, context),
+    ),
+    renew: guarded('renew', checkLease, (id: LeaseId, context) => kv.renew(id, context)),
+    revoke: guarded('revoke', checkLease, (id: LeaseId, context) =>
+      kv.revoke(id, withWritableKeys(id, context)),
+    ),
+    watch: guarded('watch', checkRange, async (request: WatchRequest, context) => {
+      const result = await kv.watch(request, context);
+      // The caller may have lost the permission while the poll waited.
+      checkRange(authenticate('watch', context), request);
+      return result;
     }),
   };
 }
@@ -176,6 +140,10 @@ function withWritableKeys({ name }: LeaseId, context: CallContext): CallContext 
   return { ...context, writable: { prefixes: caller.grants.prefixes('write'), deny } };
 }
 
+function checkRead(call: Call, key: Uint8Array): void {
+  checkKey(call, { access: 'read', key });
+}
+
 function checkWrite(call: Call, { key }: { readonly key: Uint8Array }): void {
   checkKey(call, { access: 'write', key });
 }
@@ -193,8 +161,7 @@ function checkRange(call: Call, range: KeyRange): void {
   const { action, credential, caller } = call;
   if (caller.grants.coversRange(range)) return;
   // The range of a watch of one key has an end that its user never wrote.
-  if (equalBytes(range.end, keyAfter(range.start)))
-    checkKey(call, { access: 'read', key: range.start });
+  if (equalBytes(range.end, keyAfter(range.start))) checkRead(call, range.start);
   const lack = `may not read the keys ${describeKeyRange(range)}, because a range must lie within one granted prefix`;
   throw credential.forbid(action, { lack, flags: '--read PREFIX' });
 }

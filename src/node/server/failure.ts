@@ -65,3 +65,14 @@ export function withinDeadline<T>(work: Promise<T>, options: DeadlineOptions): P
     );
   });
 }
+
+/** Waits for the work of a shutdown, but no longer than the timeout. */
+export async function waitAtMost(
+  work: Promise<unknown>,
+  { clock, timeoutMs }: Pick<DeadlineOptions, 'clock' | 'timeoutMs'>,
+): Promise<void> {
+  const late = Promise.withResolvers<void>();
+  const timer = clock.after(timeoutMs, late.resolve);
+  await Promise.race([work, late.promise]);
+  timer.cancel();
+}

@@ -28,6 +28,7 @@ import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/protobuf/service.ts';
 import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
 import { type Account, Admission } from '../admission.ts';
+import { waitAtMost } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 import { assertLimits } from '../limits.ts';
 import {
@@ -67,8 +68,17 @@ interface AdmittedCall {
   readonly stream: ServerHttp2Stream;
 }
 
-/** The metadata of a call is the one object that its guard and its handler share. */
-type Intakes = WeakMap<Metadata, AdmittedCall>;
+/** What the guard and the handlers of the KV service share. */
+interface Service extends Omit<KvServiceOptions, 'kv'> {
+  readonly kv: GrpcKv;
+  readonly rpcs: Readonly<Record<KvOperation, Rpc>>;
+  readonly runner: UnaryRunner;
+  readonly streams: OpenStreams;
+  readonly authorizer: CallAuthorizer;
+  readonly meters: Meters;
+  /** The metadata of a call is the one object that both its guard and its handler get. */
+  readonly intakes: WeakMap<Metadata, AdmittedCall>;
+}
 
 type HealthWatch = handleServerStreamingCall<{ readonly service: string }, object>;
 
@@ -94,21 +104,23 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   const { clock, limits } = options;
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
+  const kv = new GrpcKv(options);
   const runner = new UnaryRunner(options);
   const streams = new OpenStreams(admission);
-  const intakes: Intakes = new WeakMap();
-  const meters = (options.requests ?? new RequestMetrics(options.observer.metrics)).of('grpc');
-  const kv = new GrpcKv(options);
-  const rpcs = rpcsOf(kv);
-  const handlers = OPERATIONS.map((name) => [
-    name,
-    unary(rpcs[name], { runner, intakes, clock, meter: meters[name] }),
-  ]);
-  const authorizer = new CallAuthorizer(options.access);
-  const guard = kvGuard({ authorizer, rpcs, streams, intakes, limits, meters });
-  const watch = watchHandler({ ...options, kv, intakes });
-  server.addService(kvServiceOfBytes(), { ...Object.fromEntries(handlers), watch }, guard);
-  addReflection(server, reflectionGuard(authorizer));
+  const service: Service = {
+    ...options,
+    kv,
+    runner,
+    streams,
+    rpcs: rpcsOf(kv),
+    intakes: new WeakMap(),
+    meters: (options.requests ?? new RequestMetrics(options.observer.metrics)).of('grpc'),
+    authorizer: new CallAuthorizer(options.access),
+  };
+  const handlers = Object.fromEntries(OPERATIONS.map((name) => [name, unary(name, service)]));
+  const watch = watchHandler(service);
+  server.addService(kvServiceOfBytes(), { ...handlers, watch }, kvGuard(service));
+  addReflection(server, reflectionGuard(service.authorizer));
   const health = addHealth(server);
   let reported: boolean | undefined;
   const report = (isServing: boolean): void => {
@@ -126,10 +138,8 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
       admission.endWatchers();
       // GOAWAY tells clients which calls were not accepted, so they can retry those elsewhere.
       server.drain(limits.closeGraceMs);
-      const late = Promise.withResolvers<void>();
-      const grace = clock.after(limits.closeGraceMs, late.resolve);
-      await Promise.race([Promise.all([runner.settled(), streams.drain()]), late.promise]);
-      grace.cancel();
+      const finished = Promise.all([runner.settled(), streams.drain()]);
+      await waitAtMost(finished, { clock, timeoutMs: limits.closeGraceMs });
     },
   };
 }
@@ -187,15 +197,7 @@ function kvServiceOfBytes(): ServiceDefinition {
   );
 }
 
-function kvGuard(options: {
-  readonly authorizer: CallAuthorizer;
-  readonly rpcs: Readonly<Record<KvOperation, Rpc>>;
-  readonly streams: OpenStreams;
-  readonly intakes: Intakes;
-  readonly limits: ServerLimits;
-  readonly meters: Meters;
-}): CallGuard {
-  const { authorizer, rpcs, streams, intakes, limits, meters } = options;
+function kvGuard({ authorizer, rpcs, streams, intakes, limits, meters }: Service): CallGuard {
   const service = kvServiceOfBytes();
   const names = [...OPERATIONS, 'watch'] as const;
   const nameByPath = new Map(names.map((name) => [service[name]?.path, name]));
@@ -242,15 +244,10 @@ function reflectionGuard(authorizer: CallAuthorizer): CallGuard {
 }
 
 function unary(
-  rpc: Rpc,
-  options: {
-    readonly runner: UnaryRunner;
-    readonly intakes: Intakes;
-    readonly clock: Clock;
-    readonly meter: RequestMeter;
-  },
+  name: KvOperation,
+  { rpcs, meters, runner, intakes, clock }: Service,
 ): handleUnaryCall<Uint8Array, Uint8Array> {
-  const { runner, intakes, clock, meter } = options;
+  const [rpc, meter] = [rpcs[name], meters[name]];
   return (call, respond) => {
     const { intake, credential } = intakes.get(call.metadata) ?? {};
     // grpc-js reports the deadline in wall-clock time, or as Infinity. Its timer can fire late.
@@ -294,10 +291,8 @@ function unary(
   };
 }
 
-function watchHandler(
-  options: Omit<KvServiceOptions, 'kv'> & { readonly kv: GrpcKv; readonly intakes: Intakes },
-): handleServerStreamingCall<Uint8Array, Uint8Array> {
-  const { kv, intakes, clock, observer, limits } = options;
+function watchHandler(service: Service): handleServerStreamingCall<Uint8Array, Uint8Array> {
+  const { kv, intakes, clock, observer, limits } = service;
   const ports = { clock, observer, limits, poller: new WatchPoller(kv, observer.metrics) };
   return (call) => {
     const admitted = intakes.get(call.metadata);

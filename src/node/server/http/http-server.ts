@@ -10,12 +10,13 @@
 // Both paths use the same routes (`route-table.ts`), `RouteMatcher` and `RouteRunner`.
 
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer } from 'node:http';
 import type { AccessControl } from '../../../auth/access-control.ts';
-import type { Clock } from '../../../kernel/clock.ts';
+import { messageOf, systemCodeOf } from '../../../kernel/error-text.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { Admission } from '../admission.ts';
 import { authorizedKv } from '../authorized-kv.ts';
+import { waitAtMost } from '../failure.ts';
 import { assertLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
 import { RouteMatcher } from '../routes/route-matcher.ts';
@@ -122,16 +123,28 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const actualPort = typeof address === 'object' && address !== null ? address.port : port;
   options.openConnections?.setClientPort({ port: actualPort, evictIdle });
   observer.log.info({ host, port: actualPort }, 'HTTP server is listening');
+  const close = async (): Promise<void> => {
+    const timer = clock.after(limits.closeGraceMs, () => {
+      server.closeAllConnections();
+      fastPath.destroyAll();
+    });
+    fastPath.close();
+    const closed = new Promise((resolve) => server.close(resolve));
+    // With a shared port, the server emits `close` only after the wire has closed its connections
+    // too.
+    await (sharedPort?.close() ?? closed);
+    timer.cancel();
+  };
   let closing: Promise<void> | undefined;
   return {
     port: actualPort,
     drain: () => {
       admission.endWatchers();
-      return drainServer(clock, fastPath);
+      return waitAtMost(fastPath.drain(), { clock, timeoutMs: DRAIN_MS });
     },
     close: () => {
       admission.endWatchers();
-      closing ??= closeServer(options, { server, fastPath, sharedPort });
+      closing ??= close();
       return closing;
     },
   };
@@ -139,40 +152,9 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
 
 /** Explains why the port could not be opened. For many users this is the first error they see. */
 function listenError({ host, port }: HttpServerOptions, error: unknown): MatrixError {
-  const code =
-    typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : '';
-  const reason = LISTEN_REASONS[code] ?? (error instanceof Error ? error.message : String(error));
+  const reason = LISTEN_REASONS[systemCodeOf(error)] ?? messageOf(error);
   const shown = host.includes(':') ? `[${host}]` : host;
   return new MatrixError('UNAVAILABLE', `Cannot listen on ${shown}:${port}: ${reason}`, {
     cause: error,
   });
-}
-
-interface Listening {
-  readonly server: Server;
-  readonly fastPath: FastPath;
-  readonly sharedPort: SharedPort | undefined;
-}
-
-async function drainServer(clock: Clock, fastPath: FastPath): Promise<void> {
-  const timeout = Promise.withResolvers<void>();
-  const timer = clock.after(DRAIN_MS, timeout.resolve);
-  await Promise.race([fastPath.drain(), timeout.promise]);
-  timer.cancel();
-}
-
-async function closeServer(
-  { clock, limits }: HttpServerOptions,
-  { server, fastPath, sharedPort }: Listening,
-): Promise<void> {
-  const timer = clock.after(limits.closeGraceMs, () => {
-    server.closeAllConnections();
-    fastPath.destroyAll();
-  });
-  fastPath.close();
-  const closed = new Promise((resolve) => server.close(resolve));
-  // With a shared port, the server emits `close` only after the wire has closed its connections
-  // too.
-  await (sharedPort?.close() ?? closed);
-  timer.cancel();
 }

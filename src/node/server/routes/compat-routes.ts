@@ -2,8 +2,7 @@
 // three ways: a malformed body writes nothing, `found` distinguishes a missing key from an empty
 // value, and a failure has an error status instead of 200.
 
-import { isUtf8 } from 'node:buffer';
-import { utf8, view } from '../../../kernel/bytes.ts';
+import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { describeVersion, type WriteResult } from '../../../kernel/kv-types.ts';
@@ -153,23 +152,18 @@ function compatShard(shard: ShardView): unknown {
 
 /** The key to echo in an error body, or '' if the request cannot be parsed. */
 function keyOfBody(request?: RouteRequest): { key: string } {
-  try {
-    return { key: stringField(parseJsonObject(request?.body ?? new Uint8Array()), 'key') };
-  } catch (error) {
-    return emptyKeyFor(error);
-  }
+  return keyOrEmpty(() => stringField(parseJsonObject(request?.body ?? EMPTY), 'key'));
 }
 
 function keyOfQuery(request?: RouteRequest): { key: string } {
-  try {
-    const key = request?.query.bytes('key');
-    return { key: key !== undefined && isUtf8(key) ? view(key).toString('utf8') : '' };
-  } catch (error) {
-    return emptyKeyFor(error);
-  }
+  return keyOrEmpty(() => request?.query.text('key') ?? '');
 }
 
-function emptyKeyFor(error: unknown): { key: string } {
-  if (error instanceof MatrixError) return { key: '' };
-  throw error;
+function keyOrEmpty(read: () => string): { key: string } {
+  try {
+    return { key: read() };
+  } catch (error) {
+    if (error instanceof MatrixError) return { key: '' };
+    throw error;
+  }
 }

@@ -80,17 +80,42 @@ interface ParserRejection {
   readonly text: string;
 }
 
+const MALFORMED: ParserRejection = {
+  status: '400 Bad Request',
+  code: 'INVALID_ARGUMENT',
+  text: 'Malformed HTTP/1.1 request',
+};
+
+/** By the code of the parser's error. */
+const PARSER_REJECTIONS: Readonly<Record<string, ParserRejection>> = {
+  HPE_HEADER_OVERFLOW: {
+    status: '431 Request Header Fields Too Large',
+    code: 'TOO_LARGE',
+    text: 'The URL and headers exceed the size limit',
+  },
+  ERR_HTTP_REQUEST_TIMEOUT: {
+    status: '408 Request Timeout',
+    code: 'TIMEOUT',
+    text: 'Timed out waiting for the complete request',
+  },
+  HPE_INVALID_EOF_STATE: {
+    ...MALFORMED,
+    text: 'The client closed the connection before the request was complete',
+  },
+};
+
 /**
  * The raw HTTP response to bytes that could not be parsed. A client may take it for the response to
  * its previous request, so `outcome` must be true for that request too.
  */
 export function parserErrorResponse(errorCode: string, outcome: Outcome): string {
-  const rejection = describeParserError(errorCode);
-  const { status, error } =
-    outcome === 'unknown'
-      ? withUnknownOutcome(rejection)
-      : { ...rejection, error: new MatrixError(rejection.code, rejection.text, { outcome }) };
-  return closingErrorResponse(error, status);
+  const { status, code, text } = PARSER_REJECTIONS[errorCode] ?? MALFORMED;
+  if (outcome === 'not-applied') {
+    return closingErrorResponse(new MatrixError(code, text, { outcome }), status);
+  }
+  const cause = `The request may have been applied, but the bytes after it are invalid: check its Content-Length. ${text}`;
+  const error = new MatrixError('OUTCOME_UNKNOWN', cause, { retry: 'no' });
+  return closingErrorResponse(error, '504 Gateway Timeout');
 }
 
 /** A raw HTTP response that is the last of its connection. `status` includes the reason phrase. */
@@ -104,43 +129,6 @@ export function closingErrorResponse(error: MatrixError, status: string): string
     'connection: close',
   ];
   return `${head.join('\r\n')}\r\n\r\n${body}`;
-}
-
-function withUnknownOutcome({ text }: ParserRejection): { status: string; error: MatrixError } {
-  const cause = `The request may have been applied, but the bytes after it are invalid: check its Content-Length. ${text}`;
-  return {
-    status: '504 Gateway Timeout',
-    error: new MatrixError('OUTCOME_UNKNOWN', cause, { retry: 'no' }),
-  };
-}
-
-function describeParserError(errorCode: string): ParserRejection {
-  switch (errorCode) {
-    case 'HPE_HEADER_OVERFLOW':
-      return {
-        status: '431 Request Header Fields Too Large',
-        code: 'TOO_LARGE',
-        text: 'The URL and headers exceed the size limit',
-      };
-    case 'ERR_HTTP_REQUEST_TIMEOUT':
-      return {
-        status: '408 Request Timeout',
-        code: 'TIMEOUT',
-        text: 'Timed out waiting for the complete request',
-      };
-    case 'HPE_INVALID_EOF_STATE':
-      return {
-        status: '400 Bad Request',
-        code: 'INVALID_ARGUMENT',
-        text: 'The client closed the connection before the request was complete',
-      };
-    default:
-      return {
-        status: '400 Bad Request',
-        code: 'INVALID_ARGUMENT',
-        text: 'Malformed HTTP/1.1 request',
-      };
-  }
 }
 
 function retryAfter(status: number, error: MatrixError): Record<string, string> {

@@ -3,6 +3,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { view } from '../../../kernel/bytes.ts';
+import { messageOf } from '../../../kernel/error-text.ts';
 import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../kernel/json-reader.ts';
 import { type JsonLimits, limitJson } from './json-limits.ts';
@@ -26,18 +27,14 @@ export function allowFields(object: JsonObject, names: readonly string[]): void 
 }
 
 export function objectsField(object: JsonObject, name: string): readonly JsonObject[] {
-  const value = fieldOf(object, name);
-  if (!Array.isArray(value)) throw invalid(`Field "${name}" is not a list`);
-  return value.map((item: unknown, at) => {
+  return listField(object, name).map((item, at) => {
     if (isObject(item)) return item;
     throw invalid(`Item ${at + 1} of "${name}" is not an object`);
   });
 }
 
 export function stringsField(object: JsonObject, name: string): readonly string[] {
-  const value = fieldOf(object, name);
-  if (!Array.isArray(value)) throw invalid(`Field "${name}" is not a list`);
-  return value.map((item: unknown, at) => {
+  return listField(object, name).map((item, at) => {
     if (typeof item === 'string') return item;
     throw invalid(`Item ${at + 1} of "${name}" is not a string`);
   });
@@ -67,6 +64,12 @@ export function idField(object: JsonObject, name: string): number {
 export function flagField(object: JsonObject, name: string): boolean {
   const value = Object.hasOwn(object, name) ? object[name] : false;
   if (typeof value !== 'boolean') throw invalid(`Field "${name}" is not a boolean`);
+  return value;
+}
+
+function listField(object: JsonObject, name: string): readonly unknown[] {
+  const value = fieldOf(object, name);
+  if (!Array.isArray(value)) throw invalid(`Field "${name}" is not a list`);
   return value;
 }
 
@@ -116,7 +119,8 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new MatrixError('INVALID_ARGUMENT', `Body is not JSON: ${reason}`, { cause: error });
+    throw new MatrixError('INVALID_ARGUMENT', `Body is not JSON: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
 }

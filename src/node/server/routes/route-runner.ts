@@ -58,11 +58,6 @@ interface FailureDetails {
   readonly status?: number;
 }
 
-interface Execution {
-  readonly call: IncomingCall;
-  readonly elapsedMs: number;
-}
-
 interface RouteMeters {
   readonly name: string;
   /** The metrics that all protocols share. Only key-value routes have them. */
@@ -149,7 +144,17 @@ export class RouteRunner {
       const result = response.code ?? 'OK';
       credential.auditChange({ action: nameOf(route), path: request.rawPath, details, result });
     }
-    this.#measure(route, response, { call, elapsedMs: clock.now() - startedAt });
+    const elapsedMs = clock.now() - startedAt;
+    const meters = this.#metersOf(route);
+    meters.seconds?.record(elapsedMs / 1000);
+    this.#countStatus(meters, response.status);
+    meters.shared?.finished({
+      code: response.code ?? 'OK',
+      elapsedMs,
+      // The URL holds the key.
+      receivedBytes: call.rawUrl.length + call.body.length,
+      sentBytes: response.body?.length ?? 0,
+    });
     return response;
   }
 
@@ -171,23 +176,6 @@ export class RouteRunner {
     const failure = toFailure(error, { clock, observer, route: nameOf(route) });
     const fields = route.errorFields?.(request) ?? {};
     return errorResponse(failure, status === undefined ? { fields } : { fields, status });
-  }
-
-  #measure(
-    route: Route,
-    { status, code, body }: RouteResponse,
-    { call, elapsedMs }: Execution,
-  ): void {
-    const meters = this.#metersOf(route);
-    meters.seconds?.record(elapsedMs / 1000);
-    this.#countStatus(meters, status);
-    meters.shared?.finished({
-      code: code ?? 'OK',
-      elapsedMs,
-      // The URL holds the key.
-      receivedBytes: call.rawUrl.length + call.body.length,
-      sentBytes: body?.length ?? 0,
-    });
   }
 
   #countStatus({ name, byStatus }: RouteMeters, status: number): void {
