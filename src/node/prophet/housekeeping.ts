@@ -26,7 +26,7 @@ export interface HousekeepingOptions {
   readonly machine: ProphetMachine;
   readonly config: ProphetConfig;
   readonly clusterId: string;
-  readonly recovery: RecoveryDecision | undefined;
+  readonly recovery?: RecoveryDecision | undefined;
   readonly propose: (command: Command, deadline: number) => Promise<number>;
 }
 

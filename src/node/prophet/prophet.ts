@@ -6,13 +6,15 @@
 // reads wait for a read barrier, and the steps in a heartbeat response are invalid once the shard's
 // epoch has changed.
 
+import { checkChange } from '../../auth/policy-limits.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
 import { descendsFrom } from '../../kernel/cluster-lineage.ts';
-import { reportedVersion } from '../../kernel/cluster-version.ts';
+import { AUTH_VERSION, RESTORE_VERSION, reportedVersion } from '../../kernel/cluster-version.ts';
 import { invalid, MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
+import { resolveMembers } from '../../kernel/membership.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { checkSplit } from './cluster-limits.ts';
 import { EventLog } from './events/event-log.ts';
@@ -21,19 +23,19 @@ import { Housekeeping } from './housekeeping.ts';
 import { instanceIdOf } from './instance-id.ts';
 import { Leadership } from './leadership.ts';
 import type { LocalMember, MemberGroup } from './members/local-member.ts';
-import { PolicyCalls } from './policy-calls.ts';
+import { rejected } from './members/member-changes.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
 import type * as protocol from './protocol.ts';
 import type { RecoveryDecision } from './protocol.ts';
 import { checkSafety } from './safety.ts';
-import { checkIdentity } from './state/command-checks.ts';
+import { checkIdentity, type ProphetState } from './state/command-checks.ts';
 import type { Command } from './state/commands.ts';
 import { decodeResult, encodeCommand } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
+import type { StoreRecord } from './state/records.ts';
 import { checkSuccession } from './state/succession.ts';
-import { describeCluster, describeStores } from './status.ts';
-import { storeListFor } from './store-list.ts';
+import { describeCluster, describeStores, descriptorOf } from './status.ts';
 
 /** A store counts as alive for this long after a heartbeat. It sends one every second. */
 const ALIVE_MS = 3_000;
@@ -55,29 +57,15 @@ export class Prophet {
   readonly eventLog: EventLog;
   readonly #options: ProphetOptions;
   readonly #housekeeping: Housekeeping;
-  readonly #policy: PolicyCalls;
   /** The volatile state of the term in which this member leads, or last led. */
   #leadership: Leadership | undefined;
   #timer: Timer | undefined;
 
   constructor(options: ProphetOptions) {
     this.#options = options;
-    const { clock, observer, machine, config, clusterId, recovery } = options;
-    this.eventLog = new EventLog(clock);
-    const propose = (command: Command, deadline: number): Promise<number> =>
-      this.#propose(command, deadline);
-    this.#housekeeping = new Housekeeping({
-      clock,
-      observer,
-      machine,
-      config,
-      clusterId,
-      recovery,
-      propose,
-    });
-    const leadUpToDate = (deadline: number): Promise<Leadership> => this.#leadUpToDate(deadline);
-    this.#policy = new PolicyCalls({ ...options, leadUpToDate, propose });
-    machine.watchShards((id) => this.#leadership?.notePersisted(id));
+    this.eventLog = new EventLog(options.clock);
+    this.#housekeeping = new Housekeeping({ ...options, propose: this.#propose });
+    options.machine.watchShards((id) => this.#leadership?.notePersisted(id));
   }
 
   start(): void {
@@ -160,11 +148,17 @@ export class Prophet {
       throw mismatch(`Store ${storeId} is in use by a newer process`);
     }
     leadership.members.upgrade.noteStore(storeId, reportedVersion(request.supportedVersion));
+    // Sending the list every time would cost the square of the number of stores.
+    const { storesRevision } = machine;
+    const hasList =
+      request.prophetTerm === leadership.term && request.storesRevision === storesRevision;
+    const stores = hasList ? [] : addressedStores(state);
     return {
       prophetTerm: leadership.term,
       steps: leadership.stepsFor(storeId),
       initialShards: leadership.initialShardsFor(storeId),
-      ...storeListFor(request, { machine, term: leadership.term }),
+      storesRevision,
+      stores: stores.map((one) => ({ incarnation: one.incarnation, ...descriptorOf(one) })),
       fullStoreIds: leadership.heartbeats.fullStoreIds(),
       isDraining: store.state === 'draining',
     };
@@ -223,10 +217,7 @@ export class Prophet {
     const leadership = await this.#leadUpToDate(deadline);
     const { machine, clock, group, clusterId, config } = this.#options;
     const { leader } = group.status();
-    const members = leadership.members.health();
-    const versionBlockedBy = leadership.members.upgrade.blockedBy;
-    const at = { now: clock.now(), leader, members, versionBlockedBy };
-    const status = describeCluster(machine.state, leadership, at);
+    const status = describeCluster(machine.state, leadership, { now: clock.now(), leader });
     // The first leader serves requests before it has replicated its configuration.
     if (status.clusterId === '') return { ...status, clusterId, maxReplicas: config.maxReplicas };
     return status;
@@ -319,30 +310,55 @@ export class Prophet {
     return {};
   }
 
-  readPolicy(
-    request: protocol.ReadPolicyRequest,
+  /** The barrier keeps a deposed leader from confirming a policy that has changed. */
+  async readPolicy(
+    { minRevision }: protocol.ReadPolicyRequest,
     deadline: number,
   ): Promise<protocol.ReadPolicyResponse> {
-    return this.#policy.read(request, deadline);
+    await this.#leadUpToDate(deadline);
+    const { policy } = this.#options.machine.state;
+    const { revision } = policy;
+    return { revision, policy: revision >= minRevision ? policy : undefined };
   }
 
-  preparePolicyChange(
+  async preparePolicyChange(
     _: protocol.Empty,
     deadline: number,
   ): Promise<protocol.PreparePolicyChangeResponse> {
-    return this.#policy.prepare(deadline);
+    const { clock, machine } = this.#options;
+    await this.#requireVersion(AUTH_VERSION, deadline);
+    return { revision: machine.state.policy.revision, wallMs: Math.floor(clock.wallNow()) };
   }
 
-  changePolicy(
+  async changePolicy(
     request: protocol.ChangePolicyRequest,
     deadline: number,
   ): Promise<protocol.ChangePolicyResponse> {
-    return this.#policy.change(request, deadline);
+    const { machine, local } = this.#options;
+    // Keeps an oversized change out of the log.
+    checkChange(request.change);
+    const version = request.change.type === 'merge' ? RESTORE_VERSION : AUTH_VERSION;
+    await this.#requireVersion(version, deadline);
+    const revision = await this.#propose({ type: 'change-policy', ...request }, deadline);
+    const members = resolveMembers(machine.state.membership, local.configured);
+    const nodes = [...members, ...addressedStores(machine.state)];
+    return { revision, nodes: nodes.map(({ name, address }) => ({ name, address })) };
   }
 
-  async #propose(command: Command, deadline: number): Promise<number> {
-    return decodeResult(await this.#options.group.propose(encodeCommand(command), deadline));
+  /** Raises the version if every node supports it, and otherwise names those that do not. */
+  async #requireVersion(version: number, deadline: number): Promise<void> {
+    const { machine, local } = this.#options;
+    const { members } = await this.#leadUpToDate(deadline);
+    if (machine.state.clusterVersion >= version) return;
+    if (local.versions().supportedVersion < version) {
+      const reason = `${local.name} runs an older release`;
+      throw rejected(`Cluster version ${version} is not available yet: ${reason}`);
+    }
+    await members.upgrade.raise(deadline);
   }
+
+  readonly #propose = async (command: Command, deadline: number): Promise<number> =>
+    decodeResult(await this.#options.group.propose(encodeCommand(command), deadline));
 
   /**
    * Returns the leader state once every entry committed before the call is applied locally.
@@ -405,14 +421,14 @@ export class Prophet {
     }
     if (this.#leadership?.term === term) return this.#leadership;
     this.#options.observer.log.info({ term }, 'Became Prophet leader');
-    this.#leadership = new Leadership({
-      ...this.#options,
-      term,
-      eventLog: this.eventLog,
-      propose: (command, deadline) => this.#propose(command, deadline),
-    });
+    const { eventLog } = this;
+    this.#leadership = new Leadership({ ...this.#options, term, eventLog, propose: this.#propose });
     return this.#leadership;
   }
+}
+
+function addressedStores({ stores }: ProphetState): readonly StoreRecord[] {
+  return [...stores.values()].filter(({ state, address }) => state !== 'removed' && address !== '');
 }
 
 function mismatch(text: string): MatrixError {

@@ -5,7 +5,7 @@ import { limitWarnings } from './cluster-limits.ts';
 import { corruptReplicasOn, describeCorruption } from './corrupt-replicas.ts';
 import type { Leadership } from './leadership.ts';
 import { describeBlockedDrain } from './policies/evict.ts';
-import type { ClusterResponse, MemberHealth, StoreDescriptor, StoreStatus } from './protocol.ts';
+import type { ClusterResponse, StoreDescriptor, StoreStatus } from './protocol.ts';
 import type { ProphetState } from './state/command-checks.ts';
 import type { StoreRecord } from './state/records.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';
@@ -58,12 +58,7 @@ export function describeStores(
 export function describeCluster(
   state: ProphetState,
   leadership: Leadership,
-  at: {
-    readonly now: number;
-    readonly leader: ReplicaId;
-    readonly members: readonly MemberHealth[];
-    readonly versionBlockedBy: string;
-  },
+  at: { readonly now: number; readonly leader: ReplicaId },
 ): ClusterResponse {
   const cluster = leadership.cluster(at.now);
   const stores = [...cluster.stores.values()].filter((store) => store.state !== 'removed');
@@ -85,9 +80,9 @@ export function describeCluster(
     damagedReplicas: describeCorruption(cluster, isRepairPaused),
     isRepairPaused,
     clusterVersion: state.clusterVersion,
-    clusterVersionBlockedBy: at.versionBlockedBy,
+    clusterVersionBlockedBy: leadership.members.upgrade.blockedBy,
     warnings: [...limitWarnings(cluster), ...leadership.memberOptions.warnings()],
-    prophetMembers: at.members,
+    prophetMembers: leadership.members.health(),
     ...(state.membership && { membership: state.membership }),
   };
 }

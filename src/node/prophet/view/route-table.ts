@@ -29,7 +29,8 @@ export class RouteTable {
     let cursor: Uint8Array | undefined = shard.start;
     let tail: ShardMeta | undefined;
     for (const piece of this.#pieces.overlapping(shard)) {
-      if (isNewerThan(piece, shard)) {
+      // A key's generation only increases, and within one generation the key stays in one shard.
+      if (isNewerEpoch(piece.epoch, shard.epoch)) {
         if (cursor !== undefined && compareBytes(cursor, piece.start) < 0) {
           merged.push({ ...shard, start: cursor, end: piece.start });
         }
@@ -85,9 +86,4 @@ export class RouteTable {
     if (isEmptyRange(range)) return [];
     return this.#pieces.overlapping(range, limit === 0 ? undefined : limit);
   }
-}
-
-/** A key's generation only increases, and within one generation the key stays in one shard. */
-function isNewerThan(piece: ShardMeta, shard: ShardMeta): boolean {
-  return isNewerEpoch(piece.epoch, shard.epoch);
 }
