@@ -29,15 +29,19 @@ export interface GlobalOptions {
   readonly timeout: number;
 }
 
-/** Adds the options that every command accepts, before or after its own. */
+/** Adds the options that every command accepts. Each action receives them among its own. */
 export function addGlobalOptions(program: Command): void {
   program
-    .addOption(
-      new Option(
-        '-e, --endpoint <url,...>',
-        'nodes to contact, tried in order (env: MKV_ENDPOINT; default: the cluster running in ' +
-          `${DEFAULT_DIRECTORY}, else http://127.0.0.1:8080 to :8083)`,
-      ),
+    .hook('preAction', (_program, command) => {
+      for (const [name, value] of Object.entries(command.optsWithGlobals())) {
+        const source = command.getOptionValueSourceWithGlobals(name);
+        command.setOptionValueWithSource(name, value, source);
+      }
+    })
+    .option(
+      '-e, --endpoint <url,...>',
+      'nodes to contact, tried in order (env: MKV_ENDPOINT; default: the cluster running in ' +
+        `${DEFAULT_DIRECTORY}, else http://127.0.0.1:8080 to :8083)`,
     )
     .option(
       '--tls-dir <dir>',

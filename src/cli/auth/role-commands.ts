@@ -28,7 +28,7 @@ Examples:
   mkv role delete auditors`;
 
 export function addRoleCommands(program: Command, context: CommandContext): void {
-  const list = (_options: unknown, command: Command) => runList(command.optsWithGlobals(), context);
+  const list = (options: GlobalOptions) => runList(options, context);
   const role = program
     .command('role')
     .description('list or delete roles; grant or revoke their permissions')
@@ -42,17 +42,21 @@ export function addRoleCommands(program: Command, context: CommandContext): void
     addPermissionOptions(role.command(action))
       .description(description)
       .argument('<name>', 'the role', toName)
-      .action((name: string, _options: unknown, command: Command) =>
-        runChange({ action, name }, command.optsWithGlobals(), context),
+      .action((name: string, options: GlobalOptions & PermissionOptions) =>
+        runChange({ action, name }, options, context),
       );
   }
   role
     .command('delete')
     .description('delete a role, and revoke it from its users')
     .argument('<name>', 'the role', toName)
-    .action((name: string, _options: unknown, command: Command) =>
-      runDelete(name, command.optsWithGlobals(), context),
-    );
+    .action(async (name: string, options: GlobalOptions) => {
+      const api = await authApiOf(options, context);
+      const changes = [{ type: 'delete-role', name }] as const;
+      warnOfLastAdministrator(context.terminal, { policy: await api.policy(), changes });
+      const response = await api.delete('roles', name);
+      reportChange(context.terminal, { ...options, response, text: `deleted role ${name}` });
+    });
 }
 
 async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
@@ -98,16 +102,4 @@ async function runChange(
   reportChange(terminal, { ...options, response, text });
   const warning = action === 'grant' ? wildcardWarning(options) : undefined;
   if (warning !== undefined) terminal.note(warning);
-}
-
-async function runDelete(
-  name: string,
-  options: GlobalOptions,
-  context: CommandContext,
-): Promise<void> {
-  const api = await authApiOf(options, context);
-  const changes = [{ type: 'delete-role', name }] as const;
-  warnOfLastAdministrator(context.terminal, { policy: await api.policy(), changes });
-  const response = await api.delete('roles', name);
-  reportChange(context.terminal, { ...options, response, text: `deleted role ${name}` });
 }

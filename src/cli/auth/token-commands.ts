@@ -36,16 +36,12 @@ export function addTokenCommands(program: Command, context: CommandContext): voi
     .command('token')
     .description('list, create or revoke API tokens')
     .addHelpText('afterAll', HELP)
-    .action((_options: unknown, command: Command) =>
-      runList(undefined, command.optsWithGlobals(), context),
-    );
+    .action((options: GlobalOptions) => runList(undefined, options, context));
   token
     .command('list')
     .description('list the tokens, without their secrets')
     .argument('[user]', 'list only the tokens of this user', toName)
-    .action((user: string | undefined, _options: unknown, command: Command) =>
-      runList(user, command.optsWithGlobals(), context),
-    );
+    .action((user: string | undefined, options: GlobalOptions) => runList(user, options, context));
   token
     .command('create')
     .description('create a token and print its secret')
@@ -53,16 +49,18 @@ export function addTokenCommands(program: Command, context: CommandContext): voi
     .option('--ttl <time>', 'lifetime, such as 30m, 8h or 365d (default: 90d)', toTtlSeconds)
     .option('--description <text>', 'what the token is for')
     .option('--file <file>', 'write the secret to a new file that only you can read')
-    .action((user: string, _options: unknown, command: Command) =>
-      runCreate(user, command.optsWithGlobals(), context),
-    );
+    .action((user: string, options: CreateOptions) => runCreate(user, options, context));
   token
     .command('revoke')
     .description('revoke a token, also on open connections')
     .argument('<id>', 'the id, as listed by `mkv token list`', toTokenId)
-    .action((id: string, _options: unknown, command: Command) =>
-      runRevoke(id, command.optsWithGlobals(), context),
-    );
+    .action(async (id: string, options: GlobalOptions) => {
+      const api = await authApiOf(options, context);
+      const changes = [{ type: 'delete-token', id }] as const;
+      warnOfLastAdministrator(context.terminal, { policy: await api.policy(), changes });
+      const response = await api.delete('tokens', id);
+      reportChange(context.terminal, { ...options, response, text: `revoked token ${id}` });
+    });
 }
 
 async function runList(
@@ -157,18 +155,6 @@ async function writeSecret(path: string, text: string): Promise<void> {
   } finally {
     await file.close();
   }
-}
-
-async function runRevoke(
-  id: string,
-  options: GlobalOptions,
-  context: CommandContext,
-): Promise<void> {
-  const api = await authApiOf(options, context);
-  const changes = [{ type: 'delete-token', id }] as const;
-  warnOfLastAdministrator(context.terminal, { policy: await api.policy(), changes });
-  const response = await api.delete('tokens', id);
-  reportChange(context.terminal, { ...options, response, text: `revoked token ${id}` });
 }
 
 function toTtlSeconds(text: string): number {

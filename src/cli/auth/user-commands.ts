@@ -42,7 +42,7 @@ Examples:
   mkv user delete alice`;
 
 export function addUserCommands(program: Command, context: CommandContext): void {
-  const list = (_options: unknown, command: Command) => runList(command.optsWithGlobals(), context);
+  const list = (options: GlobalOptions) => runList(options, context);
   const user = program
     .command('user')
     .description('list, add or delete users; grant or revoke their permissions')
@@ -58,8 +58,7 @@ export function addUserCommands(program: Command, context: CommandContext): void
     command.option('--role <role>', 'a role (repeatable)', (text, known?: readonly string[]) =>
       append(toName(text), known),
     );
-    addPermissionOptions(command).action((name: string | undefined) => {
-      const options = command.optsWithGlobals<ChangeOptions>();
+    addPermissionOptions(command).action((name: string | undefined, options: ChangeOptions) => {
       const roles = options.role ?? [];
       const change = { name: userOf(name, options), roles, permissions: permissionsOf(options) };
       if (verb !== 'add' && describeChange(change) === '') {
@@ -70,9 +69,15 @@ export function addUserCommands(program: Command, context: CommandContext): void
   }
   addUserArgument(user.command('delete'))
     .description('delete a user with its tokens and its own role')
-    .action((name: string | undefined, _options: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions & UserOptions>();
-      return runDelete(userOf(name, options), options, context);
+    .action(async (given: string | undefined, options: GlobalOptions & UserOptions) => {
+      const name = userOf(given, options);
+      const api = await authApiOf(options, context);
+      const policy = await api.policy();
+      warnOfLastAdministrator(context.terminal, { policy, changes: deletionOf(policy, name) });
+      const response = await api.deleteUser(name, policy);
+      const role = hasOwnRole(policy, name) ? ' and its own role' : '';
+      const text = `deleted user ${name} with its tokens${role}`;
+      reportChange(context.terminal, { ...options, response, text });
     });
 }
 
@@ -210,20 +215,6 @@ function stillGranted(role: Role, { name, permissions }: UserGrants): readonly P
   return role.permissions.filter(
     (one) => !isRevoked(one) && permissions.some((revoked) => covers(one, revoked)),
   );
-}
-
-async function runDelete(
-  name: string,
-  options: GlobalOptions,
-  context: CommandContext,
-): Promise<void> {
-  const api = await authApiOf(options, context);
-  const policy = await api.policy();
-  warnOfLastAdministrator(context.terminal, { policy, changes: deletionOf(policy, name) });
-  const response = await api.deleteUser(name, policy);
-  const role = hasOwnRole(policy, name) ? ' and its own role' : '';
-  const text = `deleted user ${name} with its tokens${role}`;
-  reportChange(context.terminal, { ...options, response, text });
 }
 
 function findUser(users: readonly User[], name: string): User {

@@ -18,8 +18,7 @@ export function addWhoamiCommand(program: Command, context: CommandContext): voi
     .command('whoami')
     .description('show the user and the permissions of your credentials')
     .addHelpText('after', HELP)
-    .action(async (_options: unknown, command: Command) => {
-      const options = command.optsWithGlobals<GlobalOptions>();
+    .action(async (options: GlobalOptions) => {
       const identity = await (await authApiOf(options, context)).whoami();
       if (options.output === 'json') printJson(context.terminal, identity);
       else context.terminal.out(decode(() => formatIdentity(identity)));

@@ -47,6 +47,8 @@ interface IssueOptions extends Omit<AuthorityOptions, 'dir'> {
   readonly newKey?: boolean;
 }
 
+type NodeOptions = IssueOptions & { readonly host: readonly string[] };
+
 export function addCertsCommand(program: Command, context: CommandContext): void {
   const certs = program
     .command('certs')
@@ -63,29 +65,18 @@ export function addCertsCommand(program: Command, context: CommandContext): void
     .option('-d, --dir <dir>', 'directory to write', AUTHORITY_DIRECTORY)
     .addOption(daysOption(DEFAULT_DAYS.authority))
     .option('--force', 'replace an existing authority; its key is lost')
-    .action((_options: unknown, command: Command) =>
-      runAuthority(command.optsWithGlobals<AuthorityOptions>(), context),
-    );
-  addNodeCommand(certs, context);
-  addClientCommands(certs, context);
-}
-
-function addNodeCommand(certs: Command, context: CommandContext): void {
-  const command = certs
+    .action((options: AuthorityOptions) => runAuthority(options, context));
+  const node = certs
     .command('node')
     .description("issue a node's directory for --tls-dir: tls.crt, tls.key and ca.crt")
     .argument('<name>', "the node's --name, or '*' for a certificate that all nodes share", toName)
     .requiredOption('--host <host,...>', 'names and IP addresses that clients dial', addHosts);
-  const defaults = { directory: "the name, or shared for '*'", days: DEFAULT_DAYS.node };
-  addIssueOptions(command, defaults).action((given: string) => {
-    const options = command.optsWithGlobals<IssueOptions & { host: readonly string[] }>();
+  const nodeDefaults = { directory: "the name, or shared for '*'", days: DEFAULT_DAYS.node };
+  addIssueOptions(node, nodeDefaults).action((given: string, options: NodeOptions) => {
     const name = given === ALL_NODES ? undefined : given;
     const subject = nodeSubject({ cluster: options.clusterId, name }, options.host);
     return runIssue({ ...options, dir: options.dir ?? name ?? 'shared', subject }, context);
   });
-}
-
-function addClientCommands(certs: Command, context: CommandContext): void {
   for (const [type, description] of [
     ['user', 'issue a client certificate with the permissions of a user'],
     ['admin', 'issue a client certificate that may do everything, without a user'],
@@ -95,8 +86,7 @@ function addClientCommands(certs: Command, context: CommandContext): void {
     if (type === 'user') command.argument('<name>', 'the name in `mkv user add`', toUserName);
     else command.argument('[name]', 'names the holder in the audit log', toUserName);
     const defaults = { directory: type === 'user' ? 'the name' : type, days: DEFAULT_DAYS[type] };
-    addIssueOptions(command, defaults).action((name: string | undefined) => {
-      const options = command.optsWithGlobals<IssueOptions>();
+    addIssueOptions(command, defaults).action((name: string | undefined, options: IssueOptions) => {
       const identity =
         type === 'user' ? { type, name: must(name, 'It is required') } : { type, name };
       const dir = options.dir ?? (identity.type === 'user' ? identity.name : type);

@@ -36,25 +36,20 @@ export function addBatchCommand(program: Command, context: CommandContext): void
     .description('apply several writes atomically')
     .argument('<file>', 'a JSON file, or - for standard input')
     .addHelpText('after', EXAMPLES)
-    .action((file: string, _options: unknown, command: Command) =>
-      runBatch(file, command.optsWithGlobals<GlobalOptions>(), context),
-    );
-}
-
-async function runBatch(
-  file: string,
-  options: GlobalOptions,
-  context: CommandContext,
-): Promise<void> {
-  const { terminal } = context;
-  const entries = await readBatch(file, context);
-  const result = await withClient(options, context, (kv, call) =>
-    kv.batch(entries.map(toWrite), call),
-  );
-  if (!result.applied) throw new MatrixError('PRECONDITION_FAILED', describeRejection(result));
-  const version = result.results[entries.findIndex(({ type }) => type !== 'check')]?.version;
-  if (options.output === 'json') printJson(terminal, result);
-  else terminal.out(version === undefined ? 'OK, all checks passed\n' : `OK, version ${version}\n`);
+    .action(async (file: string, options: GlobalOptions) => {
+      const { terminal } = context;
+      const entries = await readBatch(file, context);
+      const result = await withClient(options, context, (kv, call) =>
+        kv.batch(entries.map(toWrite), call),
+      );
+      if (!result.applied) throw new MatrixError('PRECONDITION_FAILED', describeRejection(result));
+      const version = result.results[entries.findIndex(({ type }) => type !== 'check')]?.version;
+      if (options.output === 'json') printJson(terminal, result);
+      else
+        terminal.out(
+          version === undefined ? 'OK, all checks passed\n' : `OK, version ${version}\n`,
+        );
+    });
 }
 
 async function readBatch(

@@ -25,24 +25,18 @@ export function addClusterCommands(program: Command, context: CommandContext): v
     .command('shards')
     .description('list the shards with their ranges, leaders, replicas and sizes, or split one')
     .option('--local', 'list only the replicas on the node that responds (see --endpoint)')
-    .action((_options: unknown, command: Command) =>
-      runShards(command.optsWithGlobals<GlobalOptions & { local?: boolean }>(), context),
-    );
+    .action((options: GlobalOptions & { local?: boolean }) => runShards(options, context));
   shards
     .command('split')
     .description('split a shard so that a shard starts at the key')
     .argument('<key>', 'the first key of the right-hand shard; it need not exist')
     .addHelpText('after', SPLIT_HELP)
-    .action((key: string, _options: unknown, command: Command) =>
-      runSplit(key, command.optsWithGlobals<GlobalOptions>(), context),
-    );
+    .action((key: string, options: GlobalOptions) => runSplit(key, options, context));
 
   const stores = program
     .command('stores')
     .description('list the stores (one per data node), or drain one')
-    .action((_options: unknown, command: Command) =>
-      runStores(command.optsWithGlobals<GlobalOptions>(), context),
-    );
+    .action((options: GlobalOptions) => runStores(options, context));
   stores.addHelpText('after', STORES_HELP);
   for (const [name, description, isDraining] of [
     ['drain', 'move all replicas off a store, then decommission it', true],
@@ -53,17 +47,15 @@ export function addClusterCommands(program: Command, context: CommandContext): v
       .description(description)
       .argument('<store>', 'the store id or node name, as listed by `mkv stores`')
       .addHelpText('after', STORES_HELP)
-      .action((store: string, _options: unknown, command: Command) =>
-        runDrain({ store, isDraining }, command.optsWithGlobals<GlobalOptions>(), context),
+      .action((store: string, options: GlobalOptions) =>
+        runDrain({ store, isDraining }, options, context),
       );
   }
 
   program
     .command('status')
     .description('show the health of the cluster (exit code 3 if it is unhealthy)')
-    .action((_options: unknown, command: Command) =>
-      runStatus(command.optsWithGlobals<GlobalOptions>(), context),
-    );
+    .action((options: GlobalOptions) => runStatus(options, context));
 }
 
 const SPLIT_HELP = `
@@ -94,12 +86,7 @@ async function runShards(
   const shards = await api.shards({ isLocal: options.local === true });
   if (options.output === 'json') return printJson(terminal, shards);
   const heads = ['SHARD', 'START', 'END', 'LEADER', 'STORES', 'KEYS', 'SIZE', 'EPOCH'];
-  terminal.out(
-    formatTable(
-      heads,
-      decode(() => shards.map(shardRow)),
-    ),
-  );
+  terminal.out(decode(() => formatTable(heads, shards.map(shardRow))));
 }
 
 async function runSplit(
@@ -159,12 +146,7 @@ async function runStores(options: GlobalOptions, context: CommandContext): Promi
     'DISK',
     'SEEN',
   ];
-  terminal.out(
-    formatTable(
-      heads,
-      decode(() => stores.map(storeRow)),
-    ),
-  );
+  terminal.out(decode(() => formatTable(heads, stores.map(storeRow))));
   for (const store of stores) {
     const blockedBy = decode(() => stringIn(store, 'blockedBy'));
     if (blockedBy !== '') terminal.note(`${String(store['name'])} cannot be drained: ${blockedBy}`);

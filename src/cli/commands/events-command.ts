@@ -37,9 +37,7 @@ export function addEventsCommand(program: Command, context: CommandContext): voi
     )
     .option('--after <id>', 'list only the events after this one')
     .addHelpText('after', HELP)
-    .action((_options: unknown, command: Command) =>
-      runEvents(command.optsWithGlobals<EventsOptions>(), context),
-    );
+    .action((options: EventsOptions) => runEvents(options, context));
 }
 
 async function runEvents(options: EventsOptions, context: CommandContext): Promise<void> {

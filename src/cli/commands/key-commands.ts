@@ -51,8 +51,8 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
         .conflicts('ttl'),
     )
     .addHelpText('after', SET_EXAMPLES)
-    .action((key: string, value: string, _options: unknown, command: Command) =>
-      runSet({ key, value }, command.optsWithGlobals<SetOptions>(), context),
+    .action((key: string, value: string, options: SetOptions) =>
+      runSet({ key, value }, options, context),
     );
 
   program
@@ -60,9 +60,7 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .description('print the raw value of a key')
     .argument('<key>')
     .addHelpText('after', GET_EXAMPLES)
-    .action((key: string, _options: unknown, command: Command) =>
-      runGet(key, command.optsWithGlobals<GlobalOptions>(), context),
-    );
+    .action((key: string, options: GlobalOptions) => runGet(key, options, context));
 
   const conditions = ['ifVersion', 'ifPresent'];
   const remove = program
@@ -76,8 +74,7 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .option('--dry-run', 'with --prefix or --all: count the keys, and delete none');
   addConditions(remove)
     .addHelpText('after', DELETE_EXAMPLES)
-    .action((key: string | undefined, _options: unknown, command: Command) => {
-      const options = command.optsWithGlobals<DeleteOptions>();
+    .action((key: string | undefined, options: DeleteOptions) => {
       if ((key !== undefined) === (options.prefix !== undefined || options.all === true)) {
         throw new CliError('usage', 'Specify exactly one of a key, --prefix PREFIX and --all');
       }

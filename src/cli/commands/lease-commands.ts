@@ -37,54 +37,30 @@ export function addLeaseCommands(program: Command, context: CommandContext): voi
       'how long it lasts without a renewal, from 1s to 1d',
       toLeaseTtl,
     )
-    .action((name: string, _options: unknown, command: Command) =>
-      runGrant(name, command.optsWithGlobals(), context),
-    );
+    .action(async (name: string, options: GrantOptions) => {
+      const { ttl: ttlMs } = options;
+      const { id } = await withClient(options, context, (kv, call) =>
+        kv.grant(name, { ...call, ttlMs, keepAlive: false }),
+      );
+      if (options.output === 'json') printJson(context.terminal, { lease: id, ttlMs });
+      else context.terminal.out(`${id}\n`);
+    });
   lease
     .command('renew')
     .description('restart the TTL of a lease; exit code 1 if it has ended')
     .argument('<id>', ID_HELP, toLeaseId)
-    .action((id: string, _options: unknown, command: Command) =>
-      runRenew(id, command.optsWithGlobals(), context),
-    );
+    .action(async (id: string, options: GlobalOptions) => {
+      const { ttlMs } = await withClient(options, context, (kv, call) => kv.renew(id, call));
+      if (options.output === 'json') printJson(context.terminal, { lease: id, ttlMs });
+      else context.terminal.out(`OK, renewed for ${formatDuration(ttlMs)}\n`);
+    });
   lease
     .command('revoke')
     .description('end a lease and delete its keys; an ended lease is not an error')
     .argument('<id>', ID_HELP, toLeaseId)
-    .action((id: string, _options: unknown, command: Command) =>
-      runRevoke(id, command.optsWithGlobals(), context),
-    );
-}
-
-async function runGrant(
-  name: string,
-  options: GrantOptions,
-  context: CommandContext,
-): Promise<void> {
-  const { ttl: ttlMs } = options;
-  const { id } = await withClient(options, context, (kv, call) =>
-    kv.grant(name, { ...call, ttlMs, keepAlive: false }),
-  );
-  if (options.output === 'json') printJson(context.terminal, { lease: id, ttlMs });
-  else context.terminal.out(`${id}\n`);
-}
-
-async function runRenew(
-  id: string,
-  options: GlobalOptions,
-  context: CommandContext,
-): Promise<void> {
-  const { ttlMs } = await withClient(options, context, (kv, call) => kv.renew(id, call));
-  if (options.output === 'json') printJson(context.terminal, { lease: id, ttlMs });
-  else context.terminal.out(`OK, renewed for ${formatDuration(ttlMs)}\n`);
-}
-
-async function runRevoke(
-  id: string,
-  options: GlobalOptions,
-  context: CommandContext,
-): Promise<void> {
-  await withClient(options, context, (kv, call) => kv.revoke(id, call));
-  if (options.output === 'json') printJson(context.terminal, { lease: id });
-  else context.terminal.out('OK, revoked\n');
+    .action(async (id: string, options: GlobalOptions) => {
+      await withClient(options, context, (kv, call) => kv.revoke(id, call));
+      if (options.output === 'json') printJson(context.terminal, { lease: id });
+      else context.terminal.out('OK, revoked\n');
+    });
 }

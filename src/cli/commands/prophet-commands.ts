@@ -40,34 +40,34 @@ export function addProphetCommands(program: Command, context: CommandContext): v
     .command('prophet')
     .description("list Prophet's members; add, remove or replace one")
     .addHelpText('afterAll', HELP)
-    .action((_options: unknown, command: Command) => runList(command.optsWithGlobals(), context));
+    .action((options: GlobalOptions) => runList(options, context));
   prophet
     .command('list')
     .description('list the members and their states')
-    .action((_options: unknown, command: Command) => runList(command.optsWithGlobals(), context));
+    .action((options: GlobalOptions) => runList(options, context));
   prophet
     .command('add')
     .description('add a member; start its node afterwards')
     .argument('<name>', 'the --name of its node')
     .argument('<host:port>', 'the peer address of its node (--advertise)')
     .option('--force', FORCE)
-    .action((name: string, address: string, _options: unknown, command: Command) =>
-      runAdd({ name, address }, command.optsWithGlobals(), context),
+    .action((name: string, address: string, options: ChangeOptions) =>
+      runAdd({ name, address }, options, context),
     );
   prophet
     .command('remove')
     .description('remove a member, whether it is up or down')
     .argument('<name>', 'the member, as listed by `mkv prophet list`')
     .option('--force', FORCE)
-    .action((name: string, _options: unknown, command: Command) =>
-      runRetire({ action: 'remove', name }, command.optsWithGlobals(), context),
+    .action((name: string, options: ChangeOptions) =>
+      runRetire({ action: 'remove', name }, options, context),
     );
   prophet
     .command('replace')
     .description('let a member that lost its disk or is corrupt join again')
     .argument('<name>', 'the member, as listed by `mkv prophet list`')
-    .action((name: string, _options: unknown, command: Command) =>
-      runRetire({ action: 'replace', name }, command.optsWithGlobals(), context),
+    .action((name: string, options: ChangeOptions) =>
+      runRetire({ action: 'replace', name }, options, context),
     );
 }
 

@@ -39,9 +39,7 @@ export function addScanCommand(program: Command, context: CommandContext): void 
     .option('--reverse', 'list in descending order')
     .option('--keys-only', 'omit the values')
     .addHelpText('after', EXAMPLES)
-    .action((prefix: string, _options: unknown, command: Command) =>
-      runScan(prefix, command.optsWithGlobals<ScanOptions>(), context),
-    );
+    .action((prefix: string, options: ScanOptions) => runScan(prefix, options, context));
 }
 
 const EXAMPLES = `

@@ -1,6 +1,6 @@
 // Defines `mkv local` and its subcommands.
 
-import { type Command, type HelpConfiguration, InvalidArgumentError, Option } from 'commander';
+import { type Command, type HelpConfiguration, InvalidArgumentError } from 'commander';
 import { type JsonObject, objectsIn } from '../../kernel/json-reader.ts';
 import { parseSize } from '../../kernel/quantity.ts';
 import {
@@ -36,26 +36,21 @@ export function addLocalCommand(program: Command, context: CommandContext): void
   const local = program
     .command('local')
     .description('run a complete cluster on this machine, in the foreground')
-    .addOption(
-      new Option('-d, --dir <dir>', 'directory for data and logs').default(DEFAULT_DIRECTORY),
+    .option('-d, --dir <dir>', 'directory for data and logs', DEFAULT_DIRECTORY)
+    .option(
+      '--nodes <n>',
+      'number of nodes; the first three also run Prophet (default: 4)',
+      parseInteger({ min: 1, max: NODES_MAX }),
     )
-    .addOption(
-      new Option(
-        '--nodes <n>',
-        'number of nodes; the first three also run Prophet (default: 4)',
-      ).argParser(parseInteger({ min: 1, max: NODES_MAX })),
+    .option(
+      '--port <port>',
+      'client port of node0; the other nodes use the following ports, and peer ports are 1000 higher (default: 8080)',
+      parseInteger({ min: 1, max: 64_000 }),
     )
-    .addOption(
-      new Option(
-        '--port <port>',
-        'client port of node0; the other nodes use the following ports, and peer ports are 1000 higher (default: 8080)',
-      ).argParser(parseInteger({ min: 1, max: 64_000 })),
-    )
-    .addOption(
-      new Option(
-        '--shard-capacity <size>',
-        'size above which a shard is split, such as 1KiB (default: 64MiB)',
-      ).argParser(parseCapacity),
+    .option(
+      '--shard-capacity <size>',
+      'size above which a shard is split, such as 1KiB (default: 64MiB)',
+      parseCapacity,
     )
     .option('--tls', 'require TLS, with an authority and certificates in DIR/tls')
     .option('--no-tls', 'return to plain text')
@@ -64,19 +59,25 @@ export function addLocalCommand(program: Command, context: CommandContext): void
     .option('--reset', 'delete all data first, but keep the stored options')
     .addHelpText('after', LOCAL_HELP)
     .configureHelp(LOCAL_HELP_STYLE)
-    .action((_options: unknown, command: Command) =>
-      startLocal(command.optsWithGlobals<LocalOptions>(), context),
+    .action((options: LocalOptions) => startLocal(options, context));
+  for (const [name, description] of [
+    ['stop', 'stop nodes, or the entire cluster, and wait until they have exited'],
+    ['start', 'start stopped or killed nodes'],
+    ['restart', 'stop nodes and start them again'],
+  ] as const) {
+    const command = local.command(name).description(description).configureHelp(LOCAL_HELP_STYLE);
+    command.argument('[nodes...]', 'node0, node1, ... (default: all nodes)');
+    if (name === 'start') command.option('--fresh', FRESH);
+    else command.option('--force', 'kill the nodes with SIGKILL instead of a graceful shutdown');
+    command.action((nodes: readonly string[], options: LocalOptions) =>
+      orderNodes({ name, nodes }, options, context),
     );
-  addNodeCommand(local, { name: 'stop', description: STOP, context });
-  addNodeCommand(local, { name: 'start', description: START, context });
-  addNodeCommand(local, { name: 'restart', description: RESTART, context });
+  }
   local
     .command('status')
     .description('list the nodes and their processes')
     .configureHelp(LOCAL_HELP_STYLE)
-    .action((_options: unknown, command: Command) =>
-      showStatus(command.optsWithGlobals<LocalOptions>(), context),
-    );
+    .action((options: LocalOptions) => showStatus(options, context));
 }
 
 /** The help shows only the inherited options that apply to these commands. */
@@ -90,9 +91,6 @@ const LOCAL_HELP_STYLE: HelpConfiguration = {
         ),
 };
 
-const STOP = 'stop nodes, or the entire cluster, and wait until they have exited';
-const START = 'start stopped or killed nodes';
-const RESTART = 'stop nodes and start them again';
 const FRESH = 'delete the data of one drained node, so that it joins as a new store';
 
 const LOCAL_HELP = `
@@ -113,22 +111,6 @@ Examples:
 
 If a node cannot become ready because most Prophet members are stopped, \`start\` still starts it,
 lists the missing members, and exits with code 0.`;
-
-interface NodeCommand {
-  readonly name: 'start' | 'stop' | 'restart';
-  readonly description: string;
-  readonly context: CommandContext;
-}
-
-function addNodeCommand(local: Command, { name, description, context }: NodeCommand): void {
-  const command = local.command(name).description(description).configureHelp(LOCAL_HELP_STYLE);
-  command.argument('[nodes...]', 'node0, node1, ... (default: all nodes)');
-  if (name === 'start') command.option('--fresh', FRESH);
-  else command.option('--force', 'kill the nodes with SIGKILL instead of a graceful shutdown');
-  command.action((nodes: readonly string[], _options: unknown, self: Command) =>
-    orderNodes({ name, nodes }, self.optsWithGlobals<LocalOptions>(), context),
-  );
-}
 
 async function startLocal(options: LocalOptions, { terminal }: CommandContext): Promise<void> {
   if (options.tlsDir !== undefined) {

@@ -19,9 +19,8 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .option('--resume', 'continue an incomplete export to this file')
     .option('--force', 'replace the file if it exists')
     .addHelpText('after', EXPORT_EXAMPLES)
-    .action(async (file: string, _options: unknown, command: Command) => {
+    .action(async (file: string, options: Omit<ExportOptions, 'file' | 'signal'>) => {
       const { runExport } = await import('./run-export.ts');
-      const options = command.optsWithGlobals<Omit<ExportOptions, 'file' | 'signal'>>();
       await interruptibly((signal) => runExport({ ...options, file, signal }, context));
     });
 
@@ -41,9 +40,8 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .option('--skip-leased', 'etcd: omit keys that have a lease')
     .option('--allow-empty-values', 'etcd: accept input that looks like that of --keys-only')
     .addHelpText('after', IMPORT_EXAMPLES)
-    .action(async (file: string, _options: unknown, command: Command) => {
+    .action(async (file: string, options: Omit<ImportOptions, 'file' | 'signal'>) => {
       const { runImport } = await import('./run-import.ts');
-      const options = command.optsWithGlobals<Omit<ImportOptions, 'file' | 'signal'>>();
       await interruptibly((signal) => runImport({ ...options, file, signal }, context));
     });
 }

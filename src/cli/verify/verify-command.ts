@@ -29,20 +29,17 @@ export function addVerifyCommand(program: Command, context: CommandContext): voi
         .argParser(parseRunTime)
         .default(60_000, '60s'),
     )
-    .addOption(
-      new Option('--clients <n>', 'number of concurrent clients')
-        .argParser(parseInteger({ min: 1, max: 256 }))
-        .default(8),
+    .option('--clients <n>', 'number of concurrent clients', parseInteger({ min: 1, max: 256 }), 8)
+    .option(
+      '--keys <n>',
+      'number of shared keys; fewer keys cause more contention',
+      parseInteger({ min: 1, max: 1_000 }),
+      16,
     )
-    .addOption(
-      new Option('--keys <n>', 'number of shared keys; fewer keys cause more contention')
-        .argParser(parseInteger({ min: 1, max: 1_000 }))
-        .default(16),
-    )
-    .addOption(
-      new Option('--seed <n>', 'seed of the workload (default: random)').argParser(
-        parseInteger({ min: 0, max: 2 ** 32 - 1 }),
-      ),
+    .option(
+      '--seed <n>',
+      'seed of the workload (default: random)',
+      parseInteger({ min: 0, max: 2 ** 32 - 1 }),
     )
     .option('--history <file>', 'record every operation as JSON Lines')
     .option('--report <file.html>', 'write an HTML report (default: only for a violation)')
@@ -58,8 +55,7 @@ export function addVerifyCommand(program: Command, context: CommandContext): voi
         .conflicts([...WORKLOAD_OPTIONS, 'report']),
     )
     .addHelpText('after', HELP)
-    .action(async (_options: unknown, command: Command) => {
-      const options = command.optsWithGlobals<VerifyOptions>();
+    .action(async (options: VerifyOptions, command: Command) => {
       const given = REGISTER_OPTIONS.find((name) => command.getOptionValueSource(name) === 'cli');
       if (given !== undefined && options.workload?.includes('register') === false) {
         throw new CliError(

@@ -53,8 +53,7 @@ export function addWatchCommand(program: Command, context: CommandContext): void
     .option('--initial', 'print the existing keys first; no effect with --token')
     .option('--token <token>', 'continue where an earlier watch of the same keys stopped')
     .addHelpText('after', EXAMPLES)
-    .action((key: string | undefined, _options: unknown, command: Command) => {
-      const options = command.optsWithGlobals<WatchOptions>();
+    .action((key: string | undefined, options: WatchOptions) => {
       const run = { keys: keysOf(key, options), options, terminal: context.terminal };
       return withClient(options, context, (kv) =>
         interruptibly((signal) => printChanges(kv, { ...run, signal })),
