@@ -194,6 +194,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   recover: [
     'kernel',
+    'cli/command-line.ts',
     'cli/exit-codes.ts',
     'cli/file-text.ts',
     'cli/output/process-output.ts',

@@ -71,30 +71,6 @@ export class ProgramEnded extends Error {
   }
 }
 
-/**
- * Returns the exit code of a command whose output may not have been written. A failed write is
- * reported, but it only replaces the exit code of a success. A closed pipe (`| head`) is not a
- * failure.
- */
-export function exitCodeAfterOutput<Code extends number>(
-  exitCode: Code,
-  {
-    failure,
-    report,
-  }: {
-    readonly failure: NodeJS.ErrnoException | undefined;
-    readonly report: (error: CliError) => void;
-  },
-): Code | ExitCode {
-  if (failure === undefined || failure.code === 'EPIPE' || failure.code === 'ECONNRESET')
-    return exitCode;
-  const isOk = exitCode === EXIT_CODES.ok;
-  const text = `Cannot write to standard output (${failure.message})`;
-  const rest = isOk ? ': the output is incomplete, but nothing else failed' : '';
-  report(new CliError('failed', `${text}${rest}`, 'OUTPUT_FAILED'));
-  return isOk ? EXIT_CODES.failed : exitCode;
-}
-
 const DEFAULT_CODES = {
   notFound: 'NOT_FOUND',
   usage: 'INVALID_ARGUMENT',

@@ -1,7 +1,8 @@
 // Creates a directory and its parents. Node's recursive mkdir loops forever if the system returns
 // ENOENT although the parent exists, which happens under /proc.
 
-import { mkdir, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /** Returns whether the directory is new. `mode` applies only then, and not to its parents. */
@@ -12,18 +13,9 @@ export async function makeDirectory(path: string, mode?: number): Promise<boolea
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     if (code === 'EEXIST') return false;
     const parent = dirname(path);
-    if (code !== 'ENOENT' || parent === path || (await isThere(parent))) throw error;
+    if (code !== 'ENOENT' || parent === path || existsSync(parent)) throw error;
     await makeDirectory(parent);
     await mkdir(path, { mode });
   }
   return true;
-}
-
-async function isThere(path: string): Promise<boolean> {
-  try {
-    await stat(path);
-    return true;
-  } catch {
-    return false; // The following mkdir reports the cause.
-  }
 }

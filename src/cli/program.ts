@@ -1,7 +1,7 @@
 // The `mkv` command line: turns arguments into an exit code, and reports each failure in one
 // sentence.
 
-import { Command, CommanderError } from 'commander';
+import { Command } from 'commander';
 import { addRoleCommands } from './auth/role-commands.ts';
 import { addTokenCommands } from './auth/token-commands.ts';
 import { addUserCommands } from './auth/user-commands.ts';
@@ -10,6 +10,7 @@ import { addBackupCommands } from './backup/backup-commands.ts';
 import { addRestoreCommand } from './backup/restore-command.ts';
 import { addCertsCommand } from './certs/certs-command.ts';
 import { addGlobalOptions, type CommandContext } from './command-context.ts';
+import { runCommandLine } from './command-line.ts';
 import { addBatchCommand } from './commands/batch-command.ts';
 import { addClusterCommands } from './commands/cluster-commands.ts';
 import { addEventsCommand } from './commands/events-command.ts';
@@ -19,14 +20,7 @@ import { addProphetCommands } from './commands/prophet-commands.ts';
 import { addRecoverCommand } from './commands/recover-command.ts';
 import { addScanCommand } from './commands/scan-command.ts';
 import { addServerCommand } from './commands/server-command.ts';
-import {
-  CliError,
-  EXIT_CODE_HELP,
-  EXIT_CODES,
-  type ExitCode,
-  exitCodeAfterOutput,
-  ProgramEnded,
-} from './exit-codes.ts';
+import { CliError, EXIT_CODE_HELP, type ExitCode } from './exit-codes.ts';
 import { addLocalCommand } from './local/local-command.ts';
 import { addLockCommand } from './lock/lock-command.ts';
 import { requireText } from './text-arguments.ts';
@@ -69,32 +63,12 @@ export async function runProgram(
 ): Promise<number> {
   const program = createProgram(argv, options);
   program.hook('preAction', () => requireText(argv, options.areTextAsTyped ?? (() => false)));
-  const exitCode = await runCommand(argv, { program, options });
-  return exitCodeAfterOutput(exitCode, {
-    failure: await options.terminal.flush(),
-    report: (error) => report(error, { program, options }),
-  });
-}
-
-interface Invocation {
-  readonly program: Command;
-  readonly options: ProgramOptions;
-}
-
-async function runCommand(
-  argv: readonly string[],
-  { program, options }: Invocation,
-): Promise<number> {
-  try {
-    await program.parseAsync([...argv], { from: 'user' });
-    return EXIT_CODES.ok;
-  } catch (error) {
-    // Commander has already printed its error message or the requested help.
-    if (error instanceof CommanderError)
-      return error.exitCode === 0 ? EXIT_CODES.ok : EXIT_CODES.usage;
-    if (error instanceof ProgramEnded) return error.exitCode;
-    return report(CliError.from(error), { program, options });
-  }
+  const report = (error: CliError): ExitCode => {
+    const isJson = program.opts<{ output?: string }>().output === 'json';
+    options.terminal.note(describeFailure(error, isJson));
+    return error.exitCode;
+  };
+  return await runCommandLine(program, { argv, terminal: options.terminal, report });
 }
 
 function createProgram(argv: readonly string[], { version, ...context }: ProgramOptions): Command {
@@ -162,12 +136,8 @@ const DENIAL_HINTS: ReadonlyMap<string, string> = new Map([
   ['PERMISSION_DENIED', ' `mkv whoami` shows your permissions.'],
 ]);
 
-function report(error: CliError, { program, options }: Invocation): ExitCode {
-  const isJson = program.opts<{ output?: string }>().output === 'json';
-  const message = withoutTokens(error.message);
-  const sentence = `${message}${/[.!?]$/.test(message) ? '' : '.'}${DENIAL_HINTS.get(error.code) ?? ''}`;
-  options.terminal.note(
-    isJson ? JSON.stringify({ error: message, code: error.code }) : `mkv: ${sentence}`,
-  );
-  return error.exitCode;
+function describeFailure({ code, message }: CliError, isJson: boolean): string {
+  const error = withoutTokens(message);
+  if (isJson) return JSON.stringify({ error, code });
+  return `mkv: ${error}${/[.!?]$/.test(error) ? '' : '.'}${DENIAL_HINTS.get(code) ?? ''}`;
 }

@@ -2,6 +2,7 @@
 // of them. JavaScript callers can pass anything.
 
 import { types } from 'node:util';
+import { messageOf } from '../kernel/error-text.ts';
 import { MatrixError } from '../kernel/errors.ts';
 
 /** Calls the option if it is a function. Rejects with UNAVAILABLE if that fails. */
@@ -9,8 +10,9 @@ export async function resolveOption(name: string, option: unknown): Promise<unkn
   try {
     return typeof option === 'function' ? await option() : option;
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new MatrixError('UNAVAILABLE', `The ${name} function failed: ${reason}`, { cause });
+    throw new MatrixError('UNAVAILABLE', `The ${name} function failed: ${messageOf(cause)}`, {
+      cause,
+    });
   }
 }
 

@@ -6,6 +6,7 @@
 
 import { crc32 } from 'node:zlib';
 import { toHex } from '../kernel/bytes.ts';
+import { messageOf } from '../kernel/error-text.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import {
   isObject,
@@ -54,8 +55,10 @@ export function decodeFile<Kind extends keyof Contents>(
     // The cast is safe because the checksum shows that `encodeFile` wrote this content.
     return fromJson(json['content']) as Contents[Kind];
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new MatrixError('INVALID_ARGUMENT', `Cannot use ${file.name} as a ${kind}: ${reason}`);
+    throw new MatrixError(
+      'INVALID_ARGUMENT',
+      `Cannot use ${file.name} as a ${kind}: ${messageOf(error)}`,
+    );
   }
 }
 

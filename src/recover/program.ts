@@ -3,13 +3,14 @@
 
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Command, CommanderError } from 'commander';
-import { CliError, EXIT_CODES, type ExitCode, exitCodeAfterOutput } from '../cli/exit-codes.ts';
+import { Command } from 'commander';
+import { runCommandLine } from '../cli/command-line.ts';
+import { CliError, type ExitCode } from '../cli/exit-codes.ts';
 import { textOf } from '../cli/file-text.ts';
 import type { Output } from '../cli/output/terminal.ts';
 import { toHex } from '../kernel/bytes.ts';
 import { SystemClock } from '../kernel/clock.ts';
-import { reasonOf } from '../kernel/error-text.ts';
+import { messageOf, reasonOf } from '../kernel/error-text.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NOOP_OBSERVER } from '../kernel/observer.ts';
 import { counted } from '../kernel/quantity.ts';
@@ -50,32 +51,13 @@ Lost nodes can rejoin with empty data directories. Their old disks are permanent
 Full guide: docs/operate/recovery.md`;
 
 /** `argv` excludes the program name. Never throws and never exits the process. */
-export async function runRecover(
-  argv: readonly string[],
-  context: RecoverContext,
-): Promise<ExitCode> {
-  const exitCode = await runCommand(argv, context);
-  return exitCodeAfterOutput(exitCode, {
-    failure: await context.terminal.flush(),
-    report: (error) => reportError(error, context),
-  });
-}
-
-async function runCommand(argv: readonly string[], context: RecoverContext): Promise<ExitCode> {
-  try {
-    await createProgram(context).parseAsync([...argv], { from: 'user' });
-    return EXIT_CODES.ok;
-  } catch (error) {
-    if (error instanceof CommanderError) {
-      return error.exitCode === 0 ? EXIT_CODES.ok : EXIT_CODES.usage;
-    }
-    return reportError(CliError.from(error), context);
-  }
-}
-
-function reportError({ message, exitCode }: CliError, { terminal }: RecoverContext): ExitCode {
-  terminal.note(`mkv: ${message}.`);
-  return exitCode;
+export function runRecover(argv: readonly string[], context: RecoverContext): Promise<number> {
+  const { terminal } = context;
+  const report = ({ message, exitCode }: CliError): ExitCode => {
+    terminal.note(`mkv: ${message}.`);
+    return exitCode;
+  };
+  return runCommandLine(createProgram(context), { argv, terminal, report });
 }
 
 function createProgram(context: RecoverContext): Command {
@@ -244,7 +226,8 @@ async function readText(path: string): Promise<string> {
   try {
     return textOf(await readFile(path));
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new MatrixError('INVALID_ARGUMENT', `Cannot read ${path}: ${reason}`, { cause });
+    throw new MatrixError('INVALID_ARGUMENT', `Cannot read ${path}: ${messageOf(cause)}`, {
+      cause,
+    });
   }
 }

@@ -18,6 +18,7 @@
 // verdict.
 
 import { must } from '../kernel/assert.ts';
+import { messageOf } from '../kernel/error-text.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import {
   booleanIn,
@@ -96,8 +97,7 @@ export class HistoryReader {
       if (this.#lines === 1) checkHeader(line);
       else if (line.trim() !== '') this.#operations.push(parseOperation(line));
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      throw historyError(`line ${this.#lines} is invalid: ${reason}`, error);
+      throw historyError(`line ${this.#lines} is invalid: ${messageOf(error)}`, error);
     }
     if (this.#operations.length <= OPERATIONS_MAX) return;
     throw historyError(`it has more than ${OPERATIONS_MAX} operations; split it by key`);

@@ -2,7 +2,7 @@
 
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { reasonOf } from '../../kernel/error-text.ts';
+import { reasonOf, systemCodeOf } from '../../kernel/error-text.ts';
 import { readPem } from '../../tls/directory.ts';
 import { certificateError, certificatesIn } from '../../tls/pem.ts';
 import { CliError } from '../exit-codes.ts';
@@ -19,7 +19,7 @@ export async function readOptionalPem(
   try {
     return await readPem(path);
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined;
+    const code = systemCodeOf(error);
     if (code === 'ENOENT') return undefined;
     if (code === 'ENOTDIR') {
       throw new CliError(

@@ -17,7 +17,6 @@ import { toKeyTtl, toLeaseId } from '../lifetime-options.ts';
 import { readLimited } from '../limited-input.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 import { lifetimeToJson } from '../output/lifetime-json.ts';
-import type { Terminal } from '../output/terminal.ts';
 import { type DeleteRangeOptions, runDeleteRange } from './delete-range.ts';
 
 interface WriteOptions extends GlobalOptions {
@@ -134,7 +133,8 @@ async function runSet(
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
-  const bytes = value === '-' ? await readValue(terminal) : value;
+  const limit = { bytesMax: VALUE_BYTES_CEILING, what: 'The value on standard input' };
+  const bytes = value === '-' ? await readLimited(terminal.input(), limit) : value;
   const result = await withClient(options, context, (kv, call) =>
     kv.put(key, bytes, {
       ...call,
@@ -146,11 +146,6 @@ async function runSet(
   const { version, existed } = applied(result);
   if (options.output === 'json') printJson(terminal, { key, version, existed });
   else terminal.out(`OK, version ${version}${existed ? '' : ' (new key)'}\n`);
-}
-
-function readValue(terminal: Terminal): Promise<Uint8Array> {
-  const what = 'The value on standard input';
-  return readLimited(terminal.input(), { bytesMax: VALUE_BYTES_CEILING, what });
 }
 
 async function runGet(key: string, options: GlobalOptions, context: CommandContext): Promise<void> {

@@ -1,3 +1,4 @@
+import { messageOf } from '../../kernel/error-text.ts';
 import { type JsonObject, objectsIn, parseObject, stringIn } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { ApiRequest } from './http-attempt.ts';
@@ -19,25 +20,16 @@ export class Api {
 
   /** The warning of the `tls` check, on the node that responded last. */
   async tlsWarning(): Promise<string | undefined> {
-    try {
-      const { body } = await this.#caller.followUp('/v1/health');
-      const checks = objectsIn(parseObject(Buffer.from(body).toString('utf8')), 'checks');
-      const warning = checks.find(({ name }) => name === 'tls')?.['warning'];
-      return typeof warning === 'string' ? warning : undefined;
-    } catch {
-      return undefined; // The warning is an extra, and a proxy may not expose this route.
-    }
+    const checks = await this.#followUp('/v1/health', (json) => objectsIn(json, 'checks'));
+    const warning = checks?.find(({ name }) => name === 'tls')?.['warning'];
+    return typeof warning === 'string' ? warning : undefined;
   }
 
   /** The security settings of all nodes. Undefined if the node does not report them. */
-  async authStatus(): Promise<JsonObject | undefined> {
-    try {
-      const { status, body } = await this.#caller.followUp('/v1/auth/status');
-      const json = parseObject(Buffer.from(body).toString('utf8'));
-      return status === 200 && 'nodes' in json ? json : undefined;
-    } catch {
-      return undefined; // Like the TLS warning, this is an extra.
-    }
+  authStatus(): Promise<JsonObject | undefined> {
+    return this.#followUp('/v1/auth/status', (json, status) =>
+      status === 200 && 'nodes' in json ? json : undefined,
+    );
   }
 
   /**
@@ -55,14 +47,10 @@ export class Api {
   }
 
   /** Like `restoreStatus`, but undefined unless the shards respond at once. */
-  async quickRestoreStatus(): Promise<JsonObject | undefined> {
-    try {
-      const { status, body } = await this.#caller.followUp('/v1/restore');
-      const json = parseObject(Buffer.from(body).toString('utf8'));
-      return status === 200 && 'state' in json ? json : undefined;
-    } catch {
-      return undefined; // Like the TLS warning, this is an extra.
-    }
+  quickRestoreStatus(): Promise<JsonObject | undefined> {
+    return this.#followUp('/v1/restore', (json, status) =>
+      status === 200 && 'state' in json ? json : undefined,
+    );
   }
 
   async stores(): Promise<readonly JsonObject[]> {
@@ -122,6 +110,19 @@ export class Api {
     await this.#caller.call({ method, path: `${path}?${query}`, isIdempotent: true });
   }
 
+  /** Undefined after any failure, because these are extras, and a proxy may not expose them. */
+  async #followUp<Value>(
+    path: string,
+    read: (json: JsonObject, status: number) => Value,
+  ): Promise<Value | undefined> {
+    try {
+      const { status, body } = await this.#caller.followUp(path);
+      return read(parseObject(Buffer.from(body).toString('utf8')), status);
+    } catch {
+      return undefined;
+    }
+  }
+
   #json(request: ApiRequest): Promise<JsonObject> {
     return callJson(this.#caller, request);
   }
@@ -139,7 +140,9 @@ export function decode<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new CliError('failed', `The response is not a valid MatrixKV response: ${reason}`);
+    throw new CliError(
+      'failed',
+      `The response is not a valid MatrixKV response: ${messageOf(error)}`,
+    );
   }
 }

@@ -1,8 +1,8 @@
 // Sends one request to one node, without retries. Returns the response or a classified failure.
 
-import { excerptOf, reasonOf } from '../../kernel/error-text.ts';
+import { excerptOf, reasonOf, systemCodeOf } from '../../kernel/error-text.ts';
 import { type ErrorCode, isErrorCode, MatrixError } from '../../kernel/errors.ts';
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { type JsonObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
 import type { Security } from './endpoints.ts';
 import { exchange, type HttpResponse, NotConnectedError } from './http-exchange.ts';
 
@@ -74,9 +74,11 @@ export async function attempt(
     clearTimeout(timer);
   }
   if (response.status < 300) return response;
-  const error = errorOf(response, { endpoint, isRead });
+  const page = Buffer.from(response.body).toString();
+  const body = parseObjectOrEmpty(page);
+  const error = errorOf({ status: response.status, page, body }, { endpoint, isRead });
   const isHarmless = error.outcome === 'not-applied';
-  const isFromNode = parseBody(response.body)['code'] === error.code;
+  const isFromNode = body['code'] === error.code;
   return { error, isSent: true, mayRetry: error.retry !== 'no' && isHarmless, isFromNode };
 }
 
@@ -105,7 +107,7 @@ function translateFailure(
 /** The error's message, and its code unless the message has it. */
 function describe(error: unknown): string {
   const reason = reasonOf(error);
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const code = systemCodeOf(error);
   return reason.includes(code) ? reason : `${code}: ${reason}`;
 }
 
@@ -114,15 +116,14 @@ function describe(error: unknown): string {
  * outcome of a read is always `not-applied`, even after a timeout.
  */
 function errorOf(
-  response: HttpResponse,
+  { status, page, body }: { status: number; page: string; body: JsonObject },
   { endpoint, isRead }: { readonly endpoint: string; readonly isRead: boolean },
 ): MatrixError {
-  const body = parseBody(response.body);
   const details = isRead ? { ...body, outcome: 'not-applied' } : body;
   const { code } = details;
   if (typeof code === 'string' && isErrorCode(code)) return rejectionOf(code, details);
-  const page = excerptOf(Buffer.from(response.body).toString());
-  const text = `${endpoint} returned HTTP status ${response.status} without a MatrixKV error body${page && `: ${page}`}`;
+  const excerpt = excerptOf(page);
+  const text = `${endpoint} returned HTTP status ${status} without a MatrixKV error body${excerpt && `: ${excerpt}`}`;
   const outcome = isRead ? 'not-applied' : 'unknown';
   return new MatrixError('UNAVAILABLE', text, { outcome, retry: 'later' });
 }
@@ -133,13 +134,4 @@ function rejectionOf(code: ErrorCode, { error, retry, outcome }: JsonObject): Ma
     ...(retry === 'no' || retry === 'later' || retry === 'elsewhere' ? { retry } : {}),
     ...(outcome === 'not-applied' || outcome === 'unknown' ? { outcome } : {}),
   });
-}
-
-function parseBody(body: Uint8Array): JsonObject {
-  try {
-    const json: unknown = JSON.parse(Buffer.from(body).toString('utf8'));
-    return isObject(json) ? json : {};
-  } catch {
-    return {}; // Probably a proxy's error page. The caller falls back on the status.
-  }
 }

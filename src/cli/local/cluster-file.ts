@@ -7,6 +7,7 @@ import { open, readFile, rename } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { must } from '../../kernel/assert.ts';
+import { messageOf, systemCodeOf } from '../../kernel/error-text.ts';
 import {
   booleanIn,
   type JsonObject,
@@ -176,15 +177,15 @@ async function readClusterFile<Content>(
   try {
     bytes = await readFile(path);
   } catch (error) {
-    if (isMissing(error)) return undefined;
-    throw new CliError('failed', `Cannot read ${path}: ${reasonOf(error)}`);
+    if (systemCodeOf(error) === 'ENOENT') return undefined;
+    throw new CliError('failed', `Cannot read ${path}: ${messageOf(error)}`);
   }
   try {
     return decode(parseObject(textOf(bytes)));
   } catch (error) {
     throw new CliError(
       'failed',
-      `${path} is not a valid cluster file (${reasonOf(error)}): correct it, or choose another --dir`,
+      `${path} is not a valid cluster file (${messageOf(error)}): correct it, or choose another --dir`,
     );
   }
 }
@@ -305,12 +306,4 @@ export async function writeAtomically(path: string, text: string): Promise<void>
     await file.close();
   }
   await rename(temporary, path);
-}
-
-export function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
-}
-
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

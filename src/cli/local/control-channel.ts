@@ -8,9 +8,9 @@ import { rm } from 'node:fs/promises';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { messageOf } from '../../kernel/error-text.ts';
 import { type JsonObject, parseObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
-import { reasonOf } from './cluster-file.ts';
 
 /** The kernel limit is 104 to 108 bytes, depending on the system. */
 const SOCKET_PATH_BYTES_MAX = 100;
@@ -50,7 +50,7 @@ export async function openControl(
     try {
       return await listen(path, handler);
     } catch (error) {
-      problems.push(reasonOf(error));
+      problems.push(messageOf(error));
     }
   }
   throw new CliError(
@@ -94,16 +94,13 @@ async function hasListener(path: string): Promise<boolean> {
 function connect(path: string): Promise<Socket | undefined> {
   return new Promise((resolve) => {
     const socket = createConnection(path);
+    const timer = setTimeout(() => socket.destroy(), CONNECT_MS_MAX);
     const give = (result: Socket | undefined): void => {
       clearTimeout(timer);
       resolve(result);
     };
-    const timer = setTimeout(() => {
-      socket.destroy();
-      give(undefined);
-    }, CONNECT_MS_MAX);
     socket.once('connect', () => give(socket));
-    socket.on('error', () => give(undefined));
+    socket.on('error', () => {}).once('close', () => give(undefined));
   });
 }
 
@@ -115,7 +112,7 @@ function listen(path: string, handler: ControlHandler): Promise<ControlServer> {
       socket.once('close', () => sockets.delete(socket));
       socket.on('error', () => {}); // The client disconnected.
       readLine(socket)
-        .then(async (line) => writeResponse(socket, await handleLine(line, handler)))
+        .then(async (line) => socket.end(`${JSON.stringify(await handleLine(line, handler))}\n`))
         .catch(() => socket.destroy());
     });
     server.maxConnections = CONNECTIONS_MAX;
@@ -136,10 +133,6 @@ async function handleLine(line: string, handler: ControlHandler): Promise<JsonOb
   }
 }
 
-function writeResponse(socket: Socket, response: JsonObject): void {
-  socket.end(`${JSON.stringify(response)}\n`);
-}
-
 async function exchange(socket: Socket, request: JsonObject): Promise<JsonObject> {
   const timer = setTimeout(() => socket.destroy(), RESPONSE_MS_MAX);
   try {
@@ -150,7 +143,7 @@ async function exchange(socket: Socket, request: JsonObject): Promise<JsonObject
     throw new CliError(code === 'INVALID_ARGUMENT' ? 'usage' : 'failed', error);
   } catch (error) {
     if (error instanceof CliError) throw error;
-    throw new CliError('failed', `The running \`mkv local\` did not respond: ${reasonOf(error)}`);
+    throw new CliError('failed', `The running \`mkv local\` did not respond: ${messageOf(error)}`);
   } finally {
     clearTimeout(timer);
     socket.destroy();

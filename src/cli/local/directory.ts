@@ -3,16 +3,10 @@
 
 import { readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { messageOf, systemCodeOf } from '../../kernel/error-text.ts';
 import { CliError } from '../exit-codes.ts';
 import { makeDirectory } from '../make-directory.ts';
-import {
-  clusterFileOf,
-  isMissing,
-  type LocalCluster,
-  readCluster,
-  reasonOf,
-  writeAtomically,
-} from './cluster-file.ts';
+import { clusterFileOf, type LocalCluster, readCluster, writeAtomically } from './cluster-file.ts';
 
 export const DEFAULT_DIRECTORY = './.matrixkv';
 const LOCK_FILE = 'supervisor.lock';
@@ -78,7 +72,7 @@ export async function claimDirectory(directory: string): Promise<LocalCluster | 
 export function cannotWrite(directory: string, error: unknown): CliError {
   return new CliError(
     'failed',
-    `Cannot write to the directory ${directory} (${reasonOf(error)}): choose another with --dir`,
+    `Cannot write to the directory ${directory} (${messageOf(error)}): choose another with --dir`,
   );
 }
 
@@ -124,10 +118,10 @@ async function listEntries(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);
   } catch (error) {
-    if (isMissing(error)) return [];
+    if (systemCodeOf(error) === 'ENOENT') return [];
     throw new CliError(
       'failed',
-      `Cannot use ${directory} as a directory (${reasonOf(error)}): choose another with --dir`,
+      `Cannot use ${directory} as a directory (${messageOf(error)}): choose another with --dir`,
     );
   }
 }
@@ -137,19 +131,15 @@ async function listEntries(directory: string): Promise<readonly string[]> {
  * deletion cannot leave a partial store where the node expects a complete one.
  */
 export async function deleteData(directory: string, name: string): Promise<void> {
-  const discarded = discardedDataOf(directory, name);
+  const discarded = join(directory, `${name}.discarded`);
   try {
     await rm(discarded, { recursive: true, force: true });
     await rename(dataDirectoryOf(directory, name), discarded);
     await rm(discarded, { recursive: true, force: true });
   } catch (error) {
-    if (isMissing(error)) return;
-    throw new CliError('failed', `Cannot delete the data of ${name}: ${reasonOf(error)}`);
+    if (systemCodeOf(error) === 'ENOENT') return;
+    throw new CliError('failed', `Cannot delete the data of ${name}: ${messageOf(error)}`);
   }
-}
-
-function discardedDataOf(directory: string, name: string): string {
-  return join(directory, `${name}.discarded`);
 }
 
 /**
@@ -167,7 +157,7 @@ export async function resetDirectory(directory: string): Promise<void> {
     for (const leftover of OWN_LEFTOVERS) await rm(join(directory, leftover), { force: true });
     await rm(clusterFileOf(directory));
   } catch (error) {
-    throw new CliError('failed', `Cannot reset ${directory}: ${reasonOf(error)}`);
+    throw new CliError('failed', `Cannot reset ${directory}: ${messageOf(error)}`);
   }
   // The directory stays if it still contains other files.
   await rmdir(directory).catch(() => {});

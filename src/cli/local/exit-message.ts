@@ -2,7 +2,7 @@
 // error, or else the last JSON line with an error level.
 
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
-import { isObject } from '../../kernel/json-reader.ts';
+import { isObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
 
 const TAIL_BYTES_MAX = 64 * 1024;
 const SENTENCE_LENGTH_MAX = 500;
@@ -41,13 +41,10 @@ function readTail(path: string, start: number): string {
 }
 
 function errorIn(line: string): string {
-  try {
-    const json: unknown = JSON.parse(line);
-    if (!isObject(json) || (json['level'] !== 'error' && json['level'] !== 'fatal')) return '';
-    const cause = Object.values(json).find((value) => isObject(value) && 'message' in value);
-    const detail = isObject(cause) ? `: ${String(cause['message'])}` : '';
-    return `${String(json['msg'])}${detail}`;
-  } catch {
-    return ''; // The tail may begin in the middle of a line.
-  }
+  // The tail may begin in the middle of a line.
+  const json = parseObjectOrEmpty(line);
+  if (json['level'] !== 'error' && json['level'] !== 'fatal') return '';
+  const cause = Object.values(json).find((value) => isObject(value) && 'message' in value);
+  const detail = isObject(cause) ? `: ${String(cause['message'])}` : '';
+  return `${String(json['msg'])}${detail}`;
 }

@@ -1,6 +1,8 @@
 // Runs `mkv local` in the foreground: validates the setup, starts all nodes in parallel, reports
 // when they are ready or exit, and stops them on request.
 
+import { once } from 'node:events';
+import { messageOf } from '../../kernel/error-text.ts';
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
@@ -12,7 +14,6 @@ import {
   findIgnoredEdits,
   type LocalNode,
   planCluster,
-  reasonOf,
   replaceCluster,
   writeCluster,
 } from './cluster-file.ts';
@@ -104,8 +105,11 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
     ports.terminal.note(startingLine(run));
     supervisor.startAll();
     progress.isReady = await waitForStart(supervisor, { terminal: ports.terminal, stop });
-    if (progress.isReady) announce(run, { supervisor, ports });
-    await untilAborted(stop);
+    if (progress.isReady) {
+      const tookMs = performance.now() - ports.startedAt;
+      ports.terminal.out(readyText(run, { tookMs, supervisor, terminal: ports.terminal }));
+    }
+    if (!stop.aborted) await once(stop, 'abort');
   } finally {
     await stopAll(supervisor, { ports, isQuiet: progress.failure !== undefined });
     await control.close();
@@ -143,7 +147,7 @@ async function prepare(request: LocalRequest, terminal: Terminal): Promise<Local
   try {
     await writeCluster(directory, cluster);
   } catch (error) {
-    throw new CliError('failed', `Cannot write to ${directory}: ${reasonOf(error)}`);
+    throw new CliError('failed', `Cannot write to ${directory}: ${messageOf(error)}`);
   }
   return { cluster, directory, isNew: request.isReset || existing === undefined };
 }
@@ -183,29 +187,6 @@ async function waitForStart(
   return isReady;
 }
 
-interface Announcement {
-  readonly supervisor: Supervisor;
-  readonly ports: LocalPorts;
-}
-
-function announce(run: LocalRun, { supervisor, ports }: Announcement): void {
-  const { terminal, startedAt } = ports;
-  const text = readyText(run, {
-    tookMs: performance.now() - startedAt,
-    pidOf: (name) => supervisor.pidOf(name),
-    stateOf: (name) => supervisor.stateOf(name),
-    strong: (words) => terminal.strong(words),
-  });
-  terminal.out(text);
-}
-
-function untilAborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    else signal.addEventListener('abort', () => resolve(), { once: true });
-  });
-}
-
 /** Stops all nodes gracefully and in parallel. A second Ctrl-C kills them. */
 async function stopAll(
   supervisor: Supervisor,
@@ -214,10 +195,8 @@ async function stopAll(
   const { force } = ports.interrupts;
   if (!isQuiet) ports.terminal.note('\nStopping ... (press Ctrl-C again to kill the nodes)');
   const closed = supervisor.close(force.aborted ? 0 : STOP_GRACE_MS);
-  const onForce = (): void => {
-    // `closed` resolves when the killed nodes have exited.
-    supervisor.kill();
-  };
+  // `closed` resolves when the killed nodes have exited.
+  const onForce = (): void => supervisor.kill();
   force.addEventListener('abort', onForce, { once: true });
   await closed;
   force.removeEventListener('abort', onForce);

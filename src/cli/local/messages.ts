@@ -2,9 +2,11 @@
 // exits.
 
 import { join } from 'node:path';
+import { must } from '../../kernel/assert.ts';
 import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { formatTable } from '../output/table.ts';
-import { CLUSTER_DEFAULTS, type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
+import type { Terminal } from '../output/terminal.ts';
+import { type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
 import {
   authorityDirectoryOf,
   clientDirectoryOf,
@@ -36,36 +38,40 @@ export function startingLine({ cluster, directory, isNew }: LocalRun): string {
 
 export interface ReadyDetails {
   readonly tookMs: number;
-  pidOf(name: string): number | undefined;
-  /** The state of a node that is not running. */
-  stateOf(name: string): string;
-  strong(text: string): string;
+  readonly supervisor: { pidOf(name: string): number | undefined; stateOf(name: string): string };
+  readonly terminal: Pick<Terminal, 'strong'>;
 }
 
-export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: ReadyDetails): string {
+export function readyText(run: LocalRun, { tookMs, supervisor, terminal }: ReadyDetails): string {
   const { cluster, directory } = run;
+  const running = cluster.nodes.filter(({ name }) => supervisor.pidOf(name) !== undefined);
+  const first = must(running[0] ?? cluster.nodes[0], 'A cluster has a node');
+  const address = httpAddressOf(first, cluster.isTls);
   const rows = cluster.nodes.map((node) => [
     node.name,
     httpAddressOf(node, cluster.isTls),
     rolesOf(node),
-    pidOf(node.name) ?? stateOf(node.name),
+    supervisor.pidOf(node.name) ?? supervisor.stateOf(node.name),
   ]);
   const capacity = formatSize(cluster.shardCapacityBytes);
   return [
     '',
-    strong(`MatrixKV is ready after ${formatDuration(tookMs)}`),
+    terminal.strong(`MatrixKV is ready after ${formatDuration(tookMs)}`),
     '',
     formatTable(['NODE', 'HTTP', 'ROLES', 'PID'], rows).trimEnd(),
     '',
-    `Web console: ${strong(`${httpAddress(cluster, pidOf)}/console/`)}`,
+    `Web console: ${terminal.strong(`${address}/console/`)}`,
     ...(cluster.isTls === true ? browserAdvice(directory) : []),
     ...(cluster.isAuth === true ? signInAdvice(run) : []),
     '',
     `Shards split above ${capacity}. Data and logs: ${directory}/node*`,
     '',
     'Try in another terminal:',
-    formatTable([], commandsToTry(run, pidOf)).trimEnd(),
-    ...(cluster.isAuth === true ? [curlWithCertificate(run, httpAddress(cluster, pidOf))] : []),
+    formatTable(
+      [],
+      commandsToTry(run, { address, last: running.at(-1)?.name ?? 'node0' }),
+    ).trimEnd(),
+    ...(cluster.isAuth === true ? [curlWithCertificate(run, address)] : []),
     '',
     'Ctrl-C stops the cluster; its data stays.',
     '',
@@ -104,16 +110,12 @@ function authorityFileOf(directory: string): string {
 
 function commandsToTry(
   { cluster, directory }: LocalRun,
-  pidOf: ReadyDetails['pidOf'],
+  { address, last }: { readonly address: string; readonly last: string },
 ): [string, string][] {
   const mkv = `  npx mkv${endpointFlag(cluster, directory)}`;
-  const last = cluster.nodes.findLast(({ name }) => pidOf(name) !== undefined)?.name ?? 'node0';
   const stop = `  npx mkv local stop ${last}${directoryFlag(directory)}`;
   const curl = cluster.isTls === true ? `curl --cacert ${authorityFileOf(directory)}` : 'curl';
-  const overHttp: [string, string] = [
-    `  ${curl} ${httpAddress(cluster, pidOf)}/v1/kv/greeting`,
-    'read it over HTTP',
-  ];
+  const overHttp: [string, string] = [`  ${curl} ${address}/v1/kv/greeting`, 'read it over HTTP'];
   return [
     [`${mkv} set greeting hello`, 'write a key'],
     [`${mkv} get greeting`, 'read it, from any node'],
@@ -172,12 +174,6 @@ export function directoryFlag(directory: string): string {
 
 function shellWord(path: string): string {
   return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
-}
-
-/** The address of the first running node. */
-function httpAddress({ nodes, isTls }: LocalCluster, pidOf: ReadyDetails['pidOf']): string {
-  const node = nodes.find(({ name }) => pidOf(name) !== undefined) ?? nodes[0];
-  return httpAddressOf({ httpPort: node?.httpPort ?? CLUSTER_DEFAULTS.port }, isTls);
 }
 
 /** Empty for the cluster that commands find by default. */

@@ -51,7 +51,8 @@ export async function startNodes(
     ),
   );
   const ended = outcomes.filter(({ state }) => state === 'ended');
-  if (ended.length > 0) throw new CliError('failed', linesOf(ended).join('; '));
+  if (ended.length > 0)
+    throw new CliError('failed', ended.map(({ message }) => message).join('; '));
   return responseWith(outcomes);
 }
 
@@ -148,11 +149,7 @@ function endedOutcome(supervisor: Supervisor, node: LocalNode): Outcome {
   return { name, pid: undefined, state: 'ended', message };
 }
 
-function linesOf(outcomes: readonly Outcome[]): readonly string[] {
-  return outcomes.map(({ message }) => message);
-}
-
 function responseWith(outcomes: readonly Outcome[]): JsonObject {
   const nodes = outcomes.map(({ name, pid, state }) => ({ name, pid, state }));
-  return { message: linesOf(outcomes).join('\n'), nodes };
+  return { message: outcomes.map(({ message }) => message).join('\n'), nodes };
 }

@@ -4,11 +4,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import module from 'node:module';
+import { messageOf } from '../../kernel/error-text.ts';
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 import { CliError } from '../exit-codes.ts';
 import { PROGRAM_FLAGS } from '../programs.ts';
 import { RUNTIME_FLAGS } from '../runtime-flags.ts';
-import { isFounder, type LocalCluster, type LocalNode, reasonOf, rolesOf } from './cluster-file.ts';
+import { isFounder, type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
 import { dataDirectoryOf, logFileOf, tlsDirectoryOf } from './directory.ts';
 import { logSize, readExitMessage } from './exit-message.ts';
 import { LOCAL_HOST } from './ports.ts';
@@ -173,7 +174,7 @@ function openLog(path: string): number {
   try {
     return openSync(path, 'a');
   } catch (error) {
-    throw new CliError('failed', `Cannot write the log ${path}: ${reasonOf(error)}`);
+    throw new CliError('failed', `Cannot write the log ${path}: ${messageOf(error)}`);
   }
 }
 

@@ -1,6 +1,7 @@
 // Waits for nodes through the public API: polls /readyz on each node, and then checks that the
 // cluster has created its first shard.
 
+import { SystemClock, sleep } from '../../kernel/clock.ts';
 import { isObject } from '../../kernel/json-reader.ts';
 import { counted } from '../../kernel/quantity.ts';
 import type { Security } from '../http/endpoints.ts';
@@ -50,7 +51,7 @@ export async function waitUntilReady(
     if (problem === '') return !signal.aborted;
     if (problem !== known && !signal.aborted) onProgress?.(problem);
     known = problem;
-    await pause(POLL_MS, signal);
+    await sleep(new SystemClock(), POLL_MS, signal);
   }
   return false;
 }
@@ -60,28 +61,14 @@ async function findProblems(
   nodes: readonly LocalNode[],
   { ready, probe }: { readonly ready: Set<LocalNode>; readonly probe: Probe },
 ): Promise<string> {
-  const problems = await Promise.all(
+  const probed = await Promise.all(
     nodes.map(async (node) => {
-      const problem = ready.has(node) ? '' : await problemOf(node, probe);
-      if (problem === '') ready.add(node);
-      return problem;
+      const reason = ready.has(node) ? '' : await problemOf(node, probe);
+      if (reason === '') ready.add(node);
+      return { name: node.name, reason };
     }),
   );
-  return describeWaiting(
-    nodes.flatMap(({ name }, index) => {
-      const reason = problems[index] ?? '';
-      return reason === '' ? [] : [{ name, reason }];
-    }),
-  );
-}
-
-interface WaitingNode {
-  readonly name: string;
-  readonly reason: string;
-}
-
-/** Names the pending nodes, with only the first one's reason, because the rest usually match. */
-function describeWaiting(waiting: readonly WaitingNode[]): string {
+  const waiting = probed.filter(({ reason }) => reason !== '');
   const [first] = waiting;
   if (first === undefined) return '';
   if (waiting.length === 1) return `${first.name} (${first.reason})`;
@@ -89,6 +76,7 @@ function describeWaiting(waiting: readonly WaitingNode[]): string {
     waiting.length <= NAMES_MAX
       ? waiting.map(({ name }) => name).join(', ')
       : counted(waiting.length, 'node');
+  // The other reasons usually match the first.
   return `${names} (${first.name}: ${first.reason})`;
 }
 
@@ -137,16 +125,4 @@ async function ask(
   } catch {
     return undefined; // The node is not listening yet or is too slow, so it is not ready.
   }
-}
-
-function pause(milliseconds: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, milliseconds);
-    signal.addEventListener('abort', done);
-  });
 }

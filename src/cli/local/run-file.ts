@@ -3,8 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { numberIn, objectIn, parseObject } from '../../kernel/json-reader.ts';
-import { CliError } from '../exit-codes.ts';
-import { reasonOf, writeAtomically } from './cluster-file.ts';
+import { writeAtomically } from './cluster-file.ts';
 import { runFileOf } from './directory.ts';
 
 const POLL_MS = 50;
@@ -16,12 +15,10 @@ export interface RunState {
   readonly nodes: Readonly<Record<string, number>>;
 }
 
-export async function writeRunState(directory: string, state: RunState): Promise<void> {
-  try {
-    await writeAtomically(runFileOf(directory), `${JSON.stringify(state, undefined, 2)}\n`);
-  } catch (error) {
-    throw new CliError('failed', `Cannot write ${runFileOf(directory)}: ${reasonOf(error)}`);
-  }
+/** The file is advisory, so a full disk must not stop running nodes. Never rejects. */
+export function writeRunState(directory: string, state: RunState): Promise<void> {
+  const text = `${JSON.stringify(state, undefined, 2)}\n`;
+  return writeAtomically(runFileOf(directory), text).catch(() => {});
 }
 
 export async function readRunState(directory: string): Promise<RunState | undefined> {

@@ -2,9 +2,9 @@
 // more, so that the next command can copy the data or start the cluster again.
 
 import { stat } from 'node:fs/promises';
+import { systemCodeOf } from '../../kernel/error-text.ts';
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
-import { isMissing } from './cluster-file.ts';
 import { askControl } from './control-channel.ts';
 import { lockFileOf } from './directory.ts';
 import { directoryFlag } from './messages.ts';
@@ -44,7 +44,7 @@ async function isSupervised(directory: string, supervisorPid: number): Promise<b
     await stat(lockFileOf(directory));
     return true;
   } catch (error) {
-    if (isMissing(error)) return false;
+    if (systemCodeOf(error) === 'ENOENT') return false;
     throw error;
   }
 }

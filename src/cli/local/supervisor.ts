@@ -83,14 +83,17 @@ export class Supervisor {
 
   /** The node is stopped, and the cluster has decommissioned its store. */
   isDrained(name: string): boolean {
-    const exit = this.#lastExits.get(name);
-    return exit !== undefined && !this.isRunning(name) && isDrained(this.nodeNamed(name), exit);
+    return this.#hasExited(name, (exit) => isDrained(this.nodeNamed(name), exit));
   }
 
   /** The node is stopped, and cannot start until the recovery plan is applied to its disk. */
   isLeftBehind(name: string): boolean {
+    return this.#hasExited(name, isLeftBehind);
+  }
+
+  #hasExited(name: string, isCause: (exit: NodeExit) => boolean): boolean {
     const exit = this.#lastExits.get(name);
-    return exit !== undefined && !this.isRunning(name) && isLeftBehind(exit);
+    return exit !== undefined && !this.isRunning(name) && isCause(exit);
   }
 
   /**
@@ -107,10 +110,7 @@ export class Supervisor {
   /** The node lost its disk, but a majority of Prophet's members did not. */
   #isReplaceable(name: string): boolean {
     const prophets = this.cluster.nodes.filter(({ isProphet }) => isProphet);
-    const lost = prophets.filter((node) => {
-      const exit = this.#lastExits.get(node.name);
-      return exit !== undefined && !this.isRunning(node.name) && needsReplacement(exit);
-    });
+    const lost = prophets.filter((node) => this.#hasExited(node.name, needsReplacement));
     return lost.some((node) => node.name === name) && 2 * lost.length < prophets.length;
   }
 
@@ -205,9 +205,6 @@ export class Supervisor {
     const nodes: Record<string, number> = {};
     for (const [name, { pid }] of this.#running) if (pid !== undefined) nodes[name] = pid;
     const state = { supervisorPid: process.pid, nodes };
-    // run.json is advisory, so a full disk must not stop running nodes.
-    this.#saved = this.#saved
-      .then(() => writeRunState(this.#options.directory, state))
-      .catch(() => {});
+    this.#saved = this.#saved.then(() => writeRunState(this.directory, state));
   }
 }

@@ -3,6 +3,7 @@
 // it must not prevent the verdict.
 
 import { type FileHandle, open } from 'node:fs/promises';
+import { messageOf } from '../../kernel/error-text.ts';
 import type { Operation } from '../../verify/history.ts';
 import { headerLine, operationLine } from '../../verify/history-file.ts';
 import { CliError } from '../exit-codes.ts';
@@ -59,6 +60,5 @@ export class HistoryOutput {
 }
 
 function cannotWrite(path: string, cause: unknown): CliError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return new CliError('failed', `Cannot write ${path}: ${reason}`);
+  return new CliError('failed', `Cannot write ${path}: ${messageOf(cause)}`);
 }

@@ -5,19 +5,19 @@ import type { Client } from '../../client/connect.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { counted, formatDuration } from '../../kernel/quantity.ts';
-import { type Random, SeededRandom } from '../../kernel/random.ts';
-import { Availability } from '../../verify/availability.ts';
+import { fork, type Random, SeededRandom } from '../../kernel/random.ts';
+import { Availability, type Outcome } from '../../verify/availability.ts';
 import { type CheckRunResult, checkRun } from '../../verify/check-run.ts';
-import type { InvariantResult } from '../../verify/invariants/invariant-run.ts';
+import { type InvariantResult, runInvariant } from '../../verify/invariants/invariant-run.ts';
 import type { InvariantName, WorkloadName } from '../../verify/invariants/workload-names.ts';
 import { Counters } from '../../verify/workload-client.ts';
+import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { HistoryOutput } from './history-output.ts';
 import { KeyRemoval } from './key-removal.ts';
-import { runInvariants, splitAtBorders } from './live-invariants.ts';
 import { type FindNodes, LiveNodes, type NodeCounts } from './live-nodes.ts';
-import { generateRunId, prefixesOf, prefixOf } from './run-id.ts';
+import { generateRunId, prefixesOf, prefixOf, SHARD_BORDERS } from './run-id.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';
 
 const CALL_MS_MIN = 300;
@@ -71,6 +71,19 @@ async function checkPermissions(kv: Client, prefix: string): Promise<void> {
     const { code, text } = MatrixError.from(result.reason);
     if (code !== 'PERMISSION_DENIED') continue;
     throw new MatrixError(code, `${text}. A run needs monitor, and read and write on mkv-verify/`);
+  }
+}
+
+/** Without the splits the workloads still run, so a failure is only reported. */
+async function splitAtBorders(nodes: LiveNodes, terminal: Terminal): Promise<void> {
+  try {
+    for (const key of SHARD_BORDERS) await nodes.api().split(key);
+  } catch (error) {
+    if (!(error instanceof MatrixError || error instanceof CliError)) throw error;
+    terminal.note(
+      `The keys may all be in one shard, because a split failed (${CliError.from(error).message}). ` +
+        `An administrator can run \`mkv shards split\` once with ${SHARD_BORDERS.join(' and ')}`,
+    );
   }
 }
 
@@ -166,16 +179,20 @@ class LiveRun {
     const { request, ports, kv, runId } = this.#options;
     const availability = this.#hasRegister ? undefined : this.#availability;
     availability?.resume(this.#now());
-    const results = await runInvariants(this.#invariants, {
+    const shared = {
       ...this.#common(),
-      kv,
+      stores: [kv],
       prefixes: prefixesOf(runId),
       force: ports.interrupts.force,
       patienceMs: Math.max(PATIENCE_MS_MIN, SWEEP_TIMEOUTS * request.timeoutMs),
       isStopped: () => this.#isStopped() || ports.clock.now() >= untilMs,
-      count: (outcome) => availability?.count(outcome, this.#now()),
-      onEnd: () => this.#end(),
-    });
+      count: (outcome: Outcome) => availability?.count(outcome, this.#now()),
+    };
+    const results = await Promise.all(
+      this.#invariants.map((name) =>
+        runInvariant({ ...shared, name, random: fork(shared.random) }).finally(() => this.#end()),
+      ),
+    );
     availability?.pause(this.#now());
     return results;
   }

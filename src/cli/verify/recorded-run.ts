@@ -3,13 +3,13 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
+import { messageOf } from '../../kernel/error-text.ts';
 import { Availability, type AvailabilitySummary, type Outcome } from '../../verify/availability.ts';
 import type { Operation } from '../../verify/history.ts';
 import { HistoryReader } from '../../verify/history-file.ts';
 import { checkLinearizable, type Verdict } from '../../verify/linearizable.ts';
 import { CliError } from '../exit-codes.ts';
 import { FileText } from '../file-text.ts';
-import { reasonOf } from '../local/cluster-file.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';
 
 /** Higher than for a live run, because no workload is waiting for the checker. */
@@ -50,7 +50,7 @@ async function* piecesOf(path: string): AsyncGenerator<string> {
     for await (const bytes of createReadStream(path)) yield text.push(bytes);
     yield text.finish();
   } catch (error) {
-    throw new CliError('failed', `Cannot read ${path}: ${reasonOf(error)}`);
+    throw new CliError('failed', `Cannot read ${path}: ${messageOf(error)}`);
   }
 }
 

@@ -3,6 +3,7 @@
 
 import { writeFile } from 'node:fs/promises';
 import { SystemClock } from '../../kernel/clock.ts';
+import { messageOf } from '../../kernel/error-text.ts';
 import type { WorkloadName } from '../../verify/invariants/workload-names.ts';
 import {
   type CommandContext,
@@ -12,10 +13,12 @@ import {
 } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { listenForInterrupts } from '../interrupts.ts';
-import { cleanRun } from './clean-run.ts';
 import { HistoryOutput } from './history-output.ts';
-import { verifyLive } from './live-run.ts';
+import { KeyRemoval } from './key-removal.ts';
+import { type FindNodes, LiveNodes } from './live-nodes.ts';
+import { SWEEP_TIMEOUTS, verifyLive } from './live-run.ts';
 import { checkFile } from './recorded-run.ts';
+import { prefixesOf, prefixOf } from './run-id.ts';
 import {
   formatOutcome,
   outcomeError,
@@ -69,6 +72,18 @@ async function runLive(options: VerifyOptions, context: CommandContext): Promise
   }
 }
 
+/** Deletes the keys that a run left behind. Throws if keys remain. */
+async function cleanRun(options: FindNodes & { readonly runId: string }): Promise<void> {
+  const nodes = await LiveNodes.find(options);
+  const kv = await nodes.connect();
+  const removal = new KeyRemoval({ clock: new SystemClock(), kv });
+  const left = await removal.sweep(prefixesOf(options.runId), SWEEP_TIMEOUTS * options.timeoutMs);
+  await Promise.all([kv.close(), nodes.close()]);
+  if (left === 0) return;
+  const reason = removal.lastError === '' ? '' : `: ${removal.lastError}`;
+  throw new CliError('unavailable', `Keys remain under ${prefixOf(options.runId)}${reason}`);
+}
+
 async function nodesOf(options: VerifyOptions, context: CommandContext) {
   return { ...(await endpointsOf(options, context)), timeoutMs: options.timeout };
 }
@@ -91,8 +106,7 @@ async function keepEvidence(
       await write(path);
       terminal.note(`Written: ${path}`);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      failures.push(`Cannot write the evidence: ${reason}`);
+      failures.push(`Cannot write the evidence: ${messageOf(error)}`);
     }
   };
   if (recorded !== undefined) terminal.note(`Written: ${recorded}`);
