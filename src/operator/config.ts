@@ -3,6 +3,7 @@
 import { parseArgs } from 'node:util';
 import { isObject, type JsonObject } from '../kernel/json-reader.ts';
 import { type HostPort, parseHostPort } from '../kernel/quantity.ts';
+import { fail } from './cluster/spec-fields.ts';
 import type { TlsOptions } from './objects/tls-objects.ts';
 
 export interface OperatorConfig {
@@ -154,8 +155,4 @@ function readJson(text: string): unknown {
   } catch {
     return undefined; // The caller names the option.
   }
-}
-
-function fail(text: string): never {
-  throw new Error(text);
 }

@@ -8,14 +8,9 @@ import { ObjectWriter } from './execute/object-writer.ts';
 import { KINDS, type ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
 import { checkLostTlsSpec } from './model/tls-mode.ts';
-import { clusterIdOf, type World } from './model/world.ts';
+import { type ClusterObjects, clusterIdOf, type World } from './model/world.ts';
 import { checkReservedOptions } from './objects/reserved-options.ts';
-import {
-  type ClusterObjects,
-  liveSource,
-  type ObjectSource,
-  readObjects,
-} from './observe/cluster-objects.ts';
+import { liveSource, type ObjectSource, readObjects } from './observe/cluster-objects.ts';
 import { withConflicts } from './observe/conflicts.ts';
 import { readVolumes } from './observe/persistent-volumes.ts';
 import { RestoreObserver } from './observe/restore-observer.ts';
@@ -68,24 +63,17 @@ export class Controller {
       ...options,
       writer: this.#writer,
       readLive: async (cluster) => {
-        const objects = await this.#read(liveSource(options.kube), keyOf(cluster));
+        const objects = await readObjects(liveSource(options.kube), keyOf(cluster), options);
         return objects && this.#observe(objects);
       },
     });
   }
 
-  reconcile(key: ObjectKey): Promise<ReconcileResult> {
-    return this.#reconcile(key, { isLive: false });
-  }
-
   /** Starts again from live objects if the caches suggest a change that they cannot justify. */
-  async #reconcile(
-    key: ObjectKey,
-    { isLive }: { readonly isLive: boolean },
-  ): Promise<ReconcileResult> {
+  async reconcile(key: ObjectKey, { isLive = false } = {}): Promise<ReconcileResult> {
     const { kube, caches } = this.#options;
     const id = formatKey(key);
-    const objects = await this.#read(isLive ? liveSource(kube) : caches, key);
+    const objects = await readObjects(isLive ? liveSource(kube) : caches, key, this.#options);
     if (objects === undefined) {
       this.#obstacles.delete(id);
       this.#executor.forget(id);
@@ -93,7 +81,7 @@ export class Controller {
       this.#restore.forget(id);
       return { status: undefined, requeueAfterMs: undefined };
     }
-    if (!isLive && mayClearDeletionFlag(objects)) return this.#reconcile(key, { isLive: true });
+    if (!isLive && mayClearDeletionFlag(objects)) return this.reconcile(key, { isLive: true });
     const { cluster } = objects;
     const specError = describeInvalid(objects);
     if (specError !== '') return this.#reconcileInvalid(objects, specError);
@@ -103,7 +91,7 @@ export class Controller {
       return { ...result, requeueAfterMs: result.requeueAfterMs ?? FORBIDDEN_RETRY_MS };
     }
     const planned = plan(world);
-    if (!isLive && mayChangeTlsMode(world, planned)) return this.#reconcile(key, { isLive: true });
+    if (!isLive && mayChangeTlsMode(world, planned)) return this.reconcile(key, { isLive: true });
     // The status comes first: it must record the cluster id before a pod uses it, and
     // `volumesDeletedWithCluster` before a PVC gets an owner.
     await writeStatus(cluster, planned.status, this.#options);
@@ -120,11 +108,6 @@ export class Controller {
     await writeStatus(cluster, status, this.#options);
     await this.#executor.retain(actions, cluster);
     return { status, requeueAfterMs: actions.length > 0 ? RETRY_MS : undefined };
-  }
-
-  #read(source: ObjectSource, key: ObjectKey): Promise<ClusterObjects | undefined> {
-    const { mayReadNodes } = this.#options;
-    return readObjects(source, key, { mayReadNodes });
   }
 
   async #observe(objects: ClusterObjects): Promise<World> {

@@ -35,7 +35,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   observer.metrics.gauge('matrixkv_operator_build_info', 1, { version: await readVersion() });
   const api = connectApiServer({ clock, timeoutMs: CALL_MS, credentials: findCredentials() });
   const common = { clock, random, observer };
-  const { mayReadNodes, imageRepository, watchNamespaces: namespaces } = config;
+  const { mayReadNodes, watchNamespaces: namespaces } = config;
 
   const lease = new LeaderLease({
     ...common,
@@ -66,16 +66,14 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     onClusterChange: (key) => transfers.clusterChanged(key),
   });
   const events = new EventRecorder({ ...common, api, identity: config.lease.identity });
+  const database = new DatabaseClient(httpFetch(clock));
   const controller = new Controller({
     ...common,
+    ...config,
     kube: api,
     caches: watches,
     events,
-    imageRepository,
-    mayReadNodes,
-    platformAssignsUserIds: config.platformAssignsUserIds,
-    tlsOptions: config.tlsOptions,
-    database: new DatabaseClient(httpFetch(clock)),
+    database,
   });
   const transfers = new TransferOperator({ ...common, ...config, api, namespaces, events, gauges });
   const health = new Health({ clock, observer, caches: watches.caches, lease });

@@ -1,33 +1,12 @@
 // The table of all operator metrics. Recording a metric that is not listed here is an error.
 
 import { doubling } from '../kernel/buckets.ts';
-import { allOf, type MetricTable } from '../telemetry/metric-table.ts';
+import type { MetricTable } from '../telemetry/metric-table.ts';
 import { KINDS } from './kube/kube-client.ts';
-import type { AnyAction } from './model/actions.ts';
+import { EVENT_REASONS } from './model/actions.ts';
 
 /** Exponential buckets from 10 ms to 41 s. */
 const SECONDS = doubling(0.01, 13);
-const ACTIONS = allOf<AnyAction['type']>({
-  'remake-pod': true,
-  'restart-pod': true,
-  'replace-volume': true,
-  'fit-claim': true,
-  'delete-claim': true,
-  'add-member': true,
-  'remove-member': true,
-  'replace-member': true,
-  'replace-member-volume': true,
-  drain: true,
-  'cancel-drain': true,
-  'annotate-claim': true,
-  'retain-claims': true,
-  'own-claim': true,
-  'disown-claim': true,
-  'create-authority': true,
-  'issue-certificate': true,
-  'copy-certificate': true,
-  'delete-object': true,
-});
 
 export const LOOP_DELAY = 'matrixkv_operator_event_loop_delay_seconds';
 export const DROPPED_LOG_LINES = 'matrixkv_operator_dropped_log_lines_total';
@@ -89,7 +68,7 @@ export const OPERATOR_METRICS: MetricTable = {
   matrixkv_operator_actions_total: {
     type: 'counter',
     help: 'Actions other than applying objects, such as pod restarts, PVC deletions and drains.',
-    labels: { action: ACTIONS },
+    labels: { action: Object.keys(EVENT_REASONS) },
   },
   [CLUSTER_CONDITION]: {
     type: 'gauge',

@@ -12,7 +12,7 @@ import { secretName, TLS_KEYS, trustName } from './cluster/tls-names.ts';
 import type { Fetch } from './database/database-client.ts';
 import type { NodeTls } from './database/database-view.ts';
 import { KINDS, type KubeClient, KubeError } from './kube/kube-client.ts';
-import type { ConfigMap, KubeObject, Secret } from './kube/objects.ts';
+import type { ConfigMap, Secret } from './kube/objects.ts';
 import { keyPairIn } from './observe/certificates.ts';
 
 export interface SmokeTest {
@@ -52,41 +52,31 @@ export async function runSmokeTest(test: SmokeTest): Promise<void> {
 async function useCluster(test: SmokeTest): Promise<void> {
   const { namespace, name, spec, clock, timeoutMs, signal } = test;
   const { apiVersion, kind } = KINDS.cluster;
-  const wait = { until: clock.now() + timeoutMs, signal };
+  const until = clock.now() + timeoutMs;
+  const step = (what: string, attempt: () => Promise<string>): Promise<void> =>
+    retryStep(test, { what, until, signal }, attempt);
   if (spec !== undefined) {
-    const object: KubeObject & { spec: JsonObject } = {
-      apiVersion,
-      kind,
-      metadata: { namespace, name },
-      spec,
-    };
-    await retryStep(
-      test,
-      { ...wait, what: `create the cluster ${namespace}/${name}` },
-      async () => {
-        await test.kube.apply(object);
-        return '';
-      },
-    );
+    const object = { apiVersion, kind, metadata: { namespace, name }, spec };
+    await step(`create the cluster ${namespace}/${name}`, async () => {
+      await test.kube.apply(object);
+      return '';
+    });
   }
-  await retryStep(test, { ...wait, what: 'wait for the cluster to become ready' }, () =>
-    describeNotReady(test),
-  );
+  await step('wait for the cluster to become ready', () => describeNotReady(test));
   const value = `written at ${clock.wallNow()}`;
-  await retryStep(test, { ...wait, what: 'write and read a key' }, async () => {
+  await step('write and read a key', async () => {
     await fetchText(test, KEY, { method: 'PUT', body: value });
     const read = await fetchText(test, KEY);
     return read === value ? '' : `read "${read}", expected "${value}"`;
   });
-  await retryStep(test, { ...wait, what: 'delete the key' }, async () => {
+  await step('delete the key', async () => {
     await fetchText(test, KEY, { method: 'DELETE' });
     return '';
   });
-  await retryStep(test, { ...wait, what: 'read the metrics' }, async () =>
-    /^matrixkv_store_leaders /m.test(await fetchText(test, '/metrics'))
-      ? ''
-      : 'the store metrics are missing',
-  );
+  await step('read the metrics', async () => {
+    const metrics = await fetchText(test, '/metrics');
+    return /^matrixkv_store_leaders /m.test(metrics) ? '' : 'the store metrics are missing';
+  });
 }
 
 async function describeNotReady({ kube, namespace, name }: SmokeTest): Promise<string> {

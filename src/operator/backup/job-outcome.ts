@@ -2,7 +2,7 @@
 // pods, where mkv writes its result as JSON.
 
 import { formatTime, parseTime } from '../../kernel/clock.ts';
-import { type JsonObject, parseObject } from '../../kernel/json-reader.ts';
+import { type JsonObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
 import { count, text } from '../cluster/spec-fields.ts';
 import type { Condition, ContainerState, Job, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
@@ -85,7 +85,12 @@ export function exitOf(
   pod: Pod,
 ): { readonly code: number; readonly result: JsonObject } | undefined {
   const terminated = stateOf(pod)?.terminated;
-  return terminated && { code: terminated.exitCode, result: resultIn(terminated.message ?? '') };
+  return (
+    terminated && {
+      code: terminated.exitCode,
+      result: parseObjectOrEmpty(terminated.message ?? ''),
+    }
+  );
 }
 
 function causeOf(pod: Pod, now: number): Cause | undefined {
@@ -106,7 +111,7 @@ function causeOf(pod: Pod, now: number): Cause | undefined {
     if (pod.metadata.deletionTimestamp !== undefined) return undefined;
     const { exitCode, reason, message = '' } = terminated;
     const detail = message.trim().slice(-MESSAGE_LENGTH_MAX / 2) || reason;
-    const error = text(resultIn(message), 'error');
+    const error = text(parseObjectOrEmpty(message), 'error');
     return cause('CommandFailed', error ?? `mkv exited with code ${exitCode}: ${detail}`);
   }
   const subject = `pod ${pod.metadata.name} cannot start`;
@@ -134,21 +139,13 @@ function missingPod(
 }
 
 function backupIn(message: string | undefined): Partial<Success> {
-  const result = resultIn(message ?? '');
+  const result = parseObjectOrEmpty(message ?? '');
   const name = text(result, 'name');
   const takenAt = parseTime(text(result, 'takenAt') ?? '');
   const [keys, sizeBytes] = [count(result, 'keys'), count(result, 'sizeBytes')];
   if (name === undefined || takenAt === undefined) return {};
   if (keys === undefined || sizeBytes === undefined) return {};
   return { name, takenAt: formatTime(takenAt), keys, sizeBytes };
-}
-
-function resultIn(message: string): JsonObject {
-  try {
-    return parseObject(message);
-  } catch {
-    return {}; // The message is the end of the log.
-  }
 }
 
 function stateOf({ status }: Pod): ContainerState | undefined {

@@ -3,7 +3,7 @@
 // backup, or run a restore again. These resources change rarely, so the reads cost little.
 
 import type { Clock } from '../../kernel/clock.ts';
-import { writeObject } from '../execute/object-writer.ts';
+import { deleteObject, writeObject } from '../execute/object-writer.ts';
 import {
   KINDS,
   type Kind,
@@ -11,7 +11,7 @@ import {
   KubeError,
   type ObjectKey,
 } from '../kube/kube-client.ts';
-import { keyOf } from '../kube/object-key.ts';
+import type { KubeObject } from '../kube/objects.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { labelsOf, workloadName } from './names.ts';
@@ -55,7 +55,10 @@ export async function reconcileTransfer(
   try {
     world = { ...world, ...(await observe(resource, kube)) };
     planned = plan(world);
-    await execute(planned, { resource, kube });
+    const conflictOf = (live: KubeObject): string =>
+      isControlledBy(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
+    if (planned.write !== undefined) await writeObject(planned.write, { kube, conflictOf });
+    for (const job of planned.deleteJobs ?? []) await deleteObject(kube, job);
   } catch (error) {
     // The status shows a rejection, such as a missing permission. The queue retries other errors.
     if (!isRejection(error)) throw error;
@@ -78,22 +81,6 @@ async function observe(resource: Resource, kube: KubeClient): Promise<Observed> 
   // After the Jobs, so that the pod of a finished Job has its termination message.
   const pods = await kube.list(KINDS.pod, where);
   return { cluster, workload, jobs: jobs?.items ?? [], pods: pods.items };
-}
-
-async function execute(
-  { write, deleteJobs = [] }: TransferPlan,
-  { resource, kube }: { readonly resource: Resource; readonly kube: KubeClient },
-): Promise<void> {
-  if (write !== undefined) {
-    await writeObject(write, {
-      kube,
-      conflictOf: (live) =>
-        isControlledBy(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`,
-    });
-  }
-  for (const job of deleteJobs) {
-    await kube.delete(KINDS.job, keyOf(job), { uid: job.metadata.uid ?? '' });
-  }
 }
 
 async function writeStatus(

@@ -25,11 +25,7 @@ export const MEMBERS_ANNOTATION = 'matrixkv.io/prophet-members';
 export const MANAGER = 'matrixkv-operator';
 
 export function instanceLabels(cluster: MatrixKVCluster): Readonly<Record<string, string>> {
-  return {
-    [LABELS.name]: 'matrixkv',
-    [LABELS.instance]: cluster.metadata.name,
-    [LABELS.managedBy]: MANAGER,
-  };
+  return { ...selectorOf(cluster), [LABELS.managedBy]: MANAGER };
 }
 
 /** Selector labels. They must never change for a cluster, because selectors are immutable. */

@@ -64,11 +64,6 @@ class NodeError extends Error {
   override readonly name = 'NodeError';
 }
 
-/** The node rejected the request. The message is the node's own. */
-class RejectedError extends Error {
-  override readonly name = 'RejectedError';
-}
-
 export class DatabaseClient {
   readonly #fetch: Fetch;
 
@@ -82,13 +77,11 @@ export class DatabaseClient {
     let contactProblem = '';
     for (const node of nodes.slice(0, NODES_TRIED_MAX)) {
       try {
-        const [cluster, { stores }] = await Promise.all([
+        const [cluster, stores] = await Promise.all([
           this.#request(node, { method: 'GET', path: '/v1/cluster' }),
-          this.#request(node, { method: 'GET', path: '/v1/stores' }).then((response) => ({
-            stores: objectsIn(response, 'stores'),
-          })),
+          this.#request(node, { method: 'GET', path: '/v1/stores' }),
         ]);
-        const view = { ...readDatabase(cluster, stores), source: node };
+        const view = { ...readDatabase(cluster, objectsIn(stores, 'stores')), source: node };
         if (view.clusterId === clusterId) return { database: view, contactProblem: '' };
       } catch (error) {
         // This node is starting, stopping or partitioned, so try the next one.
@@ -138,11 +131,8 @@ export class DatabaseClient {
     { name, id, force }: MemberKey & { readonly force: boolean },
   ): Promise<void> {
     const path = `/v1/prophet/members/${name}`;
-    await this.#request(node, {
-      method: 'DELETE',
-      path,
-      query: { id: String(id), force: String(force) },
-    });
+    const query = { id: String(id), force: String(force) };
+    await this.#request(node, { method: 'DELETE', path, query });
   }
 
   async replaceMember(node: NodeEndpoint, { name, id }: MemberKey): Promise<void> {
@@ -165,7 +155,8 @@ export class DatabaseClient {
     });
     const body: unknown = parseBody({ status, text });
     if (status >= 400 && status < 500 && status !== 408 && status !== 429) {
-      throw new RejectedError(errorTextIn(body) || `The node responded with HTTP ${status}`);
+      // The node rejected the request, so the message is its own.
+      throw new Error(errorTextIn(body) || `The node responded with HTTP ${status}`);
     }
     if (status >= 300 || !isObject(body))
       throw new NodeError(errorTextIn(body) || `${host} responded with HTTP ${status}`);

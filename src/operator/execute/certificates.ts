@@ -10,15 +10,13 @@ import { MINUTE_MS } from '../cluster/spec-fields.ts';
 import { issuedSecretName, secretName, TLS_ANNOTATIONS, TLS_KEYS } from '../cluster/tls-names.ts';
 import type { Holder } from '../cluster/tls-spec.ts';
 import { KINDS, type KubeClient } from '../kube/kube-client.ts';
-import { keyOf } from '../kube/object-key.ts';
 import type { Secret } from '../kube/objects.ts';
-import { kindOf } from '../kube/resource-paths.ts';
 import type { TlsAction } from '../model/actions.ts';
 import { hashOf } from '../objects/hash.ts';
 import { ownedObject } from '../objects/owned-object.ts';
 import { keyPairIn, previousKeyPairIn, textIn } from '../observe/certificates.ts';
 import { AUTHORITY_LIFETIME_MS } from '../policies/renew-certificates.ts';
-import type { ObjectWriter } from './object-writer.ts';
+import { deleteObject, type ObjectWriter } from './object-writer.ts';
 
 interface Context {
   readonly cluster: MatrixKVCluster;
@@ -47,11 +45,8 @@ export async function runTlsAction(action: TlsAction, context: Context): Promise
       return write(await newCertificate(action, context), context);
     case 'copy-certificate':
       return write(await issuedCertificate(action, context), context);
-    case 'delete-object': {
-      const { object } = action;
-      await context.kube.delete(kindOf(object), keyOf(object), { uid: object.metadata.uid ?? '' });
-      return;
-    }
+    case 'delete-object':
+      return deleteObject(context.kube, action.object);
     default:
       return unreachable(action);
   }

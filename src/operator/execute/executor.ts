@@ -12,6 +12,7 @@ import { formatKey, keyOf } from '../kube/object-key.ts';
 import {
   type Action,
   type AnyAction,
+  EVENT_REASONS,
   needsLiveCheck,
   type RetentionAction,
 } from '../model/actions.ts';
@@ -68,10 +69,9 @@ export class Executor {
     for (const object of apply) {
       if (lacksDependency && object.kind === 'StatefulSet') continue;
       const what = `apply ${object.kind} ${object.metadata.name}`;
-      const obstacle = await this.#attempt(cluster, what, async () => {
-        await this.#options.writer.write(object, cluster);
-        return '';
-      });
+      const obstacle = await this.#attempt(cluster, what, () =>
+        this.#options.writer.write(object, cluster),
+      );
       lacksDependency ||= obstacle !== '' && POD_DEPENDENCIES.has(object.kind);
       obstacles.push(obstacle);
     }
@@ -79,7 +79,6 @@ export class Executor {
       const obstacle = await this.#attempt(cluster, describeAction(action), async () => {
         await runTlsAction(action, { ...this.#options, cluster });
         this.#report(action, cluster);
-        return '';
       });
       obstacles.push(obstacle);
     }
@@ -100,7 +99,6 @@ export class Executor {
       const obstacle = await this.#attempt(cluster, describeAction(action), async () => {
         if (await changeRetention(action, cluster, this.#options.kube))
           this.#report(action, cluster);
-        return '';
       });
       if (obstacle !== '') obstacles.push(obstacle);
     }
@@ -137,22 +135,22 @@ export class Executor {
     const message = describeAction(action);
     observer.metrics.count('matrixkv_operator_actions_total', 1, { action: action.type });
     observer.log.info({ cluster: formatKey(keyOf(cluster)), what: message }, 'Executed an action');
-    // A membership change annotates every PVC, and has an event of its own.
-    if (action.type === 'annotate-claim') return;
     const reason = EVENT_REASONS[action.type];
+    if (reason === undefined) return;
     events.record({ about: cluster, type: 'Normal', reason, message, action: reason });
   }
 
+  /** Returns the obstacle, or '' if there is none. `run` resolves with why it was blocked. */
   async #attempt(
     cluster: MatrixKVCluster,
     what: string,
-    run: () => Promise<string>,
+    run: () => Promise<string> | Promise<void>,
   ): Promise<string> {
     const id = `${formatKey(keyOf(cluster))}: ${what}`;
     const before = this.#attempts.errorInBackoff(id);
     if (before !== undefined) return before;
     try {
-      const blocker = await run();
+      const blocker = (await run()) ?? '';
       if (blocker === '') this.#attempts.succeeded(id);
       else this.#attempts.failed(id, blocker, BLOCKED_BACKOFF_MS_MAX);
       return blocker;
@@ -161,38 +159,13 @@ export class Executor {
       if (error instanceof AssertionError) throw error;
       const text = `Cannot ${what}: ${error instanceof Error ? error.message : String(error)}`;
       this.#attempts.failed(id, text);
-      this.#options.observer.log.warn({ cluster: formatKey(keyOf(cluster)), error }, text);
-      this.#options.events.record({
-        about: cluster,
-        type: 'Warning',
-        reason: 'Failed',
-        message: text,
-      });
+      const { observer, events } = this.#options;
+      observer.log.warn({ cluster: formatKey(keyOf(cluster)), error }, text);
+      events.record({ about: cluster, type: 'Warning', reason: 'Failed', message: text });
       return text;
     }
   }
 }
-
-const EVENT_REASONS: Readonly<Record<Exclude<AnyAction['type'], 'annotate-claim'>, string>> = {
-  'remake-pod': 'PodRemade',
-  'restart-pod': 'PodRestarted',
-  'replace-volume': 'VolumeReplaced',
-  'fit-claim': 'VolumeClaimChanged',
-  'delete-claim': 'VolumeClaimDeleted',
-  'retain-claims': 'VolumeRetentionChanged',
-  'own-claim': 'VolumeRetentionChanged',
-  'disown-claim': 'VolumeRetentionChanged',
-  'add-member': 'MemberAdded',
-  'remove-member': 'MemberRemoved',
-  'replace-member': 'MemberReplaced',
-  'replace-member-volume': 'VolumeReplaced',
-  drain: 'StoreDraining',
-  'cancel-drain': 'StoreTakenBack',
-  'create-authority': 'AuthorityCreated',
-  'issue-certificate': 'CertificateIssued',
-  'copy-certificate': 'CertificateIssued',
-  'delete-object': 'ObjectDeleted',
-};
 
 function describeAction(action: AnyAction): string {
   switch (action.type) {

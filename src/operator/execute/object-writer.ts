@@ -67,6 +67,11 @@ export async function writeObject(
   return kube.apply({ ...desired, metadata: { ...desired.metadata, uid } });
 }
 
+/** The uid protects a successor with the same name. */
+export async function deleteObject(kube: KubeClient, object: KubeObject): Promise<void> {
+  await kube.delete(kindOf(object), keyOf(object), { uid: object.metadata.uid ?? '' });
+}
+
 /**
  * The API server treats our POST and our applies as two field managers, and an apply never
  * removes a field that another manager owns. So the POST is relabelled before the first apply.

@@ -4,68 +4,59 @@ import { unreachable } from '../../kernel/assert.ts';
 import { LABELS } from '../cluster/names.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
-import { KINDS, type KubeClient } from '../kube/kube-client.ts';
+import type { KubeClient } from '../kube/kube-client.ts';
 import type { KubeObject, Pod } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { isLostUntilUpgrade } from '../model/member-loss.ts';
 import { isJoinConfigured } from '../model/membership.ts';
 import { databaseOf, podNamed, storeOn, type World } from '../model/world.ts';
 import { votersOf } from '../policies/member-changes.ts';
-
-export interface Clients {
-  readonly kube: KubeClient;
-  readonly database: DatabaseClient;
-}
+import { deleteObject } from './object-writer.ts';
 
 /** Every action is idempotent. */
 export async function runAction(
   action: Action,
   world: World,
-  { kube, database }: Clients,
+  { kube, database }: { readonly kube: KubeClient; readonly database: DatabaseClient },
 ): Promise<void> {
   switch (action.type) {
     case 'remake-pod':
     case 'restart-pod':
-      await remove(kube, action.pod);
-      return;
+      return await deleteObject(kube, action.pod);
     case 'replace-volume':
     case 'replace-member-volume':
       // Delete the PVC first; it stays Terminating until its pod is gone. In the opposite order, a
       // new pod could still mount the old volume.
-      await remove(kube, action.claim);
-      await remove(kube, action.pod);
-      return;
+      await deleteObject(kube, action.claim);
+      return await deleteObject(kube, action.pod);
     case 'delete-claim':
-      await remove(kube, action.claim);
-      return;
+      return await deleteObject(kube, action.claim);
     case 'fit-claim':
       await kube.apply(desiredClaim(action));
       return;
     case 'add-member':
-      await database.addMember(sourceOf(world), {
+      return await database.addMember(sourceOf(world), {
         name: action.pod,
         address: action.address,
         force: isJoinConfigured(world),
       });
-      return;
     case 'remove-member':
-      await database.removeMember(sourceOf(world), {
+      return await database.removeMember(sourceOf(world), {
         name: action.pod,
         id: action.memberId,
         force: isJoinConfigured(world),
       });
-      return;
     case 'replace-member':
-      await database.replaceMember(sourceOf(world), { name: action.pod, id: action.memberId });
-      return;
+      return await database.replaceMember(sourceOf(world), {
+        name: action.pod,
+        id: action.memberId,
+      });
     case 'drain':
-      await database.drain(sourceOf(world), action.storeId);
-      return;
+      return await database.drain(sourceOf(world), action.storeId);
     case 'cancel-drain':
-      await database.cancelDrain(sourceOf(world), action.storeId);
-      return;
+      return await database.cancelDrain(sourceOf(world), action.storeId);
     default:
-      unreachable(action);
+      return unreachable(action);
   }
 }
 
@@ -88,12 +79,6 @@ function desiredClaim({
   return wanted;
 }
 
-async function remove(kube: KubeClient, object: KubeObject): Promise<void> {
-  const { name, namespace, uid = '' } = object.metadata;
-  const kind = object.kind === 'Pod' ? KINDS.pod : KINDS.volumeClaim;
-  await kube.delete(kind, { namespace, name }, { uid });
-}
-
 /** Returns why Prophet does not allow the action now, or '' if it does. */
 export async function checkSafety(
   action: Action,
@@ -102,7 +87,7 @@ export async function checkSafety(
 ): Promise<string> {
   switch (action.type) {
     case 'restart-pod':
-      return isProphetPod(action.pod)
+      return action.pod.metadata.labels?.[LABELS.component] === 'prophet'
         ? checkMember(world, action.pod)
         : checkStore(world, { pod: action.pod, may: 'canRestart' }, database);
     case 'replace-volume':
@@ -140,8 +125,4 @@ function sourceOf(world: World): NodeEndpoint {
   const source = databaseOf(world)?.source;
   if (source === undefined) throw new Error('No node of the cluster can be reached');
   return source;
-}
-
-function isProphetPod({ metadata }: Pod): boolean {
-  return metadata.labels?.[LABELS.component] === 'prophet';
 }

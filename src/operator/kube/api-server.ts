@@ -191,7 +191,7 @@ class HttpApiServer implements ApiServer {
       const either = AbortSignal.any([signal, limit.signal]);
       const response = await this.#connections.open({ method: 'GET', path }, either);
       if (response.statusCode === 200) return eventsIn(readLines(response), { kind, what });
-      throw responseError(what, { ...headOf(response), text: await readText(response) });
+      throw responseError(what, await readResponse(response));
     } catch (error) {
       throw transportError(what, error);
     } finally {
@@ -205,14 +205,9 @@ class HttpApiServer implements ApiServer {
 
   async #listPages(
     kind: Kind,
-    options: ListOptions,
+    { namespace, labelSelector, prune = (object) => object }: ListOptions,
     limit: number,
   ): ReturnType<KubeClient['list']> {
-    const {
-      namespace,
-      labelSelector,
-      prune = (object: KubeObject): KubeObject => object,
-    } = options;
     const items: KubeObject[] = [];
     let next = '';
     for (;;) {
@@ -234,12 +229,11 @@ class HttpApiServer implements ApiServer {
     const limit = this.#startTimeout();
     try {
       for (;;) {
-        const response = await this.#connections.open(exchange, limit.signal);
-        const text = await readText(response);
-        const head = headOf(response);
-        if (head.status < 300) return parseResponse(text);
-        const rejection = responseError(what, { ...head, text });
-        const pauseMs = isBusy(rejection) ? rejection.retryAfterMs : undefined;
+        const response = await readResponse(await this.#connections.open(exchange, limit.signal));
+        if (response.status < 300) return parseResponse(response.text);
+        const rejection = responseError(what, response);
+        const isBusy = response.status === 429 || response.status === 503;
+        const pauseMs = isBusy ? rejection.retryAfterMs : undefined;
         if (pauseMs === undefined || this.#clock.now() + pauseMs >= deadline) throw rejection;
         await sleep(this.#clock, pauseMs);
       }
@@ -292,13 +286,7 @@ function versionOf(value: unknown): string {
   return typeof version === 'string' ? version : '';
 }
 
-function headOf({ statusCode = 0, headers }: IncomingMessage): {
-  readonly status: number;
-  readonly retryAfter: string | undefined;
-} {
-  return { status: statusCode, retryAfter: headers['retry-after'] };
-}
-
-function isBusy({ status }: KubeError): boolean {
-  return status === 429 || status === 503;
+async function readResponse(response: IncomingMessage) {
+  const { statusCode: status = 0, headers } = response;
+  return { status, retryAfter: headers['retry-after'], text: await readText(response) };
 }

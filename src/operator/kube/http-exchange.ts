@@ -15,6 +15,7 @@ export interface Exchange {
   readonly body?: unknown;
 }
 
+const JSON_TYPE = 'application/json';
 const USER_AGENT = 'matrixkv-operator';
 /** Well below the API server's idle timeout of 90 s, so that no request races with the close. */
 const IDLE_MS = 30_000;
@@ -40,12 +41,7 @@ export class Connections {
 
   /** Resolves when the response headers arrive. The signal also aborts the response body. */
   async open(exchange: Exchange, signal: AbortSignal): Promise<IncomingMessage> {
-    const {
-      method,
-      path,
-      contentType = 'application/json',
-      accept = 'application/json',
-    } = exchange;
+    const { method, path, contentType = JSON_TYPE, accept = JSON_TYPE } = exchange;
     const access = await this.#credentials.forRequest();
     const body = exchange.body === undefined ? undefined : JSON.stringify(exchange.body);
     const headers = { ...access.headers, accept, 'user-agent': USER_AGENT };

@@ -1,7 +1,7 @@
 // Validates and parses the API server's responses: objects and errors.
 
 import { reasonOf } from '../../kernel/error-text.ts';
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
 import { type Kind, KubeError, type ReadOptions } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';
 
@@ -48,7 +48,7 @@ export function responseError(
     readonly retryAfter?: string | undefined;
   },
 ): KubeError {
-  const body = statusObjectIn(response.text);
+  const body = parseObjectOrEmpty(response.text);
   const message = typeof body['message'] === 'string' ? body['message'] : undefined;
   const details = isObject(body['details']) ? body['details'] : {};
   const retryAfterSeconds = Number(response.retryAfter ?? details['retryAfterSeconds']);
@@ -70,14 +70,4 @@ export function transportError(what: string, error: unknown): KubeError {
 export function watchError(what: string, status: unknown): KubeError {
   const code = isObject(status) && typeof status['code'] === 'number' ? status['code'] : 0;
   return responseError(what, { status: code, text: JSON.stringify(status) ?? '' });
-}
-
-function statusObjectIn(text: string): JsonObject {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : {};
-  } catch {
-    // The body is not a Status object, so the caller quotes its beginning.
-    return {};
-  }
 }

@@ -82,6 +82,30 @@ export type RetentionAction =
 
 export type AnyAction = Action | RetentionAction | TlsAction;
 
+/** The reason of each action's event. */
+export const EVENT_REASONS: Readonly<Record<AnyAction['type'], string | undefined>> = {
+  'remake-pod': 'PodRemade',
+  'restart-pod': 'PodRestarted',
+  'replace-volume': 'VolumeReplaced',
+  'fit-claim': 'VolumeClaimChanged',
+  'delete-claim': 'VolumeClaimDeleted',
+  'add-member': 'MemberAdded',
+  'remove-member': 'MemberRemoved',
+  'replace-member': 'MemberReplaced',
+  'replace-member-volume': 'VolumeReplaced',
+  drain: 'StoreDraining',
+  'cancel-drain': 'StoreTakenBack',
+  // A membership change annotates every PVC, and has an event of its own.
+  'annotate-claim': undefined,
+  'retain-claims': 'VolumeRetentionChanged',
+  'own-claim': 'VolumeRetentionChanged',
+  'disown-claim': 'VolumeRetentionChanged',
+  'create-authority': 'AuthorityCreated',
+  'issue-certificate': 'CertificateIssued',
+  'copy-certificate': 'CertificateIssued',
+  'delete-object': 'ObjectDeleted',
+};
+
 /** Such an action is planned again from live objects before it runs. */
 export function needsLiveCheck({ type }: Action): boolean {
   return type !== 'fit-claim' && type !== 'drain' && type !== 'cancel-drain';

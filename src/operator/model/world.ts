@@ -5,7 +5,7 @@ import { parseTime } from '../../kernel/clock.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { claimName, LABELS, ordinalOf, setName } from '../cluster/names.ts';
 import { isOwnPod } from '../cluster/ownership.ts';
-import type { NoView } from '../database/database-client.ts';
+import type { Contact } from '../database/database-client.ts';
 import {
   type DatabaseView,
   type RestoreView,
@@ -23,15 +23,18 @@ import type {
 } from '../kube/objects.ts';
 import type { TlsState } from './tls-state.ts';
 
-export interface World {
+export interface ClusterObjects {
   readonly cluster: MatrixKVCluster;
-  readonly spec: ClusterSpec;
   /** The objects that the operator created for this cluster. */
   readonly owned: readonly KubeObject[];
   readonly pods: readonly Pod[];
   readonly claims: readonly VolumeClaim[];
   /** Undefined if the operator is not permitted to read Nodes. */
   readonly nodes: ReadonlyMap<string, ClusterNode> | undefined;
+}
+
+export interface World extends ClusterObjects, Contact {
+  readonly spec: ClusterSpec;
   /**
    * PersistentVolumes by name, for the PVCs of unschedulable pods only. Undefined when the operator
    * cannot read them.
@@ -41,9 +44,6 @@ export interface World {
   readonly conflicts: readonly string[];
   /** The results of recent applies, as `admissionOf` identifies them. */
   readonly admissions: ReadonlySet<string>;
-  readonly database: DatabaseView | NoView;
-  /** Why the first request to a node failed, or '' if there is a view. */
-  readonly contactProblem: string;
   /** Undefined if the nodes did not report it, or are too old to restore. */
   readonly restore: RestoreView | undefined;
   /** Undefined unless the cluster has TLS, or is still giving it up. */

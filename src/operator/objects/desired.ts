@@ -16,6 +16,7 @@ import {
   selectorOf,
   setName,
 } from '../cluster/names.ts';
+import { KINDS } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { hashOf } from './hash.ts';
 import { ownedObject } from './owned-object.ts';
@@ -60,9 +61,11 @@ export interface DesiredObjects {
 }
 
 export function desiredObjects(input: DesiredInput): DesiredObjects {
+  const { cluster } = input;
+  const account = { ...KINDS.serviceAccount, name: cluster.metadata.name };
   return {
     shared: [
-      serviceAccount(input),
+      ownedObject(cluster, account, { automountServiceAccountToken: false }),
       peerService(input),
       clientService(input),
       disruptionBudget(input, 'prophet'),
@@ -73,49 +76,28 @@ export function desiredObjects(input: DesiredInput): DesiredObjects {
   };
 }
 
-function serviceAccount(input: DesiredInput): KubeObject {
-  const { name } = input.cluster.metadata;
-  return ownedObject(
-    input.cluster,
-    { apiVersion: 'v1', kind: 'ServiceAccount', name },
-    { automountServiceAccountToken: false },
-  );
-}
-
 /**
  * Publishes a DNS name for each pod as soon as it exists, because members must reach each other
  * before they can become ready.
  */
-function peerService(input: DesiredInput): KubeObject {
-  const { cluster } = input;
-  return ownedObject(
-    cluster,
-    { apiVersion: 'v1', kind: 'Service', name: peerServiceName(cluster) },
-    {
-      spec: {
-        clusterIP: 'None',
-        publishNotReadyAddresses: true,
-        selector: selectorOf(cluster),
-        ports: [port('http', CLIENT_PORT), port('peer', PEER_PORT)],
-      },
-    },
-  );
+function peerService({ cluster }: DesiredInput): KubeObject {
+  const spec = {
+    clusterIP: 'None',
+    publishNotReadyAddresses: true,
+    selector: selectorOf(cluster),
+    ports: [port('http', CLIENT_PORT), port('peer', PEER_PORT)],
+  };
+  return ownedObject(cluster, { ...KINDS.service, name: peerServiceName(cluster) }, { spec });
 }
 
 /** The Service for clients. It selects only data nodes, because they store the keys. */
-function clientService(input: DesiredInput): KubeObject {
-  const { cluster } = input;
-  return ownedObject(
-    cluster,
-    { apiVersion: 'v1', kind: 'Service', name: cluster.metadata.name },
-    {
-      spec: {
-        type: 'ClusterIP',
-        selector: selectorOf(cluster, 'data'),
-        ports: [port('http', CLIENT_PORT)],
-      },
-    },
-  );
+function clientService({ cluster }: DesiredInput): KubeObject {
+  const spec = {
+    type: 'ClusterIP',
+    selector: selectorOf(cluster, 'data'),
+    ports: [port('http', CLIENT_PORT)],
+  };
+  return ownedObject(cluster, { ...KINDS.service, name: cluster.metadata.name }, { spec });
 }
 
 /** One port carries HTTP, gRPC and the native protocol, so a service mesh must not parse it. */
@@ -132,27 +114,19 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
   const replicas = input.replicas[of];
   const minAvailable =
     of === 'data' || replicas === 1 ? replicas - 1 : Math.floor(replicas / 2) + 1;
-  return ownedObject(
-    cluster,
-    { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name: setName(cluster, of) },
-    {
-      spec: {
-        minAvailable,
-        selector: { matchLabels: selectorOf(cluster, of) },
-        unhealthyPodEvictionPolicy: 'AlwaysAllow',
-      },
-    },
-  );
+  const spec = {
+    minAvailable,
+    selector: { matchLabels: selectorOf(cluster, of) },
+    unhealthyPodEvictionPolicy: 'AlwaysAllow',
+  };
+  return ownedObject(cluster, { ...KINDS.disruptionBudget, name: setName(cluster, of) }, { spec });
 }
 
 function component(input: DesiredInput, of: Component): readonly KubeObject[] {
   const join = input.isFounded ? { MATRIXKV_JOIN: 'true' } : {};
   const name = setName(input.cluster, of);
-  const configMap = ownedObject(
-    input.cluster,
-    { apiVersion: 'v1', kind: 'ConfigMap', name },
-    { data: { ...nodeSettings(input, of), ...join } },
-  );
+  const data = { ...nodeSettings(input, of), ...join };
+  const configMap = ownedObject(input.cluster, { ...KINDS.configMap, name }, { data });
   return [configMap, statefulSet(input, of, configHashOf(input, of))];
 }
 
@@ -195,32 +169,24 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
 }
 
 function statefulSet(input: DesiredInput, of: Component, configHash: string): KubeObject {
-  const { cluster, spec, imageRepository, replicas, platformAssignsUserIds } = input;
+  const { cluster, spec, imageRepository, replicas } = input;
   const image = imageOf(spec, imageRepository);
-  const template = podTemplate({
-    cluster,
-    spec,
-    component: of,
-    image,
-    configHash,
-    platformAssignsUserIds,
-  });
+  const template = podTemplate({ ...input, component: of, image, configHash });
+  const setSpec = {
+    replicas: spec.isSuspended ? 0 : replicas[of],
+    serviceName: peerServiceName(cluster),
+    podManagementPolicy: 'Parallel',
+    // The operator restarts pods, one at a time and only when no shard loses its majority.
+    updateStrategy: { type: 'OnDelete' },
+    persistentVolumeClaimRetentionPolicy: RETAIN_CLAIMS,
+    selector: { matchLabels: selectorOf(cluster, of) },
+    template: withTls(template, { cluster, ...input.tls }),
+    volumeClaimTemplates: input.claimTemplates[of] ?? [claimTemplate(input, of)],
+  };
   return ownedObject(
     cluster,
-    { apiVersion: 'apps/v1', kind: 'StatefulSet', name: setName(cluster, of) },
-    {
-      spec: {
-        replicas: spec.isSuspended ? 0 : replicas[of],
-        serviceName: peerServiceName(cluster),
-        podManagementPolicy: 'Parallel',
-        // The operator restarts pods, one at a time and only when no shard loses its majority.
-        updateStrategy: { type: 'OnDelete' },
-        persistentVolumeClaimRetentionPolicy: RETAIN_CLAIMS,
-        selector: { matchLabels: selectorOf(cluster, of) },
-        template: withTls(template, { cluster, ...input.tls }),
-        volumeClaimTemplates: input.claimTemplates[of] ?? [claimTemplate(input, of)],
-      },
-    },
+    { ...KINDS.statefulSet, name: setName(cluster, of) },
+    { spec: setSpec },
   );
 }
 

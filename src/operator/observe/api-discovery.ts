@@ -15,10 +15,7 @@ export class ApiDiscovery {
   /** By path, of which there are four. A failure is not cached. */
   readonly #documents = new Map<string, { readonly at: number; readonly value: JsonObject }>();
 
-  constructor({
-    kube,
-    clock,
-  }: { readonly kube: Pick<KubeClient, 'getDocument'>; readonly clock: Clock }) {
+  constructor({ kube, clock }: { kube: Pick<KubeClient, 'getDocument'>; clock: Clock }) {
     this.#kube = kube;
     this.#clock = clock;
   }

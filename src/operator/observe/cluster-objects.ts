@@ -6,14 +6,7 @@ import { LABELS, selectorOf } from '../cluster/names.ts';
 import { hasLabels, isOwnClaim, isOwnObject } from '../cluster/ownership.ts';
 import { KINDS, type Kind, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
 import type { ClusterNode, KubeObject, Pod, VolumeClaim } from '../kube/objects.ts';
-
-export interface ClusterObjects {
-  readonly cluster: MatrixKVCluster;
-  readonly owned: readonly KubeObject[];
-  readonly pods: readonly Pod[];
-  readonly claims: readonly VolumeClaim[];
-  readonly nodes: ReadonlyMap<string, ClusterNode> | undefined;
-}
+import type { ClusterObjects } from '../model/world.ts';
 
 /** `list` returns the objects of one namespace, or all objects of a cluster-scoped kind. */
 export interface ObjectSource {

@@ -22,12 +22,11 @@ import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import type { Certificate, ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
 import { modeOf, usesTls } from '../model/tls-mode.ts';
 import type { Leaf, Leaves, TlsState } from '../model/tls-state.ts';
-import { clusterIdOf, conditionOf, ownPods } from '../model/world.ts';
+import { type ClusterObjects, clusterIdOf, conditionOf, ownPods } from '../model/world.ts';
 import type { AccountKeys, TlsOptions } from '../objects/tls-objects.ts';
 import { AccountKeySource } from './account-keys.ts';
 import { ApiDiscovery } from './api-discovery.ts';
 import { keyPairIn, leafIn, ownAuthoritiesIn } from './certificates.ts';
-import type { ClusterObjects } from './cluster-objects.ts';
 import { readTlsObjects, type TlsObjects } from './tls-objects.ts';
 
 export interface TlsObserverOptions {

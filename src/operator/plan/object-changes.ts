@@ -50,14 +50,10 @@ export function objectChanges(world: World): ObjectChanges {
 }
 
 export function desiredOf(world: World): DesiredObjects {
-  const { cluster, spec, imageRepository, platformAssignsUserIds } = world;
   const templatesOf = (component: Component): ReturnType<typeof claimTemplatesOf> =>
     claimTemplatesOf(setOf(world, component));
   const desired = desiredObjects({
-    cluster,
-    spec,
-    imageRepository,
-    platformAssignsUserIds,
+    ...world,
     clusterId: clusterIdOf(world),
     replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
     members: memberCountOf(world),

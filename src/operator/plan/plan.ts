@@ -12,11 +12,11 @@ import {
   type RetentionAction,
   type TlsAction,
 } from '../model/actions.ts';
-import { clusterIdOf, databaseOf, hasConflicts, type World } from '../model/world.ts';
+import { clusterIdOf, conditionOf, databaseOf, hasConflicts, type World } from '../model/world.ts';
 import { annotateClaims } from '../policies/annotate-claims.ts';
 import { deleteClaims } from '../policies/delete-claims.ts';
 import { fitClaims } from '../policies/fit-claims.ts';
-import type { Move, Policy } from '../policies/policy.ts';
+import { firstActive, type Move, type Policy } from '../policies/policy.ts';
 import { recreateStuckPods } from '../policies/recreate-stuck-pods.ts';
 import { replaceMembers } from '../policies/replace-members.ts';
 import { replaceStores } from '../policies/replace-stores.ts';
@@ -73,7 +73,7 @@ export function plan(world: World): Plan {
   const planned = { clusterId, move, isApplied, hasTlsActions: tls.length > 0 };
   const status = { ...statusOf(world, planned), volumesDeletedWithCluster };
   const steps = retention.length + apply.length + tls.length + actions.length;
-  const isIdle = steps === 0 && isClusterReady(status);
+  const isIdle = steps === 0 && conditionOf({ status }, 'Ready')?.status === 'True';
   return {
     retention,
     apply,
@@ -91,11 +91,5 @@ function firstMove(world: World): Move | undefined {
   // Before the bootstrap there is nothing to repair or move, but a template may need correcting.
   const isNew = databaseOf(world)?.isBootstrapped === false;
   const policies = isNew ? [rollOutProphet, rollOutData] : POLICIES;
-  const moves = policies.map((policy) => policy(world)).filter((move) => move !== undefined);
-  // A policy that only waits, possibly for an administrator, does not block the others.
-  return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
-}
-
-function isClusterReady({ conditions = [] }: ClusterStatus): boolean {
-  return conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
+  return firstActive(policies.flatMap((policy) => policy(world) ?? []));
 }

@@ -3,21 +3,12 @@
 // state, so it survives an operator restart. If in doubt, the operator keeps the PVC.
 
 import { parseTime } from '../../kernel/clock.ts';
-import type { Component } from '../cluster/custom-resource.ts';
 import { parseClaimName, podName } from '../cluster/names.ts';
 import { controllerOf } from '../cluster/ownership.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { membersOf } from '../model/membership.ts';
 import { setOf, storeOn, trustedDatabaseOf, type World } from '../model/world.ts';
-
-/** Returns why Prophet no longer needs the volume of a pod, or undefined to keep the volume. */
-type Consent = (world: World, pod: string, claim: VolumeClaim) => string | undefined;
-
-const CONSENTS: Readonly<Record<Component, Consent>> = {
-  prophet: describeRemovedMember,
-  data: describeDrainedStore,
-};
 
 export function deleteClaims(world: World): readonly Action[] {
   const isTrusted = trustedDatabaseOf(world) !== undefined;
@@ -35,7 +26,11 @@ function deleteIfReleased(world: World, claim: VolumeClaim): readonly Action[] {
     ordinal >= (setOf(world, component)?.spec?.replicas ?? Number.POSITIVE_INFINITY) &&
     !world.pods.some(({ metadata }) => metadata.name === pod);
   if (!isScaledIn || controllerOf(claim) !== undefined) return [];
-  const reason = CONSENTS[component](world, pod, claim);
+  // Why Prophet no longer needs the volume, or undefined to keep it.
+  const reason =
+    component === 'prophet'
+      ? describeRemovedMember(world, pod)
+      : describeDrainedStore(world, pod, claim);
   return reason === undefined ? [] : [{ type: 'delete-claim', claim, pod, reason }];
 }
 

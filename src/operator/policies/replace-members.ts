@@ -17,7 +17,7 @@ import { membersOf } from '../model/membership.ts';
 import { nodeContainerOf } from '../model/pod-state.ts';
 import { claimOf, podsOf, type World } from '../model/world.ts';
 import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
-import type { Move, Step } from './policy.ts';
+import { firstActive, type Move, type Step } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';
 
 interface Casualty {
@@ -41,7 +41,7 @@ export function replaceMembers(world: World): Move | undefined {
     const casualty = { pod, member, loss };
     return (member.state === 'Pending' ? preparePod : replaceMember)(world, casualty) ?? [];
   });
-  return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
+  return firstActive(moves);
 }
 
 function replaceMember(world: World, casualty: Casualty): Move | undefined {

@@ -14,7 +14,7 @@ import type { Pod, VolumeClaim } from '../kube/objects.ts';
 import { failureOf, type PodFailure } from '../model/pod-failure.ts';
 import { isNodeReady } from '../model/pod-state.ts';
 import { claimOf, podsOf, storeOn, unschedulableSince, type World } from '../model/world.ts';
-import type { Move, Step } from './policy.ts';
+import { firstActive, type Move, type Step } from './policy.ts';
 
 export function replaceStores(world: World): Move | undefined {
   const moves = podsOf(world, 'data').flatMap((pod) => {
@@ -28,7 +28,7 @@ export function replaceStores(world: World): Move | undefined {
       : replaceVolume(world, pod, store);
     return move ?? [];
   });
-  return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
+  return firstActive(moves);
 }
 
 /**

@@ -92,13 +92,22 @@ const CONNECTIONS_MAX = 100;
 const REQUEST_TIMEOUT_MS = 5_000;
 
 export async function startHealthServer(options: HealthServerOptions): Promise<HealthServer> {
-  const server = createServer(
-    { requestTimeout: REQUEST_TIMEOUT_MS },
-    ({ method, url }, response) => {
-      if (method === 'GET') route(url ?? '', { response, options });
-      else send(response, 405, 'Method not allowed: use GET');
-    },
-  );
+  const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, (request, response) => {
+    const path = request.url?.replace(/\?.*/, '');
+    if (request.method !== 'GET') {
+      send(response, 405, 'Method not allowed: use GET');
+    } else if (path === '/livez' || path === '/readyz') {
+      const isOk = path === '/livez' ? options.isLive() : options.isReady();
+      send(response, isOk ? 200 : 503, isOk ? 'ok' : 'Check failed: see the operator log');
+    } else if (path === '/metrics') {
+      options.metricsText().then(
+        (text) => send(response, 200, text),
+        () => send(response, 500, 'Cannot collect the metrics'),
+      );
+    } else {
+      send(response, 404, 'Not found: use /livez, /readyz or /metrics');
+    }
+  });
   server.maxConnections = CONNECTIONS_MAX;
   await new Promise<void>((resolve, reject) => {
     server.on('error', reject);
@@ -114,35 +123,6 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
         server.closeAllConnections();
       }),
   };
-}
-
-function route(
-  url: string,
-  {
-    response,
-    options,
-  }: { readonly response: ServerResponse; readonly options: HealthServerOptions },
-): void {
-  switch (url.replace(/\?.*/, '')) {
-    case '/livez':
-      sendVerdict(response, options.isLive());
-      break;
-    case '/readyz':
-      sendVerdict(response, options.isReady());
-      break;
-    case '/metrics':
-      options.metricsText().then(
-        (text) => send(response, 200, text),
-        () => send(response, 500, 'Cannot collect the metrics'),
-      );
-      break;
-    default:
-      send(response, 404, 'Not found: use /livez, /readyz or /metrics');
-  }
-}
-
-function sendVerdict(response: ServerResponse, isOk: boolean): void {
-  send(response, isOk ? 200 : 503, isOk ? 'ok' : 'Check failed: see the operator log');
 }
 
 function send(response: ServerResponse, status: number, text: string): void {

@@ -1,11 +1,8 @@
 // Writes the status of a cluster. A new reason of Ready or TLSReady is also recorded as an event.
 
-import type {
-  ClusterCondition,
-  ClusterStatus,
-  MatrixKVCluster,
-} from '../cluster/custom-resource.ts';
+import type { ClusterStatus, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { type KubeClient, KubeError } from '../kube/kube-client.ts';
+import { conditionOf } from '../model/world.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 
@@ -59,9 +56,9 @@ export async function writeStatus(
     events.record({ about: cluster, type: 'Warning', reason: 'OutdatedCRD', message });
   }
   for (const type of ['Ready', 'TLSReady']) {
-    const after = conditionIn(status, type);
-    if (after === undefined || after.reason === conditionIn(cluster.status, type)?.reason) continue;
-    const { reason, message } = after;
+    const after = conditionOf({ status }, type);
+    if (after === undefined || after.reason === conditionOf(cluster, type)?.reason) continue;
+    const { reason = '', message = '' } = after;
     const isExpected = after.status === 'True' || EXPECTED.has(reason);
     events.record({ about: cluster, type: isExpected ? 'Normal' : 'Warning', reason, message });
   }
@@ -70,11 +67,4 @@ export async function writeStatus(
 function withoutNewFields(status: ClusterStatus): object {
   const prophet = status.prophet && { ...status.prophet, members: undefined };
   return { ...status, prophet, clusterVersion: undefined, volumesDeletedWithCluster: undefined };
-}
-
-function conditionIn(
-  status: ClusterStatus | undefined,
-  type: string,
-): ClusterCondition | undefined {
-  return status?.conditions?.find((condition) => condition.type === type);
 }

@@ -52,7 +52,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
   // `status.tls` makes the operator look for TLS objects, so it stays until they are deleted.
   const tls = planned.hasTlsActions ? world.tls : activeTlsOf(world);
   const selector = Object.entries(selectorOf(cluster, 'data')).map((pair) => pair.join('='));
-  const { conditions, ...status } = {
+  const status = {
     observedGeneration: generation,
     clusterID: planned.clusterId,
     ...(version === undefined ? {} : { version }),
@@ -74,7 +74,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
     ...(tls && { tls: tlsStatusOf({ ...world, tls }) }),
     conditions: conditionsOf(world, planned),
   };
-  return spec.isPaused ? { ...cluster.status, ...status, conditions } : { ...status, conditions };
+  return spec.isPaused ? { ...cluster.status, ...status } : status;
 }
 
 /**
