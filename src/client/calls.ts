@@ -19,7 +19,7 @@ import { type ClientLimits, deadlineAfter } from './limits.ts';
 import type { NodeStream, Request, Result } from './node-stream.ts';
 import type { Nodes } from './nodes.ts';
 import type { TypedRequest } from './requests.ts';
-import { Task, type Timing } from './task.ts';
+import { abortedBy, Task, type Timing } from './task.ts';
 
 interface CallContext {
   readonly clock: Clock;
@@ -88,10 +88,7 @@ export class Calls {
     if (signal === undefined) return response;
     // A call whose signal is already aborted is never sent.
     const outcome = isWrite && !signal.aborted ? 'unknown' : 'not-applied';
-    return unlessAborted(response, signal, () => {
-      const { reason: cause } = signal;
-      return new MatrixError('CANCELLED', 'The call was aborted by its signal', { outcome, cause });
-    });
+    return unlessAborted(response, signal, () => abortedBy(signal, outcome));
   }
 
   startTask(): Task {

@@ -125,7 +125,8 @@ export class Nodes {
    */
   suspect(address: string): void {
     this.#places.forget(address);
-    this.#putLast(address);
+    if (!this.#addresses.includes(address)) return;
+    this.#addresses = [...this.#addresses.filter((known) => known !== address), address];
   }
 
   /** Checks all connections, because a NAT that dropped one has probably dropped the others. */
@@ -179,13 +180,9 @@ export class Nodes {
   }
 
   #open(address: string): NodeStream {
-    const { clock, dial, limits, credentials } = this.#options;
     const stream: NodeStream = new NodeStream({
+      ...this.#options,
       address,
-      clock,
-      dial,
-      limits,
-      credentials,
       clusterId: this.#clusterId,
       onHandshake: (clusterId) => this.#onHandshake(stream, clusterId),
       onPlaces: (places) => this.#learn(places),
@@ -195,8 +192,8 @@ export class Nodes {
   }
 
   #isInBackoff(address: string): boolean {
-    const unreachableMessage = this.#absences.get(address);
-    return unreachableMessage !== undefined && unreachableMessage.until > this.#options.clock.now();
+    const absence = this.#absences.get(address);
+    return absence !== undefined && absence.until > this.#options.clock.now();
   }
 
   #onHandshake(stream: NodeStream, clusterId: string): void {
@@ -256,11 +253,6 @@ export class Nodes {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const wake of waiting) wake();
-  }
-
-  #putLast(address: string): void {
-    if (!this.#addresses.includes(address)) return;
-    this.#addresses = [...this.#addresses.filter((known) => known !== address), address];
   }
 }
 

@@ -157,11 +157,6 @@ export function pollRequest(watch: WatchRequest): TypedRequest<WatchResult> {
 }
 
 function unexpected({ case: kind }: Result): never {
-  throw new MatrixError(
-    'UNSUPPORTED',
-    `The node sent an unexpected response of kind ${kind ?? 'unknown'}`,
-    {
-      outcome: 'unknown',
-    },
-  );
+  const text = `The node sent an unexpected response of kind ${kind ?? 'unknown'}`;
+  throw new MatrixError('UNSUPPORTED', text, { outcome: 'unknown' });
 }

@@ -74,30 +74,24 @@ export class ItemStream implements AsyncIterableIterator<Item, void, undefined> 
 export async function* scanPages(
   options: ItemScan,
 ): AsyncGenerator<readonly Item[], void, undefined> {
-  const { scan, pageItems } = options;
+  const { scan, pageItems, fetch } = options;
   let left = scan.limit;
   let rest: ScanRequest | undefined = left < 1 || isEmptyRange(scan) ? undefined : scan;
-  const fetchNext = (): Promise<ScanResult> | undefined =>
-    rest && begin(options, { ...rest, limit: Math.min(left, pageItems) });
+  const fetchNext = (): Promise<ScanResult> | undefined => {
+    const page = rest && fetch({ ...rest, limit: Math.min(left, pageItems) });
+    // A prefetched page must not cause an unhandled rejection if the caller stops early.
+    page?.catch(() => {});
+    return page;
+  };
   let coming = fetchNext();
   while (rest !== undefined && coming !== undefined) {
     const { items, next } = await coming;
     left -= items.length;
-    rest = next === undefined || left < 1 ? undefined : restAfter(rest, next);
+    if (next === undefined || left < 1) rest = undefined;
+    else rest = scan.reverse ? { ...scan, end: next } : { ...scan, start: next };
     coming = fetchNext();
     if (items.length > 0) yield items.map((item) => new Item(item));
   }
-}
-
-/** Suppresses the unhandled rejection of a prefetched page if the caller stops early. */
-function begin({ fetch }: ItemScan, page: ScanRequest): Promise<ScanResult> {
-  const coming = fetch(page);
-  coming.catch(() => {});
-  return coming;
-}
-
-function restAfter(scan: ScanRequest, next: Uint8Array): ScanRequest {
-  return scan.reverse ? { ...scan, end: next } : { ...scan, start: next };
 }
 
 export interface ParallelScan {

@@ -3,7 +3,7 @@
 // cannot delay a renewal. Closing the client ends all tasks instead of waiting for them.
 
 import { type Clock, sleep } from '../kernel/clock.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { MatrixError, type Outcome } from '../kernel/errors.ts';
 import { unlessAborted } from '../kernel/promised.ts';
 import type { Random } from '../kernel/random.ts';
 import { nextBackoffMs } from '../retry/backoff.ts';
@@ -80,10 +80,7 @@ export class Task {
   /** Ends the task with CANCELLED when the application aborts this signal. */
   endOnAbort(signal: AbortSignal | undefined): void {
     if (signal === undefined) return;
-    const abort = (): void => {
-      const options = { outcome: 'not-applied', cause: signal.reason } as const;
-      this.end(new MatrixError('CANCELLED', 'The call was aborted by its signal', options));
-    };
+    const abort = (): void => this.end(abortedBy(signal, 'not-applied'));
     signal.addEventListener('abort', abort);
     this.#unlink = () => signal.removeEventListener('abort', abort);
     if (signal.aborted) abort();
@@ -97,4 +94,8 @@ export class Task {
     this.#call?.cancel(reason);
     this.#controller.abort(reason);
   }
+}
+
+export function abortedBy({ reason: cause }: AbortSignal, outcome: Outcome): MatrixError {
+  return new MatrixError('CANCELLED', 'The call was aborted by its signal', { outcome, cause });
 }

@@ -19,6 +19,7 @@ import {
   type Write,
 } from './item.ts';
 import { deadlineAfter } from './limits.ts';
+import { abortedBy } from './task.ts';
 import { checkOptions, WRITE_CALLS } from './write-options.ts';
 
 /** The reads and writes of one attempt of `Client.transaction`. It can name up to 1,024 keys. */
@@ -88,20 +89,10 @@ export async function runTransaction<Value>(
 /** Stops waiting for the application's function at the deadline, or when the signal is aborted. */
 function inTime<Value>(
   work: () => Value | Promise<Value>,
-  limit: {
-    readonly clock: Clock;
-    readonly deadline: number;
-    readonly signal: AbortSignal | undefined;
-  },
+  { clock, deadline, signal }: { clock: Clock; deadline: number; signal: AbortSignal | undefined },
 ): Promise<Value> {
-  const { clock, deadline, signal } = limit;
   const outcome = 'not-applied';
-  const cancelled = (): MatrixError =>
-    new MatrixError('CANCELLED', 'The call was aborted by its signal', {
-      outcome,
-      cause: signal?.reason,
-    });
-  if (signal?.aborted === true) return Promise.reject(cancelled());
+  if (signal?.aborted === true) return Promise.reject(abortedBy(signal, outcome));
   let timer: Timer | undefined;
   const result = new Promise<Value>((resolve, reject) => {
     timer = clock.after(Math.max(0, deadline - clock.now()), () =>
@@ -110,9 +101,8 @@ function inTime<Value>(
     // The delay lets an unawaited read from the cache finish, with the writes that follow it.
     Promise.resolve(work()).then((value) => clock.soon(() => resolve(value)), reject);
   });
-  return (signal ? unlessAborted(result, signal, cancelled) : result).finally(() =>
-    timer?.cancel(),
-  );
+  const raced = signal ? unlessAborted(result, signal, () => abortedBy(signal, outcome)) : result;
+  return raced.finally(() => timer?.cancel());
 }
 
 class Attempt {

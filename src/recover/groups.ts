@@ -59,15 +59,8 @@ export function assessGroups(
 }
 
 function survivorsByShard(reports: readonly NodeReport[]): ReadonlyMap<ShardId, Survivor[]> {
-  const survivors = new Map<ShardId, Survivor[]>();
-  for (const report of reports) {
-    for (const replica of report.replicas) {
-      const members = survivors.get(replica.meta.id) ?? [];
-      members.push({ report, replica });
-      survivors.set(replica.meta.id, members);
-    }
-  }
-  return survivors;
+  const all = reports.flatMap((report) => report.replicas.map((replica) => ({ report, replica })));
+  return Map.groupBy(all, ({ replica }) => replica.meta.id);
 }
 
 interface PlanContext {

@@ -43,6 +43,7 @@ const LATE_MS = 1_000;
 
 export async function checkRun(options: CheckRunOptions): Promise<CheckRunResult> {
   const { clock, random, prefix, keys, durationMs, isStopped } = options;
+  const { stepsMaxPerKey = STEPS_MAX_PER_KEY } = options;
   const untilMs = clock.now() + durationMs;
   let undecided: CheckRunResult | undefined;
   for (let round = 1; ; round += 1) {
@@ -57,7 +58,10 @@ export async function checkRun(options: CheckRunOptions): Promise<CheckRunResult
       unknownMax: UNKNOWN_MAX_PER_KEY * keys,
     });
     await workload.run();
-    const result = { ...(await checkRound(workload, options)), rounds: round };
+    const operations = workload.operations();
+    await options.record(operations);
+    const verdict = checkLinearizable(operations, { stepsMaxPerKey });
+    const result = { verdict, operations, rounds: round };
     await sleep(clock, Math.max(0, workload.unknownUntilMs() + LATE_MS - clock.now()));
     await options.remove(names);
     if (result.verdict.type === 'violation') return result;
@@ -66,15 +70,6 @@ export async function checkRun(options: CheckRunOptions): Promise<CheckRunResult
       return undecided === undefined ? result : { ...undecided, rounds: round };
     }
   }
-}
-
-async function checkRound(
-  workload: Workload,
-  { record, stepsMaxPerKey = STEPS_MAX_PER_KEY }: CheckRunOptions,
-): Promise<Omit<CheckRunResult, 'rounds'>> {
-  const operations = workload.operations();
-  await record(operations);
-  return { verdict: checkLinearizable(operations, { stepsMaxPerKey }), operations };
 }
 
 /** Zero-padded, so that numeric order and byte order agree. */

@@ -51,7 +51,9 @@ export function checkLinearizable(
   const stepsMax = options.stepsMaxPerKey ?? STEPS_MAX_PER_KEY;
   let undecided: Verdict | undefined;
   let steps = 0;
-  for (const [key, operations] of byKey(settleBatches(history))) {
+  const effective = settleBatches(history).filter(({ ending }) => ending.type !== 'fail');
+  effective.sort((a, b) => a.start - b.start);
+  for (const [key, operations] of Map.groupBy(effective, ({ key }) => key)) {
     const conflict = findVersionConflict(operations);
     if (conflict !== undefined) {
       return explainConflict(key, conflict);
@@ -64,19 +66,6 @@ export function checkLinearizable(
     steps += result.steps;
   }
   return undecided ?? { type: 'linearizable', steps };
-}
-
-/** Groups operations by key, sorted by start, and omits the failed ones. */
-function byKey(history: readonly Operation[]): Map<string, Operation[]> {
-  const keys = new Map<string, Operation[]>();
-  const inOrder = history.toSorted((a, b) => a.start - b.start);
-  for (const operation of inOrder) {
-    if (operation.ending.type === 'fail') continue;
-    const operations = keys.get(operation.key);
-    if (operations === undefined) keys.set(operation.key, [operation]);
-    else operations.push(operation);
-  }
-  return keys;
 }
 
 /**

@@ -20,21 +20,10 @@ export function randomAction(random: Random, { value, version }: ActionInput): A
   return kind === 4 ? { type: 'delete', ...condition } : { type: 'put', value, ...condition };
 }
 
-/**
- * Like `randomAction`, for a write in a batch. At least half of them are unconditional, so that
- * some batches succeed.
- */
-export function randomBatchedWrite(
+export function randomPrecondition(
   random: Random,
-  input: ActionInput,
-): Exclude<Action, { type: 'get' }> {
-  const precondition = chance(random, 1, 2) ? randomPrecondition(random, input.version) : undefined;
-  const condition = precondition === undefined ? {} : { precondition };
-  if (chance(random, 1, 5)) return { type: 'delete', ...condition };
-  return { type: 'put', value: input.value, ...condition };
-}
-
-function randomPrecondition(random: Random, version: number | undefined): Precondition | undefined {
+  version: number | undefined,
+): Precondition | undefined {
   if (version !== undefined && chance(random, 1, 2)) return { type: 'version', version };
   const kind = random.below(4);
   if (kind === 0) return { type: 'absent' };

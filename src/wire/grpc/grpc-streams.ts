@@ -20,13 +20,12 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { parseHostPort } from '../../kernel/quantity.ts';
 import { ERROR_TRAILER } from '../protobuf/status.ts';
 import { messageBytes } from '../streams/frame-queue.ts';
+import { MESSAGE_BYTES_MAX } from '../streams/frame-reader.ts';
 import type { Link, LinkEvents } from '../streams/link.ts';
 import { failedLink, OneClose } from '../streams/one-close.ts';
 import { fromServiceError, toServiceError } from './grpc.ts';
 import { WINDOW_BYTES } from './server-windows.ts';
 
-const MIB = 1024 * 1024;
-const MESSAGE_BYTES_MAX = 64 * MIB;
 const KEEPALIVE_TIMEOUT_MS = 5000;
 
 /** An accepted stream signals backpressure at this many unsent bytes, as a socket does. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { handleUnaryCall, ServiceError } from '@grpc/grpc-js';
+import { type handleUnaryCall, makeClientConstructor, type ServiceError } from '@grpc/grpc-js';
 import { credentials, Server, ServerCredentials, status } from '@grpc/grpc-js';
 import { ScanItem, type ScanItemInit } from '../gen/matrixkv/v1/kv_pb.ts';
 import type { Service } from '../protobuf/service.ts';
-import { toClientConstructor, toServiceDefinition, toServiceOfBytes } from './grpc.ts';
+import { toServiceDefinition, toServiceOfBytes } from './grpc.ts';
 
 /** A service of its own, so that this test does not change when the product's services do. */
 const ECHO: Service = {
@@ -66,7 +66,7 @@ describe('a service description adapted to grpc-js', () => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, port) =>
       error === null ? resolve(port) : reject(error),
     );
-    const Client = toClientConstructor(ECHO);
+    const Client = makeClientConstructor(toServiceDefinition(ECHO), ECHO.typeName);
     const client = new Client(`127.0.0.1:${await bound}`, credentials.createInsecure());
     const say = (version: number): Promise<ScanItem> =>
       new Promise((done, fail) => {

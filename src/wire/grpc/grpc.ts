@@ -1,13 +1,8 @@
 // Adapts the generated services in src/wire/gen to grpc-js. Each service is defined once, in
 // proto/, and both its server and its client derive from that definition.
 
-import type {
-  MethodDefinition,
-  ServiceClientConstructor,
-  ServiceDefinition,
-  ServiceError,
-} from '@grpc/grpc-js';
-import { Metadata, makeClientConstructor } from '@grpc/grpc-js';
+import type { MethodDefinition, ServiceDefinition, ServiceError } from '@grpc/grpc-js';
+import { Metadata } from '@grpc/grpc-js';
 import { view } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Method, Service } from '../protobuf/service.ts';
@@ -52,14 +47,6 @@ export function toMethodDefinition<Request, Response>(
     responseSerialize: (message) => view(response.encode(message)),
     responseDeserialize: (bytes) => response.decode(bytes),
   };
-}
-
-/**
- * A client class for the service. Construct it with an address and credentials. The caller must
- * close the client.
- */
-export function toClientConstructor(service: Service): ServiceClientConstructor {
-  return makeClientConstructor(toServiceDefinition(service), service.typeName);
 }
 
 /** The error that a handler passes to grpc-js to fail a call. */

@@ -6,6 +6,7 @@
 // large is discarded as it arrives, so only that operation fails and the stream continues.
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
+import { WIRE_TYPES } from '../protobuf/message-writer.ts';
 import { HEAD_BYTES, MESSAGE_BYTES_MAX } from './frame-reader.ts';
 import type { Intake } from './link.ts';
 
@@ -14,7 +15,6 @@ export const SMALL_BYTES = 8 * 1024;
 /** Enough for a field's tag and length, and for a number at the start of its content. */
 const FIELD_START_BYTES = 32;
 const VARINT_BYTES_MAX = 10;
-const WIRE_TYPES = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
 
 export interface MessageLimiterOptions {
   /** The first prefix byte of a message that may be split; undefined if none may. */

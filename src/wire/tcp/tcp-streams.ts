@@ -101,24 +101,15 @@ export type ServedStreams = ReadonlyMap<string, (frames: FrameSocket) => void>;
  * Creates an entry of `ServedStreams`. `accept` receives the link and returns its event handlers.
  */
 export function served<Received, Sent>(
-  {
-    path,
-    request,
-    response,
-    onAuthorized,
-  }: Omit<StreamMethod<Received, Sent>, 'request'> & {
+  method: Omit<StreamMethod<Received, Sent>, 'request'> & {
     readonly request: Pick<MessageCodec<never, Received>, 'decode'>;
     readonly onAuthorized?: (socket: Socket) => void;
   },
   accept: (link: ClientLink<Sent>) => LinkEvents<Received>,
 ): readonly [string, (frames: FrameSocket) => void] {
-  return [
-    path,
-    (frames) => {
-      const codecs = { sent: response, received: request };
-      new TcpLink({ frames, ...codecs, side: 'accepted', accept, onAuthorized });
-    },
-  ];
+  const { path, request: received, response: sent, onAuthorized } = method;
+  const options = { sent, received, side: 'accepted', accept, onAuthorized } as const;
+  return [path, (frames) => void new TcpLink({ frames, ...options })];
 }
 
 /** A connection that has not named its stream within this time is closed. */

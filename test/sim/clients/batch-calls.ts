@@ -10,7 +10,7 @@ import type {
 } from '../../../src/kernel/kv-types.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { Action, Ending } from '../../../src/verify/history.ts';
-import { randomBatchedWrite } from '../../../src/verify/random-actions.ts';
+import { type ActionInput, randomPrecondition } from '../../../src/verify/random-actions.ts';
 import { isMetBy } from '../../../src/verify/register-model.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Endings } from './scan-endings.ts';
@@ -97,4 +97,12 @@ export function endingsOfBatch(
 /** Whether a node below cluster version 5 rejected the batch, which spans shards or has checks. */
 export function isApart({ code }: MatrixError): boolean {
   return code === 'INVALID_ARGUMENT' || code === 'UNSUPPORTED';
+}
+
+/** At least half of the writes are unconditional, so that some batches succeed. */
+function randomBatchedWrite(random: Random, input: ActionInput): Exclude<Action, { type: 'get' }> {
+  const precondition = chance(random, 1, 2) ? randomPrecondition(random, input.version) : undefined;
+  const condition = precondition === undefined ? {} : { precondition };
+  if (chance(random, 1, 5)) return { type: 'delete', ...condition };
+  return { type: 'put', value: input.value, ...condition };
 }

@@ -5,15 +5,15 @@ import type { DescFile } from '@bufbuild/protobuf';
 import { createFileRegistry, fromBinary } from '@bufbuild/protobuf';
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
-import type { CallOptions, ServiceError } from '@grpc/grpc-js';
-import { Client, compressionAlgorithms, credentials, makeClientConstructor } from '@grpc/grpc-js';
+import { type CallOptions, makeClientConstructor, type ServiceError } from '@grpc/grpc-js';
+import { Client, compressionAlgorithms, credentials } from '@grpc/grpc-js';
 import { service as healthService } from 'grpc-health-check';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toClientConstructor } from '../../../wire/grpc/grpc.ts';
+import { toServiceDefinition } from '../../../wire/grpc/grpc.ts';
 import { decodeError } from '../../../wire/protobuf/error-codec.ts';
 import { ERROR_TRAILER } from '../../../wire/protobuf/status.ts';
 import type { ServerLimits } from '../limits.ts';
@@ -67,7 +67,7 @@ async function start(
   });
   const address = `127.0.0.1:${port}`;
   const insecure = credentials.createInsecure();
-  const client = new (toClientConstructor(KV))(
+  const client = new (makeClientConstructor(toServiceDefinition(KV), KV.typeName))(
     address,
     insecure,
     ENCODINGS[changes.encoding ?? 'identity'],
