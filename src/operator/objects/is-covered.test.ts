@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { KubeObject } from '../kube/objects.ts';
 import { isCovered } from './is-covered.ts';
 
-function service(spec: unknown): KubeObject {
+function service(spec: unknown): KubeObject & { readonly spec: unknown } {
   return { apiVersion: 'v1', kind: 'Service', metadata: { name: 'demo' }, spec };
 }
 
