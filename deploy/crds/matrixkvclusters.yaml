@@ -274,7 +274,8 @@ spec:
                     resources:
                       type: object
                       description: >-
-                        The resources of the node container. If omitted, it requests 100m CPU and 256Mi of memory. Avoid a
+                        The resources of the node container. If omitted, it requests 100m CPU and 256Mi of memory, which
+                        suits only an evaluation. For production, set the memory request and limit to at least 1Gi. Avoid a
                         CPU limit, because throttling delays heartbeats.
                       properties:
                         requests:

@@ -96,6 +96,24 @@ suite('Resources of containers', { skip }, () => {
     });
   }
 
+  test('a new cluster is accepted with a warning unless it sets data resources', async () => {
+    const attempt = (spec: JsonObject) => createCluster('kv', 'new', spec, '?dryRun=All');
+    await until({ what: 'the default causes a warning', withinMs: WAIT_MS_MAX }, async () =>
+      (await attempt({})).warnings === '' ? 'no warning' : '',
+    );
+    const resources = { requests: { memory: '1Gi' } };
+    for (const spec of [{}, { prophet: { resources } }, sidecar('containers', resources)]) {
+      const { status, warnings } = await attempt(spec);
+      assert.equal(status, 201);
+      assert.match(warnings, /spec.data.resources is not set.*256Mi.*1Gi/);
+    }
+    const template = { spec: { containers: [{ name: 'node', resources }] } };
+    for (const spec of [data({ resources }), data({ template })]) {
+      const { status, warnings } = await attempt(spec);
+      assert.deepEqual([status, warnings], [201, '']);
+    }
+  });
+
   test('an update is checked too', async () => {
     const spec = data({ resources: { requests: { cpu: 2 }, limits: { cpu: 1 } } });
     assert.match(messageOf(await patch(`${clusters('kv')}/scratch`, { spec })), /above its limit/);

@@ -84,4 +84,38 @@ spec:
   policyName: {{ include "operator.globalName" $ }}.{{ $component }}-resources
   validationActions: [Deny]
 {{- end }}
+---
+# The default request is too small for production. The operator cannot raise it, because that would
+# restart the pods of existing clusters, which might then fit on no Node.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ include "operator.globalName" . }}.default-resources
+  labels:
+    {{- include "operator.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [matrixkv.io]
+        apiVersions: [v1alpha1]
+        resources: [matrixkvclusters]
+        operations: [CREATE]
+  validations:
+    - expression: >-
+        has(object.spec.data.resources)
+        || dyn(object.spec.data).?template.?spec.?containers.orValue([]).exists(c, c.name == 'node' && has(c.resources))
+      message: >-
+        spec.data.resources is not set, so each data pod requests only 256Mi of memory and may be evicted
+        under load: for production, set its memory request and limit to at least 1Gi
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ include "operator.globalName" . }}.default-resources
+  labels:
+    {{- include "operator.labels" . | nindent 4 }}
+spec:
+  policyName: {{ include "operator.globalName" . }}.default-resources
+  validationActions: [Warn]
 {{- end }}
