@@ -2,12 +2,12 @@
 // include the protobuf codecs of the heartbeats, but no sockets and no Raft.
 
 import { must } from '../../src/kernel/assert.ts';
-import { AddressBook } from '../../src/node/cluster/address-book.ts';
-import { serviceThrough } from '../../src/node/cluster/prophet-calls.ts';
-import * as codec from '../../src/node/cluster/prophet-codec.ts';
+import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
+import { serviceThrough } from '../../src/node/prophet-client/prophet-calls.ts';
+import * as codec from '../../src/node/prophet-client/prophet-codec.ts';
 import { LargeCluster } from '../../src/node/prophet/testing/large-cluster.ts';
 import { LATER } from '../../src/node/prophet/testing/prophet-world.ts';
-import { Admin } from '../../src/node/routing/admin.ts';
+import { Admin } from '../../src/node/admin/admin.ts';
 import { adminRoutes } from '../../src/node/server/routes/admin-routes.ts';
 import { Query } from '../../src/node/server/routes/query.ts';
 import * as wire from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';

@@ -4,11 +4,11 @@
 import type { Clock } from '../kernel/clock.ts';
 import type { ClusterFacts } from '../kernel/membership.ts';
 import type { Observer } from '../kernel/observer.ts';
-import type { AddressBook } from './cluster/address-book.ts';
-import { askVersions } from './identity/member-history.ts';
-import type { OwnIdentity } from './identity/own-identity.ts';
-import { type ProphetMemberOptions, runMember } from './identity/prophet-member.ts';
-import { readRecovery } from './identity/recovery-record.ts';
+import type { AddressBook } from './prophet-client/address-book.ts';
+import { askVersions } from './disk-identity/member-history.ts';
+import type { OwnIdentity } from './disk-identity/own-identity.ts';
+import { type ProphetMemberOptions, runMember } from './disk-identity/prophet-member.ts';
+import { readRecovery } from './disk-identity/recovery-record.ts';
 import type { NodeConfig } from './node-config.ts';
 import type { ClusterOptions, VersionReport } from './prophet/members/local-member.ts';
 import { clusterOptionsOf } from './prophet/members/member-options.ts';

@@ -4,7 +4,7 @@
 import { CorruptionError } from '../kernel/corruption.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
-import { checkClusterVersion, readIdent } from '../node/identity/ident.ts';
+import { checkClusterVersion, readIdent } from '../node/disk-identity/ident.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
 import type { ReplicaMachine } from '../node/shard/applier.ts';
 import { readMeta } from '../node/shard/shard-records.ts';

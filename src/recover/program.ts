@@ -15,7 +15,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import { NOOP_OBSERVER } from '../kernel/observer.ts';
 import { counted } from '../kernel/quantity.ts';
 import { generateBytes, SystemRandom } from '../kernel/random.ts';
-import { readRecovery } from '../node/identity/recovery-record.ts';
+import { readRecovery } from '../node/disk-identity/recovery-record.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import { openStorage } from '../node/storage/open-storage.ts';
 import { applyPlan } from './apply.ts';

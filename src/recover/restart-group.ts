@@ -4,8 +4,8 @@
 import { must } from '../kernel/assert.ts';
 import { EMPTY } from '../kernel/bytes.ts';
 import type { ReplicaId } from '../kernel/ids.ts';
-import { encodeCommand, type SplitPart } from '../node/shard/kv/commands.ts';
-import { encodeRestoreCommand } from '../node/shard/kv/restore-commands.ts';
+import { encodeCommand, type SplitPart } from '../node/kv/state/keys/commands.ts';
+import { encodeRestoreCommand } from '../node/kv/state/restore/restore-commands.ts';
 import { putEntries } from '../node/shard/log-store.ts';
 import { replicaById, type ShardMeta } from '../node/shard/model/shard-meta.ts';
 import {
@@ -17,7 +17,7 @@ import {
 } from '../node/shard/shard-records.ts';
 import { KeyPlanner } from '../node/shard/split.ts';
 import type { Engine } from '../node/storage/engine.ts';
-import { measureKeys } from '../node/store/splits/key-sizes.ts';
+import { measureKeys } from '../node/kv/resizing/key-sizes.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 import { type SettledReplica, settle } from './settle.ts';

@@ -7,7 +7,7 @@ import type { ClusterSnapshot } from '../../src/backup/api/snapshot-service.ts';
 import { keyAfter, utf8, view } from '../../src/kernel/bytes.ts';
 import { KEY_BYTES_MAX, VALUE_BYTES_CEILING } from '../../src/kernel/kv-limits.ts';
 import type { BatchEntry, Lifetime } from '../../src/kernel/kv-types.ts';
-import { checkLoad } from '../../src/node/restore/restore-checks.ts';
+import { checkLoad } from '../../src/node/backup/restore/restore-checks.ts';
 import { ENTRY_BYTES_CEILING } from '../../src/node/server/limits.ts';
 import { BACKUP, entriesOf, FLOOR, RestoreCluster } from '../node/restore-cluster.ts';
 import { SnapshotCluster } from '../node/snapshot-cluster.ts';

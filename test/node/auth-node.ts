@@ -19,7 +19,7 @@ import { must } from '../../src/kernel/assert.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { type Fields, NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { openSecurity } from '../../src/node/security/node-security.ts';
+import { openSecurity } from '../../src/node/node-security.ts';
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { MemoryPolicy } from '../../src/node/server/testing/memory-policy.ts';
 import { ManualClock } from '../../src/node/server/testing/memory-services.ts';

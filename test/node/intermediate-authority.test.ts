@@ -11,7 +11,7 @@ import { connect } from '../../src/client/connect.ts';
 import { must } from '../../src/kernel/assert.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { NodeTls } from '../../src/node/security/node-tls.ts';
+import { NodeTls } from '../../src/node/tls/node-tls.ts';
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
 import { CredentialStore } from '../../src/tls/credential-store.ts';

@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { WATCH_VERSION } from '../../src/kernel/cluster-version.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
-import { stampOf } from '../../src/node/shard/testing/machine-harness.ts';
+import { stampOf } from '../../src/node/kv/testing/machine-harness.ts';
 import { isDataKey } from '../../src/node/storage/keys.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
-import { MergeGate } from '../../src/node/store/merges/merge-gate.ts';
+import { MergeGate } from '../../src/node/store/replicas/merge-gate.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const range = (from: string, to: string) => ({ start: utf8(from), end: utf8(to) });

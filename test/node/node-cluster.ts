@@ -12,7 +12,7 @@ import { fork, SeededRandom } from '../../src/kernel/random.ts';
 import type { Ballast } from '../../src/node/disk/disk-watch.ts';
 import { build, type Node } from '../../src/node/node.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
-import type { ClusterView, StoreView } from '../../src/node/routing/services.ts';
+import type { ClusterView, StoreView } from '../../src/node/kv/kv-service.ts';
 import { lossRecord } from '../../src/node/storage/loss-record.ts';
 import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
 import { NodeTransport } from '../../src/node/transport/node-transport.ts';

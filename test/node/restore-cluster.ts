@@ -6,10 +6,10 @@ import { encodeEntries } from '../../src/backup/api/entries.ts';
 import type { RestoreStatus } from '../../src/backup/api/restore-service.ts';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import type { Node } from '../../src/node/node.ts';
-import { restoreCall } from '../../src/node/restore/restore-call.ts';
+import { restoreCall } from '../../src/node/backup/restore/restore-operation.ts';
 import { Router } from '../../src/node/routing/router.ts';
-import type { ShardView } from '../../src/node/routing/services.ts';
-import type { ShardPhase } from '../../src/node/shard/kv/restore-state.ts';
+import type { ShardView } from '../../src/node/kv/kv-service.ts';
+import type { ShardPhase } from '../../src/node/kv/state/restore/restore-state.ts';
 import type { RestoreCall, RestoreOutcome } from '../../src/node/store/local-store.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, toHex, utf8 } from '../../src/kernel/bytes.ts';
-import { decodeMachineRecord } from '../../src/node/shard/kv/machine-record.ts';
+import { decodeMachineRecord } from '../../src/node/kv/state/machine-record.ts';
 import { machineStateKey } from '../../src/node/storage/keys.ts';
 import { BACKUP, entriesOf, FLOOR, RestoreCluster } from './restore-cluster.ts';
 

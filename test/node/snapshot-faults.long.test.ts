@@ -6,7 +6,7 @@ import { type ClusterSnapshot, SNAPSHOT_LEASE_MS } from '../../src/backup/api/sn
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
 import { dataKey } from '../../src/node/storage/keys.ts';
-import { OPEN_SNAPSHOTS_MAX } from '../../src/node/store/backup/open-snapshots.ts';
+import { OPEN_SNAPSHOTS_MAX } from '../../src/node/backup/snapshot/open-snapshots.ts';
 import { SnapshotCluster } from './snapshot-cluster.ts';
 
 const KEYS = ['a', 'b', 'c'];

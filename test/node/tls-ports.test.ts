@@ -21,7 +21,7 @@ import type { MatrixError } from '../../src/kernel/errors.ts';
 import { NO_ID } from '../../src/kernel/ids.ts';
 import { type Fields, NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
-import { NodeTls } from '../../src/node/security/node-tls.ts';
+import { NodeTls } from '../../src/node/tls/node-tls.ts';
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
 import { GrpcWire } from '../../src/node/transport/grpc-wire.ts';

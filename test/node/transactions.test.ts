@@ -8,7 +8,7 @@ import { RESTORE_VERSION, SUPPORTED_CLUSTER_VERSION } from '../../src/kernel/clu
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { BatchEntry } from '../../src/kernel/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { decodeShardCommand } from '../../src/node/shard/kv/shard-command.ts';
+import { decodeShardCommand } from '../../src/node/kv/state/shard-command.ts';
 import { commitRange, locksRange } from '../../src/node/storage/keys.ts';
 import type { Wire } from '../../src/node/transport/wire-port.ts';
 import { interceptingWire } from './intercepting-wire.ts';

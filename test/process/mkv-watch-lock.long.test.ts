@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { runMkv } from '../../src/cli/testing/run-mkv.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { formatToken } from '../../src/node/routing/watch/watch-token.ts';
+import { formatToken } from '../../src/node/kv/watch/watch-token.ts';
 import { MKV } from './local-cluster.ts';
 import { MkvNode, untilOutput } from './mkv-node.ts';
 import { isAlive } from './started-processes.ts';

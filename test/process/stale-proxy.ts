@@ -8,7 +8,7 @@ import { SystemClock } from '../../src/kernel/clock.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { GetResult, KeyWrite, ScanRequest, WriteResult } from '../../src/kernel/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import type { KvService } from '../../src/node/routing/services.ts';
+import type { KvService } from '../../src/node/kv/kv-service.ts';
 import { Admission } from '../../src/node/server/admission.ts';
 import { ClientStream } from '../../src/node/server/grpc/client-stream.ts';
 import { GrpcKv } from '../../src/node/server/grpc/grpc-kv.ts';

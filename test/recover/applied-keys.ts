@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describeBytes, type KeyRange, rangeContains } from '../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
-import { decodeValue } from '../../src/node/shard/kv/record.ts';
+import { decodeValue } from '../../src/node/kv/state/keys/record.ts';
 import { readMeta } from '../../src/node/shard/shard-records.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { dataKey, dataRange, userKeyOf } from '../../src/node/storage/keys.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY } from '../../src/kernel/bytes.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
-import { openIdent } from '../../src/node/identity/ident.ts';
+import { openIdent } from '../../src/node/disk-identity/ident.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';

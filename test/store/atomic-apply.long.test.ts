@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCommand } from '../../src/node/shard/kv/commands.ts';
+import { encodeCommand } from '../../src/node/kv/state/keys/commands.ts';
 import { stateRangesOf } from '../../src/node/shard/model/state-ranges.ts';
 import { decodeApplyState, decodeMeta } from '../../src/node/shard/shard-records.ts';
 import { applyStateKey, metaKey } from '../../src/node/storage/keys.ts';

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { BatchResult, KeyWrite } from '../../src/kernel/kv-types.ts';
-import type { BatchCommand } from '../../src/node/shard/kv/commands.ts';
+import type { BatchCommand } from '../../src/node/kv/state/keys/commands.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 async function threeStores(): Promise<StoreCluster> {

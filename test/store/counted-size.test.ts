@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SplitCommand } from '../../src/node/shard/kv/commands.ts';
+import type { SplitCommand } from '../../src/node/kv/state/keys/commands.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const CAPACITY = 1024;

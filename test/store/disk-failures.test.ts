@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import { AddressBook } from '../../src/node/cluster/address-book.ts';
-import { MemberDisks, probeOwnGroup } from '../../src/node/identity/member-disks.ts';
+import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
+import { MemberDisks, probeOwnGroup } from '../../src/node/disk-identity/member-disks.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { envelope, shardMeta } from './hand-made.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';

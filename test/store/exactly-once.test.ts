@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { WriteResult } from '../../src/kernel/kv-types.ts';
-import type { WriteCommand } from '../../src/node/shard/kv/commands.ts';
+import type { WriteCommand } from '../../src/node/kv/state/keys/commands.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 async function threeStores(): Promise<StoreCluster> {

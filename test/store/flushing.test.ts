@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeHashCommand } from '../../src/node/shard/kv/hash-commands.ts';
+import { encodeHashCommand } from '../../src/node/shard/hash-commands.ts';
 import { dataKey } from '../../src/node/storage/keys.ts';
 import { StoreCluster } from './store-cluster.ts';
 

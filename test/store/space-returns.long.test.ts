@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { generateBytes, SeededRandom } from '../../src/kernel/random.ts';
-import type { WriteCommand } from '../../src/node/shard/kv/commands.ts';
+import type { WriteCommand } from '../../src/node/kv/state/keys/commands.ts';
 import { LevelEngine } from '../../src/node/storage/level-engine.ts';
 import { Store } from '../../src/node/store/store.ts';
 import { until } from '../process/until.ts';

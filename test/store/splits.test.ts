@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeCommand } from '../../src/node/shard/kv/commands.ts';
+import { encodeCommand } from '../../src/node/kv/state/keys/commands.ts';
 import { decodeHardState } from '../../src/node/shard/shard-records.ts';
 import { hardStateKey } from '../../src/node/storage/keys.ts';
 import type { Envelope } from '../../src/node/transport/transport.ts';

@@ -9,7 +9,7 @@ import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
 import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
 import type { ConfChange } from '../../src/node/shard/conf-change.ts';
-import type { WriteCommand } from '../../src/node/shard/kv/commands.ts';
+import type { WriteCommand } from '../../src/node/kv/state/keys/commands.ts';
 import type { LogLimits } from '../../src/node/shard/log-compaction.ts';
 import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../src/node/shard/model/state-ranges.ts';

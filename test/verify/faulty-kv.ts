@@ -21,7 +21,7 @@ import type {
   KvService,
   Lease,
   PutRequest,
-} from '../../src/node/routing/services.ts';
+} from '../../src/node/kv/kv-service.ts';
 import type { MemoryKv } from '../../src/node/server/testing/memory-services.ts';
 
 export const BUGS = [

@@ -3,7 +3,7 @@
 import { EMPTY_POLICY, type Policy } from '../../auth/policy.ts';
 import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { ProphetService } from '../cluster/prophet-calls.ts';
+import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 import type { ReadPolicyRequest, ReadPolicyResponse } from '../prophet/protocol.ts';
 
 export type PolicyReader = Pick<ProphetService, 'readPolicy' | 'cluster'>;

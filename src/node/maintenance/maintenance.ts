@@ -1,10 +1,10 @@
 // The background jobs of a data node that call other stores.
 
 import { fork, type Random } from '../../kernel/random.ts';
-import { ConsistencyChecker, type ConsistencyCheckerOptions } from './consistency-checker.ts';
-import { createHashCaller } from './hash-calls.ts';
-import { Merger, type MergerOptions } from './merger.ts';
-import { StaleReplicas } from './stale-replicas.ts';
+import { ConsistencyChecker, type ConsistencyCheckerOptions } from '../consistency-check/consistency-checker.ts';
+import { createHashCaller } from '../consistency-check/hash-calls.ts';
+import { Merger, type MergerOptions } from '../kv/resizing/merger.ts';
+import { StaleReplicas } from '../stale-replicas/stale-replicas.ts';
 
 export interface MaintenanceOptions extends Omit<MergerOptions, 'stale'> {
   readonly random: Random;

@@ -2,7 +2,7 @@
 // exports no series: 0 would mean an expired certificate and no plain-text connections.
 
 import type { MetricTable } from '../../telemetry/metric-table.ts';
-import { TLS_FAILURE_REASONS } from '../security/tls-failures.ts';
+import { TLS_FAILURE_REASONS } from '../tls/tls-failures.ts';
 
 export const TLS_METRICS: MetricTable = {
   matrixkv_tls_certificate_expiry_timestamp_seconds: {

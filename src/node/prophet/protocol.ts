@@ -1,6 +1,6 @@
 // The internal types of Prophet's requests and responses. They mirror proto/matrixkv/v1/peer.proto,
 // with numbers already validated during decoding. This module does not depend on protobuf:
-// `cluster/prophet-codec.ts` converts the messages.
+// `prophet-client/prophet-codec.ts` converts the messages.
 
 import type { Policy } from '../../auth/policy.ts';
 import type { PolicyChange } from '../../auth/policy-service.ts';

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { CommandResult } from '../shard/kv/results.ts';
-import { stampOf } from '../shard/testing/machine-harness.ts';
+import type { CommandResult } from '../kv/state/results.ts';
+import { stampOf } from '../kv/testing/machine-harness.ts';
 import type { ShardWrite } from '../store/local-store.ts';
 import { TestCluster } from './testing/test-cluster.ts';
-import { PriorityClock } from './transactions/priority-clock.ts';
-import { transactCall } from './transactions/transact-call.ts';
+import { PriorityClock } from '../kv/transactions/priority-clock.ts';
+import { transactCall } from '../kv/transactions/transact-operation.ts';
 
 const APART = { type: 'keys-apart' } as const;
 const DONE = { type: 'done' } as const;

@@ -11,15 +11,15 @@ import type { Random } from '../../kernel/random.ts';
 import type { Attempt } from '../../retry/attempt.ts';
 import type { Retry, RetryPolicy } from '../../retry/retry.ts';
 import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
-import type { AddressBook } from '../cluster/address-book.ts';
+import type { AddressBook } from '../prophet-client/address-book.ts';
 import { replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
 import type { LocalStore } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
 import type { RouteCache } from './route-cache.ts';
 import type { RouteFinder } from './route-finder.ts';
 import type { RoutingLimits } from './routing-limits.ts';
-import type { CallContext } from './services.ts';
-import type { ShardCall } from './shard-call.ts';
+import type { CallContext } from '../kv/kv-service.ts';
+import type { ShardCall } from '../kv/keys/key-operations.ts';
 import { type StalledCall, type StalledCalls, tooManyStalled } from './stalled-calls.ts';
 
 /** The state that all operations on a node share. */

@@ -7,7 +7,7 @@ import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError, type RouteHint } from '../../kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
-import type { ProphetService } from '../cluster/prophet-calls.ts';
+import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 import { replicaById, type ShardMeta } from '../shard/model/shard-meta.ts';
 import type { LocalRoute, LocalStore } from '../store/local-store.ts';
 import type { RouteCache } from './route-cache.ts';

@@ -4,7 +4,7 @@ import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { KeyWrite, Place } from '../../kernel/kv-types.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
-import { AddressBook } from '../cluster/address-book.ts';
+import { AddressBook } from '../prophet-client/address-book.ts';
 import { Admission } from '../server/admission.ts';
 import { descriptorOf, TestCluster } from './testing/test-cluster.ts';
 

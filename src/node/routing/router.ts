@@ -30,13 +30,13 @@ import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import { type Attempts, type SessionStamp, WriteSession } from '../../kernel/write-session.ts';
 import { Retry } from '../../retry/retry.ts';
 import { SharedTimers } from '../../retry/shared-timers.ts';
-import type { AddressBook } from '../cluster/address-book.ts';
-import type { ProphetService } from '../cluster/prophet-calls.ts';
+import type { AddressBook } from '../prophet-client/address-book.ts';
+import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 import type { LocalStore, SplitOutcome } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
 import { LeaderSearch, type RoutingContext, SuspectStores } from './leader-search.ts';
-import { Leases } from './leases/leases.ts';
-import { countRange, type RangeContext, scanRange } from './range-requests.ts';
+import { Leases } from '../kv/expiry/leases.ts';
+import { countRange, type RangeContext, scanRange } from '../kv/keys/range-requests.ts';
 import { RouteCache } from './route-cache.ts';
 import { RouteFinder } from './route-finder.ts';
 import { ROUTING_LIMITS, type RoutingLimits } from './routing-limits.ts';
@@ -48,7 +48,7 @@ import type {
   Lease,
   PlaceService,
   PutRequest,
-} from './services.ts';
+} from '../kv/kv-service.ts';
 import {
   batchCall,
   deleteRangeCall,
@@ -56,15 +56,15 @@ import {
   type ShardCall,
   splitCall,
   writeCall,
-} from './shard-call.ts';
+} from '../kv/keys/key-operations.ts';
 import { StalledCalls } from './stalled-calls.ts';
-import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
-import { LockResolver } from './transactions/lock-resolver.ts';
-import { PriorityClock } from './transactions/priority-clock.ts';
-import { transactCall, type Unaddressed } from './transactions/transact-call.ts';
-import type { TransactionContext } from './transactions/transaction-context.ts';
-import { type CommittedVersion, VersionGate } from './version-gate.ts';
-import { Watches } from './watch/watches.ts';
+import { type BatchCall, BatchCoordinator } from '../kv/transactions/batch-coordinator.ts';
+import { LockResolver } from '../kv/transactions/lock-resolver.ts';
+import { PriorityClock } from '../kv/transactions/priority-clock.ts';
+import { transactCall, type Unaddressed } from '../kv/transactions/transact-operation.ts';
+import type { TransactionContext } from '../kv/transactions/transaction-context.ts';
+import { type CommittedVersion, VersionGate } from '../kv/version-gate.ts';
+import { Watches } from '../kv/watch/watches.ts';
 
 export interface RouterOptions {
   readonly clock: Clock;

@@ -21,7 +21,7 @@ import type {
   KvService,
   PlaceService,
   PutRequest,
-} from '../routing/services.ts';
+} from '../kv/kv-service.ts';
 
 export interface AuthorizedKvOptions {
   readonly kv: KvService;

@@ -23,7 +23,7 @@ import {
 import type { BatchEntry, Lifetime } from '../../kernel/kv-types.ts';
 import { isSameLease } from '../../kernel/lease-id.ts';
 import type { WatchRequest } from '../../kernel/watch-types.ts';
-import type { GrantRequest } from '../routing/services.ts';
+import type { GrantRequest } from '../kv/kv-service.ts';
 
 const MIB = 1024 * 1024;
 

@@ -3,7 +3,7 @@
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Metrics, Series } from '../../kernel/observer.ts';
 import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
-import type { CallContext, KvService } from '../routing/services.ts';
+import type { CallContext, KvService } from '../kv/kv-service.ts';
 
 export class WatchPoller {
   readonly #kv: Pick<KvService, 'watch'>;

@@ -8,9 +8,9 @@ import { OverlayBatch } from '../storage/overlay-batch.ts';
 import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { Applier } from './applier.ts';
 import { encodeConfChange } from './conf-change.ts';
-import { encodeCommand, type SplitCommand, type WriteCommand } from './kv/commands.ts';
-import { KvMachine } from './kv/kv-machine.ts';
-import { decodeResult } from './kv/results.ts';
+import { encodeCommand, type SplitCommand, type WriteCommand } from '../kv/state/keys/commands.ts';
+import { KvMachine } from '../kv/state/kv-machine.ts';
+import { decodeResult } from '../kv/state/results.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import {
   decodeApplyState,
@@ -19,7 +19,7 @@ import {
   putHardState,
   putMeta,
 } from './shard-records.ts';
-import { clientId, putOf, stampOf, WHOLE_SHARD } from './testing/machine-harness.ts';
+import { clientId, putOf, stampOf, WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 import type { Effect } from './turn.ts';
 
 /** An applier of replica 10 on store 1; every call of `apply` is one turn. */

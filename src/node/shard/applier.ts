@@ -6,16 +6,16 @@ import { EMPTY } from '../../kernel/bytes.ts';
 import type { EntryId, ReplicaId } from '../../kernel/ids.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
 import { metaAfter } from './conf-change.ts';
-import { decodeCommand, isSplit, type SplitCommand } from './kv/commands.ts';
-import { commandsOf } from './kv/entry-batch.ts';
-import { decodeHashCommand, encodeHashResult, isHashCommand } from './kv/hash-commands.ts';
-import type { KvMachine } from './kv/kv-machine.ts';
+import { decodeCommand, isSplit, type SplitCommand } from '../kv/state/keys/commands.ts';
+import { commandsOf } from './entry-batch.ts';
+import { decodeHashCommand, encodeHashResult, isHashCommand } from './hash-commands.ts';
+import type { KvMachine } from '../kv/state/kv-machine.ts';
 import {
   decodeMaintenanceCommand,
   type MergeCommand,
   maintenanceTypeOf,
-} from './kv/maintenance-commands.ts';
-import { encodeResult } from './kv/results.ts';
+} from '../kv/state/resizing/maintenance-commands.ts';
+import { encodeResult } from '../kv/state/results.ts';
 import { confStateOf, replicaById, type ShardMeta } from './model/shard-meta.ts';
 import type { ApplyBatch, StateMachine } from './model/state-machine.ts';
 import type { Proposals } from './proposals.ts';

@@ -12,7 +12,7 @@ import {
   encodeConfChange,
 } from './conf-change.ts';
 import { confStateOf, type ReplicaDescriptor, type ShardMeta } from './model/shard-meta.ts';
-import { WHOLE_SHARD } from './testing/machine-harness.ts';
+import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 
 const EPOCH = WHOLE_SHARD.epoch;
 

@@ -7,7 +7,7 @@ import { MatrixError, type RouteHint } from '../../kernel/errors.ts';
 import type { EntryId, LogIndex, ShardId, Term } from '../../kernel/ids.ts';
 import type { Metrics } from '../../kernel/observer.ts';
 import type { ProposeResult, Raft } from '../raft/raft.ts';
-import { encodeEntryBatch, splitIntoEntries } from './kv/entry-batch.ts';
+import { encodeEntryBatch, splitIntoEntries } from './entry-batch.ts';
 import type { LogLimits } from './log-compaction.ts';
 
 export interface Waiter<Value> {

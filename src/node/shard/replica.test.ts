@@ -5,12 +5,12 @@ import { MatrixError } from '../../kernel/errors.ts';
 import type { Entry } from '../raft/messages.ts';
 import { dataKey, hardStateKey, logRange } from '../storage/keys.ts';
 import { encodeConfChange } from './conf-change.ts';
-import { encodeCommand } from './kv/commands.ts';
-import { decodeResult } from './kv/results.ts';
+import { encodeCommand } from '../kv/state/keys/commands.ts';
+import { decodeResult } from '../kv/state/results.ts';
 import { readLog } from './log-store.ts';
 import { confStateOf } from './model/shard-meta.ts';
 import { decodeHardState } from './shard-records.ts';
-import { putOf, stampOf } from './testing/machine-harness.ts';
+import { putOf, stampOf } from '../kv/testing/machine-harness.ts';
 import { LONE_SHARD, ReplicaRig, TRIO_SHARD, wordOf } from './testing/replica-harness.ts';
 
 let sequence = 0;

@@ -20,7 +20,7 @@ import {
   putMeta,
   putTombstone,
 } from './shard-records.ts';
-import { WHOLE_SHARD } from './testing/machine-harness.ts';
+import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 
 const META: ShardMeta = { ...WHOLE_SHARD, id: 9, start: utf8('b'), end: utf8('x') };
 

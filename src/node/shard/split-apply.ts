@@ -4,8 +4,8 @@
 import { NO_ID, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { HardState } from '../raft/messages.ts';
 import { hardStateKey } from '../storage/keys.ts';
-import type { SplitPart } from './kv/commands.ts';
-import type { KvMachine } from './kv/kv-machine.ts';
+import type { SplitPart } from '../kv/state/keys/commands.ts';
+import type { KvMachine } from '../kv/state/kv-machine.ts';
 import { replicaOn, type ShardMeta } from './model/shard-meta.ts';
 import type { ApplyBatch } from './model/state-machine.ts';
 import {

@@ -3,7 +3,7 @@
 
 import { compareBytes } from '../../kernel/bytes.ts';
 import type { EntryId } from '../../kernel/ids.ts';
-import type { SplitCommand, SplitPart } from './kv/commands.ts';
+import type { SplitCommand, SplitPart } from '../kv/state/keys/commands.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 
 /**

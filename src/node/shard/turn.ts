@@ -3,7 +3,7 @@
 
 import type { LogIndex, ReplicaId, ShardId } from '../../kernel/ids.ts';
 import type { SentMessage, SnapshotMeta } from '../raft/messages.ts';
-import type { TimerChange } from './kv/timers.ts';
+import type { TimerChange } from '../kv/state/expiry/timers.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import type { ApplyBatch } from './model/state-machine.ts';
 

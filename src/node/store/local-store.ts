@@ -17,14 +17,14 @@ import type {
 import type { LeaseId } from '../../kernel/lease-id.ts';
 import type { SessionStamp } from '../../kernel/write-session.ts';
 import type { ConfChange } from '../shard/conf-change.ts';
-import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
-import type { Binding } from '../shard/kv/expiry-commands.ts';
-import type { Changes, HistoryQuery } from '../shard/kv/history.ts';
-import type { RestoreChange } from '../shard/kv/restore-commands.ts';
-import type { ShardPhase } from '../shard/kv/restore-state.ts';
-import type { CommandResult } from '../shard/kv/results.ts';
-import type { ShardCommand } from '../shard/kv/shard-command.ts';
-import type { CommitRecord, Transaction } from '../shard/kv/transaction.ts';
+import type { BatchCommand, WriteCommand } from '../kv/state/keys/commands.ts';
+import type { Binding } from '../kv/state/expiry/expiry-commands.ts';
+import type { Changes, HistoryQuery } from '../kv/state/history/history.ts';
+import type { RestoreChange } from '../kv/state/restore/restore-commands.ts';
+import type { ShardPhase } from '../kv/state/restore/restore-state.ts';
+import type { CommandResult } from '../kv/state/results.ts';
+import type { ShardCommand } from '../kv/state/shard-command.ts';
+import type { CommitRecord, Transaction } from '../kv/state/transactions/transaction.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
 /** A local replica's routing information for its shard. */

@@ -24,14 +24,14 @@ import type { Engine, WriteOperation } from '../storage/engine.ts';
 import { dataRange, logRange } from '../storage/keys.ts';
 import { cachedEngine } from '../storage/record-cache.ts';
 import type { Envelope } from '../transport/transport.ts';
-import { StoreParticipant } from './backup/store-participant.ts';
-import { WritePause } from './backup/write-pause.ts';
+import { StoreParticipant } from '../backup/snapshot/store-participant.ts';
+import { WritePause } from '../backup/snapshot/write-pause.ts';
 import { openReplicas } from './boot.ts';
 import { describeShard } from './describe-shard.ts';
 import { failStopEngine } from './fail-stop-engine.ts';
 import { HashChecks, type ReplicaHashes } from './hashes/hash-checks.ts';
 import { Hibernation, type IsLost } from './hibernation.ts';
-import { LeaderServices } from './leader-services.ts';
+import { LeaderServices } from '../kv/kv-leader.ts';
 import type {
   LeaseSweeper,
   LocalRoute,
@@ -41,7 +41,7 @@ import type {
   StoreStep,
   TransactionResolver,
 } from './local-store.ts';
-import { MergeGate } from './merges/merge-gate.ts';
+import { MergeGate } from './replicas/merge-gate.ts';
 import { RaftMessages } from './raft-messages.ts';
 import { establishFence } from './replicas/forgotten-replicas.ts';
 import { GarbageCollector } from './replicas/garbage-collector.ts';
@@ -49,7 +49,7 @@ import { bestFollower, Lifecycle } from './replicas/lifecycle.ts';
 import { Quarantine, type QuarantinedReplica } from './replicas/quarantine.ts';
 import { ReplicaFactory } from './replicas/replica-factory.ts';
 import { ReplicaHost } from './replicas/replica-host.ts';
-import { WriteAdmission } from './requests/write-admission.ts';
+import { WriteAdmission } from './space/disk-admission.ts';
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.ts';
 import { SnapshotSender, type SnapshotStream } from './snapshots/snapshot-sender.ts';
 import { AppendAdmission } from './space/append-admission.ts';
@@ -57,7 +57,7 @@ import { checkLimits, STORE_LIMITS, type StoreLimits } from './space/limits.ts';
 import { LogBudget } from './space/log-budget.ts';
 import { SnapshotAdmission } from './space/snapshot-admission.ts';
 import { SpaceReclaimer } from './space/space-reclaimer.ts';
-import { Splitter } from './splits/splitter.ts';
+import { Splitter } from '../kv/resizing/splitter.ts';
 import type { StoreContext } from './store-context.ts';
 import { sampleStore } from './store-gauges.ts';
 import { type StepResult, takeStep } from './take-step.ts';

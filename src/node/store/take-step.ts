@@ -7,7 +7,7 @@ import type { ConfChange } from '../shard/conf-change.ts';
 import { replicaById, replicaOn, sameEpoch } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { StoreStep } from './local-store.ts';
-import type { Splitter } from './splits/splitter.ts';
+import type { Splitter } from '../kv/resizing/splitter.ts';
 import type { StoreContext } from './store-context.ts';
 
 export interface StepOptions extends Pick<StoreContext, 'host' | 'enqueue'> {

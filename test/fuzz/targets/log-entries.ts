@@ -10,35 +10,35 @@ import * as prophet from '../../../src/node/prophet/state/commands.ts';
 import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
 import type { ConfChange } from '../../../src/node/shard/conf-change.ts';
 import { decodeConfChange, encodeConfChange } from '../../../src/node/shard/conf-change.ts';
-import type { Command } from '../../../src/node/shard/kv/commands.ts';
-import { decodeCommand, encodeCommand } from '../../../src/node/shard/kv/commands.ts';
-import { decodeEntryBatch, encodeEntryBatch } from '../../../src/node/shard/kv/entry-batch.ts';
+import type { Command } from '../../../src/node/kv/state/keys/commands.ts';
+import { decodeCommand, encodeCommand } from '../../../src/node/kv/state/keys/commands.ts';
+import { decodeEntryBatch, encodeEntryBatch } from '../../../src/node/shard/entry-batch.ts';
 import {
   decodeHashCommand,
   decodeHashResult,
   encodeHashCommand,
   encodeHashResult,
   HASH_BYTES,
-} from '../../../src/node/shard/kv/hash-commands.ts';
-import { KvMachine } from '../../../src/node/shard/kv/kv-machine.ts';
-import { decodeLoad } from '../../../src/node/shard/kv/loaded-entries.ts';
+} from '../../../src/node/shard/hash-commands.ts';
+import { KvMachine } from '../../../src/node/kv/state/kv-machine.ts';
+import { decodeLoad } from '../../../src/node/kv/state/restore/loaded-entries.ts';
 import {
   decodeRestoreCommand,
   encodeRestoreCommand,
-} from '../../../src/node/shard/kv/restore-commands.ts';
-import type { CommandResult } from '../../../src/node/shard/kv/results.ts';
+} from '../../../src/node/kv/state/restore/restore-commands.ts';
+import type { CommandResult } from '../../../src/node/kv/state/results.ts';
 import {
   decodeRemoteResult,
   decodeResult,
   encodeResult,
-} from '../../../src/node/shard/kv/results.ts';
-import { decodeShardCommand } from '../../../src/node/shard/kv/shard-command.ts';
-import { transactionIdOf } from '../../../src/node/shard/kv/transaction.ts';
+} from '../../../src/node/kv/state/results.ts';
+import { decodeShardCommand } from '../../../src/node/kv/state/shard-command.ts';
+import { transactionIdOf } from '../../../src/node/kv/state/transactions/transaction.ts';
 import {
   decodeTransactionCommand,
   encodeTransactionCommand,
   type TransactionCommand,
-} from '../../../src/node/shard/kv/transaction-commands.ts';
+} from '../../../src/node/kv/state/transactions/transaction-commands.ts';
 import type { StateMachine } from '../../../src/node/shard/model/state-machine.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';

@@ -1,14 +1,14 @@
 // The commands of recounts, merges and range deletes.
 
 import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import { decodeDeleteKeys, encodeDeleteKeys } from '../../../src/node/shard/kv/delete-keys.ts';
+import { decodeDeleteKeys, encodeDeleteKeys } from '../../../src/node/kv/state/keys/delete-keys.ts';
 import {
   decodeMaintenanceCommand,
   encodeMaintenanceCommand,
   type MaintenanceStep,
-} from '../../../src/node/shard/kv/maintenance-commands.ts';
-import { SessionResults } from '../../../src/node/shard/kv/session-results.ts';
-import { clientId, stampOf } from '../../../src/node/shard/testing/machine-harness.ts';
+} from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
+import { SessionResults } from '../../../src/node/kv/state/sessions/session-results.ts';
+import { clientId, stampOf } from '../../../src/node/kv/testing/machine-harness.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

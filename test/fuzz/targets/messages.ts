@@ -4,8 +4,8 @@
 
 import { SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
-import * as policy from '../../../src/node/cluster/policy-codec.ts';
-import * as prophet from '../../../src/node/cluster/prophet-codec.ts';
+import * as policy from '../../../src/node/prophet-client/policy-codec.ts';
+import * as prophet from '../../../src/node/prophet-client/prophet-codec.ts';
 import { fromWireEnvelope, toWireEnvelope } from '../../../src/node/transport/envelope-codec.ts';
 import { HeartbeatColumns, readHeartbeats } from '../../../src/node/transport/heartbeat-columns.ts';
 import { OperateRequest } from '../../../src/wire/gen/matrixkv/v1/operations_pb.ts';

@@ -3,9 +3,9 @@
 
 import type { Entry } from '../../../src/backup/api/entries.ts';
 import { view } from '../../../src/kernel/bytes.ts';
-import { decodeValue } from '../../../src/node/shard/kv/record.ts';
-import { nameOf as transactionName } from '../../../src/node/shard/kv/transaction.ts';
-import { COMMITS, LOCKS } from '../../../src/node/shard/kv/transaction-records.ts';
+import { decodeValue } from '../../../src/node/kv/state/keys/record.ts';
+import { nameOf as transactionName } from '../../../src/node/kv/state/transactions/transaction.ts';
+import { COMMITS, LOCKS } from '../../../src/node/kv/state/transactions/transaction-records.ts';
 import { readRecord } from '../../../src/node/storage/checksum.ts';
 import { userKeyOf } from '../../../src/node/storage/keys.ts';
 import { kindOfRecord } from '../faults/record-kinds.ts';

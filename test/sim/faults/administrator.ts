@@ -8,7 +8,7 @@ import type { Clock } from '../../../src/kernel/clock.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { AdminService, CallContext } from '../../../src/node/routing/services.ts';
+import type { AdminService, CallContext } from '../../../src/node/kv/kv-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { keyNamed } from '../clients/simulated-client.ts';
 import type { Target } from '../world/targets.ts';

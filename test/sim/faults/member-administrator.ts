@@ -11,7 +11,7 @@ import type {
   CallContext,
   MemberChange,
   MemberView,
-} from '../../../src/node/routing/services.ts';
+} from '../../../src/node/kv/kv-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { Deployment } from '../world/deployment.ts';
 import type { World } from '../world/world.ts';

@@ -4,7 +4,7 @@
 
 import { type ErrorCode, MatrixError } from '../../../src/kernel/errors.ts';
 import { NO_ID } from '../../../src/kernel/ids.ts';
-import { decodeIdent } from '../../../src/node/identity/ident.ts';
+import { decodeIdent } from '../../../src/node/disk-identity/ident.ts';
 import { identKey } from '../../../src/node/storage/keys.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Scheduler } from '../world/scheduler.ts';

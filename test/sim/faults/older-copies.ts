@@ -5,7 +5,7 @@
 import { equalBytes } from '../../../src/kernel/bytes.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { NO_ID } from '../../../src/kernel/ids.ts';
-import { decodeIdent, type Ident } from '../../../src/node/identity/ident.ts';
+import { decodeIdent, type Ident } from '../../../src/node/disk-identity/ident.ts';
 import { decodeStore, storeKey } from '../../../src/node/prophet/state/records.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import { identKey } from '../../../src/node/storage/keys.ts';

@@ -4,7 +4,7 @@
 
 import { equalBytes, toHex } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ReplicaId } from '../../../src/kernel/ids.ts';
-import { decodeIdent } from '../../../src/node/identity/ident.ts';
+import { decodeIdent } from '../../../src/node/disk-identity/ident.ts';
 import type { WriteOperation } from '../../../src/node/storage/engine.ts';
 import { identKey } from '../../../src/node/storage/keys.ts';
 import type { WriteSeen } from './stored-machine.ts';

@@ -8,7 +8,7 @@ import {
   decodeMaintenanceCommand,
   type MergeCommand,
   maintenanceTypeOf,
-} from '../../../src/node/shard/kv/maintenance-commands.ts';
+} from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import type { ReplicatedLogs } from './replicated-logs.ts';
 import { dataOf, type StoredEntrySeen, type WriteSeen } from './stored-machine.ts';

@@ -2,8 +2,8 @@
 
 import type { Mutant } from './mutant.ts';
 
-const ATTEMPT = 'node/backup/attempt.ts';
-const PARTICIPANT = 'node/store/backup/store-participant.ts';
+const ATTEMPT = 'node/backup/snapshot/attempt.ts';
+const PARTICIPANT = 'node/backup/snapshot/store-participant.ts';
 const CONFIRMED_LOOP = 'for (const shardId of result.unchangedShardIds)';
 const NO_CONFIRMATION = {
   file: ATTEMPT,
@@ -106,13 +106,13 @@ export const BACKUPS: readonly Mutant[] = [
     text: 'A late load is applied after the restore has finished',
     edits: [
       {
-        file: 'node/shard/kv/restore-state.ts',
+        file: 'node/kv/state/restore/restore-state.ts',
         replace: 'if (!isRestoring(state) ||',
         by: "if (state.phase === 'finished' && action === 'load') return true;\nif (!isRestoring(state) ||",
       },
       // Keeps the shard open, so that only the lost write reveals the bug.
       {
-        file: 'node/shard/kv/kv-machine.ts',
+        file: 'node/kv/state/kv-machine.ts',
         replace: "this.#restore = { phase: 'loading', backupId };",
         by: "if (isRestoring(this.#restore)) this.#restore = { phase: 'loading', backupId };",
       },
@@ -125,7 +125,7 @@ export const BACKUPS: readonly Mutant[] = [
     text: 'A shard serves reads while it is being restored',
     edits: [
       {
-        file: 'node/store/requests/restore-requests.ts',
+        file: 'node/backup/restore/restore-requests.ts',
         replace: 'if (this.isClosed(replica)) throw closedError(state.phase);',
         by: "if (state.phase === 'unwritten') throw closedError(state.phase);",
       },

@@ -2,8 +2,8 @@
 
 import type { Mutant } from './mutant.ts';
 
-const CLOCK = 'node/shard/kv/shard-clock.ts';
-const EXPIRER = 'node/store/expiry/shard-expirer.ts';
+const CLOCK = 'node/kv/state/expiry/shard-clock.ts';
+const EXPIRER = 'node/kv/expiry/shard-expirer.ts';
 const LEADER_TIME = 'Math.floor(this.#local.now() + offsetMs)';
 
 export const LIFETIMES: readonly Mutant[] = [
@@ -60,7 +60,7 @@ export const LIFETIMES: readonly Mutant[] = [
   {
     name: 'grace-starts-again',
     text: 'Each new leader gives an overdue lease a whole grace period',
-    edits: [{ file: 'node/shard/kv/lease-grace.ts', replace: '(STEPS - used)', by: 'STEPS' }],
+    edits: [{ file: 'node/kv/state/expiry/lease-grace.ts', replace: '(STEPS - used)', by: 'STEPS' }],
     scenario: 'short-leaderships',
     runsMax: 3,
   },
@@ -76,7 +76,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A key expires although a write has given it a later deadline',
     edits: [
       {
-        file: 'node/shard/kv/key-expiry.ts',
+        file: 'node/kv/state/expiry/key-expiry.ts',
         replace: '!clock.hasPassed(current.deadline)',
         by: 'false',
       },
@@ -89,7 +89,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A lease expires although a renewal came first in the log',
     edits: [
       {
-        file: 'node/shard/kv/lease-table.ts',
+        file: 'node/kv/state/expiry/lease-table.ts',
         replace: 'this.#options.clock.hasPassed(state.deadline)',
         by: 'true',
       },
@@ -102,7 +102,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A put is applied although its lease has ended',
     edits: [
       {
-        file: 'node/shard/kv/kv-machine.ts',
+        file: 'node/kv/state/kv-machine.ts',
         replace: '!this.#leases.isLive(leased.lease, batch)',
         by: 'false',
       },
@@ -115,7 +115,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'The end of a lease deletes a key that was written since',
     edits: [
       {
-        file: 'node/routing/leases/leases.ts',
+        file: 'node/kv/expiry/leases.ts',
         replace: "{ key, precondition: { type: 'version', version } }",
         by: '{ key }',
       },
@@ -128,7 +128,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'The end of a lease skips a key that a transaction has locked',
     edits: [
       {
-        file: 'node/shard/kv/two-phase-commit.ts',
+        file: 'node/kv/state/transactions/two-phase-commit.ts',
         replace: "return { type: 'locked' };",
         // The scenario's other conditional deletes may fail at any time.
         by: `return command.type === 'delete' && command.precondition !== undefined
@@ -144,7 +144,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A full lease forgets a key that was put under it again during the pruning',
     edits: [
       {
-        file: 'node/shard/kv/lease-table.ts',
+        file: 'node/kv/state/expiry/lease-table.ts',
         replace: 'command.bindings, exactly)',
         by: 'command.bindings, ({ key }) => toMapKey(key))',
       },

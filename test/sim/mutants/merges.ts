@@ -2,7 +2,7 @@
 
 import type { Mutant } from './mutant.ts';
 
-const PARTICIPANT = 'node/shard/kv/merge-participant.ts';
+const PARTICIPANT = 'node/kv/state/resizing/merge-participant.ts';
 
 export const MERGES: readonly Mutant[] = [
   {
@@ -36,7 +36,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A shard freezes with a lease',
     edits: [
       {
-        file: 'node/store/merges/local-merges.ts',
+        file: 'node/kv/resizing/local-merges.ts',
         replace: 'leases.entries.length > 0 || ',
         by: '',
       },
@@ -49,7 +49,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A write that follows the freeze in the log is applied',
     edits: [
       {
-        file: 'node/shard/kv/kv-machine.ts',
+        file: 'node/kv/state/kv-machine.ts',
         replace: "this.merges.phase === 'frozen'",
         by: 'false',
       },
@@ -62,7 +62,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A frozen shard serves reads',
     edits: [
       {
-        file: 'node/store/requests/shard-access.ts',
+        file: 'node/store/shard-access.ts',
         replace: 'if (replica.isFrozen)',
         by: 'if (false)',
       },
@@ -111,7 +111,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A merge is applied while the store still has keys of a lagging source',
     edits: [
       {
-        file: 'node/store/merges/merge-gate.ts',
+        file: 'node/store/replicas/merge-gate.ts',
         replace: 'host.conflict(shardId, merged) !== undefined',
         by: 'false',
       },
@@ -144,7 +144,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A watch continues past the changes of a merged shard',
     edits: [
       {
-        file: 'node/store/watch/history-requests.ts',
+        file: 'node/kv/watch/history-requests.ts',
         replace: 'merged.some((one) => after < one.floor)',
         by: 'false',
       },
@@ -157,7 +157,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A replica of a merged shard stays on a store without the target',
     edits: [
       {
-        file: 'node/maintenance/stale-replicas.ts',
+        file: 'node/stale-replicas/stale-replicas.ts',
         replace: 'proof?.isLive === true',
         by: 'false',
       },
@@ -170,7 +170,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'The estimated counters of a split count as exact',
     edits: [
       {
-        file: 'node/shard/kv/shard-counters.ts',
+        file: 'node/kv/state/keys/shard-counters.ts',
         replace: "=== 'exact' ? 'counting' : this.accuracy",
         by: '',
       },

@@ -80,7 +80,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A get misses unflushed values',
     edits: [
       {
-        file: 'node/store/requests/requests.ts',
+        file: 'node/kv/keys/read-requests.ts',
         replace: 'machine.read(key, this.#options.loop)',
         by: 'this.#options.loop.get(key)',
       },
@@ -93,7 +93,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A retried put is applied again on the fast path',
     edits: [
       {
-        file: 'node/shard/kv/kv-machine.ts',
+        file: 'node/kv/state/kv-machine.ts',
         replace: 'session?.results.isNew(sequence, acknowledgedBelow) !== true',
         by: 'session === undefined',
       },
@@ -106,12 +106,12 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Epoch and range are not checked when a write is applied',
     edits: [
       {
-        file: 'node/shard/kv/kv-machine.ts',
+        file: 'node/kv/state/kv-machine.ts',
         replace: 'command.generation !== meta.epoch.generation || !isInRange',
         by: 'false',
       },
       {
-        file: 'node/shard/kv/kv-machine.ts',
+        file: 'node/kv/state/kv-machine.ts',
         replace: 'if (!areAllInRange)',
         by: 'if (!areAllInRange && writes.length > 1)',
       },
@@ -124,7 +124,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Preconditions of writes are ignored',
     edits: [
       {
-        file: 'node/shard/kv/shard-values.ts',
+        file: 'node/kv/state/keys/shard-values.ts',
         replace: 'holds(write.precondition, current) }',
         by: 'true }',
       },
@@ -136,7 +136,7 @@ export const SHARDS: readonly Mutant[] = [
     name: 'no-dedup',
     text: 'A retried write is applied again',
     edits: [
-      { file: 'node/shard/kv/sessions.ts', replace: 'if (result !== undefined)', by: 'if (false)' },
+      { file: 'node/kv/state/sessions/sessions.ts', replace: 'if (result !== undefined)', by: 'if (false)' },
     ],
     scenario: 'retries',
     runsMax: 6,
@@ -144,7 +144,7 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'heads-outlive-state',
     text: 'The value metadata cache survives a snapshot installation',
-    edits: [{ file: 'node/shard/kv/shard-values.ts', replace: 'this.#metadata.clear();', by: '' }],
+    edits: [{ file: 'node/kv/state/keys/shard-values.ts', replace: 'this.#metadata.clear();', by: '' }],
     scenario: 'moves',
     runsMax: 12,
   },
@@ -153,7 +153,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'The first write of a batch is skipped',
     edits: [
       {
-        file: 'node/shard/kv/shard-values.ts',
+        file: 'node/kv/state/keys/shard-values.ts',
         replace: 'this.#write(one, version);',
         by: 'if (found.length === 1 || one !== found[0]) this.#write(one, version);',
       },
@@ -164,7 +164,7 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'batch-despite-conditions',
     text: 'A batch is applied although only some of its preconditions hold',
-    edits: [{ file: 'node/shard/kv/kv-machine.ts', replace: 'found.every((', by: 'found.some((' }],
+    edits: [{ file: 'node/kv/state/kv-machine.ts', replace: 'found.every((', by: 'found.some((' }],
     scenario: 'batches',
     runsMax: 4,
   },
@@ -173,7 +173,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A session does not record the results of batches',
     edits: [
       {
-        file: 'node/shard/kv/kv-machine.ts',
+        file: 'node/kv/state/kv-machine.ts',
         replace: 'this.#sessions.record(',
         by: "if (command.type !== 'batch') this.#sessions.record(",
       },

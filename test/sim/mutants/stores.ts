@@ -43,17 +43,17 @@ export const STORES: readonly Mutant[] = [
     text: "A live replica is removed because Prophet's list does not name it",
     edits: [
       {
-        file: 'node/maintenance/stale-replicas.ts',
+        file: 'node/stale-replicas/stale-replicas.ts',
         replace: 'const successor =',
         by: 'for (const one of routes) if (one.id === meta.id) store.acceptProof(one); const successor =',
       },
       {
-        file: 'node/maintenance/stale-replicas.ts',
+        file: 'node/stale-replicas/stale-replicas.ts',
         replace: 'LEADERLESS_MS = 5000',
         by: 'LEADERLESS_MS = -1',
       },
       {
-        file: 'node/maintenance/stale-replicas.ts',
+        file: 'node/stale-replicas/stale-replicas.ts',
         replace: 'SCAN_MS = 5000',
         by: 'SCAN_MS = 50',
       },
@@ -71,12 +71,12 @@ export const STORES: readonly Mutant[] = [
     text: 'A Prophet member votes after it has lost its disk',
     edits: [
       {
-        file: 'node/identity/prophet-start.ts',
+        file: 'node/disk-identity/prophet-start.ts',
         replace: 'return response.hasTakenPart;',
         by: 'return false;',
       },
       {
-        file: 'node/identity/member-history.ts',
+        file: 'node/disk-identity/member-history.ts',
         replace: "return response.hasOtherDisk ? 'other-disk' : 'remembered';",
         by: "return 'remembered';",
       },
@@ -89,7 +89,7 @@ export const STORES: readonly Mutant[] = [
     text: 'Only the leader records the disk with which a Prophet member first voted',
     edits: [
       {
-        file: 'node/identity/member-history.ts',
+        file: 'node/disk-identity/member-history.ts',
         replace: "return response.hasOtherDisk ? 'other-disk' : 'remembered';",
         by: "return 'remembered';",
       },
@@ -115,7 +115,7 @@ export const STORES: readonly Mutant[] = [
     text: 'Epoch and range are not checked when a read is executed',
     edits: [
       {
-        file: 'node/store/requests/shard-access.ts',
+        file: 'node/store/shard-access.ts',
         replace: '          this.check(address);',
         by: '',
       },
@@ -161,7 +161,7 @@ export const STORES: readonly Mutant[] = [
     text: 'A scan ends at the end of its first shard',
     edits: [
       {
-        file: 'node/store/requests/requests.ts',
+        file: 'node/kv/keys/read-requests.ts',
         replace: 'return isDone ? undefined : read.end;',
         by: 'return undefined;',
       },
@@ -172,7 +172,7 @@ export const STORES: readonly Mutant[] = [
   {
     name: 'count-of-one-shard',
     text: 'A count includes only the last shard',
-    edits: [{ file: 'node/routing/range-requests.ts', replace: 'count += ', by: 'count = ' }],
+    edits: [{ file: 'node/kv/keys/range-requests.ts', replace: 'count += ', by: 'count = ' }],
     scenario: 'splits',
     runsMax: 40,
   },

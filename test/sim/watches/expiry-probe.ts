@@ -5,7 +5,7 @@
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import type { Lifetime } from '../../../src/kernel/kv-types.ts';
-import type { PutRequest } from '../../../src/node/routing/services.ts';
+import type { PutRequest } from '../../../src/node/kv/kv-service.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';
 import { callNode } from './node-calls.ts';

@@ -3,7 +3,7 @@
 import { must } from '../../../src/kernel/assert.ts';
 import type { ErrorCode } from '../../../src/kernel/errors.ts';
 import { between, type Random } from '../../../src/kernel/random.ts';
-import type { CallContext, KvService } from '../../../src/node/routing/services.ts';
+import type { CallContext, KvService } from '../../../src/node/kv/kv-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { ActorContext } from '../simulation.ts';
 

@@ -7,7 +7,7 @@ import { type Clock, sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import { decodeShardCommand } from '../../../src/node/shard/kv/shard-command.ts';
+import { decodeShardCommand } from '../../../src/node/kv/state/shard-command.ts';
 import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
 
 export interface Lossiness {

@@ -1,6 +1,6 @@
 // The recent events that this member recorded as Prophet's leader. They explain the cluster to
 // administrators, and nothing depends on them, so they are neither replicated nor persisted. The
-// log outlives a term: readers merge the logs of all members (`routing/cluster-reports.ts`).
+// log outlives a term: readers merge the logs of all members (`admin/cluster-reports.ts`).
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { NO_ID, type ShardId, type StoreId, type Term } from '../../../kernel/ids.ts';

@@ -27,10 +27,10 @@ import { SeededRandom } from '../../../kernel/random.ts';
 import type { PeerRequestInit, PeerResponse } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { ExchangeRequest, ExchangeResponse } from '../../../wire/gen/matrixkv/v1/transport_pb.ts';
 import { fromErrorMessage } from '../../../wire/protobuf/error-codec.ts';
-import { AddressBook } from '../../cluster/address-book.ts';
-import { createCallHandler } from '../../peers/peer-handlers.ts';
+import { AddressBook } from '../../prophet-client/address-book.ts';
+import { createCallHandler } from '../../peer-handlers.ts';
 import type { RoutesRequest, RoutesResponse, StoreDescriptor } from '../../prophet/protocol.ts';
-import { type BatchCommand, type WriteCommand, writesOf } from '../../shard/kv/commands.ts';
+import { type BatchCommand, type WriteCommand, writesOf } from '../../kv/state/keys/commands.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { replicaOn } from '../../shard/model/shard-meta.ts';
 import type {
@@ -44,7 +44,7 @@ import type {
   StoreStep,
 } from '../../store/local-store.ts';
 import type { CallOptions } from '../../transport/transport.ts';
-import type { DirectedRange } from '../range-requests.ts';
+import type { DirectedRange } from '../../kv/keys/range-requests.ts';
 import { Router } from '../router.ts';
 import type { RoutingLimits } from '../routing-limits.ts';
 

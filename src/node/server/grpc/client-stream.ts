@@ -20,7 +20,7 @@ import type { OperationSlice, ReadOperation } from '../../../wire/protobuf/opera
 import { toWatchResponse } from '../../../wire/protobuf/watch-codec.ts';
 import type { ClientLink, LinkEvents } from '../../../wire/streams/link.ts';
 import { ResponseQueue } from '../../../wire/streams/response-queue.ts';
-import type { CallContext, PlaceService } from '../../routing/services.ts';
+import type { CallContext, PlaceService } from '../../kv/kv-service.ts';
 import type { Admission, Ticket } from '../admission.ts';
 import { authorizedPlaces } from '../authorized-kv.ts';
 import { toFailure } from '../failure.ts';

@@ -27,7 +27,7 @@ import {
   toGetResponse,
   toScanResponse,
 } from '../../../wire/protobuf/kv-codec.ts';
-import type { CallContext, KvService } from '../../routing/services.ts';
+import type { CallContext, KvService } from '../../kv/kv-service.ts';
 import { type AuthorizedKvOptions, authorizedKv } from '../authorized-kv.ts';
 import type { ServerLimits } from '../limits.ts';
 import {

@@ -26,7 +26,7 @@ import type { CallGuard, ServiceHost } from '../../../wire/grpc/grpc-host.ts';
 import { allowSmallMessages } from '../../../wire/grpc/grpc-intake.ts';
 import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/protobuf/service.ts';
-import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
+import type { AdminService, CallContext, KvService } from '../../kv/kv-service.ts';
 import { type Account, Admission } from '../admission.ts';
 import { waitAtMost } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';

@@ -6,7 +6,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
 import type { PollRequest } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
 import { fromWatchRequest } from '../../../wire/protobuf/watch-codec.ts';
-import type { CallContext } from '../../routing/services.ts';
+import type { CallContext } from '../../kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
 import { DISCONNECTED, type WatchPoller } from '../watch-poller.ts';
 

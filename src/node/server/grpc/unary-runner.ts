@@ -6,7 +6,7 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { Method } from '../../../wire/protobuf/service.ts';
-import type { CallContext } from '../../routing/services.ts';
+import type { CallContext } from '../../kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';

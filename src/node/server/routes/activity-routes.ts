@@ -9,7 +9,7 @@ import {
   EVENTS_MAX,
   type EventPosition,
 } from '../../prophet/events/event-log.ts';
-import type { AdminService } from '../../routing/services.ts';
+import type { AdminService } from '../../kv/kv-service.ts';
 import { REQUEST_SECONDS } from '../request-metrics.ts';
 import { GET, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';

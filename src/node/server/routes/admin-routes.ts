@@ -4,7 +4,7 @@
 import { describeKey } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
-import type { AdminService, ShardView } from '../../routing/services.ts';
+import type { AdminService, ShardView } from '../../kv/kv-service.ts';
 import { checkBound, checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson, bytesToJson } from './byte-text.ts';
 import { checkAdminBody } from './ignored-restrictions.ts';

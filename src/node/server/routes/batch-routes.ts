@@ -3,7 +3,7 @@
 import { describeRejection } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { BatchResult } from '../../../kernel/kv-types.ts';
-import type { KvService } from '../../routing/services.ts';
+import type { KvService } from '../../kv/kv-service.ts';
 import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
 import { parseBatch } from './batch-json.ts';
 import { errorResponse } from './http-errors.ts';

@@ -7,7 +7,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { describeVersion, type WriteResult } from '../../../kernel/kv-types.ts';
 import { rejectIgnoredRestrictions } from '../../../kernel/restrictions.ts';
-import type { AdminService, KvService, ShardView } from '../../routing/services.ts';
+import type { AdminService, KvService, ShardView } from '../../kv/kv-service.ts';
 import type { ServerLimits } from '../limits.ts';
 import { checkKey, checkValue, KEY_BODY_BYTES_MAX, setBodyBytesMax } from '../limits.ts';
 import { bytesToJson } from './byte-text.ts';

@@ -3,7 +3,7 @@
 // Kubernetes would kill an overloaded node that failed its probes.
 
 import { formatTime } from '../../../kernel/clock.ts';
-import type { AdminService, Health, TlsHealth } from '../../routing/services.ts';
+import type { AdminService, Health, TlsHealth } from '../../kv/kv-service.ts';
 import { PROBE, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse, textResponse } from './route.ts';
 

@@ -8,7 +8,7 @@ import {
   type RemainingLifetime,
 } from '../../../kernel/kv-types.ts';
 import { parseLeaseId } from '../../../kernel/lease-id.ts';
-import type { KvService } from '../../routing/services.ts';
+import type { KvService } from '../../kv/kv-service.ts';
 import type { ServerLimits } from '../limits.ts';
 import { checkKey, checkLifetime, checkValue } from '../limits.ts';
 import { errorResponse } from './http-errors.ts';

@@ -1,7 +1,7 @@
 // `/v1/leases`: grants, renews and revokes leases. The name is encoded as in `byte-text.ts`.
 
 import { formatLeaseId, type LeaseId, parseLeaseId } from '../../../kernel/lease-id.ts';
-import type { KvService, Lease } from '../../routing/services.ts';
+import type { KvService, Lease } from '../../kv/kv-service.ts';
 import { checkGrant, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson } from './byte-text.ts';
 import { allowFields, idField, parseJsonObject } from './json-body.ts';

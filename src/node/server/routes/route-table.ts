@@ -7,7 +7,7 @@ import type { SnapshotService } from '../../../backup/api/snapshot-service.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import type { AdminService, KvService } from '../../routing/services.ts';
+import type { AdminService, KvService } from '../../kv/kv-service.ts';
 import type { ServerLimits } from '../limits.ts';
 import { activityRoutes } from './activity-routes.ts';
 import { adminRoutes } from './admin-routes.ts';

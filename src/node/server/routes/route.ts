@@ -3,7 +3,7 @@
 
 import type { Requirement } from '../../../auth/policy.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
-import type { CallContext } from '../../routing/services.ts';
+import type { CallContext } from '../../kv/kv-service.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { KvOperation } from '../request-metrics.ts';
 import type { Query } from './query.ts';

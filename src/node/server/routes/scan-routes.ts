@@ -9,7 +9,7 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv-types.ts';
 import { RangeDeletion } from '../../../kernel/range-deletion.ts';
-import type { CallContext, KvService } from '../../routing/services.ts';
+import type { CallContext, KvService } from '../../kv/kv-service.ts';
 import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '../limits.ts';
 import type { Encoding } from './byte-text.ts';
 import { bytesToJson, encodingIn } from './byte-text.ts';

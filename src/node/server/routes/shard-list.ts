@@ -2,7 +2,7 @@
 // because serializing 100,000 at once would block the event loop for most of a second.
 
 import { compareBytes, EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import type { AdminService, CallContext, ShardQuery, ShardView } from '../../routing/services.ts';
+import type { AdminService, CallContext, ShardQuery, ShardView } from '../../kv/kv-service.ts';
 import { jsonResponse, type RouteResponse } from './route.ts';
 
 export const SHARDS_PER_PAGE_MAX = 1000;

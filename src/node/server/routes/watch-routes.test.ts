@@ -8,7 +8,7 @@ import { utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { WATCH_TOKEN_LENGTH_MAX } from '../../../kernel/kv-limits.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import { PartialOutageError } from '../../routing/watch/partial-outage.ts';
+import { PartialOutageError } from '../../kv/watch/partial-outage.ts';
 import { Admission } from '../admission.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';

@@ -13,7 +13,7 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { WatchResult } from '../../../kernel/watch-types.ts';
-import type { KvService } from '../../routing/services.ts';
+import type { KvService } from '../../kv/kv-service.ts';
 import { checkBound, checkKey, checkWatch, WATCH_BODY_BYTES_MAX } from '../limits.ts';
 import { WatchPoller } from '../watch-poller.ts';
 import { WatchStream, type WatchStreamPorts } from '../watch-stream.ts';

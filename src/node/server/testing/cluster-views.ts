@@ -2,7 +2,7 @@
 
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { ClusterEvent } from '../../prophet/events/event-log.ts';
-import type { ClusterView, ShardView, StoreView } from '../../routing/services.ts';
+import type { ClusterView, ShardView, StoreView } from '../../kv/kv-service.ts';
 
 export const SHARD: ShardView = {
   id: 2,

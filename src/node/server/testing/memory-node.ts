@@ -14,7 +14,7 @@ import {
   type AnonymousLimits,
 } from '../../../wire/tcp/anonymous-connections.ts';
 import type { ProtocolDetector } from '../../../wire/tcp/first-bytes.ts';
-import type { KvService } from '../../routing/services.ts';
+import type { KvService } from '../../kv/kv-service.ts';
 import type { PeerSecurity } from '../../transport/peer-security.ts';
 import { TcpWire } from '../../transport/tcp-wire.ts';
 import { Admission } from '../admission.ts';

@@ -46,7 +46,7 @@ import type {
   ShardQuery,
   ShardView,
   StoreView,
-} from '../../routing/services.ts';
+} from '../../kv/kv-service.ts';
 import type { HttpServer, HttpServerOptions } from '../http/http-server.ts';
 import { startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';

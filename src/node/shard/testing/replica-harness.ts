@@ -8,7 +8,7 @@ import type { Message } from '../../raft/messages.ts';
 import { applyStateKey, metaKey } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
-import { KvMachine } from '../kv/kv-machine.ts';
+import { KvMachine } from '../../kv/state/kv-machine.ts';
 import type { LogLimits } from '../log-compaction.ts';
 import { readLog } from '../log-store.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
@@ -22,7 +22,7 @@ import {
 } from '../shard-records.ts';
 import { writeFirstState } from '../split-apply.ts';
 import type { Effect, Turn } from '../turn.ts';
-import { engineReader, WHOLE_SHARD } from './machine-harness.ts';
+import { engineReader, WHOLE_SHARD } from '../../kv/testing/machine-harness.ts';
 
 const RIG_LIMITS: LogLimits = {
   messageBytesMax: 100_000,

@@ -9,7 +9,7 @@ import {
   decodeHashResult,
   encodeHashCommand,
   type HashCommand,
-} from '../../shard/kv/hash-commands.ts';
+} from '../../shard/hash-commands.ts';
 import type { Effect } from '../../shard/turn.ts';
 import type { StoreContext } from '../store-context.ts';
 import { type HashResult, StateHashes, type StateHashesOptions } from './state-hashes.ts';

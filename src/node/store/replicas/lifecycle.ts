@@ -12,7 +12,7 @@ import {
   type ShardId,
   type StoreId,
 } from '../../../kernel/ids.ts';
-import { machineOf } from '../../shard/leader-time.ts';
+import { machineOf } from '../../kv/leader-time.ts';
 import { readLog } from '../../shard/log-store.ts';
 import {
   emptyMeta,

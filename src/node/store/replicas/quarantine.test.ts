@@ -4,7 +4,7 @@ import { isEmptyRange, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { putMeta } from '../../shard/shard-records.ts';
-import { WHOLE_SHARD } from '../../shard/testing/machine-harness.ts';
+import { WHOLE_SHARD } from '../../kv/testing/machine-harness.ts';
 import type { WriteOperation } from '../../storage/engine.ts';
 import { metaCopyKey, metaKey, quarantineKey } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';

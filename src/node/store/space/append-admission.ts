@@ -9,8 +9,8 @@ import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { SpaceAccount, SpaceUse } from '../../../kernel/disk-level.ts';
 import { type LogIndex, PROPHET_SHARD, type ShardId, type Term } from '../../../kernel/ids.ts';
 import type { AppendRequest, Entry } from '../../raft/messages.ts';
-import { commandsOf } from '../../shard/kv/entry-batch.ts';
-import { decodeShardCommand, entriesOf } from '../../shard/kv/shard-command.ts';
+import { commandsOf } from '../../shard/entry-batch.ts';
+import { decodeShardCommand, entriesOf } from '../../kv/state/shard-command.ts';
 import type { Envelope } from '../../transport/transport.ts';
 import type { StoreContext } from '../store-context.ts';
 

@@ -6,7 +6,7 @@
 import type { SpaceAccount } from '../../../kernel/disk-level.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { SnapshotHeader } from '../../shard/snapshot-codec.ts';
-import type { WriteAdmission } from '../requests/write-admission.ts';
+import type { WriteAdmission } from './disk-admission.ts';
 import type { StoreContext } from '../store-context.ts';
 
 export interface SnapshotAdmissionOptions extends Pick<StoreContext, 'host' | 'clock'> {

@@ -1,0 +1,59 @@
+// Ends the leases whose deadline has passed, and deletes their keys. This runs in the background,
+// because the keys may be in shards that are unavailable.
+
+import { MatrixError } from '../../../kernel/errors.ts';
+import { formatLeaseId, type LeaseId } from '../../../kernel/lease-id.ts';
+import type { LeaseSweeper } from '../../store/local-store.ts';
+import type { Requests } from '../keys/read-requests.ts';
+import type { Address } from '../../store/shard-access.ts';
+import type { StoreContext } from '../../store/store-context.ts';
+
+export interface LeaseEnderOptions extends Pick<StoreContext, 'clock' | 'observer' | 'failed'> {
+  readonly requests: Pick<Requests, 'writes'>;
+  /** Absent in tests of a store without routing. */
+  readonly sweeper?: (() => LeaseSweeper) | undefined;
+}
+
+type LedShard = Pick<Address, 'shardId' | 'generation'>;
+
+/** Each has a few deletes in flight, which share the node's session with the writes of clients. */
+const RUNNING_MAX = 128;
+const BUSY_RETRY_MS = 50;
+const FAILED_RETRY_MS = 1000;
+const COMMAND_MS = 5000;
+
+export class LeaseEnder {
+  readonly #options: LeaseEnderOptions;
+  readonly #running = new Set<string>();
+
+  constructor(options: LeaseEnderOptions) {
+    this.#options = options;
+  }
+
+  /** Calls `retry` if the caller must try again after a delay. */
+  end(shard: LedShard, lease: LeaseId, retry: (delayMs: number) => void): void {
+    const name = formatLeaseId(lease);
+    const isRunning = this.#running.has(name);
+    if (isRunning || this.#running.size >= RUNNING_MAX) {
+      retry(isRunning ? FAILED_RETRY_MS : BUSY_RETRY_MS);
+      return;
+    }
+    this.#running.add(name);
+    this.#run(shard, lease)
+      .finally(() => this.#running.delete(name))
+      .catch((error: unknown) => {
+        if (error instanceof MatrixError) retry(FAILED_RETRY_MS);
+        else this.#options.failed(error);
+      });
+  }
+
+  async #run({ shardId, generation }: LedShard, lease: LeaseId): Promise<void> {
+    const { requests, sweeper, clock, observer } = this.#options;
+    // Not routed, because a new leader must have its own grace period.
+    const command = { type: 'expire-lease', generation, lease } as const;
+    const result = await requests.writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
+    if (result.type !== 'lease-ended') return;
+    await sweeper?.().sweep(lease, result.bindings);
+    observer.metrics.count('matrixkv_leases_expired_total');
+  }
+}

@@ -1,0 +1,107 @@
+// The commands that expire keys and manage leases, which need cluster version 6. They have no
+// session: a duplicate has no effect, or only extends a lease or leaves an empty one to expire.
+
+import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
+import type { LeaseId } from '../../../../kernel/lease-id.ts';
+import { COMMAND_VERSION, readLeaseId, readTtl, writeLeaseId } from '../keys/commands.ts';
+
+/** The end of a lease deletes the key if it still has this version. */
+export interface Binding {
+  readonly key: Uint8Array;
+  readonly version: number;
+}
+
+/** Stands for the version of a put that is not applied yet. */
+export const PENDING_VERSION = 0;
+
+export type LeaseCommand = { readonly generation: number } & (
+  | { readonly type: 'grant'; readonly key: Uint8Array; readonly ttlMs: number }
+  /** `expire-lease` ends the lease only if its deadline has passed. `drop` deletes an ended one. */
+  | { readonly type: 'renew' | 'expire-lease' | 'drop'; readonly lease: LeaseId }
+  | {
+      readonly type: 'revoke';
+      readonly lease: LeaseId;
+      /** Not in the log. If there are any, the leader checks the lease's keys against them. */
+      readonly writablePrefixes?: readonly Uint8Array[];
+    }
+  /** Removes bindings whose keys have been deleted or written again. */
+  | { readonly type: 'prune'; readonly lease: LeaseId; readonly bindings: readonly Binding[] }
+);
+
+/** Deletes those of the keys whose deadline has passed and that are not locked. */
+export interface ExpireCommand {
+  readonly type: 'expire';
+  readonly generation: number;
+  readonly keys: readonly Uint8Array[];
+}
+
+export type ExpiryCommand = LeaseCommand | ExpireCommand;
+
+/** Must differ from the kinds of the other commands of a shard. */
+const KIND = 10;
+/** The position in this list is stored, so new entries go at the end. */
+const TYPES: readonly ExpiryCommand['type'][] = [
+  'expire',
+  'grant',
+  'renew',
+  'revoke',
+  'expire-lease',
+  'prune',
+  'drop',
+];
+
+export function isExpiryCommand(command: { readonly type: string }): command is ExpiryCommand {
+  return (TYPES as readonly string[]).includes(command.type);
+}
+
+export function isEncodedExpiryCommand(bytes: Uint8Array): boolean {
+  return bytes[0] === COMMAND_VERSION && bytes[1] === KIND;
+}
+
+export function encodeExpiryCommand(command: ExpiryCommand): Uint8Array {
+  const writer = new ByteWriter().u8(COMMAND_VERSION).u8(KIND).u8(TYPES.indexOf(command.type));
+  writer.u64(command.generation);
+  if (command.type === 'expire') for (const key of command.keys) writer.bytes(key);
+  else if (command.type === 'grant') writer.bytes(command.key).u64(command.ttlMs);
+  else writeLeaseId(writer, command.lease);
+  if (command.type === 'prune') writeBindings(writer, command.bindings);
+  return writer.finish();
+}
+
+/** Throws DecodeError. Keys are views of `bytes`. */
+export function decodeExpiryCommand(bytes: Uint8Array): ExpiryCommand {
+  const type = isEncodedExpiryCommand(bytes) ? TYPES[bytes[2] ?? -1] : undefined;
+  if (type === undefined) throw new DecodeError('Unknown expiry command');
+  const reader = new ByteReader(bytes, 3);
+  const command = readCommand(reader, type);
+  reader.end();
+  return command;
+}
+
+function readCommand(reader: ByteReader, type: ExpiryCommand['type']): ExpiryCommand {
+  const generation = reader.u64();
+  switch (type) {
+    case 'expire': {
+      const keys = [reader.bytes()];
+      while (reader.remaining() > 0) keys.push(reader.bytes());
+      return { type, generation, keys };
+    }
+    case 'grant':
+      return { type, generation, key: reader.bytes(), ttlMs: readTtl(reader) };
+    case 'prune':
+      return { type, generation, lease: readLeaseId(reader), bindings: readBindings(reader) };
+    default:
+      return { type, generation, lease: readLeaseId(reader) };
+  }
+}
+
+export function writeBindings(writer: ByteWriter, bindings: readonly Binding[]): void {
+  for (const { key, version } of bindings) writer.bytes(key).u64(version);
+}
+
+/** Reads to the end. */
+export function readBindings(reader: ByteReader): readonly Binding[] {
+  const bindings: Binding[] = [];
+  while (reader.remaining() > 0) bindings.push({ key: reader.bytes(), version: reader.u64() });
+  return bindings;
+}

@@ -1,0 +1,181 @@
+// The keys of one shard and their counters, as its state machine reads and writes them.
+
+import { EMPTY } from '../../../../kernel/bytes.ts';
+import type {
+  BatchEntry,
+  BatchedResult,
+  Lifetime,
+  Precondition,
+} from '../../../../kernel/kv-types.ts';
+import { dataKey, timerKey } from '../../../storage/keys.ts';
+import type { WriteBuffer } from '../../../storage/write-buffer.ts';
+import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
+import type { History } from '../history/history.ts';
+import { decodeValue, encodeValue, type StoredValue } from './record.ts';
+import type { ShardClock } from '../expiry/shard-clock.ts';
+import { ShardCounters, type ShardSize } from './shard-counters.ts';
+import type { Timers } from '../expiry/timers.ts';
+import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
+
+/** The replicated counters of a shard. All parts of a split inherit the version counter. */
+export interface KvCounters extends ShardSize {
+  /** At least the version of every key. Each change of the values or the locks raises it. */
+  readonly lastVersion: number;
+}
+
+/** An entry of a batch, with the state of its key before the batch. */
+export interface FoundKey {
+  readonly write: BatchEntry;
+  readonly current: ValueMetadata | undefined;
+  readonly conditionHeld: boolean;
+}
+
+export interface ShardValuesOptions {
+  readonly records: WriteBuffer;
+  readonly metadata: ValueMetadataCache;
+  readonly clock: Pick<ShardClock, 'timestamp'>;
+  readonly timers: Timers;
+  readonly history: History;
+}
+
+export class ShardValues {
+  readonly size = new ShardCounters();
+  readonly #metadata: ValueMetadataCache;
+  readonly #options: ShardValuesOptions;
+  #lastVersion = 0;
+  #deletedBytes = 0;
+
+  constructor(options: ShardValuesOptions) {
+    this.#options = options;
+    this.#metadata = options.metadata;
+  }
+
+  get counters(): KvCounters {
+    const { sizeBytes, keys } = this.size;
+    return {
+      lastVersion: this.#lastVersion,
+      sizeBytes: Math.max(0, sizeBytes),
+      keys: Math.max(0, keys),
+    };
+  }
+
+  get exactKeys(): number | undefined {
+    return this.size.accuracy === 'exact' ? this.size.keys : undefined;
+  }
+
+  get lastVersion(): number {
+    return this.#lastVersion;
+  }
+
+  takeDeletedBytes(): number {
+    const bytes = this.#deletedBytes;
+    this.#deletedBytes = 0;
+    return bytes;
+  }
+
+  /** Drops the cached metadata, because the engine has another state. */
+  reset(lastVersion: number): void {
+    this.clearCache();
+    this.#lastVersion = lastVersion;
+  }
+
+  clearCache(): void {
+    this.#metadata.clear();
+  }
+
+  nextVersion(): number {
+    this.#lastVersion += 1;
+    return this.#lastVersion;
+  }
+
+  raiseVersion(to: number): void {
+    this.#lastVersion = Math.max(this.#lastVersion, to);
+  }
+
+  metadataOf(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
+    return this.#metadata.get(key) ?? this.#readMetadata(dataKey(key), batch);
+  }
+
+  /** Evaluates the preconditions, and writes nothing. */
+  find(writes: readonly BatchEntry[], batch: ApplyBatch): readonly FoundKey[] {
+    return writes.map((write): FoundKey => {
+      const current = this.metadataOf(write.key, batch);
+      return { write, current, conditionHeld: holds(write.precondition, current) };
+    });
+  }
+
+  /** Executes the puts and deletes under one version, whatever their preconditions. */
+  writeAll(found: readonly FoundKey[], version: number): void {
+    for (const one of found) this.#write(one, version);
+  }
+
+  put(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {
+    if (current !== undefined) this.size.add(-1, -key.length - current.valueBytes);
+    this.size.add(1, key.length + stored.value.length);
+    const { records, timers, history } = this.#options;
+    const engineKey = dataKey(key);
+    records.put(engineKey, encodeValue(engineKey, stored));
+    this.#metadata.put(key, metadataOf(stored));
+    const { version, value, deadline } = stored;
+    if (deadline !== undefined) timers.set(timerKey(key), deadline);
+    else if (current?.deadline !== undefined) timers.delete(timerKey(key));
+    if (history.state.isKept) history.add({ type: 'put', key, value, version });
+  }
+
+  delete(key: Uint8Array, version: number, current: Omit<ValueMetadata, 'version'>): void {
+    const freedBytes = key.length + current.valueBytes;
+    this.size.add(-1, -freedBytes);
+    this.#deletedBytes += freedBytes;
+    const { records, timers, history } = this.#options;
+    records.delete(dataKey(key));
+    this.#metadata.delete(key);
+    if (current.deadline !== undefined) timers.delete(timerKey(key));
+    if (history.state.isKept) history.add({ type: 'delete', key, value: EMPTY, version });
+  }
+
+  /** A TTL counts from the last timestamp, which the leader took after the request had arrived. */
+  storedValue(put: Lifetime & { readonly value: Uint8Array }, version: number): StoredValue {
+    const { value, ttlMs, lease } = put;
+    if (ttlMs !== undefined)
+      return { version, value, deadline: this.#options.clock.timestamp + ttlMs };
+    return lease === undefined ? { version, value } : { version, value, isLeased: true };
+  }
+
+  #readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
+    const record = this.#options.records.get(key, batch);
+    return record && metadataOf(decodeValue(key, record));
+  }
+
+  #write({ write, current }: FoundKey, version: number): void {
+    if (write.type === 'put') this.put(write.key, this.storedValue(write, version), current);
+    if (write.type === 'delete' && current !== undefined) this.delete(write.key, version, current);
+  }
+}
+
+/** `version` is that of the batch, or undefined if the batch has not been applied. */
+export function resultOfKey(found: FoundKey, version: number | undefined): BatchedResult {
+  const { write, current, conditionHeld } = found;
+  const written = write.type === 'check' ? undefined : version;
+  return {
+    conditionHeld,
+    existed: current !== undefined,
+    version: written ?? current?.version ?? 0,
+  };
+}
+
+/** Whether the precondition holds for the current value. */
+function holds(
+  precondition: Precondition | undefined,
+  current: ValueMetadata | undefined,
+): boolean {
+  switch (precondition?.type) {
+    case undefined:
+      return true;
+    case 'absent':
+      return current === undefined;
+    case 'present':
+      return current !== undefined;
+    case 'version':
+      return current?.version === precondition.version;
+  }
+}
