@@ -2,7 +2,7 @@
 // rather than the file that it resolves to, and it neither wraps nor reads comments.
 
 import { posix } from 'node:path';
-import { ALLOWED_IMPORTS, ENTRY_POINTS } from './tidy-rules.ts';
+import { ALLOWED_IMPORTS, BELOW_CORE, CORE, ENTRY_POINTS } from './tidy-rules.ts';
 
 export interface SourceFile {
   /** Relative to the repository, with forward slashes. */
@@ -62,6 +62,9 @@ function checkImport({ from, to }: Import): readonly string[] {
   const [importer, imported = ''] = [moduleOf(from), moduleOf(to)];
   if (importer === undefined) return [];
   if (to.includes('/testing/')) return [`src/${from}: ${to} is test code and is not shipped`];
+  if (CORE.includes(importer) && ![...CORE, ...BELOW_CORE].includes(imported)) {
+    return [`src/${from}: the core must not import the feature ${to}`];
+  }
   const allowed = ALLOWED_IMPORTS[importer] ?? [];
   if (imported === importer || allowed.includes(to)) return [];
   if (!allowed.includes(imported)) return [`src/${from}: ${importer} must not import ${to}`];
@@ -70,12 +73,13 @@ function checkImport({ from, to }: Import): readonly string[] {
   return [`src/${from}: ${to} is internal to ${imported}: import ${entryPoints.join(', ')}`];
 }
 
-/** If two subfolders of a module import each other, a reader can start with neither. */
+/** If two folders beside each other import each other, a reader can start with neither. */
 function checkSubfolders(imports: readonly Import[]): readonly string[] {
   const edges = new Map<string, string>();
   for (const { from, to } of imports) {
     const folders = [from, to].map((path) => posix.dirname(path));
-    if (!folders.includes(moduleOf(from) ?? '') && moduleOf(from) === moduleOf(to)) {
+    const [outer = '', inner = ''] = folders.toSorted();
+    if (!inner.startsWith(`${outer}/`) && moduleOf(from) === moduleOf(to)) {
       edges.set(folders.join(' '), from);
     }
   }

@@ -22,6 +22,8 @@ for (const [path, specifier, expected] of [
   ['src/node/raft/a.ts', '../storage/engine.ts', /raft must not import node\/storage/],
   ['src/node/prophet/a.ts', '../shard/replica.ts', /prophet must not import node\/shard/],
   ['src/node/server/http/a.ts', '../../store/store.ts', /server must not import node\/store/],
+  ['src/node/store/a.ts', '../kv/kv-leader.ts', /core must not import the feature node\/kv/],
+  ['src/node/routing/a.ts', '../../auth/policy.ts', /core must not import the feature auth/],
   ['src/operator/a.ts', '../node/node.ts', /operator must not import node\/node/],
   ['src/node/node.ts', '../../scripts/tidy.ts', /node must not import \.\.\/scripts/],
   ['src/node/store/a.ts', '../raft/leader.ts', /leader\.ts is internal to node\/raft/],

@@ -2,12 +2,12 @@
 // include the protobuf codecs of the heartbeats, but no sockets and no Raft.
 
 import { must } from '../../src/kernel/assert.ts';
+import { Admin } from '../../src/node/admin/admin.ts';
+import { LargeCluster } from '../../src/node/prophet/testing/large-cluster.ts';
+import { LATER } from '../../src/node/prophet/testing/prophet-world.ts';
 import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
 import { serviceThrough } from '../../src/node/prophet-client/prophet-calls.ts';
 import * as codec from '../../src/node/prophet-client/prophet-codec.ts';
-import { LargeCluster } from '../../src/node/prophet/testing/large-cluster.ts';
-import { LATER } from '../../src/node/prophet/testing/prophet-world.ts';
-import { Admin } from '../../src/node/admin/admin.ts';
 import { adminRoutes } from '../../src/node/server/routes/admin-routes.ts';
 import { Query } from '../../src/node/server/routes/query.ts';
 import * as wire from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
@@ -128,7 +128,7 @@ async function measureListing({ setting }: LargeCluster): Promise<Cost> {
     localStore: () => undefined,
     health: unused,
     transport: { call: unused },
-    router: { split: unused },
+    kv: { split: unused },
     reports: { events: unused, stats: unused },
   });
   const route = adminRoutes(admin).find(({ path }) => path === '/v1/shards');

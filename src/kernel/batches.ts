@@ -1,5 +1,5 @@
 // A batch is a bounded number of writes to distinct keys. The APIs reject any other batch with an
-// error for the user, and `kv/state/keys/commands.ts` treats such a command as invalid.
+// error for the user, and `kv/state/commands.ts` treats such a command as invalid.
 
 import { must } from './assert.ts';
 import { describeBytes, type KeyRange } from './bytes.ts';

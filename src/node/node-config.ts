@@ -2,6 +2,7 @@
 
 import type { DiskThresholds } from '../kernel/disk-level.ts';
 import type { MemberAddress } from '../kernel/membership.ts';
+import type { LeaderLimits } from './kv/leader-limits.ts';
 import type { StoreLimits } from './store/space/limits.ts';
 
 export interface NodeConfig {
@@ -25,7 +26,7 @@ export interface NodeConfig {
   /** Overrides the number of idle 50 ms ticks after which a shard hibernates. */
   readonly quietTicks?: number;
   /** Overrides the default limits of the Raft logs. */
-  readonly replicaLimits?: Partial<StoreLimits>;
+  readonly replicaLimits?: Partial<StoreLimits & LeaderLimits>;
   readonly diskThresholds?: DiskThresholds;
   /** Defaults to a fraction of the disk size. */
   readonly ballastBytes?: number | undefined;

@@ -13,8 +13,8 @@ import {
   isOutOfSpace,
 } from '../kernel/disk-level.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
+import type { Health, HealthCheck, TlsHealth } from './admin/admin-service.ts';
 import type { MemberState } from './disk-identity/prophet-member.ts';
-import type { Health, HealthCheck, TlsHealth } from './kv/kv-service.ts';
 import type { QuarantinedShard } from './store/local-store.ts';
 
 export interface DiskState {

@@ -2,10 +2,10 @@
 
 import type { Verifiers } from '../auth/caller.ts';
 import { CredentialStore } from '../tls/credential-store.ts';
-import type { SecurityConfig } from './config/security-config.ts';
-import { NodeTls, type NodeTlsOptions } from './tls/node-tls.ts';
 import { ServiceAccountKeys } from './auth/service-account-keys.ts';
 import { ServiceAccounts } from './auth/service-accounts.ts';
+import type { SecurityConfig } from './config/security-config.ts';
+import { NodeTls, type NodeTlsOptions } from './tls/node-tls.ts';
 
 export type SecurityPorts = Pick<NodeTlsOptions, 'clock' | 'observer' | 'onPlaintextCredentials'>;
 

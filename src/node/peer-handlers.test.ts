@@ -6,10 +6,11 @@ import type { Precondition } from '../kernel/kv-types.ts';
 import { PeerRequest, PeerResponse } from '../wire/gen/matrixkv/v1/peer_pb.ts';
 import { fromErrorMessage } from '../wire/protobuf/error-codec.ts';
 import type { PeerQuestion } from '../wire/protobuf/peer-messages.ts';
-import { AddressBook } from './prophet-client/address-book.ts';
-import { writeCall } from './kv/keys/key-operations.ts';
-import { TestCluster } from './routing/testing/test-cluster.ts';
+import { DELETE, PUT as PUT_OPERATION } from './kv/keys/key-operations.ts';
 import { createCallHandler } from './peer-handlers.ts';
+import { AddressBook } from './prophet-client/address-book.ts';
+import { type Operation, OperationTable, toShardRequest } from './routing/shard-operation.ts';
+import { TestCluster } from './routing/testing/test-cluster.ts';
 
 const SESSION = { clientId: new Uint8Array(16).fill(1), sequence: 2, acknowledgedBelow: 1 };
 const PUT = { case: 'put', value: { key: utf8('k'), value: utf8('v') } } as const;
@@ -20,6 +21,7 @@ class TestNode {
   readonly fatal: unknown[] = [];
   readonly #handle = createCallHandler({
     localStore: () => this.cluster.store(1),
+    operations: this.cluster.store(1).serve(new OperationTable()),
     prophet: () => undefined,
     addressBook: this.addressBook,
     onFatal: (error) => {
@@ -132,9 +134,9 @@ describe('peer handlers', () => {
         };
         const fields = wanted === undefined ? {} : { precondition: wanted };
         const write = { type, session, key: utf8('k'), value: utf8('v'), ...fields };
-        const { response } = await node.ask(
-          writeCall(write).toRequest({ shardId: 1, generation: 1 }),
-        );
+        const operation: Operation<object, unknown> = type === 'put' ? PUT_OPERATION : DELETE;
+        const value = toShardRequest(operation, write, { shardId: 1, generation: 1 });
+        const { response } = await node.ask({ case: 'shard', value });
         assert.deepEqual(seen, [type, wanted, 2]);
         assert.ok(response.case === 'shard');
         assert.equal(response.value.result.case, type);

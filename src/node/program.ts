@@ -13,9 +13,8 @@ import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
 import { build, type Node } from './node.ts';
 import type { NodeConfig } from './node-config.ts';
-import type { NodeObserver } from './observer.ts';
 import { type NodeSecurity, openSecurity, type SecurityPorts } from './node-security.ts';
-import type { NodeTls } from './tls/node-tls.ts';
+import type { NodeObserver } from './observer.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
@@ -23,6 +22,7 @@ import { budgetMemoryBytes, type ServerLimits, serverLimits } from './server/lim
 import type { MetricsText } from './server/routes/health-routes.ts';
 import { paceRestoreCollection } from './storage/buffer-garbage.ts';
 import { storeLimitsFor } from './store/space/limits.ts';
+import type { NodeTls } from './tls/node-tls.ts';
 import { NodeTransport } from './transport/node-transport.ts';
 import { TcpWire } from './transport/tcp-wire.ts';
 

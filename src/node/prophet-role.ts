@@ -4,7 +4,6 @@
 import type { Clock } from '../kernel/clock.ts';
 import type { ClusterFacts } from '../kernel/membership.ts';
 import type { Observer } from '../kernel/observer.ts';
-import type { AddressBook } from './prophet-client/address-book.ts';
 import { askVersions } from './disk-identity/member-history.ts';
 import type { OwnIdentity } from './disk-identity/own-identity.ts';
 import { type ProphetMemberOptions, runMember } from './disk-identity/prophet-member.ts';
@@ -15,6 +14,7 @@ import { clusterOptionsOf } from './prophet/members/member-options.ts';
 import { Prophet } from './prophet/prophet.ts';
 import { DEFAULT_PROPHET_CONFIG, type ProphetConfig } from './prophet/prophet-config.ts';
 import type { ProphetMachine } from './prophet/state/prophet-machine.ts';
+import type { AddressBook } from './prophet-client/address-book.ts';
 import type { Engine } from './storage/engine.ts';
 import { ProphetGroup } from './store/prophet-group.ts';
 import type { Store } from './store/store.ts';

@@ -6,8 +6,8 @@ import { CorruptionError } from '../kernel/corruption.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { type ShardMeta, supersedes } from '../node/shard/model/shard-meta.ts';
 import type { StateReader } from '../node/shard/model/state-machine.ts';
-import { stateRangesOf } from '../node/shard/model/state-ranges.ts';
 import { decodeGarbage, putTombstone, readTombstone } from '../node/shard/shard-records.ts';
+import { stateRangesOf } from '../node/shard-kinds.ts';
 import {
   dataRange,
   garbageKey,

@@ -5,9 +5,11 @@ import { CorruptionError } from '../kernel/corruption.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { checkClusterVersion, readIdent } from '../node/disk-identity/ident.ts';
+import { KvMachine } from '../node/kv/state/kv-machine.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
-import type { ReplicaMachine } from '../node/shard/applier.ts';
+import type { StateMachine } from '../node/shard/model/state-machine.ts';
 import { readMeta } from '../node/shard/shard-records.ts';
+import { shardKinds } from '../node/shard-kinds.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import {
   metasRange,
@@ -70,7 +72,10 @@ async function settledReplica(
   let record = readMeta(engine, shardId);
   if (record?.state === 'applying') {
     const submit = engine.write.bind(engine);
-    await installStaged({ engine, submit }, { shardId, replicaId: record.replicaId });
+    await installStaged(
+      { ...shardKinds(), engine, submit },
+      { shardId, replicaId: record.replicaId },
+    );
     record = readMeta(engine, shardId);
   }
   if (record === undefined || record.state === 'tombstone') return undefined;
@@ -96,8 +101,7 @@ function mergesOf({
   applier,
   absorbed,
 }: SettledReplica): Pick<ReplicaReport, 'isFrozen' | 'absorbed' | 'isBlocked'> {
-  const { type, machine } = applier.machine;
-  const isFrozen = type === 'data' && machine.merges.phase === 'frozen';
+  const isFrozen = applier.machine.resizing?.isFrozen === true;
   const isBlocked = applier.pendingMerge !== undefined;
   return {
     ...(isFrozen && { isFrozen }),
@@ -106,11 +110,10 @@ function mergesOf({
   };
 }
 
-function dataOf({
-  type,
-  machine,
-}: ReplicaMachine): Pick<ReplicaReport, 'lastVersion' | 'restoredFrom' | 'awaiting'> {
-  if (type !== 'data') return { lastVersion: 0 };
+function dataOf(
+  machine: StateMachine,
+): Pick<ReplicaReport, 'lastVersion' | 'restoredFrom' | 'awaiting'> {
+  if (!(machine instanceof KvMachine)) return { lastVersion: 0 };
   const { counters, phase: state } = machine;
   const { lastVersion } = counters;
   if (state.phase === 'finished') return { lastVersion, restoredFrom: state.backupId };
@@ -119,7 +122,7 @@ function dataOf({
 }
 
 async function prophetReport(settled: SettledReport): Promise<ProphetReport | undefined> {
-  const { machine } = settled.replica.applier.machine;
+  const { machine } = settled.replica.applier;
   if (!(machine instanceof ProphetMachine)) return undefined;
   const { cluster, stores, members, shards } = machine.state;
   return {

@@ -4,10 +4,14 @@
 import { must } from '../kernel/assert.ts';
 import { EMPTY } from '../kernel/bytes.ts';
 import type { ReplicaId } from '../kernel/ids.ts';
-import { encodeCommand, type SplitPart } from '../node/kv/state/keys/commands.ts';
+import { measureKeys } from '../node/kv/resizing/key-sizes.ts';
+import { KeyPlanner } from '../node/kv/resizing/split-planners.ts';
+import { encodeCommand } from '../node/kv/state/commands.ts';
+import { KvMachine } from '../node/kv/state/kv-machine.ts';
 import { encodeRestoreCommand } from '../node/kv/state/restore/restore-commands.ts';
 import { putEntries } from '../node/shard/log-store.ts';
 import { replicaById, type ShardMeta } from '../node/shard/model/shard-meta.ts';
+import type { SplitPart } from '../node/shard/model/state-machine.ts';
 import {
   type MetaRecord,
   putApplyState,
@@ -15,9 +19,7 @@ import {
   putMeta,
   putTombstone,
 } from '../node/shard/shard-records.ts';
-import { KeyPlanner } from '../node/shard/split.ts';
 import type { Engine } from '../node/storage/engine.ts';
-import { measureKeys } from '../node/kv/resizing/key-sizes.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 import { type SettledReplica, settle } from './settle.ts';
@@ -45,8 +47,8 @@ export async function restartGroup(
   const storeId = must(known, 'A replica must be a member of its own group').storeId;
   const replicas = [{ replicaId, storeId, role: 'voter' }] as const;
   applier.restart({ ...applier.meta, epoch, replicas }, last);
-  if (applier.machine.type === 'data') {
-    const { machine } = applier.machine;
+  const { machine } = applier;
+  if (machine instanceof KvMachine) {
     const { lastVersion } = machine.counters;
     machine.raiseVersion(aboveLostWrites({ lastVersion, floor: firstVersion }));
     // A watcher may have seen changes that are lost.
@@ -64,7 +66,7 @@ export async function restartGroup(
     }
     await cutOff(draft, settled, parts);
   }
-  applier.machine.machine.flush(draft.batch);
+  machine.flush(draft.batch);
   elect(draft, settled, { replicaId, meta: applier.meta });
   // With the plan's epoch, the tombstone would prove to a live group that its members were removed.
   const meta = isLocal ? { ...record.meta, start: applier.meta.start } : applier.meta;

@@ -5,18 +5,16 @@
 import { assert } from '../kernel/assert.ts';
 import { DecodeError } from '../kernel/byte-codec.ts';
 import type { EntryId, ReplicaId } from '../kernel/ids.ts';
-import { PROPHET_SHARD } from '../kernel/ids.ts';
-import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
-import type { Entry } from '../node/raft/messages.ts';
-import { Applier, type ReplicaMachine } from '../node/shard/applier.ts';
-import { decodeConfChange } from '../node/shard/conf-change.ts';
-import { KvMachine } from '../node/kv/state/kv-machine.ts';
 import { decodeMaintenanceCommand } from '../node/kv/state/resizing/maintenance-commands.ts';
+import type { Entry } from '../node/raft/messages.ts';
+import { Applier } from '../node/shard/applier.ts';
+import { decodeConfChange } from '../node/shard/conf-change.ts';
 import { readLog, type StoredLog } from '../node/shard/log-store.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
 import { decodeHardState, type MetaRecord } from '../node/shard/shard-records.ts';
 import { FIRST_ENTRY } from '../node/shard/split.ts';
 import type { Turn } from '../node/shard/turn.ts';
+import { shardKinds } from '../node/shard-kinds.ts';
 import { hardStateKey, metaKey } from '../node/storage/keys.ts';
 import { stateReader } from '../node/store/replicas/state-reader.ts';
 import { canMerge, clearFor } from './clear-range.ts';
@@ -56,10 +54,10 @@ export async function settle(draft: Draft, record: MetaRecord): Promise<SettledR
     raft: { role: 'follower', applyConf: () => {} },
     proposals: { settle: () => {} },
     applied: log.applied,
-    machine: (meta) => machineOf(id, meta),
+    kindOf: shardKinds().kindOf,
   });
   const isStored = draft.engine.get(metaKey(id)) !== undefined;
-  await applier.machine.machine.load(isStored ? stateReader(draft.engine) : draftReader(draft));
+  await applier.machine.load(isStored ? stateReader(draft.engine) : draftReader(draft));
   for (const entry of log.entries) {
     const isDue = entry.index > log.applied.index && !removes(entry, record.replicaId);
     if (isDue) applier.apply([entry], turn);
@@ -81,11 +79,6 @@ function absorbedBy({ data }: Entry): AbsorbedRange {
   assert(command.type === 'merge', 'Only a merge waits for admission');
   const { start, generation } = command.source;
   return { start, end: command.key, generation };
-}
-
-function machineOf(shardId: number, meta: () => ShardMeta): ReplicaMachine {
-  if (shardId === PROPHET_SHARD) return { type: 'prophet', machine: new ProphetMachine() };
-  return { type: 'data', machine: new KvMachine(shardId, meta) };
 }
 
 /** The replica's own removal is skipped, because it may be the only survivor. */

@@ -193,7 +193,9 @@ async function leaveTransactions(directory: string, shardIds: readonly number[])
   const { SystemClock } = await load('kernel/clock.ts');
   const { NOOP_OBSERVER } = await load('kernel/observer.ts');
   const { OverlayBatch } = await load('node/storage/overlay-batch.ts');
-  const { TransactionRecords, LOCKS, COMMITS } = await load('node/kv/state/transactions/transaction-records.ts');
+  const { TransactionRecords, LOCKS, COMMITS } = await load(
+    'node/kv/state/transactions/transaction-records.ts',
+  );
   const engine = await openStorage({
     directory,
     clock: new SystemClock(),

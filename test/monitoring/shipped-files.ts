@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { CHART } from '../../deploy/monitoring/files.ts';
+import { CHART } from '../deploy/rendered-chart.ts';
 
 export interface Dashboard {
   readonly uid: string;

@@ -5,7 +5,7 @@ import { prefixEnd, rangeContains, utf8, view } from '../../src/kernel/bytes.ts'
 import type { Lifetime } from '../../src/kernel/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
-import type { CallContext } from '../../src/node/kv/kv-service.ts';
+import type { CallContext } from '../../src/node/routing/call-context.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 
 type Kv = ReturnType<NodeCluster['member']>['node']['kv'];

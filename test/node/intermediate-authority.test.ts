@@ -11,9 +11,9 @@ import { connect } from '../../src/client/connect.ts';
 import { must } from '../../src/kernel/assert.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { NodeTls } from '../../src/node/tls/node-tls.ts';
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
+import { NodeTls } from '../../src/node/tls/node-tls.ts';
 import { CredentialStore } from '../../src/tls/credential-store.ts';
 import {
   DAY_MS,

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
+import type { MemberChange } from '../../src/node/admin/admin-service.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
-import type { MemberChange } from '../../src/node/kv/kv-service.ts';
 import { applyStateKey } from '../../src/node/storage/keys.ts';
 import { NodeCluster } from './node-cluster.ts';
 

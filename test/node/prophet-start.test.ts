@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { DiskFaultError } from '../../src/kernel/node-exit-codes.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
 import {
   claimMember,
   type ProphetStartOptions,
   waitUntilMayVote,
 } from '../../src/node/disk-identity/prophet-start.ts';
+import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
 import type { PeerRequestInit, PeerResponse } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';

@@ -5,12 +5,11 @@ import type { CallOptions } from '../../src/backup/api/call-options.ts';
 import { encodeEntries } from '../../src/backup/api/entries.ts';
 import type { RestoreStatus } from '../../src/backup/api/restore-service.ts';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import type { Node } from '../../src/node/node.ts';
-import { restoreCall } from '../../src/node/backup/restore/restore-operation.ts';
-import { Router } from '../../src/node/routing/router.ts';
-import type { ShardView } from '../../src/node/kv/kv-service.ts';
+import type { ShardView } from '../../src/node/admin/admin-service.ts';
+import { RESTORE } from '../../src/node/backup/restore/restore-operation.ts';
+import type { RestoreCall } from '../../src/node/backup/restore/restore-requests.ts';
 import type { ShardPhase } from '../../src/node/kv/state/restore/restore-state.ts';
-import type { RestoreCall, RestoreOutcome } from '../../src/node/store/local-store.ts';
+import type { Node } from '../../src/node/node.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 
 export const BACKUP = 'backup-1';
@@ -66,10 +65,9 @@ export class RestoreCluster {
 
   /** Runs a step on one shard only, as a coordinator does before it crashes. */
   async step(key: string, call: RestoreCall): Promise<ShardPhase> {
-    const { state } = await this.call(({ kv }, options) => {
-      assert.ok(kv instanceof Router);
-      return kv.rangeContext<RestoreOutcome>(options).send(restoreCall(utf8(key), call));
-    });
+    const { state } = await this.call(({ router }, options) =>
+      router.attempts(RESTORE, { key: utf8(key), call }, options).run(),
+    );
     return state;
   }
 

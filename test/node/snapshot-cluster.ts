@@ -8,7 +8,7 @@ import type {
   SnapshotShard,
 } from '../../src/backup/api/snapshot-service.ts';
 import { keyAfter, utf8, view } from '../../src/kernel/bytes.ts';
-import type { ShardView } from '../../src/node/kv/kv-service.ts';
+import type { ShardView } from '../../src/node/admin/admin-service.ts';
 import type { Wire } from '../../src/node/transport/wire-port.ts';
 import type { BackupRequest } from '../../src/wire/gen/matrixkv/v1/backup_pb.ts';
 import { interceptingWire } from './intercepting-wire.ts';

@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { type ClusterSnapshot, SNAPSHOT_LEASE_MS } from '../../src/backup/api/snapshot-service.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
 import { OPEN_SNAPSHOTS_MAX } from '../../src/node/backup/snapshot/open-snapshots.ts';
+import { dataKey } from '../../src/node/storage/keys.ts';
 import { SnapshotCluster } from './snapshot-cluster.ts';
 
 const KEYS = ['a', 'b', 'c'];

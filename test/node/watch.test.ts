@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import { keyAfter, utf8 } from '../../src/kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { WatchResult } from '../../src/kernel/watch-types.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import { PartialOutageError } from '../../src/node/kv/watch/partial-outage.ts';
-import { Admission } from '../../src/node/server/admission.ts';
 import { History } from '../../src/node/kv/state/history/history.ts';
+import { PartialOutageError } from '../../src/node/kv/watch/partial-outage.ts';
+import type { NodeConfig } from '../../src/node/node-config.ts';
+import { Admission } from '../../src/node/server/admission.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const HISTORY = 0x13;

@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict';
 import { describeBytes, type KeyRange, rangeContains } from '../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
-import { decodeValue } from '../../src/node/kv/state/keys/record.ts';
+import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
+import { decodeValue } from '../../src/node/kv/state/record.ts';
 import { readMeta } from '../../src/node/shard/shard-records.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { dataKey, dataRange, userKeyOf } from '../../src/node/storage/keys.ts';
@@ -95,10 +96,10 @@ async function outcomeOf(engine: Engine, shardId: number): Promise<Outcome> {
   const record = readMeta(engine, shardId);
   assert.ok(record);
   const { applier } = await settle({ engine, batch }, record);
-  assert.ok(applier.machine.type === 'data');
+  assert.ok(applier.machine instanceof KvMachine);
   return {
     range: applier.meta,
-    counter: applier.machine.machine.counters.lastVersion,
+    counter: applier.machine.counters.lastVersion,
     has: (key) => batch.get(dataKey(key)) !== undefined,
   };
 }

@@ -8,17 +8,17 @@ import { rangeContains, utf8, view } from '../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
 import { NO_FACTS } from '../../src/kernel/membership.ts';
 import { encodeIdent } from '../../src/node/disk-identity/ident.ts';
+import { encodeCommand as encodeKvCommand } from '../../src/node/kv/state/commands.ts';
+import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
+import { decodeValue, encodeValue } from '../../src/node/kv/state/record.ts';
+import { encodeShardCommand } from '../../src/node/kv/state/shard-command.ts';
+import { clientId, putOf, stampOf } from '../../src/node/kv/testing/machine-harness.ts';
 import { encodeCommand } from '../../src/node/prophet/state/commands.ts';
 import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
-import { encodeCommand as encodeKvCommand } from '../../src/node/kv/state/keys/commands.ts';
-import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
-import { decodeValue, encodeValue } from '../../src/node/kv/state/keys/record.ts';
-import { encodeShardCommand } from '../../src/node/kv/state/shard-command.ts';
 import { putEntries } from '../../src/node/shard/log-store.ts';
 import { replicaOn, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
 import { putTombstone, readMeta } from '../../src/node/shard/shard-records.ts';
 import { writeFirstState } from '../../src/node/shard/split-apply.ts';
-import { clientId, putOf, stampOf } from '../../src/node/kv/testing/machine-harness.ts';
 import {
   dataKey,
   garbageKey,

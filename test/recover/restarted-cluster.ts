@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { must } from '../../src/kernel/assert.ts';
 import { EMPTY } from '../../src/kernel/bytes.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
-import type { CallContext } from '../../src/node/kv/kv-service.ts';
+import type { CallContext } from '../../src/node/routing/call-context.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { MemoryNetwork } from '../../src/node/transport/testing/memory-wire.ts';
 import type { Plan } from '../../src/recover/plan.ts';

@@ -3,10 +3,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCommand } from '../../src/node/kv/state/keys/commands.ts';
-import { stateRangesOf } from '../../src/node/shard/model/state-ranges.ts';
+import { encodeCommand } from '../../src/node/kv/state/commands.ts';
 import { decodeApplyState, decodeMeta } from '../../src/node/shard/shard-records.ts';
+import { stateRangesOf } from '../../src/node/shard-kinds.ts';
 import { applyStateKey, metaKey } from '../../src/node/storage/keys.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 /** What the disks held, by shard and applied index. */
@@ -81,7 +82,7 @@ function split(cluster: StoreCluster): Promise<void> {
     const { epoch } = leader.shard.meta;
     if (epoch.generation > 1) return true;
     const keys = [Buffer.from('m')];
-    leader.node.store.takeStep({ type: 'split', shardId: 1, epoch, keys });
+    startSplit(leader.node, keys);
     return false;
   }, 'the shard is split');
 }
@@ -96,7 +97,7 @@ async function tried(cluster: StoreCluster, key: string, value: string | undefin
     const request = { shardId: id, command: again };
     let isOver = false;
     let isDone = false;
-    node.store.write(request, node.clock.now() + 1000).then(
+    node.kv.writes.write(request, node.clock.now() + 1000).then(
       () => {
         isDone = true;
         isOver = true;

@@ -5,7 +5,8 @@ import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { BatchResult, KeyWrite } from '../../src/kernel/kv-types.ts';
-import type { BatchCommand } from '../../src/node/kv/state/keys/commands.ts';
+import type { BatchCommand } from '../../src/node/kv/state/commands.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 async function threeStores(): Promise<StoreCluster> {
@@ -32,14 +33,14 @@ async function send(cluster: StoreCluster, batch: BatchCommand): Promise<BatchRe
   const { id, epoch } = shard.meta;
   const command = { ...batch, generation: epoch.generation };
   const deadline = node.clock.now() + 10_000;
-  return cluster.settle(node.store.writeBatch({ shardId: id, command }, deadline));
+  return cluster.settle(node.kv.writes.writeBatch({ shardId: id, command }, deadline));
 }
 
 test('lesson 4: a batch that its leader could not acknowledge is applied once under the next leader', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   const command = batchOf(cluster, put('a', '1'), put('b', '1'));
-  const first = node.store.writeBatch({ shardId: 1, command }, node.clock.now() + 10_000);
+  const first = node.kv.writes.writeBatch({ shardId: 1, command }, node.clock.now() + 10_000);
   first.catch(() => {});
   await cluster.killUnanswered(node.storeId);
   const again = await send(cluster, command);
@@ -52,8 +53,7 @@ test('lesson 4: a batch that its leader could not acknowledge is applied once un
 test('a batch that crosses a shard boundary is rejected with a message, and writes nothing', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
-  const { epoch } = (await cluster.leaderOf(1)).shard.meta;
-  node.store.takeStep({ type: 'split', shardId: 1, epoch, keys: [utf8('m')] });
+  startSplit(node, [utf8('m')]);
   await cluster.until(() => node.store.shards().length === 2, 'the shard is split');
   const error = await send(
     cluster,

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeCommand } from '../../src/node/kv/state/keys/commands.ts';
+import { encodeCommand } from '../../src/node/kv/state/commands.ts';
 import { hardStateKey } from '../../src/node/storage/keys.ts';
 import { envelope, HeldChunks, handMadeSnapshot, passing, shardMeta } from './hand-made.ts';
 import { StoreCluster } from './store-cluster.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SplitCommand } from '../../src/node/kv/state/keys/commands.ts';
+import { encodeCommand, type SplitCommand } from '../../src/node/kv/state/commands.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const CAPACITY = 1024;
@@ -25,7 +25,7 @@ test('a shard whose size is overestimated is not split early, and still splits w
   };
   const deadline = node.clock.now() + 10_000;
   const split = new Promise<Uint8Array>((resolve, reject) => {
-    replica.proposeSplit(command, { deadline, resolve, reject });
+    replica.propose(encodeCommand(command), { deadline, resolve, reject }, true);
     node.store.enqueue(replica);
   });
   await cluster.settle(split);
@@ -55,7 +55,7 @@ test('a shard that grows only by overwrites is split too', async () => {
       assert.ok(shard);
       const command = cluster.command(key, 'x'.repeat(size), shard.meta.epoch.generation);
       const request = { shardId: shard.meta.id, command };
-      return node.store.write(request, node.clock.now() + 10_000).catch(() => undefined);
+      return node.kv.writes.write(request, node.clock.now() + 10_000).catch(() => undefined);
     });
     await cluster.settle(Promise.all(writes));
     await cluster.run(60);

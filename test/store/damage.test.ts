@@ -18,6 +18,7 @@ import {
   stagingKey,
 } from '../../src/node/storage/keys.ts';
 import { envelope, shardMeta } from './hand-made.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 const SESSION = sessionKey(1, Buffer.alloc(16, 7));
@@ -109,7 +110,7 @@ test('lesson 23: a leader that applies a write to a corrupt value transfers its 
   await cluster.flip(node.storeId, data('a'));
   const begun = cluster.scheduler.now();
   const command = cluster.command('a', 'new', 1);
-  const written = node.store.write({ shardId: 1, command }, node.clock.now() + 10_000);
+  const written = node.kv.writes.write({ shardId: 1, command }, node.clock.now() + 10_000);
   assert.equal(await cluster.settle(endOf(written)), 'OUTCOME_UNKNOWN unknown');
   assert.ok(isOut(node, 1));
   // It was in the log of a majority, so that the next leader has it.
@@ -145,9 +146,8 @@ test('lesson 23: a turn that finds corruption writes nothing to disk, not even a
   cluster.allow = ({ from, to }) => ![from.storeId, to.storeId].includes(node.storeId);
   await cluster.put('a', 'new');
   const leader = await cluster.leaderOf(1);
-  const { epoch } = leader.shard.meta;
   const keys = [Buffer.from('b')];
-  leader.node.store.takeStep({ type: 'split', shardId: 1, epoch, keys });
+  startSplit(leader.node, keys);
   await cluster.until(() => leader.node.store.shards().length === 3, 'the others have split');
   await cluster.put('c', 'new');
   await cluster.run(1000);
@@ -195,8 +195,8 @@ test('lesson 23: a read of a corrupt value fails, and another replica soon serve
     const begun = cluster.scheduler.now();
     const read: Promise<unknown> =
       kind === 'get'
-        ? node.store.get({ shardId: 1, generation: 1, key }, deadline)
-        : node.store.scan({ shardId: 1, generation: 1, scan }, deadline);
+        ? node.kv.reads.get({ shardId: 1, generation: 1, key }, deadline)
+        : node.kv.reads.scan({ shardId: 1, generation: 1, scan }, deadline);
     assert.equal(await cluster.settle(endOf(read)), 'SHARD_NOT_FOUND not-applied');
     assert.equal(await cluster.get('b'), 'old');
     assert.ok(cluster.scheduler.now() - begun < 500, kind);
@@ -221,7 +221,7 @@ test('a scan quarantines no replica for a record that was overwritten meanwhile'
       await node.store.writeDurably([{ type: 'put', key, value }]);
     return page;
   };
-  const read = endOf(node.store.scan({ shardId: 1, generation: 1, scan }, deadline));
+  const read = endOf(node.kv.reads.scan({ shardId: 1, generation: 1, scan }, deadline));
   assert.equal(await cluster.settle(read), 'SHARD_NOT_FOUND not-applied');
   assert.equal(isOut(node, 1), false);
   assert.equal(await cluster.get('b'), 'old');
@@ -229,11 +229,10 @@ test('a scan quarantines no replica for a record that was overwritten meanwhile'
 
 test('lesson 23: a leader that finds corruption while it searches for a split key does not split', async () => {
   const cluster = await twoShards();
-  const { node, shard } = await cluster.leaderOf(1);
+  const { node } = await cluster.leaderOf(1);
   await cluster.flip(node.storeId, data('b'));
   const keys = [Buffer.from('b')];
-  const { epoch } = shard.meta;
-  node.store.takeStep({ type: 'split', shardId: 1, epoch, keys });
+  startSplit(node, keys);
   await cluster.until(() => isOut(node, 1), 'the damage is noticed');
   await restServes(cluster, node.storeId);
   assert.equal((await cluster.leaderOf(1)).shard.meta.epoch.generation, 1);
@@ -387,7 +386,7 @@ test('lesson 23: the group replaces a corrupt replica, and its store gets a heal
     const key = Buffer.from('a');
     await cluster.flip(storeId, data('a'));
     if (role === 'follower') await cluster.put('a', 'new');
-    else await endOf(cluster.settle(store.get({ shardId: 1, generation: 1, key }, 1e9)));
+    else await endOf(cluster.settle(node.kv.reads.get({ shardId: 1, generation: 1, key }, 1e9)));
     await cluster.until(() => isOut(node, 1), 'the damage is noticed');
     const damagedId = store.quarantined()[0]?.replicaId ?? 0;
     await cluster.changeMembers(1, { type: 'remove', replicaId: damagedId });
@@ -576,11 +575,11 @@ test('lesson 23: a scan that reaches a corrupt record fails instead of returning
     keysOnly: true,
   };
   const request = { shardId: 1, generation: 1, scan };
-  await assert.rejects(cluster.settle(node.store.scan(request, node.clock.now() + 5000)));
+  await assert.rejects(cluster.settle(node.kv.reads.scan(request, node.clock.now() + 5000)));
   const next = await cluster.leaderOf(1);
   assert.notEqual(next.node, node);
   const deadline = next.node.clock.now() + 5000;
-  const { items } = await cluster.settle(next.node.store.scan(request, deadline));
+  const { items } = await cluster.settle(next.node.kv.reads.scan(request, deadline));
   assert.equal(items.length, 3);
 });
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
 import { MemberDisks, probeOwnGroup } from '../../src/node/disk-identity/member-disks.ts';
+import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { envelope, shardMeta } from './hand-made.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
@@ -16,7 +16,7 @@ async function threeStores(): Promise<StoreCluster> {
 
 function write(cluster: StoreCluster, node: TestNode, options: { key: string; withinMs: number }) {
   const command = cluster.command(options.key, 'v', 1);
-  return node.store.write({ shardId: 1, command }, node.clock.now() + options.withinMs);
+  return node.kv.writes.write({ shardId: 1, command }, node.clock.now() + options.withinMs);
 }
 
 /** How the promise ended: the code of its error, or `done`. */
@@ -67,7 +67,7 @@ test('requests to a store whose disk hangs end by their deadline', async () => {
   const request = { shardId: 1, generation: 1, key: Buffer.from('a') };
   const late = [
     endOf(write(cluster, node, { key: 'c', withinMs: 300 })),
-    endOf(node.store.get(request, node.clock.now() + 300)),
+    endOf(node.kv.reads.get(request, node.clock.now() + 300)),
   ];
   const codes = await cluster.settle(Promise.all(late));
   assert.ok(cluster.scheduler.now() - begun < 800);
@@ -192,9 +192,9 @@ test('lesson 23: a disk read error stops the process, whichever operation reads'
     const scan = { start, end, limit: 10, reverse: false, keysOnly: false };
     const ended =
       reader === 'get'
-        ? endOf(node.store.get({ shardId: 1, generation: 1, key }, deadline))
+        ? endOf(node.kv.reads.get({ shardId: 1, generation: 1, key }, deadline))
         : reader === 'scan'
-          ? endOf(node.store.scan({ shardId: 1, generation: 1, scan }, deadline))
+          ? endOf(node.kv.reads.scan({ shardId: 1, generation: 1, scan }, deadline))
           : endOf(write(cluster, node, { key: 'b', withinMs: 1000 }));
     await cluster.run(3000);
     assert.ok(cluster.failures.length > 0, reader);

@@ -18,7 +18,7 @@ async function write(cluster: StoreCluster, key: string, value?: string): Promis
   const { node, shard } = await cluster.leaderAt(key);
   const command = cluster.command(key, value, shard.meta.epoch.generation);
   const request = { shardId: shard.meta.id, command };
-  const written = node.store.write(request, node.clock.now() + 3000).then(
+  const written = node.kv.writes.write(request, node.clock.now() + 3000).then(
     () => 'done',
     (error: unknown) => error,
   );
@@ -213,7 +213,7 @@ test('a leader admits only as much of a burst as fits on all its replicas', asyn
   const generation = leader.store.shard(1)?.meta.epoch.generation ?? 0;
   const send = (key: string): Promise<unknown> => {
     const request = { shardId: 1, command: cluster.command(key, VALUE, generation) };
-    return leader.store.write(request, leader.clock.now() + 3000).then(
+    return leader.kv.writes.write(request, leader.clock.now() + 3000).then(
       () => 'done',
       (error: MatrixError) => error.code,
     );

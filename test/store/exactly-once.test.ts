@@ -6,7 +6,8 @@ import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { WriteResult } from '../../src/kernel/kv-types.ts';
-import type { WriteCommand } from '../../src/node/kv/state/keys/commands.ts';
+import type { WriteCommand } from '../../src/node/kv/state/commands.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 async function threeStores(): Promise<StoreCluster> {
@@ -21,7 +22,7 @@ async function send(cluster: StoreCluster, command: WriteCommand): Promise<Write
   const { node, shard } = await cluster.leaderAt(Buffer.from(command.key).toString());
   const { id, epoch } = shard.meta;
   const request = { shardId: id, command: { ...command, generation: epoch.generation } };
-  return cluster.settle(node.store.write(request, node.clock.now() + 10_000));
+  return cluster.settle(node.kv.writes.write(request, node.clock.now() + 10_000));
 }
 
 async function errorOf(promise: Promise<unknown>): Promise<MatrixError> {
@@ -37,8 +38,7 @@ async function splitAt(cluster: StoreCluster, node: TestNode, key: string): Prom
   const before = node.store.shards().length;
   const epoch = node.store.shard(1)?.meta.epoch;
   assert.ok(epoch);
-  const step = { type: 'split', shardId: 1, epoch, keys: [utf8(key)] } as const;
-  assert.equal(node.store.takeStep(step).type, 'taken');
+  startSplit(node, [utf8(key)]);
   await cluster.until(() => node.store.shards().length > before, 'the shard is split');
 }
 
@@ -50,7 +50,7 @@ test('lesson 4: a write that its leader could not acknowledge is applied once un
     ...cluster.command('a', '1', 1),
     precondition: { type: 'version', version: 1 },
   } as const;
-  const first = node.store.write({ shardId: 1, command }, node.clock.now() + 10_000);
+  const first = node.kv.writes.write({ shardId: 1, command }, node.clock.now() + 10_000);
   first.catch(() => {});
   await cluster.killUnanswered(node.storeId);
   const again = await send(cluster, command);
@@ -85,9 +85,9 @@ test('lesson 4: a partitioned leader reports an unknown outcome for its writes',
   const isCutOff = (storeId: number): boolean => storeId === node.storeId;
   cluster.allow = ({ from, to }) => isCutOff(from.storeId) === isCutOff(to.storeId);
   const command = cluster.command('a', '1', 1);
-  const write = errorOf(node.store.write({ shardId: 1, command }, node.clock.now() + 60_000));
+  const write = errorOf(node.kv.writes.write({ shardId: 1, command }, node.clock.now() + 60_000));
   const read = errorOf(
-    node.store.get({ shardId: 1, generation: 1, key: utf8('a') }, node.clock.now() + 60_000),
+    node.kv.reads.get({ shardId: 1, generation: 1, key: utf8('a') }, node.clock.now() + 60_000),
   );
   const others = (): boolean =>
     [...cluster.nodes.values()].some(
@@ -111,10 +111,10 @@ test('a read whose key was split away while it waited is rejected', async () => 
   // The answers to the read rounds are held until the shard is split.
   cluster.allow = ({ message }) => message.type !== 'heartbeat-response';
   const deadline = node.clock.now() + 10_000;
-  const get = errorOf(node.store.get({ shardId: 1, generation: 1, key: utf8('a') }, deadline));
+  const get = errorOf(node.kv.reads.get({ shardId: 1, generation: 1, key: utf8('a') }, deadline));
   const scan = { start: EMPTY, end: EMPTY, limit: 10, reverse: false, keysOnly: false };
-  const list = errorOf(node.store.scan({ shardId: 1, generation: 1, scan }, deadline));
-  const right = errorOf(node.store.get({ shardId: 1, generation: 1, key: utf8('z') }, deadline));
+  const list = errorOf(node.kv.reads.scan({ shardId: 1, generation: 1, scan }, deadline));
+  const right = errorOf(node.kv.reads.get({ shardId: 1, generation: 1, key: utf8('z') }, deadline));
   await splitAt(cluster, node, 'm');
   cluster.allow = () => true;
   for (const error of await cluster.settle(Promise.all([get, list, right]))) {
@@ -132,11 +132,11 @@ test('a write that a split overtakes in the log is rejected when it is applied',
   cluster.allow = ({ message }) => message.type !== 'append-response';
   const epoch = node.store.shard(1)?.meta.epoch;
   assert.ok(epoch);
-  node.store.takeStep({ type: 'split', shardId: 1, epoch, keys: [utf8('m')] });
+  startSplit(node, [utf8('m')]);
   await cluster.run(50);
   const deadline = node.clock.now() + 10_000;
   const writes = ['a', 'z'].map((key) =>
-    errorOf(node.store.write({ shardId: 1, command: cluster.command(key, 'x', 1) }, deadline)),
+    errorOf(node.kv.writes.write({ shardId: 1, command: cluster.command(key, 'x', 1) }, deadline)),
   );
   await cluster.run(50);
   cluster.allow = () => true;

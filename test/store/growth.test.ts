@@ -28,8 +28,8 @@ async function attempt(
   key: string,
   value: string | undefined,
 ): Promise<MatrixError | undefined> {
-  const leaders = [...cluster.nodes.values()].map(({ store }) => ({
-    store,
+  const leaders = [...cluster.nodes.values()].map(({ store, kv }) => ({
+    kv,
     shard: store.routeAt(Buffer.from(key)),
   }));
   const leader = leaders.find(({ shard }) => shard?.isLeader === true);
@@ -37,7 +37,7 @@ async function attempt(
   const { id, epoch } = leader.shard.meta;
   const command = cluster.command(key, value, epoch.generation);
   try {
-    await leader.store.write({ shardId: id, command }, Number.MAX_SAFE_INTEGER);
+    await leader.kv.writes.write({ shardId: id, command }, Number.MAX_SAFE_INTEGER);
     return undefined;
   } catch (error) {
     if (error instanceof MatrixError) return error;

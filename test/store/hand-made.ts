@@ -2,8 +2,8 @@
 
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import type { EntryId } from '../../src/kernel/ids.ts';
+import { encodeValue } from '../../src/node/kv/state/record.ts';
 import type { SentMessage } from '../../src/node/raft/messages.ts';
-import { encodeValue } from '../../src/node/kv/state/keys/record.ts';
 import { replicaById, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
 import { encodeHeader, encodePart } from '../../src/node/shard/snapshot-codec.ts';
 import type { EngineEntry } from '../../src/node/storage/engine.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeValue } from '../../src/node/kv/state/keys/record.ts';
+import { encodeValue } from '../../src/node/kv/state/record.ts';
 import { dataKey } from '../../src/node/storage/keys.ts';
 import type { HashResult } from '../../src/node/store/hashes/state-hashes.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';

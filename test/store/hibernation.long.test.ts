@@ -75,7 +75,7 @@ test('lesson 19: a requested shard does not wait for the many others that also l
   const other = cluster.nodes.get(2);
   assert.ok(other);
   const request = { shardId: last, generation: 1, key: keyOf(ids.indexOf(last)) };
-  await assert.rejects(other.store.get(request, other.clock.now() + 10), { code: 'NOT_LEADER' });
+  await assert.rejects(other.kv.reads.get(request, other.clock.now() + 10), { code: 'NOT_LEADER' });
   const took = await replacedAfter(cluster, last, 1);
   const waiting = led.filter((id) => cluster.leader(id) === undefined);
   assert.ok(waiting.length > led.length / 4, `${took} ms, and ${waiting.length} wait`);

@@ -81,7 +81,9 @@ test('lesson 19: a request for a vanished leader wakes its followers', async () 
   const other = [...cluster.nodes.values()].find(({ storeId }) => storeId !== node.storeId);
   assert.ok(other);
   const request = { shardId: shard.meta.id, generation: 1, key: keyOf(0) };
-  await assert.rejects(other.store.get(request, other.clock.now() + 100), { code: 'NOT_LEADER' });
+  await assert.rejects(other.kv.reads.get(request, other.clock.now() + 100), {
+    code: 'NOT_LEADER',
+  });
   const took = await replacedAfter(cluster, shard.meta.id, node.storeId);
   assert.ok(took < FAIL_OVER_MS, `${took} ms`);
 });

@@ -29,7 +29,7 @@ test('a corrupt record quarantines its replica, even if it was read recently and
     const scan = async (): Promise<string> => {
       const leader = await cluster.leaderOf(1);
       const request = { shardId: 1, generation: shard.meta.epoch.generation, scan: ALL };
-      const found = leader.node.store.scan(request, leader.node.clock.now() + 10_000).then(
+      const found = leader.node.kv.reads.scan(request, leader.node.clock.now() + 10_000).then(
         ({ items }) => `${items.length} items`,
         (error: unknown) => (error instanceof MatrixError ? error.code : String(error)),
       );

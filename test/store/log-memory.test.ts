@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftStatus } from '../../src/node/raft/raft.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const KIB = 1024;
@@ -25,9 +26,9 @@ async function manyShards(limits = LIMITS): Promise<StoreCluster> {
   const cluster = new StoreCluster({ limits });
   for (const storeId of STORES) await cluster.add(storeId);
   await cluster.bootstrap(STORES);
-  const { node, shard } = await cluster.leaderOf(1);
+  const { node } = await cluster.leaderOf(1);
   const keys = LETTERS.slice(1).map((letter) => Buffer.from(letter));
-  node.store.takeStep({ type: 'split', shardId: 1, epoch: shard.meta.epoch, keys });
+  startSplit(node, keys);
   const isSplit = (): boolean =>
     STORES.every((id) => cluster.nodes.get(id)?.store.shards().length === LETTERS.length);
   await cluster.until(isSplit, 'one shard for each letter');

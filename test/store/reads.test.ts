@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 const ELECTION_MS = 2000;
@@ -15,7 +16,7 @@ async function threeStores(): Promise<StoreCluster> {
 /** The value, or the code of the error. */
 function read(node: TestNode, key: string, generation = 1): Promise<string> {
   const request = { shardId: 1, generation, key: Buffer.from(key) };
-  return node.store.get(request, node.clock.now() + 60_000).then(
+  return node.kv.reads.get(request, node.clock.now() + 60_000).then(
     (result) => (result.found ? Buffer.from(result.value).toString() : 'nothing'),
     (error: unknown) => (error instanceof MatrixError ? error.code : String(error)),
   );
@@ -39,7 +40,7 @@ test('lesson 2: a leader that is paused for two election timeouts during a read 
     const next = others.find(({ store }) => store.shard(1)?.isLeader === true);
     assert.ok(next);
     const command = cluster.command('a', 'new', 1);
-    await cluster.settle(next.store.write({ shardId: 1, command }, next.clock.now() + 10_000));
+    await cluster.settle(next.kv.writes.write({ shardId: 1, command }, next.clock.now() + 10_000));
     assert.equal(node.store.shard(1)?.isLeader, true);
     for (let count = 0; count < 3; count += 1) during.push(read(node, 'a'));
     node.clock.resume();
@@ -58,7 +59,7 @@ test('lesson 2: a leader that is paused for two election timeouts during a read 
 test('a read whose key moves to a new shard while it waits fails with EPOCH_NOT_MATCH', async () => {
   const cluster = await threeStores();
   await cluster.fill(['a', 'z'], 'v');
-  const { node, shard } = await cluster.leaderOf(1);
+  const { node } = await cluster.leaderOf(1);
   const answers: Promise<string>[] = [];
   const late: string[] = [];
   const ask = (): void => {
@@ -69,8 +70,7 @@ test('a read whose key moves to a new shard while it waits fails with EPOCH_NOT_
     };
     answer.then(note, note);
   };
-  const { epoch } = shard.meta;
-  node.store.takeStep({ type: 'split', shardId: 1, epoch, keys: [Buffer.from('k')] });
+  startSplit(node, [Buffer.from('k')]);
   while (node.store.shards().length === 1) {
     ask();
     await cluster.run(0.1);
@@ -85,14 +85,13 @@ test('a read whose key moves to a new shard while it waits fails with EPOCH_NOT_
 test('lesson 10: a request with a stale route is rejected with all local shards that overlap its range', async () => {
   const cluster = await threeStores();
   await cluster.fill(['a', 'm', 'z'], 'v');
-  const { node, shard } = await cluster.leaderOf(1);
-  const { epoch } = shard.meta;
+  const { node } = await cluster.leaderOf(1);
   const keys = ['f', 'p'].map((key) => Buffer.from(key));
-  node.store.takeStep({ type: 'split', shardId: 1, epoch, keys });
+  startSplit(node, keys);
   await cluster.until(() => node.store.shards().length === 3, 'three shards');
   const scan = { start: Buffer.from('a'), end: Buffer.from('n'), limit: 10 };
   const request = { shardId: 1, generation: 1, scan: { ...scan, reverse: false, keysOnly: false } };
-  const error = await node.store.scan(request, node.clock.now() + 1000).then(
+  const error = await node.kv.reads.scan(request, node.clock.now() + 1000).then(
     () => undefined,
     (reason: unknown) => reason,
   );
@@ -107,7 +106,9 @@ test("client requests cannot address Prophet's group", async () => {
   const node = await cluster.add(1);
   await cluster.bootstrap([1]);
   const command = cluster.command('a', 'v', 1);
-  await assert.rejects(node.store.write({ shardId: 0, command }, 1e6), { code: 'SHARD_NOT_FOUND' });
+  await assert.rejects(node.kv.writes.write({ shardId: 0, command }, 1e6), {
+    code: 'SHARD_NOT_FOUND',
+  });
   assert.equal(node.store.shard(0), undefined);
 });
 
@@ -129,7 +130,7 @@ test('lesson 3: a leader that transfers its leadership serves no stale read, bec
     cluster.allow = (envelope) => envelope.to.storeId !== node.storeId;
     await cluster.until(() => next.store.shard(1)?.isLeader === true, 'the next one leads');
     const command = cluster.command('a', 'new', 1);
-    await cluster.settle(next.store.write({ shardId: 1, command }, next.clock.now() + 10_000));
+    await cluster.settle(next.kv.writes.write({ shardId: 1, command }, next.clock.now() + 10_000));
     const late = read(node, 'a');
     await cluster.run(50);
     cluster.allow = () => true;

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { WriteCommand } from '../../src/node/kv/state/keys/commands.ts';
+import type { WriteCommand } from '../../src/node/kv/state/commands.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 async function slowLeader() {
@@ -20,7 +20,7 @@ async function slowLeader() {
     appended: () => lastIndex() - before,
     large: (key: string) => cluster.command(key, 'v'.repeat(4096), shard.meta.epoch.generation),
     write: (command: WriteCommand, timeoutMs = 10_000) =>
-      node.store.write({ shardId: 1, command }, node.clock.now() + timeoutMs),
+      node.kv.writes.write({ shardId: 1, command }, node.clock.now() + timeoutMs),
   };
 }
 

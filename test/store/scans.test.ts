@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { compareBytes } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { CountResult, ScanResult } from '../../src/kernel/kv-types.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const KEYS = ['a', 'b', 'f', 'fa', 'g', 'o', 'p', 'pp', 'z'];
@@ -13,9 +14,9 @@ async function threeShards(): Promise<StoreCluster> {
   const { store } = await cluster.add(1);
   await cluster.bootstrap([1]);
   await cluster.fill(KEYS, 'v');
-  const { shard } = await cluster.leaderOf(1);
+  const { node } = await cluster.leaderOf(1);
   const keys = ['f', 'p'].map((key) => Buffer.from(key));
-  store.takeStep({ type: 'split', shardId: 1, epoch: shard.meta.epoch, keys });
+  startSplit(node, keys);
   await cluster.until(() => store.shards().length === 3, 'three shards');
   const isLed = (): boolean => store.shards().every(({ isLeader }) => isLeader);
   await cluster.until(isLed, 'all are led');
@@ -42,7 +43,7 @@ function scanShard(cluster: StoreCluster, position: number, range: Range): Promi
   };
   const { id, epoch } = shard.meta;
   const request = { shardId: id, generation: epoch.generation, scan };
-  return cluster.settle(node.store.scan(request, node.clock.now() + 10_000));
+  return cluster.settle(node.kv.reads.scan(request, node.clock.now() + 10_000));
 }
 
 /**
@@ -135,7 +136,7 @@ test('a count returns the keys of the range in this shard, and where the next sh
   const count = (start: string, end: string): Promise<CountResult> => {
     const range = { start: Buffer.from(start), end: Buffer.from(end) };
     const request = { shardId, generation: epoch.generation, range };
-    return cluster.settle(node.store.count(request, node.clock.now() + 10_000));
+    return cluster.settle(node.kv.reads.count(request, node.clock.now() + 10_000));
   };
   assert.deepEqual(await count('fa', 'o'), { count: 2 });
   assert.deepEqual(await count('f', 'p'), { count: 4 });

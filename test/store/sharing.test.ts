@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const KIB = 1024;
@@ -11,9 +12,8 @@ async function twoShards(): Promise<StoreCluster> {
   const cluster = new StoreCluster();
   const { store } = await cluster.add(1);
   await cluster.bootstrap([1]);
-  const { shard } = await cluster.leaderOf(1);
-  const { epoch } = shard.meta;
-  store.takeStep({ type: 'split', shardId: 1, epoch, keys: [Buffer.from('k')] });
+  const { node } = await cluster.leaderOf(1);
+  startSplit(node, [Buffer.from('k')]);
   await cluster.until(() => store.shards().length === 2, 'two shards');
   await cluster.put('a', 'v');
   await cluster.put('z', 'v');
@@ -34,7 +34,7 @@ test('a shard with much to apply does not keep another one waiting', async () =>
     const count = (): void => {
       applied += 1;
     };
-    return node.store.write({ shardId: id, command }, deadline).then(count);
+    return node.kv.writes.write({ shardId: id, command }, deadline).then(count);
   });
   // Once the large one has begun to apply what it was given.
   await cluster.until(() => applied > 0, 'something is applied');

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const KIB = 1024;
@@ -265,7 +266,7 @@ test('a follower with an older, wider state converges after a crash at any write
     cluster.kill(away);
     const { epoch } = cluster.leader(1)?.shard.meta ?? {};
     assert.ok(epoch);
-    node.store.takeStep({ type: 'split', shardId: 1, epoch, keys: [Buffer.from('p')] });
+    startSplit(node, [Buffer.from('p')]);
     await cluster.until(() => node.store.shards().length === 2, 'split');
     for (let round = 0; round < 8; round += 1) {
       for (const key of ['a', 'q']) {

@@ -6,25 +6,25 @@ import { test } from 'node:test';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { generateBytes, SeededRandom } from '../../src/kernel/random.ts';
-import type { WriteCommand } from '../../src/node/kv/state/keys/commands.ts';
+import type { WriteCommand } from '../../src/node/kv/state/commands.ts';
 import { LevelEngine } from '../../src/node/storage/level-engine.ts';
-import { Store } from '../../src/node/store/store.ts';
 import { until } from '../process/until.ts';
 import { shardMeta } from './hand-made.ts';
+import { kvStore } from './kv-store.ts';
 
 const MIB = 2 ** 20;
 const VALUE_BYTES = 64 * 1024;
 const KEYS = 320;
 
 /** A store of one on a real disk. */
-async function startStore(engine: LevelEngine): Promise<Store> {
-  const store = new Store({
+async function startStore(engine: LevelEngine) {
+  const { store, kv } = kvStore({
     engine,
     clock: new SystemClock(),
     random: new SeededRandom(1),
     observer: NOOP_OBSERVER,
     timing: { tickMs: 10, electionTicks: 10, heartbeatTicks: 3 },
-    shardCapacityBytes: 1024 * MIB,
+    capacityBytes: 1024 * MIB,
     limits: { logBytesMax: MIB, inflightBytesMax: MIB },
     listener: {
       onShardChanged: () => {},
@@ -41,7 +41,7 @@ async function startStore(engine: LevelEngine): Promise<Store> {
   await until({ what: 'the store leads', withinMs: 5000, pollMs: 5 }, () =>
     store.shard(1)?.isLeader === true ? '' : 'a leader',
   );
-  return store;
+  return { store, kv };
 }
 
 async function bytesIn(directory: string): Promise<number> {
@@ -59,7 +59,7 @@ async function bytesIn(directory: string): Promise<number> {
 test('lesson 16: deletes on a full disk free space', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-space-'));
   const engine = await LevelEngine.open({ directory, observer: NOOP_OBSERVER });
-  const store = await startStore(engine);
+  const { store, kv } = await startStore(engine);
   try {
     const random = new SeededRandom(2);
     const command = (sequence: number, value?: Uint8Array): WriteCommand => {
@@ -70,7 +70,7 @@ test('lesson 16: deletes on a full disk free space', async () => {
     const writeAll = async (from: number, value: () => Uint8Array | undefined): Promise<void> => {
       const sequences = Array.from({ length: KEYS }, (_, n) => from + n);
       const commands = sequences.map((sequence) => command(sequence, value()));
-      const write = (one: WriteCommand) => store.write({ shardId: 1, command: one }, 1e12);
+      const write = (one: WriteCommand) => kv.writes.write({ shardId: 1, command: one }, 1e12);
       await Promise.all(commands.map(write));
     };
     await writeAll(1, () => generateBytes(random, VALUE_BYTES));

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { replicaOn } from '../../src/node/shard/model/shard-meta.ts';
+import { replicaOn, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
 import { decodeHardState } from '../../src/node/shard/shard-records.ts';
 import { hardStateKey } from '../../src/node/storage/keys.ts';
 import type { Envelope } from '../../src/node/transport/transport.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 async function clusterOf(storeIds: readonly number[]): Promise<StoreCluster> {
@@ -19,10 +19,8 @@ async function clusterOf(storeIds: readonly number[]): Promise<StoreCluster> {
 
 /** Splits shard 1 at `m`. Resolves with the new shard, whose first replicas are made by then. */
 async function splitAtM(cluster: StoreCluster): Promise<ShardMeta> {
-  const { node, shard } = await cluster.leaderOf(1);
-  const { epoch } = shard.meta;
-  const step = { type: 'split', shardId: 1, epoch, keys: [Buffer.from('m')] } as const;
-  assert.equal(node.store.takeStep(step).type, 'taken');
+  const { node } = await cluster.leaderOf(1);
+  startSplit(node, [Buffer.from('m')]);
   const created = (): ShardMeta | undefined =>
     node.store.shards().find(({ meta }) => meta.id !== 1)?.meta;
   await cluster.until(() => created() !== undefined, 'the shard is split');

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeCommand } from '../../src/node/kv/state/keys/commands.ts';
+import { encodeCommand } from '../../src/node/kv/state/commands.ts';
 import { decodeHardState } from '../../src/node/shard/shard-records.ts';
 import { hardStateKey } from '../../src/node/storage/keys.ts';
 import type { Envelope } from '../../src/node/transport/transport.ts';
 import { envelope, handMadeSnapshot, passing, shardMeta } from './hand-made.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const LAST = { term: 7, index: 20 };
@@ -20,9 +21,7 @@ async function threeStores(): Promise<StoreCluster> {
 function split(cluster: StoreCluster, key: string): void {
   const leader = cluster.leader(1);
   assert.ok(leader);
-  const { epoch } = leader.shard.meta;
-  const step = { type: 'split', shardId: 1, epoch, keys: [utf8(key)] } as const;
-  assert.deepEqual(leader.node.store.takeStep(step), { type: 'taken' });
+  startSplit(leader.node, [utf8(key)]);
 }
 
 test('lesson 8: a store that applies a split late creates the new replica without a snapshot', async () => {

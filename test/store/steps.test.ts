@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { StoreStep } from '../../src/node/store/local-store.ts';
+import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 async function threeStores(): Promise<StoreCluster> {
@@ -36,8 +37,6 @@ test('a step is accepted only by the leader, and only at the current epoch', asy
     { ...epoch, generation: epoch.generation - 1 },
   ]) {
     assert.equal(take(node, { ...step, change: { ...change, epoch: wrong } }), 'EPOCH_NOT_MATCH');
-    const split = { type: 'split', shardId: 1, epoch: wrong, keys: [Buffer.from('k')] } as const;
-    assert.equal(take(node, split), 'EPOCH_NOT_MATCH');
   }
   assert.equal(take(node, step), 'taken');
 });
@@ -103,26 +102,24 @@ test('split keys that are outside the shard or out of order split nothing', asyn
   const cluster = new StoreCluster();
   await cluster.add(1, observer);
   await cluster.bootstrap([1]);
-  const { node, shard } = await cluster.leaderOf(1);
-  const { epoch } = shard.meta;
+  const { node } = await cluster.leaderOf(1);
   for (const keys of [['m', 'c'], ['c', 'c'], ['']]) {
     const wrong = keys.map((key) => Buffer.from(key));
-    take(node, { type: 'split', shardId: 1, epoch, keys: wrong });
+    startSplit(node, wrong);
     await cluster.run(3000);
     assert.equal(node.store.shards().length, 1);
     assert.equal(splits, 0);
   }
-  assert.equal(take(node, { type: 'split', shardId: 1, epoch, keys: [Buffer.from('m')] }), 'taken');
+  startSplit(node, [Buffer.from('m')]);
   await cluster.until(() => node.store.shards().length === 2, 'two shards');
   assert.equal(splits, 1);
 });
 
 test('a requested split at n keys creates n + 1 shards', async () => {
   const cluster = await threeStores();
-  const { node, shard } = await cluster.leaderOf(1);
+  const { node } = await cluster.leaderOf(1);
   const keys = ['d', 'm', 't'].map((key) => Buffer.from(key));
-  const step: StoreStep = { type: 'split', shardId: 1, epoch: shard.meta.epoch, keys };
-  assert.equal(node.store.takeStep(step).type, 'taken');
+  startSplit(node, keys);
   await cluster.until(
     () => [...cluster.nodes.values()].every(({ store }) => store.shards().length === 4),
     'four shards on all three stores',
@@ -174,9 +171,9 @@ test('a leader transfer does not make the store sort its shards again', async ()
   const { epoch, replicas } = shard.meta;
   const other = replicas.find(({ storeId }) => storeId !== node.storeId);
   assert.ok(other);
-  const sorted = node.store.merges.replicas();
+  const sorted = node.store.context.host.ordered();
   take(node, { type: 'transfer-leader', shardId: 1, epoch, to: other.replicaId });
   await cluster.until(() => cluster.leader(1)?.node.storeId === other.storeId, 'it leads');
   await cluster.run(100);
-  assert.ok(node.store.merges.replicas() === sorted);
+  assert.ok(node.store.context.host.ordered() === sorted);
 });

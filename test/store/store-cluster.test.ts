@@ -116,7 +116,10 @@ test('a follower that missed more than the log holds catches up by snapshot', as
   const deadline = node.clock.now() + 1e9;
   for (let round = 0; round < 60; round += 1) {
     const writes = Array.from({ length: 500 }, (_, n) =>
-      node.store.write({ shardId: 1, command: cluster.command(`k${n}`, `${round}`, 1) }, deadline),
+      node.kv.writes.write(
+        { shardId: 1, command: cluster.command(`k${n}`, `${round}`, 1) },
+        deadline,
+      ),
     );
     await cluster.settle(Promise.all(writes));
   }

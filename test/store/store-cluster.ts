@@ -7,12 +7,12 @@ import { NO_ID } from '../../src/kernel/ids.ts';
 import type { WriteResult } from '../../src/kernel/kv-types.ts';
 import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
-import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
+import type { KvLeader } from '../../src/node/kv/kv-leader.ts';
+import type { WriteCommand } from '../../src/node/kv/state/commands.ts';
 import type { ConfChange } from '../../src/node/shard/conf-change.ts';
-import type { WriteCommand } from '../../src/node/kv/state/keys/commands.ts';
 import type { LogLimits } from '../../src/node/shard/log-compaction.ts';
 import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { stateRangesOf } from '../../src/node/shard/model/state-ranges.ts';
+import { stateRangesOf } from '../../src/node/shard-kinds.ts';
 import { logRange, stagingsRange } from '../../src/node/storage/keys.ts';
 import { lossRecord } from '../../src/node/storage/loss-record.ts';
 import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
@@ -22,11 +22,13 @@ import type { Envelope } from '../../src/node/transport/transport.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 import { FaultyDisk, type WriteFate } from './faulty-disk.ts';
+import { type KvStoreOptions, kvStore } from './kv-store.ts';
 import { SnapshotLines } from './snapshot-lines.ts';
 
 export interface TestNode {
   readonly storeId: number;
   readonly store: Store;
+  readonly kv: KvLeader;
   readonly clock: SimulatedClock;
   readonly engine: FaultyDisk['engine'];
   readonly disk: FaultyDisk;
@@ -35,6 +37,7 @@ export interface TestNode {
 export interface ClusterOptions {
   readonly shardCapacityBytes?: number;
   readonly seed?: number;
+  readonly kindOf?: KvStoreOptions['kindOf'];
   readonly limits?: Partial<LogLimits>;
   /** If omitted, the disks are unlimited. */
   readonly spaceOf?: (storeId: number) => SpaceAccount;
@@ -68,6 +71,7 @@ export class StoreCluster {
   readonly #started = new Set<TestNode>();
   readonly #limits: Partial<LogLimits>;
   readonly #spaceOf: ClusterOptions['spaceOf'];
+  readonly #kindOf: ClusterOptions['kindOf'];
   readonly #states = new Map<number, MemoryState>();
   readonly #random: SeededRandom;
   readonly #capacity: number;
@@ -79,6 +83,7 @@ export class StoreCluster {
     this.#capacity = options.shardCapacityBytes ?? 64 * 1024 * 1024;
     this.#limits = options.limits ?? {};
     this.#spaceOf = options.spaceOf;
+    this.#kindOf = options.kindOf;
     this.lines = new SnapshotLines((storeId) => this.#running(storeId));
   }
 
@@ -94,15 +99,15 @@ export class StoreCluster {
       onCrash: () => this.kill(storeId),
     });
     const { engine } = disk;
-    const store = new Store({
+    const { store, kv } = kvStore({
       engine,
       clock,
       random: fork(this.#random),
       observer,
       timing: TIMING,
-      shardCapacityBytes: this.#capacity,
+      capacityBytes: this.#capacity,
       limits: this.#limits,
-      prophetMachine: new ProphetMachine(),
+      kindOf: this.#kindOf,
       ...(this.#spaceOf && { space: this.#spaceOf(storeId) }),
       listener: {
         onShardChanged: () => {},
@@ -114,7 +119,7 @@ export class StoreCluster {
       streamSnapshot: (to, snapshot) => this.lines.stream(storeId, to.replica.storeId, snapshot),
     });
     store.identify(storeId);
-    const node = { storeId, store, clock, engine, disk };
+    const node = { storeId, store, kv, clock, engine, disk };
     this.nodes.set(storeId, node);
     let isOver = false;
     const end = (): void => {
@@ -314,7 +319,7 @@ export class StoreCluster {
     const { id, epoch } = shard.meta;
     const writes = keys.map((key) => {
       const command = this.command(key, value, epoch.generation);
-      return node.store.write({ shardId: id, command }, deadline);
+      return node.kv.writes.write({ shardId: id, command }, deadline);
     });
     await this.settle(Promise.all(writes));
   }
@@ -359,7 +364,9 @@ export class StoreCluster {
       const command = this.command(key, value, shard.meta.epoch.generation);
       const deadline = node.clock.now() + 10_000;
       try {
-        return await this.settle(node.store.write({ shardId: shard.meta.id, command }, deadline));
+        return await this.settle(
+          node.kv.writes.write({ shardId: shard.meta.id, command }, deadline),
+        );
       } catch (error) {
         if (!(error instanceof MatrixError) || error.code !== 'OVERLOADED') throw error;
         await this.run(error.retryAfterMs ?? 1);
@@ -371,7 +378,7 @@ export class StoreCluster {
     const { node, shard } = await this.leaderAt(key);
     const { id, epoch } = shard.meta;
     const request = { shardId: id, generation: epoch.generation, key: Buffer.from(key) };
-    const result = await this.settle(node.store.get(request, node.clock.now() + 10_000));
+    const result = await this.settle(node.kv.reads.get(request, node.clock.now() + 10_000));
     return result.found ? Buffer.from(result.value).toString() : undefined;
   }
 

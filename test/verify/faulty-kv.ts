@@ -15,13 +15,13 @@ import type {
 import type { LeaseId } from '../../src/kernel/lease-id.ts';
 import type { WatchRequest, WatchResult } from '../../src/kernel/watch-types.ts';
 import type {
-  CallContext,
   DeleteRequest,
   GrantRequest,
   KvService,
   Lease,
   PutRequest,
 } from '../../src/node/kv/kv-service.ts';
+import type { CallContext } from '../../src/node/routing/call-context.ts';
 import type { MemoryKv } from '../../src/node/server/testing/memory-services.ts';
 
 export const BUGS = [

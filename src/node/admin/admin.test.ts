@@ -3,9 +3,9 @@ import { describe, test } from 'node:test';
 import { MatrixError } from '../../kernel/errors.ts';
 import { AddressBook } from '../prophet-client/address-book.ts';
 import type { ProphetService } from '../prophet-client/prophet-calls.ts';
-import { Admin } from './admin.ts';
-import type { Health } from '../kv/kv-service.ts';
 import { descriptorOf, TestCluster } from '../routing/testing/test-cluster.ts';
+import { Admin } from './admin.ts';
+import type { Health } from './admin-service.ts';
 
 class TestAdmin {
   readonly cluster = new TestCluster([1, 2, 3]);
@@ -25,7 +25,7 @@ class TestAdmin {
       transport: { call: (address, request, options) => cluster.call(address, request, options) },
       addressBook,
       prophet: this.#prophet(),
-      router: cluster.router(),
+      kv: cluster.router(),
       reports: { events: () => [], stats: () => assert.fail('Not requested in these tests') },
       nodeName: 'a',
       version: '1.2.3',

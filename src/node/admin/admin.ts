@@ -8,20 +8,18 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../kernel/ids.ts';
 import { isClaimed, type Member, resolveMembers } from '../../kernel/membership.ts';
 import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
-import type { AddressBook } from '../prophet-client/address-book.ts';
-import type { ProphetService } from '../prophet-client/prophet-calls.ts';
+import type { KvRouter } from '../kv/kv-router.ts';
+import type { SplitOutcome } from '../kv/resizing/split-operation.ts';
 import type { EventQuery } from '../prophet/events/event-log.ts';
 import type { MemberHealth, Route } from '../prophet/protocol.ts';
+import type { AddressBook } from '../prophet-client/address-book.ts';
+import type { ProphetService } from '../prophet-client/prophet-calls.ts';
+import type { CallContext } from '../routing/call-context.ts';
 import { replicaById } from '../shard/model/shard-meta.ts';
-import type { LocalShard, LocalStore, SplitOutcome } from '../store/local-store.ts';
+import type { LocalShard, LocalStore } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
-import { ClusterReports, type LocalReports } from './cluster-reports.ts';
-import { type LeaderTransfer, transferLocally } from './leader-transfer.ts';
-import { failWithoutQuorum } from './prophet-majority.ts';
-import type { Router } from '../routing/router.ts';
 import type {
   AdminService,
-  CallContext,
   ClusterStats,
   ClusterView,
   EventsView,
@@ -32,7 +30,10 @@ import type {
   ShardQuery,
   ShardView,
   StoreView,
-} from '../kv/kv-service.ts';
+} from './admin-service.ts';
+import { ClusterReports, type LocalReports } from './cluster-reports.ts';
+import { type LeaderTransfer, transferLocally } from './leader-transfer.ts';
+import { failWithoutQuorum } from './prophet-majority.ts';
 
 export interface AdminOptions {
   readonly clock: Clock;
@@ -40,7 +41,7 @@ export interface AdminOptions {
   readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
   readonly prophet: ProphetService;
-  readonly router: Pick<Router, 'split'>;
+  readonly kv: Pick<KvRouter, 'split'>;
   readonly reports: LocalReports;
   readonly nodeName: string;
   /** The release of this node. */
@@ -163,7 +164,7 @@ export class Admin implements AdminService {
 
   async split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
     try {
-      return await this.#options.router.split(key, context);
+      return await this.#options.kv.split(key, context);
     } catch (error) {
       if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
       // An older follower rejects the operation too, instead of naming the leader.

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatTime, SystemClock } from '../../kernel/clock.ts';
 import { PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import { AddressBook } from '../prophet-client/address-book.ts';
 import { BEFORE_ALL_EVENTS } from '../prophet/events/event-log.ts';
+import { AddressBook } from '../prophet-client/address-book.ts';
 import { ClusterReports } from './cluster-reports.ts';
 
 test("a member's event with an impossible time is dropped, and the others are kept", async () => {

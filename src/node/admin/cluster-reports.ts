@@ -5,7 +5,6 @@
 import type { Clock } from '../../kernel/clock.ts';
 import type { EventsRequest } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type { PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
-import type { AddressBook } from '../prophet-client/address-book.ts';
 import {
   type ClusterEvent,
   EVENTS_MAX,
@@ -13,8 +12,10 @@ import {
   type EventQuery,
   selectEvents,
 } from '../prophet/events/event-log.ts';
+import type { AddressBook } from '../prophet-client/address-book.ts';
+import type { CallContext } from '../routing/call-context.ts';
 import { collect, type FanOutOptions, REPORT_TIMEOUT_MS } from '../routing/fan-out.ts';
-import type { CallContext, ClusterStats, EventsView, NodeStats } from '../kv/kv-service.ts';
+import type { ClusterStats, EventsView, NodeStats } from './admin-service.ts';
 
 /** This node's share of the reports. */
 export interface LocalReports {

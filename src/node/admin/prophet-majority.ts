@@ -5,8 +5,8 @@
 import { sleep } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { isClaimed } from '../../kernel/membership.ts';
-import type { AddressBook } from '../prophet-client/address-book.ts';
 import { askHistory, type ProbeContext } from '../disk-identity/member-history.ts';
+import type { AddressBook } from '../prophet-client/address-book.ts';
 
 export interface MajorityWatch extends ProbeContext {
   readonly addressBook: AddressBook;

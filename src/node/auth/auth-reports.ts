@@ -7,8 +7,8 @@ import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
 import type { MemberAddress } from '../../kernel/membership.ts';
 import type { PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
+import type { TlsHealth } from '../admin/admin-service.ts';
 import { collect, type FanOutOptions } from '../routing/fan-out.ts';
-import type { TlsHealth } from '../kv/kv-service.ts';
 import type { PolicyCache } from './policy-cache.ts';
 
 export interface AuthReportsOptions extends FanOutOptions {

@@ -15,9 +15,9 @@ import type {
 import { createTokenSecret, hashToken } from '../../auth/token-secret.ts';
 import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { failWithoutQuorum, type MajorityWatch } from '../admin/prophet-majority.ts';
 import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 import { ignoreCallFailure, REPORT_TIMEOUT_MS } from '../routing/fan-out.ts';
-import { failWithoutQuorum, type MajorityWatch } from '../admin/prophet-majority.ts';
 import type { AuthReports } from './auth-reports.ts';
 import { PolicyWriter, type PolicyWriterOptions } from './policy-writer.ts';
 import { readPolicy, readRevision } from './read-policy.ts';

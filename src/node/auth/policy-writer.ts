@@ -5,9 +5,9 @@
 import type { PolicyChange, PolicyContext } from '../../auth/policy-service.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { generateBytes, type Random } from '../../kernel/random.ts';
-import type { ProphetService } from '../prophet-client/prophet-calls.ts';
-import { CHANGE_ID_BYTES, type ChangePolicyResponse, CONFLICT } from '../prophet/protocol.ts';
 import { failWithoutQuorum, type MajorityWatch } from '../admin/prophet-majority.ts';
+import { CHANGE_ID_BYTES, type ChangePolicyResponse, CONFLICT } from '../prophet/protocol.ts';
+import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 
 export interface PolicyWriterOptions extends MajorityWatch {
   /** Must be unpredictable, because change ids and token secrets come from it. */

@@ -3,8 +3,8 @@
 import { EMPTY_POLICY, type Policy } from '../../auth/policy.ts';
 import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 import type { ReadPolicyRequest, ReadPolicyResponse } from '../prophet/protocol.ts';
+import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 
 export type PolicyReader = Pick<ProphetService, 'readPolicy' | 'cluster'>;
 

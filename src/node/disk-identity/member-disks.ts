@@ -17,8 +17,8 @@ import type {
   ProbeReplicaRequest,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { toShard } from '../../wire/protobuf/shard-codec.ts';
-import type { AddressBook } from '../prophet-client/address-book.ts';
 import type { VersionReport } from '../prophet/members/local-member.ts';
+import type { AddressBook } from '../prophet-client/address-book.ts';
 import { FIRST_ENTRY } from '../shard/split.ts';
 import { CorruptRecordError, checksummedRecord, readRecord } from '../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../storage/engine.ts';

@@ -8,8 +8,8 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../kernel/ids.ts';
 import type { Start } from '../../kernel/incarnation.ts';
 import type { ProbeReplicaResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import { readShard } from '../prophet-client/prophet-codec.ts';
 import type { VersionReport } from '../prophet/members/local-member.ts';
+import { readShard } from '../prophet-client/prophet-codec.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Transport } from '../transport/transport.ts';
 

@@ -1,109 +1,155 @@
-// What a store does for the shards that it leads: it executes their requests, and runs the jobs
-// that finish transactions, expire keys and leases, trim histories and correct counters.
+// What a store does for the shards of keys that it leads: it executes their requests, and runs the
+// jobs that finish transactions, expire keys and leases, trim histories, split and recount.
 
 import type { Timer } from '../../kernel/clock.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { ShardId } from '../../kernel/ids.ts';
-import type { Effect } from '../shard/turn.ts';
-import { Recounter, type RecounterOptions } from './resizing/recounter.ts';
-import { Expirer, type ExpirerOptions } from './expiry/expirer.ts';
-import { LocalMerges, type LocalMergesOptions } from './resizing/local-merges.ts';
+import type { Router } from '../routing/router.ts';
+import type { ShardKind } from '../shard/model/state-machine.ts';
+import type { WriteOperation } from '../storage/engine.ts';
+import type { ShardService } from '../store/shard-service.ts';
+import type { Store } from '../store/store.ts';
+import { Expirer } from './expiry/expirer.ts';
+import { denyRevocation } from './expiry/lease-keys.ts';
 import { RangeDeletes } from './keys/range-deletes.ts';
-import { Requests, type RequestsOptions } from './keys/read-requests.ts';
-import type { StoreLimits } from '../store/space/limits.ts';
-import type { StoreContext } from '../store/store-context.ts';
+import { ReadRequests } from './keys/read-requests.ts';
+import { WriteAdmission } from './keys/write-admission.ts';
+import { WriteRequests } from './keys/write-requests.ts';
+import type { KvRouter } from './kv-router.ts';
+import { type KvReplica, KvShards } from './kv-shards.ts';
+import { LEADER_LIMITS, type LeaderLimits } from './leader-limits.ts';
+import { LocalMerges } from './resizing/local-merges.ts';
+import { Recounter } from './resizing/recounter.ts';
+import { Splitter } from './resizing/splitter.ts';
+import type { KvEvent, KvMachine } from './state/kv-machine.ts';
 import { LockAdmission } from './transactions/lock-admission.ts';
 import { LockWaits } from './transactions/lock-waits.ts';
-import {
-  TransactionCleaner,
-  type TransactionCleanerOptions,
-} from './transactions/transaction-cleaner.ts';
+import { TransactionCleaner } from './transactions/transaction-cleaner.ts';
 import { HistoryKeeper } from './watch/history-keeper.ts';
 import { HistoryRequests } from './watch/history-requests.ts';
 
-export interface LeaderServicesOptions
-  extends StoreContext,
-    Pick<RequestsOptions, 'loop' | 'splitter' | 'admission' | 'awaitsRestore'>,
-    Pick<TransactionCleanerOptions, 'resolver'>,
-    Pick<RecounterOptions, 'clusterVersion'>,
-    Pick<LocalMergesOptions, 'isBackingUp'>,
-    Pick<ExpirerOptions, 'sweeper'> {
-  readonly limits: StoreLimits;
+export interface KvLeaderOptions {
+  readonly store: Store;
+  readonly kind: ShardKind<KvMachine>;
+  /** The size of keys and values at which a shard is split. */
+  readonly capacityBytes: number;
+  readonly limits?: Partial<LeaderLimits> | undefined;
+  readonly awaitsRestore: boolean;
+  /** The highest version that this node has learned. */
+  readonly clusterVersion: () => number;
+  /** True while the store takes part in a cluster snapshot. */
+  readonly isBackingUp: () => boolean;
+  /** Reaches other shards. Absent in tests of a store without routing. */
+  readonly routing?: Pick<KvRouter, 'resolver' | 'leases' | 'priority'> & Pick<Router, 'known'>;
 }
 
-export type LeaderEffect = Extract<Effect, { readonly type: 'changed' | `${string}-changed` }>;
-
-export class LeaderServices {
-  readonly requests: Requests;
-  readonly histories: HistoryRequests;
+export class KvLeader implements ShardService<KvMachine, KvEvent> {
+  readonly kind: ShardKind<KvMachine>;
+  readonly limits: LeaderLimits;
+  readonly shards: KvShards;
+  readonly splitter: Splitter;
+  readonly admission: WriteAdmission;
+  readonly reads: ReadRequests;
+  readonly writes: WriteRequests;
   readonly rangeDeletes: RangeDeletes;
+  readonly histories: HistoryRequests;
   readonly merges: LocalMerges;
-  readonly #recounter: Recounter;
-  readonly #lockWaits: LockWaits;
   readonly #cleaner: TransactionCleaner;
+  readonly #lockWaits: LockWaits;
   readonly #expirer: Expirer;
   readonly #keeper: HistoryKeeper;
+  readonly #recounter: Recounter;
 
-  constructor(options: LeaderServicesOptions) {
-    const { resolver } = options;
+  constructor({ store, routing, ...options }: KvLeaderOptions) {
+    const limits = { ...store.limits, ...LEADER_LIMITS, ...options.limits };
+    const shards = new KvShards(options.kind, { ...store.context, ...options });
+    const context = { ...store.context, ...options, limits, shards };
+    this.kind = options.kind;
+    this.limits = limits;
+    this.shards = shards;
+
+    // Transactions.
     const cleaner = new TransactionCleaner({
-      ...options,
+      ...context,
+      resolver: routing?.resolver,
       onStuck: (shardId) => this.#lockWaits.forget(shardId),
     });
+    const priorityTime = (): number => routing?.priority.now() ?? 0;
+    const lockWaits = new LockWaits({ ...context, cleaner, priorityTime });
+    const lockAdmission = new LockAdmission({ cleaner, rangeOf: (key) => routing?.known(key) });
     this.#cleaner = cleaner;
-    const priorityTime = (): number => resolver?.().priorityTime() ?? 0;
-    this.#lockWaits = new LockWaits({ ...options, cleaner, priorityTime });
-    const requests = new Requests({
-      ...options,
-      lockWaits: this.#lockWaits,
-      lockAdmission: new LockAdmission({ cleaner, rangeOf: (key) => resolver?.().rangeOf(key) }),
+    this.#lockWaits = lockWaits;
+
+    // Requests.
+    this.splitter = new Splitter(context);
+    this.admission = new WriteAdmission({ disk: store.admission, splitter: this.splitter });
+    this.reads = new ReadRequests({ ...context, lockWaits });
+    this.writes = new WriteRequests({
+      ...context,
+      admission: this.admission,
+      lockWaits,
+      lockAdmission,
+      denialOf: (replica, command) =>
+        shards.checked(replica.shardId, () => denyRevocation(replica, command, context.flushed)),
     });
-    this.requests = requests;
-    this.#expirer = new Expirer({ ...options, requests });
+    const requests = { ...context, reads: this.reads, writes: this.writes };
+    this.rangeDeletes = new RangeDeletes(requests);
+
+    // Expiry, watches and merges.
+    this.#expirer = new Expirer({ ...requests, sweeper: routing?.leases });
     this.#keeper = new HistoryKeeper({
-      ...options,
-      requests,
+      ...requests,
       hasWaitingReads: (shardId) => this.histories.hasWaitingReads(shardId),
     });
-    this.histories = new HistoryRequests({ ...options, requests, keeper: this.#keeper });
-    this.#recounter = new Recounter({ ...options, requests });
-    this.rangeDeletes = new RangeDeletes({ ...options, requests });
-    this.merges = new LocalMerges({ ...options, requests });
+    this.histories = new HistoryRequests({ ...requests, keeper: this.#keeper });
+    this.#recounter = new Recounter(requests);
+    this.merges = new LocalMerges(requests);
   }
 
   start(): readonly Timer[] {
     return [this.#keeper.start(), this.#recounter.start()];
   }
 
-  perform(effect: LeaderEffect): void {
-    const { shardId } = effect;
-    switch (effect.type) {
-      case 'changed':
-        this.#lockWaits.forget(shardId);
-        this.#cleaner.update(shardId);
-        this.#expirer.update(shardId);
-        this.histories.wake(shardId);
-        return;
+  onTick(replica: KvReplica): void {
+    this.splitter.consider(replica);
+  }
+
+  isBusy(shardId: ShardId): boolean {
+    return this.splitter.isBusy(shardId);
+  }
+
+  onEvent(shardId: ShardId, event: KvEvent): void {
+    switch (event.type) {
       case 'transactions-changed':
         this.#lockWaits.locksChanged(shardId);
         this.#cleaner.update(shardId);
         return;
       case 'timers-changed':
-        this.#expirer.update(shardId, effect.changes);
+        this.#expirer.update(shardId, event.changes);
         return;
       case 'history-changed':
         this.histories.wake(shardId);
     }
   }
 
-  /** The shard's local replica was dropped. */
-  forget(shardId: ShardId): void {
-    for (const part of [this.#lockWaits, this.#cleaner, this.#expirer, this.#keeper])
-      part.forget(shardId);
+  onChanged(shardId: ShardId): void {
+    this.#lockWaits.forget(shardId);
+    this.#cleaner.update(shardId);
+    this.#expirer.update(shardId);
     this.histories.wake(shardId);
   }
 
-  saveClocks(): Promise<void> {
+  onDropped(shardId: ShardId): void {
+    const parts = [this.splitter, this.#lockWaits, this.#cleaner, this.#expirer, this.#keeper];
+    for (const part of parts) part.forget(shardId);
+    this.histories.wake(shardId);
+  }
+
+  onWritten(operations: readonly WriteOperation[]): void {
+    this.reads.written(operations);
+  }
+
+  beforeStop(): Promise<void> {
     return this.#expirer.saveClocks();
   }
 

@@ -3,7 +3,7 @@
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import { TRANSACTION_VERSION, WATCH_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { CallContext } from './kv-service.ts';
+import type { CallContext } from '../routing/call-context.ts';
 
 const FEATURES = {
   check: { subject: 'A check', version: TRANSACTION_VERSION },

@@ -11,6 +11,7 @@ import { ExchangeRequest, ExchangeResponse } from '../../wire/gen/matrixkv/v1/tr
 import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
 import { createCallHandler } from '../peer-handlers.ts';
 import type * as protocol from '../prophet/protocol.ts';
+import { OperationTable } from '../routing/shard-operation.ts';
 import { descriptorOf } from '../routing/testing/test-cluster.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { CallOptions } from '../transport/transport.ts';
@@ -110,7 +111,6 @@ const STEPS: protocol.Step[] = [
   { type: 'promote', replicaId: 50 },
   { type: 'remove', replicaId: 42 },
   { type: 'transfer-leader', replicaId: 50 },
-  { type: 'split', keys: [utf8('c'), utf8('d')] },
 ];
 
 const HEARD: protocol.StoreHeartbeatResponse = {
@@ -263,6 +263,7 @@ class TestMembers {
     const request = ExchangeRequest.decode(frame).calls[0]?.request;
     assert.ok(request);
     const handle = createCallHandler({
+      operations: new OperationTable(),
       localStore: () => undefined,
       prophet: () => this.member(replicaId),
       addressBook: this.addressBook,

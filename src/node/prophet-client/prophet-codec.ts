@@ -244,8 +244,6 @@ function toStepKind(step: Step): ShardStepInit['step'] {
       return { case: 'remove', value: step };
     case 'transfer-leader':
       return { case: 'transferLeader', value: step };
-    case 'split':
-      return { case: 'split', value: step };
   }
 }
 
@@ -268,9 +266,7 @@ function fromStepKind(step: WireStep['step']): Step | undefined {
       return { type: 'remove', replicaId: step.value.replicaId };
     case 'transferLeader':
       return { type: 'transfer-leader', replicaId: step.value.replicaId };
-    case 'split':
-      return { type: 'split', keys: step.value.keys.map((key) => key.slice()) };
-    case undefined:
+    default:
       return undefined;
   }
 }

@@ -273,7 +273,6 @@ describe('ProphetLink', () => {
       steps: [
         { shardId: 1, epoch: meta.epoch, step: { type: 'add-learner', replicaId: 90, storeId: 3 } },
         { shardId: 1, epoch: meta.epoch, step: { type: 'transfer-leader', replicaId: 12 } },
-        { shardId: 1, epoch: meta.epoch, step: { type: 'split', keys: [utf8('k')] } },
       ],
       initialShards: [meta, foreign],
       stores: [{ ...descriptorOf(7), incarnation: 1 }],
@@ -288,7 +287,6 @@ describe('ProphetLink', () => {
         change: { type: 'add-learner', epoch, replicaId: 90, storeId: 3 },
       },
       { type: 'transfer-leader', shardId: 1, epoch, to: 12 },
-      { type: 'split', shardId: 1, epoch, keys: [utf8('k')] },
     ]);
     assert.deepEqual(world.store.created, [meta]);
     assert.equal(world.addressBook.addressOf(7), 'store7');

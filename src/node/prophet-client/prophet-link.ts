@@ -336,7 +336,5 @@ function toStoreStep({ shardId, epoch, step }: ShardStep): StoreStep {
       return { type: 'conf-change', shardId, change: { ...step, epoch } };
     case 'transfer-leader':
       return { type: 'transfer-leader', shardId, epoch, to: step.replicaId };
-    case 'split':
-      return { type: 'split', shardId, epoch, keys: step.keys };
   }
 }

@@ -556,7 +556,7 @@ function withStep(
   shard: ShardMeta,
   step: StoreHeartbeatResponse['steps'][number]['step'],
 ): ShardMeta {
-  assert.ok(step.type !== 'split' && step.type !== 'transfer-leader');
+  assert.ok(step.type !== 'transfer-leader');
   const { generation, confVersion } = shard.epoch;
   const rest = shard.replicas.filter((replica) => replica.replicaId !== step.replicaId);
   const known = shard.replicas.find((replica) => replica.replicaId === step.replicaId);

@@ -97,8 +97,7 @@ export type Step =
   | { readonly type: 'add-learner'; readonly replicaId: ReplicaId; readonly storeId: StoreId }
   | { readonly type: 'promote'; readonly replicaId: ReplicaId }
   | { readonly type: 'remove'; readonly replicaId: ReplicaId }
-  | { readonly type: 'transfer-leader'; readonly replicaId: ReplicaId }
-  | { readonly type: 'split'; readonly keys: readonly Uint8Array[] };
+  | { readonly type: 'transfer-leader'; readonly replicaId: ReplicaId };
 
 /** A step for a shard's leader to execute. It is invalid once the shard's epoch has changed. */
 export interface ShardStep {

@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import type { ShardWrite } from '../kv/keys/write-requests.ts';
 import type { CommandResult } from '../kv/state/results.ts';
 import { stampOf } from '../kv/testing/machine-harness.ts';
-import type { ShardWrite } from '../store/local-store.ts';
+import { TRANSACT } from '../kv/transactions/transact-operation.ts';
 import { TestCluster } from './testing/test-cluster.ts';
-import { PriorityClock } from '../kv/transactions/priority-clock.ts';
-import { transactCall } from '../kv/transactions/transact-operation.ts';
 
 const APART = { type: 'keys-apart' } as const;
 const DONE = { type: 'done' } as const;
@@ -38,8 +37,9 @@ async function sendAcrossMerge(
   for (const store of cluster.stores.values()) t.mock.method(store, 'transact', transact);
   const writes = ['a', 'z'].map((key) => ({ type: 'delete', key: utf8(key) }) as const);
   const batch = { type: 'batch', session: stampOf(1, 1), writes } as const;
-  const { send } = cluster.router().rangeContext<CommandResult>({ deadline: 5000 });
-  return await cluster.settle(send(transactCall(batch, new PriorityClock(cluster.clock))));
+  const { core, priority } = cluster.router();
+  const attempts = core.attempts(TRANSACT, { command: batch, priority }, { deadline: 5000 });
+  return await cluster.settle(attempts.run());
 }
 
 test('a late keys-apart is ignored once the command was sent to a newer generation', async (t) => {

@@ -15,11 +15,11 @@ import type { AddressBook } from '../prophet-client/address-book.ts';
 import { replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
 import type { LocalStore } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
+import type { CallContext } from './call-context.ts';
 import type { RouteCache } from './route-cache.ts';
 import type { RouteFinder } from './route-finder.ts';
 import type { RoutingLimits } from './routing-limits.ts';
-import type { CallContext } from '../kv/kv-service.ts';
-import type { ShardCall } from '../kv/keys/key-operations.ts';
+import { type Operation, type OperationTable, toShardRequest } from './shard-operation.ts';
 import { type StalledCall, type StalledCalls, tooManyStalled } from './stalled-calls.ts';
 
 /** The state that all operations on a node share. */
@@ -35,6 +35,12 @@ export interface RoutingContext {
   readonly finder: RouteFinder;
   readonly suspects: SuspectStores;
   readonly stalled: StalledCalls;
+  readonly operations: OperationTable;
+}
+
+export interface ShardCall<Request, Result> {
+  readonly operation: Operation<Request, Result>;
+  readonly request: Request;
 }
 
 /** The shard and the store that one attempt goes to. */
@@ -47,11 +53,12 @@ const NO_STORES: ReadonlySet<StoreId> = new Set();
 /** The caller has the same deadline, and must get the reason for a timeout before it. */
 const RESPONSE_MS = 100;
 
-export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
+export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result> {
   readonly request: CallContext;
   readonly isWrite: boolean;
   readonly #context: RoutingContext;
-  readonly #call: ShardCall<Result>;
+  readonly #call: ShardCall<Request, Result>;
+  readonly #key: Uint8Array;
   readonly #startedAt: number;
   /** The stores that rejected the request since the last routing update or backoff. */
   #tried = NO_STORES;
@@ -69,16 +76,17 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   #failure: MatrixError | undefined;
   #isOver = false;
 
-  constructor(context: RoutingContext, call: ShardCall<Result>, request: CallContext) {
+  constructor(context: RoutingContext, call: ShardCall<Request, Result>, request: CallContext) {
     this.request = request;
-    this.isWrite = call.isWrite;
+    this.isWrite = call.operation.isWrite(call.request);
+    this.#key = call.operation.keyOf(call.request);
     this.#context = context;
     this.#call = call;
     this.#startedAt = context.clock.now();
   }
 
   choose(): Target | undefined {
-    const { key } = this.#call;
+    const key = this.#key;
     // Fast path: the client library sends most requests to the node that leads their shard.
     const store = this.#context.localStore();
     if (store !== undefined && !this.#tried.has(store.storeId)) {
@@ -100,15 +108,19 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   }
 
   attempt({ meta, storeId }: Target, attempt: Attempt): Promise<Result> {
-    const store = this.#context.localStore();
-    const isLocal = store?.storeId === storeId;
+    const { operation, request } = this.#call;
+    const isLocal = this.#context.localStore()?.storeId === storeId;
     if (!isLocal && this.#context.suspects.has(storeId)) this.request.budget?.unreserve();
-    const address = { shardId: meta.id, generation: meta.epoch.generation };
-    this.#generation = Math.max(this.#generation, address.generation);
+    const { generation } = meta.epoch;
+    this.#generation = Math.max(this.#generation, generation);
     const sent = isLocal
-      ? this.#call.runLocally(store, address, attempt.deadline)
+      ? this.#context.operations.run(
+          operation,
+          { ...request, shardId: meta.id, generation },
+          attempt.deadline,
+        )
       : this.#callPeer({ meta, storeId }, attempt);
-    const result = this.#call.dependsOnRange
+    const result = operation.dependsOnRange
       ? sent.then((one) => this.#checkCurrent(one, meta))
       : sent;
     const { signal } = this.request;
@@ -163,8 +175,8 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
     const { code, hint, retryAfterMs = 0 } = retry.lastError ?? {};
     const isOverloaded = code === 'OVERLOADED';
     // Try the store's hint first, because the wrong route may have come from Prophet.
-    const isCorrected = code === 'EPOCH_NOT_MATCH' && finder.correct(this.#call.key, hint);
-    if (!isOverloaded && !isCorrected) finder.refresh(this.#call.key);
+    const isCorrected = code === 'EPOCH_NOT_MATCH' && finder.correct(this.#key, hint);
+    if (!isOverloaded && !isCorrected) finder.refresh(this.#key);
     const isEager = !isOverloaded && clock.now() - this.#startedAt < limits.eagerMs;
     const maxMs = isEager ? limits.eagerBackoffMsMax : limits.backoffMsMax;
     this.#attempts = 0;
@@ -207,7 +219,7 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
 
   /** After a merge, another attempt may still be applied, so this rejection is not final. */
   #checkCurrent(result: Result, { id, epoch }: ShardMeta): Result {
-    if (epoch.generation === this.#generation || !this.#call.dependsOnRange?.(result))
+    if (epoch.generation === this.#generation || !this.#call.operation.dependsOnRange?.(result))
       return result;
     throw new MatrixError('EPOCH_NOT_MATCH', `Shard ${id} changed while the write was in flight`);
   }
@@ -239,7 +251,7 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   /** Fetches the route from Prophet if necessary. Returns an error if there is still no target. */
   async #findRoute(): Promise<MatrixError | undefined> {
     try {
-      const meta = await this.#context.finder.find(this.#call.key, this.request.deadline);
+      const meta = await this.#context.finder.find(this.#key, this.request.deadline);
       if (this.#likelyLeader(meta) !== undefined) return undefined;
       const stores = meta.replicas.map(({ storeId }) => storeId).join(', ');
       const text = `Cannot reach shard ${meta.id}: the addresses of its stores ${stores} are unknown`;
@@ -253,13 +265,20 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   async #callPeer({ meta, storeId }: Target, attempt: Attempt): Promise<Result> {
     const { transport, addressBook, suspects, cache } = this.#context;
     const address = addressBook.requireAddress(storeId);
-    const request = {
-      request: this.#call.toRequest({ shardId: meta.id, generation: meta.epoch.generation }),
-    };
+    const { operation, request } = this.#call;
+    const shard = { shardId: meta.id, generation: meta.epoch.generation };
+    const value = toShardRequest(operation, request, shard);
     const options = { toStoreId: storeId, deadline: attempt.deadline, attempt };
-    const { response } = await transport.call(address, request, options);
+    const { response } = await transport.call(
+      address,
+      { request: { case: 'shard', value } },
+      options,
+    );
     if (response.case === 'error') throw fromErrorMessage(response.value);
-    const result = response.case === 'shard' ? this.#call.read(response.value.result) : undefined;
+    const result =
+      response.case === 'shard'
+        ? operation.decodeResult(response.value.result, request)
+        : undefined;
     if (result === undefined) {
       throw new MatrixError(
         'INTERNAL',

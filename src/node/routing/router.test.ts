@@ -59,7 +59,7 @@ describe('Router', () => {
       const onForwarded = ({ address }: Place): void => void told.push(address);
       await cluster.settle(router.get(KEY, { deadline: 5000, onForwarded }));
       const everywhere = { start: EMPTY, end: EMPTY, limit: 9 };
-      const places = await cluster.settle(router.places(everywhere, { deadline: 5000 }));
+      const places = await cluster.settle(router.core.places(everywhere, { deadline: 5000 }));
       assert.deepEqual([...told, ...places.map(({ address }) => address)], [expected, expected]);
     }
   });
@@ -389,7 +389,7 @@ describe('Router', () => {
     const error = await failureOf(cluster.settle(router.put(WRITE, context)));
     assert.equal(error.outcome, 'unknown');
     assert.ok(cluster.clock.now() < 110);
-    assert.equal(router.inFlight, 0);
+    assert.equal(router.core.inFlight, 0);
   });
 
   test('an abort before the request was sent reports not applied', async () => {

@@ -1,70 +1,30 @@
-// The data path of a node. The router accepts any key-value request and delivers it to the shard's
-// leader: directly if the local replica leads, and otherwise with one RPC to the leader's store.
-// That store never forwards the request again, so forwarding loops are impossible.
+// Delivers an operation to the leader of its shard: directly if the local replica leads, and
+// otherwise with one RPC to the leader's store. That store never forwards the request again, so
+// forwarding loops are impossible.
 
-import { bytesOf, hasLifetime, onlyResult } from '../../kernel/batches.ts';
-import { isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
+import type { KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import {
-  FIRST_CLUSTER_VERSION,
-  MERGE_VERSION,
-  TRANSACTION_VERSION,
-} from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
-import type {
-  BatchEntry,
-  BatchResult,
-  CountResult,
-  GetResult,
-  Place,
-  ScanRequest,
-  ScanResult,
-  WriteResult,
-} from '../../kernel/kv-types.ts';
-import type { LeaseId } from '../../kernel/lease-id.ts';
+import type { Place } from '../../kernel/kv-types.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { promised } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
-import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import { type Attempts, type SessionStamp, WriteSession } from '../../kernel/write-session.ts';
 import { Retry } from '../../retry/retry.ts';
 import { SharedTimers } from '../../retry/shared-timers.ts';
 import type { AddressBook } from '../prophet-client/address-book.ts';
 import type { ProphetService } from '../prophet-client/prophet-calls.ts';
-import type { LocalStore, SplitOutcome } from '../store/local-store.ts';
+import type { ShardMeta } from '../shard/model/shard-meta.ts';
+import type { LocalStore } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
+import type { CallContext } from './call-context.ts';
 import { LeaderSearch, type RoutingContext, SuspectStores } from './leader-search.ts';
-import { Leases } from '../kv/expiry/leases.ts';
-import { countRange, type RangeContext, scanRange } from '../kv/keys/range-requests.ts';
 import { RouteCache } from './route-cache.ts';
 import { RouteFinder } from './route-finder.ts';
 import { ROUTING_LIMITS, type RoutingLimits } from './routing-limits.ts';
-import type {
-  CallContext,
-  DeleteRequest,
-  GrantRequest,
-  KvService,
-  Lease,
-  PlaceService,
-  PutRequest,
-} from '../kv/kv-service.ts';
-import {
-  batchCall,
-  deleteRangeCall,
-  getCall,
-  type ShardCall,
-  splitCall,
-  writeCall,
-} from '../kv/keys/key-operations.ts';
+import { type Operation, OperationTable } from './shard-operation.ts';
 import { StalledCalls } from './stalled-calls.ts';
-import { type BatchCall, BatchCoordinator } from '../kv/transactions/batch-coordinator.ts';
-import { LockResolver } from '../kv/transactions/lock-resolver.ts';
-import { PriorityClock } from '../kv/transactions/priority-clock.ts';
-import { transactCall, type Unaddressed } from '../kv/transactions/transact-operation.ts';
-import type { TransactionContext } from '../kv/transactions/transaction-context.ts';
-import { type CommittedVersion, VersionGate } from '../kv/version-gate.ts';
-import { Watches } from '../kv/watch/watches.ts';
 
 export interface RouterOptions {
   readonly clock: Clock;
@@ -75,28 +35,23 @@ export interface RouterOptions {
   readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
   readonly prophet: Pick<ProphetService, 'routes'>;
-  /** The highest version that this node has learned. Defaults to the first. */
-  readonly clusterVersion?: () => number;
-  readonly committedVersion?: CommittedVersion;
-  /** Part of each watch token. */
-  readonly clusterId?: string;
   readonly limits?: Partial<RoutingLimits>;
 }
 
-const SMALL_REQUEST_BYTES = 1024;
+export interface PlaceService {
+  /** The shard ranges in key order, with the addresses of the leaders that Prophet knows. */
+  places(
+    request: KeyRange & { readonly limit: number },
+    context: CallContext,
+  ): Promise<readonly Place[]>;
+}
 
-export class Router implements KvService, PlaceService {
-  /** For the local store, whose leaders finish transactions and end leases. */
-  readonly resolver: LockResolver;
-  readonly leases: Leases;
-  /** For the handler of other nodes' calls. */
-  readonly priority: PriorityClock;
-  readonly #watches: Watches;
+export class Router implements PlaceService {
+  /** Each feature adds the operations that it sends. */
+  readonly operations = new OperationTable();
+  /** The node's own session, for the writes of callers that have none. */
+  readonly session: WriteSession;
   readonly #context: RoutingContext;
-  readonly #transactions: TransactionContext;
-  readonly #clusterVersion: () => number;
-  readonly #gate: VersionGate;
-  readonly #session: WriteSession;
   readonly #prophet: Pick<ProphetService, 'routes'>;
   #inFlight = 0;
 
@@ -114,6 +69,7 @@ export class Router implements KvService, PlaceService {
       transport,
       addressBook,
       cache,
+      operations: this.operations,
       finder: new RouteFinder({ clock, observer, limits, cache, localStore, prophet }),
       suspects: new SuspectStores({ clock, lastsMs: limits.suspicionMs }),
       stalled: new StalledCalls({
@@ -121,41 +77,11 @@ export class Router implements KvService, PlaceService {
         bytesMax: limits.stalledBytes,
       }),
     };
-    this.#session = new WriteSession({
+    this.session = new WriteSession({
       clock,
       random,
       outstandingMax: limits.writesOutstanding,
       spanMax: limits.sessionSpan,
-    });
-    this.#clusterVersion = options.clusterVersion ?? (() => FIRST_CLUSTER_VERSION);
-    const { committedVersion = async () => this.#clusterVersion() } = options;
-    this.#gate = new VersionGate(clock, this.#clusterVersion, committedVersion);
-    const priority = new PriorityClock(clock);
-    this.priority = priority;
-    this.#transactions = {
-      clock,
-      random,
-      observer,
-      priority,
-      session: this.#session,
-      known: (key) => this.#context.finder.known(key),
-      send: (command, context) => this.#attempts(transactCall(command, priority), context),
-    };
-    this.resolver = new LockResolver(this.#transactions);
-    this.leases = new Leases({
-      ...this.#transactions,
-      delete: (request, context) => this.#delete(request, context),
-      scan: (request, context) => scanRange(request, this.rangeContext(context)),
-    });
-    this.#watches = new Watches({
-      clock,
-      random,
-      observer,
-      clusterId: options.clusterId ?? '',
-      find: (key, deadline) => this.#context.finder.find(key, deadline),
-      known: (key) => this.#context.finder.known(key),
-      send: (call, context, waitMs) =>
-        this.#attempts(call, { ...context, whenStalled: 'wait' }, waitMs).run(),
     });
   }
 
@@ -164,67 +90,14 @@ export class Router implements KvService, PlaceService {
     return this.#inFlight;
   }
 
-  get(key: Uint8Array, context: CallContext): Promise<GetResult> {
-    const { budget } = context;
-    const read = () => this.#admit(() => this.#attempts(getCall(key, budget), context).run());
-    return budget?.run(read, context) ?? read();
+  /** The key's shard if its route is cached. The route may be stale. */
+  known(key: Uint8Array): ShardMeta | undefined {
+    return this.#context.finder.known(key);
   }
 
-  put(request: PutRequest, context: CallContext): Promise<WriteResult> {
-    if (request.ttlMs !== undefined || request.lease !== undefined) {
-      return this.batch([{ type: 'put', ...request }], context).then(onlyResult);
-    }
-    const call = withSize(context, request.value.length);
-    return this.#admit(() =>
-      this.#write(
-        (session) => this.#attempts(writeCall({ type: 'put', ...request, session }), call),
-        call,
-      ),
-    );
-  }
-
-  delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
-    return this.#admit(() => this.#delete(request, context));
-  }
-
-  batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
-    const call = withSize(context, bytesOf(writes));
-    const prune: BatchCall['prune'] = (lease, bindings) => this.leases.prune(lease, bindings, call);
-    const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
-      this.#clusterVersion() >= TRANSACTION_VERSION
-        ? new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call, prune })
-        : this.#attempts(batchCall({ type: 'batch', writes, session: stamp }), call);
-    const write = (): Promise<BatchResult> => this.#write(attemptsWith, call);
-    if (writes.some(hasLifetime)) return this.#admit(() => this.#gate.run('lifetime', call, write));
-    const hasCheck = writes.some(({ type }) => type === 'check');
-    return this.#admit(() => (hasCheck ? this.#gate.run('check', call, write) : write()));
-  }
-
-  grant(request: GrantRequest, context: CallContext): Promise<Lease> {
-    return this.#leaseCall(context, () => this.leases.grant(request, context));
-  }
-
-  renew(id: LeaseId, context: CallContext): Promise<Lease> {
-    return this.#leaseCall(context, () => this.leases.renew(id, context));
-  }
-
-  revoke(id: LeaseId, context: CallContext): Promise<void> {
-    return this.#leaseCall(context, () => this.leases.revoke(id, context));
-  }
-
-  /** Bypasses the limit on requests in flight, because the servers limit watchers separately. */
-  watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
-    return this.#gate.run('watch', context, () => this.#watches.poll(request, context));
-  }
-
-  /** Ends all watches. */
-  close(): void {
-    this.#watches.close();
-  }
-
-  scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
-    const read = () => this.#admit(() => scanRange(request, this.rangeContext(context)));
-    return context.budget?.run(read, context) ?? read();
+  /** Like `known`, but asks Prophet if necessary. */
+  find(key: Uint8Array, deadline: number): Promise<ShardMeta> {
+    return this.#context.finder.find(key, deadline);
   }
 
   async places(
@@ -239,42 +112,8 @@ export class Router implements KvService, PlaceService {
     }));
   }
 
-  count(range: KeyRange, context: CallContext): Promise<CountResult> {
-    return this.#admit(() => countRange(range, this.rangeContext(context)));
-  }
-
-  async deleteRange(range: KeyRange, context: CallContext): Promise<CountResult> {
-    if (this.#clusterVersion() < MERGE_VERSION) {
-      throw new MatrixError('UNSUPPORTED', `This operation needs cluster version ${MERGE_VERSION}`);
-    }
-    if (isEmptyRange(range)) return { count: 0 };
-    return await this.#admit(() =>
-      this.#write((session) => this.#attempts(deleteRangeCall(range, session), context), context),
-    );
-  }
-
-  split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
-    return this.#admit(() => this.#attempts(splitCall(key), context).run());
-  }
-
-  /** For background jobs. It bypasses the limit on requests in flight. */
-  async propose(command: Unaddressed, context: CallContext): Promise<void> {
-    await this.#transactions.send(command, { ...context, whenStalled: 'wait' }).run();
-  }
-
-  /** For operations that span shards. It bypasses the limit on requests in flight. */
-  rangeContext<Result>(context: CallContext): RangeContext<Result> {
-    const { clock, limits, finder } = this.#context;
-    return {
-      clock,
-      limits,
-      budget: context.budget,
-      find: (key) => finder.find(key, context.deadline),
-      send: (call) => this.#attempts(call, context).run(),
-    };
-  }
-
-  #admit<Result>(work: () => Promise<Result>): Promise<Result> {
+  /** Counts a client's request against the limit on requests in flight. */
+  admit<Result>(work: () => Promise<Result>): Promise<Result> {
     if (this.#inFlight >= this.#context.limits.requestsInFlight) {
       const text = `Too many requests: ${this.#inFlight} are in flight on this node`;
       return Promise.reject(new MatrixError('OVERLOADED', text));
@@ -288,29 +127,24 @@ export class Router implements KvService, PlaceService {
     return result;
   }
 
-  #leaseCall<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {
-    return this.#admit(() => this.#gate.run('lifetime', context, call));
-  }
-
-  #delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
-    return this.#write(
-      (session) => this.#attempts(writeCall({ type: 'delete', ...request, session }), context),
-      context,
-    );
-  }
-
-  #write<Result>(
+  /** Runs the attempts of a write under one stamp, so that it is applied at most once. */
+  write<Result>(
     attemptsWith: (session: SessionStamp) => Attempts<Result>,
     context: CallContext,
   ): Promise<Result> {
     // Use the caller's own session if it has one, because it may retry the write on another node.
     if (context.session !== undefined) return attemptsWith(context.session).run();
-    return this.#session.write(attemptsWith);
+    return this.session.write(attemptsWith);
   }
 
   /** `waitMs` is how long the leader may hold the call, during which it is not overdue. */
-  #attempts<Result>(call: ShardCall<Result>, context: CallContext, waitMs = 0): Attempts<Result> {
-    const search = new LeaderSearch(this.#context, call, context);
+  attempts<Request, Result>(
+    operation: Operation<Request, Result>,
+    request: NoInfer<Request>,
+    context: CallContext,
+    waitMs = 0,
+  ): Attempts<Result> {
+    const search = new LeaderSearch(this.#context, { operation, request }, context);
     if (waitMs === 0) return new Retry(this.#context, search);
     const timeoutMs = this.#context.limits.attemptTimeoutMs + waitMs;
     const limits = {
@@ -320,9 +154,4 @@ export class Router implements KvService, PlaceService {
     };
     return new Retry({ ...this.#context, limits }, search);
   }
-}
-
-/** Small requests are limited only by their number, which saves them the copy. */
-function withSize(context: CallContext, bytes: number): CallContext {
-  return bytes > SMALL_REQUEST_BYTES ? { ...context, bytes } : context;
 }

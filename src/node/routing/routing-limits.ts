@@ -30,13 +30,6 @@ export interface RoutingLimits {
   readonly stalledAfterMs: number;
   /** The most bytes of stalled calls. They may also take a quarter of the request slots. */
   readonly stalledBytes: number;
-  /** The size at which a scan ends its page. */
-  readonly scanBytes: number;
-  /** The most shards that one scan visits. */
-  readonly scanShards: number;
-  /** A count returns a partial result after this many keys, or after `countMs`. */
-  readonly countKeys: number;
-  readonly countMs: number;
 }
 
 export const ROUTING_LIMITS: RoutingLimits = {
@@ -56,8 +49,4 @@ export const ROUTING_LIMITS: RoutingLimits = {
   suspicionMs: 2000,
   stalledAfterMs: 2500,
   stalledBytes: 64 * 2 ** 20,
-  scanBytes: 2 ** 20,
-  scanShards: 128,
-  countKeys: 100_000,
-  countMs: 1000,
 };

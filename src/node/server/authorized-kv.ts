@@ -15,13 +15,8 @@ import { type LeaseId, withoutSecret } from '../../kernel/lease-id.ts';
 import { promised } from '../../kernel/promised.ts';
 import type { WatchRequest } from '../../kernel/watch-types.ts';
 import { checkSessionTime, withoutRandomPart } from '../../kernel/write-session.ts';
-import type {
-  CallContext,
-  GrantRequest,
-  KvService,
-  PlaceService,
-  PutRequest,
-} from '../kv/kv-service.ts';
+import type { GrantRequest, KvContext, KvService, PutRequest } from '../kv/kv-service.ts';
+import type { PlaceService } from '../routing/router.ts';
 
 export interface AuthorizedKvOptions {
   readonly kv: KvService;
@@ -43,9 +38,9 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
     <Request, Result>(
       action: keyof KvService,
       check: (call: Call, request: Request) => void,
-      run: (request: Request, context: CallContext) => Promise<Result>,
+      run: (request: Request, context: KvContext) => Promise<Result>,
     ) =>
-    (request: Request, context: CallContext): Promise<Result> =>
+    (request: Request, context: KvContext): Promise<Result> =>
       promised(() => {
         const call = authenticate(action, context);
         if (call.caller.isSuperuser) return run(request, context);
@@ -103,7 +98,7 @@ export function authorizedPlaces(service: PlaceService, access: AccessControl): 
   };
 }
 
-function authenticate(action: string, { credential }: CallContext): Call {
+function authenticate(action: string, { credential }: KvContext): Call {
   const caller = credential?.authenticate(action);
   if (credential !== undefined && caller !== undefined) return { action, credential, caller };
   throw new MatrixError('INTERNAL', `Operation ${action} has bypassed authentication`, {
@@ -132,7 +127,7 @@ function checkLease({ action, credential, caller }: Call, { name }: Pick<LeaseId
 }
 
 /** Only the lease's leader knows its keys. The denial names none, because they are another's. */
-function withWritableKeys({ name }: LeaseId, context: CallContext): CallContext {
+function withWritableKeys({ name }: LeaseId, context: KvContext): KvContext {
   const { action, credential, caller } = authenticate('revoke', context);
   if (caller.grants.coversKey('write', EMPTY)) return context;
   const lack = `may not write every key of the lease named ${describeKey(withoutSecret(name))}`;
@@ -174,7 +169,7 @@ function checkDeletedRange(call: Call, range: KeyRange): void {
   throw new MatrixError('UNSUPPORTED', 'This operation needs write access to the whole range');
 }
 
-function withClippedPlaces(context: CallContext, { grants }: Caller): CallContext {
+function withClippedPlaces(context: KvContext, { grants }: Caller): KvContext {
   const { onForwarded } = context;
   if (onForwarded === undefined || grants.satisfies('monitor')) return context;
   const report = (place: Place): void => {

@@ -5,7 +5,7 @@
 import { countInBucket, doubling } from '../../kernel/buckets.ts';
 import type { ErrorCode } from '../../kernel/errors.ts';
 import type { Metrics, Series } from '../../kernel/observer.ts';
-import type { RequestTotals } from '../kv/kv-service.ts';
+import type { RequestTotals } from '../admin/admin-service.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
 /** Watches are not among them, because their duration says nothing about the node's latency. */

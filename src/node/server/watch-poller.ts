@@ -3,7 +3,7 @@
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Metrics, Series } from '../../kernel/observer.ts';
 import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
-import type { CallContext, KvService } from '../kv/kv-service.ts';
+import type { KvContext, KvService } from '../kv/kv-service.ts';
 
 export class WatchPoller {
   readonly #kv: Pick<KvService, 'watch'>;
@@ -15,7 +15,7 @@ export class WatchPoller {
   }
 
   /** If the signal is aborted, it rejects with `abortReason`, whatever the service returns. */
-  async poll(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+  async poll(request: WatchRequest, context: KvContext): Promise<WatchResult> {
     const { signal } = context;
     let result: WatchResult;
     try {

@@ -7,7 +7,7 @@ import { type Clock, sleep } from '../../kernel/clock.ts';
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
-import type { CallContext } from '../kv/kv-service.ts';
+import type { KvContext } from '../kv/kv-service.ts';
 import { PartialOutageError } from '../kv/watch/partial-outage.ts';
 import type { Account, Ticket } from './admission.ts';
 import { Reservation } from './budget/reservation.ts';
@@ -42,7 +42,7 @@ export interface WatchSink {
 
 export class WatchStream {
   readonly #ports: WatchStreamPorts;
-  readonly #context: CallContext;
+  readonly #context: KvContext;
   readonly #signal: AbortSignal;
   #request: WatchRequest;
   /** A field and not a local variable, so that a waiting stream does not retain sent events. */
@@ -52,11 +52,7 @@ export class WatchStream {
   #onSent: () => void = () => {};
 
   /** The deadline and the budget of the context apply to `establish`. */
-  constructor(
-    request: Omit<WatchRequest, 'waitMs'>,
-    context: CallContext,
-    ports: WatchStreamPorts,
-  ) {
+  constructor(request: Omit<WatchRequest, 'waitMs'>, context: KvContext, ports: WatchStreamPorts) {
     this.#ports = ports;
     this.#context = context;
     this.#signal = must(context.signal, 'A watch stream needs a signal');

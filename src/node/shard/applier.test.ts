@@ -2,15 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../kernel/bytes.ts';
 import type { EntryId } from '../../kernel/ids.ts';
+import { encodeCommand, type SplitCommand, type WriteCommand } from '../kv/state/commands.ts';
+import { KvMachine } from '../kv/state/kv-machine.ts';
+import { decodeResult } from '../kv/state/results.ts';
+import { clientId, putOf, stampOf, WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
+import { shardKinds } from '../shard-kinds.ts';
 import { applyStateKey, garbageKey, hardStateKey, metaKey, sessionKey } from '../storage/keys.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
 import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { Applier } from './applier.ts';
 import { encodeConfChange } from './conf-change.ts';
-import { encodeCommand, type SplitCommand, type WriteCommand } from '../kv/state/keys/commands.ts';
-import { KvMachine } from '../kv/state/kv-machine.ts';
-import { decodeResult } from '../kv/state/results.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import {
   decodeApplyState,
@@ -19,7 +21,6 @@ import {
   putHardState,
   putMeta,
 } from './shard-records.ts';
-import { clientId, putOf, stampOf, WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 import type { Effect } from './turn.ts';
 
 /** An applier of replica 10 on store 1; every call of `apply` is one turn. */
@@ -45,7 +46,7 @@ class ApplierRig {
       raft: { applyConf: (conf) => this.told.push(conf), role: 'leader' },
       proposals: { settle },
       applied: { term: 5, index: 5 },
-      machine: (meta) => ({ type: 'data', machine: new KvMachine(1, meta) }),
+      kindOf: shardKinds().kindOf,
     });
   }
 
@@ -156,8 +157,8 @@ test('lesson 8: a split writes the complete initial state of each new shard in t
   const rest = rig.meta(1).meta;
   assert.equal(textOf(rest.start), 'p');
   assert.deepEqual(rest.epoch, { generation: 3, confVersion: 1 });
-  const { machine } = rig.applier.machine;
-  assert.ok('counters' in machine);
+  const { machine } = rig.applier;
+  assert.ok(machine instanceof KvMachine);
   assert.deepEqual(machine.counters, { lastVersion: 3, sizeBytes: 6, keys: 1 });
   const split = rig.effects.find((effect) => effect.type === 'split');
   assert.ok(split?.type === 'split' && split.wasLeader);

@@ -1,33 +1,29 @@
 // Applies committed entries: commands to the state machine, and configuration changes, splits and
 // merges to the shard itself. It runs synchronously inside a turn and is deterministic.
 
+import { must } from '../../kernel/assert.ts';
 import { tryDecode } from '../../kernel/byte-codec.ts';
-import { EMPTY } from '../../kernel/bytes.ts';
-import type { EntryId, ReplicaId } from '../../kernel/ids.ts';
+import { type EntryId, NO_ID, PROPHET_SHARD, type ReplicaId } from '../../kernel/ids.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
 import { metaAfter } from './conf-change.ts';
-import { decodeCommand, isSplit, type SplitCommand } from '../kv/state/keys/commands.ts';
 import { commandsOf } from './entry-batch.ts';
 import { decodeHashCommand, encodeHashResult, isHashCommand } from './hash-commands.ts';
-import type { KvMachine } from '../kv/state/kv-machine.ts';
-import {
-  decodeMaintenanceCommand,
-  type MergeCommand,
-  maintenanceTypeOf,
-} from '../kv/state/resizing/maintenance-commands.ts';
-import { encodeResult } from '../kv/state/results.ts';
 import { confStateOf, replicaById, type ShardMeta } from './model/shard-meta.ts';
-import type { ApplyBatch, StateMachine } from './model/state-machine.ts';
+import type {
+  ApplyBatch,
+  KindOf,
+  ShardEditor,
+  ShardKind,
+  SplitPlan,
+  SplitState,
+  StateMachine,
+  StateReader,
+} from './model/state-machine.ts';
 import type { Proposals } from './proposals.ts';
 import { putMeta, putTombstone } from './shard-records.ts';
 import { splitShard } from './split.ts';
 import { writeCreated } from './split-apply.ts';
 import type { Turn } from './turn.ts';
-
-/** Only a shard of user data can be split. Prophet's group cannot. */
-export type ReplicaMachine =
-  | { readonly type: 'data'; readonly machine: KvMachine }
-  | { readonly type: 'prophet'; readonly machine: StateMachine };
 
 export interface ApplierOptions {
   readonly replicaId: ReplicaId;
@@ -36,17 +32,19 @@ export interface ApplierOptions {
   /** Notified after each entry is applied. */
   readonly proposals: Pick<Proposals, 'settle'>;
   readonly applied: EntryId;
-  readonly machine: (meta: () => ShardMeta) => ReplicaMachine;
+  readonly kindOf: KindOf;
 }
 
 const NOTHING = [new Uint8Array(0)];
 
 export class Applier {
-  readonly machine: ReplicaMachine;
+  readonly #kindOf: KindOf;
   readonly #replicaId: ReplicaId;
   readonly #raft: ApplierOptions['raft'];
   readonly #proposals: ApplierOptions['proposals'];
   #meta: ShardMeta;
+  #kind: ShardKind;
+  #machine: StateMachine;
   #applied: EntryId;
   #isRemoved = false;
   #wantsFlush = false;
@@ -59,7 +57,17 @@ export class Applier {
     this.#proposals = options.proposals;
     this.#meta = options.meta;
     this.#applied = options.applied;
-    this.machine = options.machine(() => this.#meta);
+    this.#kindOf = options.kindOf;
+    this.#kind = options.kindOf(options.meta);
+    this.#machine = this.#kind.create(options.meta.id, () => this.#meta);
+  }
+
+  get kind(): ShardKind {
+    return this.#kind;
+  }
+
+  get machine(): StateMachine {
+    return this.#machine;
   }
 
   /** The shard metadata as of the last applied entry. */
@@ -88,13 +96,21 @@ export class Applier {
 
   /** True if the applied state must be flushed in the current turn. */
   get wantsFlush(): boolean {
-    return this.#wantsFlush || this.machine.type === 'prophet';
+    return this.#wantsFlush || this.#meta.id === PROPHET_SHARD;
+  }
+
+  /** An uninitialised replica learns its kind only from the metadata of its first snapshot. */
+  load(meta: ShardMeta, reader: StateReader): Promise<void> {
+    const kind = this.#kindOf(meta);
+    if (kind !== this.#kind) this.#machine = kind.create(meta.id, () => this.#meta);
+    this.#kind = kind;
+    return this.#machine.load(reader);
   }
 
   /** Writes the state machine's unflushed state to the batch. */
   flush(batch: ApplyBatch): void {
     this.#wantsFlush = false;
-    this.machine.machine.flush(batch);
+    this.#machine.flush(batch);
   }
 
   /** Resets the applied state after a snapshot was installed. */
@@ -116,21 +132,15 @@ export class Applier {
       const id = { term: entry.term, index: entry.index };
       const results = this.#applyEntry(entry, id, turn);
       if (this.pendingMerge !== undefined) break;
-      if (this.machine.type === 'data') this.machine.machine.history.endEntry(turn.batch);
+      this.#machine.endEntry?.(turn.batch);
       this.#applied = id;
       this.#proposals.settle(id, results);
       if (this.#isRemoved) return;
       if (isHashWanted(entry)) break;
     }
-    if (this.machine.type === 'data') this.#reportChanges(this.machine.machine, turn);
-  }
-
-  #reportChanges({ transactions, history, timers }: KvMachine, turn: Turn): void {
-    const shardId = this.#meta.id;
-    if (transactions.takeChanged()) turn.effect({ type: 'transactions-changed', shardId });
-    if (history.takeChanged()) turn.effect({ type: 'history-changed', shardId });
-    const changes = timers.takeChanges();
-    if (changes !== undefined) turn.effect({ type: 'timers-changed', shardId, changes });
+    for (const event of this.#machine.takeEvents?.() ?? []) {
+      turn.effect({ type: 'event', shardId: this.#meta.id, kind: this.#kind, event });
+    }
   }
 
   /** Returns one result per command in the entry. */
@@ -143,15 +153,10 @@ export class Applier {
         return NOTHING;
       case 'normal':
         if (isHashCommand(entry.data)) return [this.#hash(entry.data, id, turn)];
-        if (this.machine.type === 'data' && isSplit(entry.data)) {
-          return [this.#split(entry.data, this.machine.machine, turn)];
+        if (this.#machine.resizing?.handles(entry.data) === true) {
+          return [this.#machine.resizing.apply(id, entry.data, this.#editor(turn))];
         }
-        if (this.machine.type === 'data' && maintenanceTypeOf(entry.data) !== undefined) {
-          return [this.#maintain(entry, this.machine.machine, turn)];
-        }
-        return commandsOf(entry).map((command) =>
-          this.machine.machine.apply(id, command, turn.batch),
-        );
+        return commandsOf(entry).map((command) => this.#machine.apply(id, command, turn.batch));
     }
   }
 
@@ -188,65 +193,52 @@ export class Applier {
     return encodeHashResult(id.index);
   }
 
-  #split(data: Uint8Array, machine: KvMachine, turn: Turn): Uint8Array {
-    const command = decodeSplitOrUndefined(data);
-    const result = command === undefined ? undefined : splitShard(this.#meta, command);
-    if (command === undefined || result === undefined || machine.merges.phase !== 'idle') {
-      return encodeResult({ type: 'epoch-not-match' });
-    }
+  #editor(turn: Turn): ShardEditor {
+    return {
+      batch: turn.batch,
+      split: (plan, state) => this.#split(plan, state, turn),
+      merge: (merged, absorb) => this.#grow(merged, absorb, turn),
+      reportChange: () => {
+        this.#wantsFlush = true;
+        turn.effect({ type: 'changed', shardId: this.#meta.id });
+      },
+    };
+  }
+
+  #split(plan: SplitPlan, state: SplitState, turn: Turn): boolean {
+    const result = splitShard(this.#meta, plan);
+    if (result === undefined) return false;
     // Flush now: the new shards need this data even if the next entry removes this replica.
-    machine.flush(turn.batch);
-    const local = replicaById(this.#meta, this.#replicaId);
-    const created = writeCreated({
-      parts: command.parts,
-      created: result.created,
-      machine,
-      storeId: local?.storeId ?? 0,
-      turn,
-    });
-    const before = machine.counters;
-    const sum = (of: (part: SplitCommand['parts'][number]) => number): number =>
-      command.parts.reduce((total, part) => total + of(part), 0);
-    machine.shrinkTo(result.rest, {
-      sizeBytes: Math.max(0, before.sizeBytes - sum((part) => part.sizeBytes)),
-      keys: Math.max(0, before.keys - sum((part) => part.keys)),
-    });
-    machine.transactions.keepOnly(result.rest);
+    this.#machine.flush(turn.batch);
+    const storeId = replicaById(this.#meta, this.#replicaId)?.storeId ?? NO_ID;
+    const created: ShardMeta[] = [];
+    for (const [position, meta] of result.created.entries()) {
+      if (!writeCreated(turn, meta, storeId)) continue;
+      state.splitOff(meta, must(plan.parts[position], 'Each new shard must have a part'));
+      created.push(meta);
+    }
+    state.shrinkTo(result.rest);
     this.#meta = result.rest;
     this.#putMeta(turn);
     const wasLeader = this.#raft.role === 'leader';
     turn.effect({ type: 'split', parent: this.#meta.id, created, wasLeader });
     turn.effect({ type: 'changed', shardId: this.#meta.id });
-    return encodeResult({ type: 'split-done' });
+    return true;
   }
 
-  #maintain(entry: Entry, machine: KvMachine, turn: Turn): Uint8Array {
-    const command = tryDecode(entry.data, decodeMaintenanceCommand);
-    if (command?.type === 'merge') return this.#absorb(command, machine, turn);
-    if (command?.type === 'freeze') {
-      // The range of a frozen replica is not swept when it is deleted, so it must be empty on disk.
-      this.#wantsFlush = true;
-      turn.effect({ type: 'changed', shardId: this.#meta.id });
-    }
-    return machine.apply(entry, entry.data, turn.batch);
-  }
-
-  #absorb(command: MergeCommand, machine: KvMachine, turn: Turn): Uint8Array {
-    const merged = machine.merges.evaluate(command);
-    if (typeof merged === 'string') return encodeResult({ type: merged });
+  #grow(merged: ShardMeta, absorb: () => void, turn: Turn): void {
     const shardId = merged.id;
     if (this.#merge !== 'admitted') {
       this.#merge = merged;
       turn.effect({ type: 'merge-pending', shardId });
-      return EMPTY;
+      return;
     }
     this.#merge = undefined;
-    machine.absorb(command.source, turn.batch);
+    absorb();
     this.#meta = merged;
     this.#putMeta(turn);
     turn.effect({ type: 'merged', shardId });
     turn.effect({ type: 'changed', shardId });
-    return encodeResult({ type: 'done' });
   }
 
   #putMeta(turn: Turn): void {
@@ -263,9 +255,4 @@ export class Applier {
 
 function isHashWanted({ kind, data }: Entry): boolean {
   return kind === 'normal' && isHashCommand(data);
-}
-
-function decodeSplitOrUndefined(data: Uint8Array): SplitCommand | undefined {
-  const command = tryDecode(data, decodeCommand);
-  return command?.type === 'split' ? command : undefined;
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
+import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 import type { Entry } from '../raft/messages.ts';
 import {
   type ConfChange,
@@ -12,7 +13,6 @@ import {
   encodeConfChange,
 } from './conf-change.ts';
 import { confStateOf, type ReplicaDescriptor, type ShardMeta } from './model/shard-meta.ts';
-import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 
 const EPOCH = WHOLE_SHARD.epoch;
 

@@ -2,15 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { utf8 } from '../../kernel/bytes.ts';
+import { encodeCommand } from '../kv/state/commands.ts';
 import { putOf, stampOf } from '../kv/testing/machine-harness.ts';
-import { encodeCommand } from '../kv/state/keys/commands.ts';
 import {
   decodeEntryBatch,
   encodeEntryBatch,
   isEntryBatch,
   splitIntoEntries,
 } from './entry-batch.ts';
-import { encodeHashCommand } from './hash-commands.ts';
 
 const KIB = 1024;
 const SPLIT = encodeCommand({
@@ -39,16 +38,15 @@ test('a truncated entry batch is rejected', () => {
   assert.throws(() => decodeEntryBatch(utf8('no')), DecodeError);
 });
 
-test('splitIntoEntries() limits entry size, and gives split and hash commands their own entry', () => {
+test('splitIntoEntries() limits entry size, and gives a command that must be alone its own entry', () => {
   const item = (bytes: number | Uint8Array): { bytes: Uint8Array } => ({
     bytes: typeof bytes === 'number' ? new Uint8Array(bytes) : bytes,
   });
   const sizesOf = (queue: readonly { bytes: Uint8Array }[]): number[] =>
-    splitIntoEntries(queue, 256 * KIB).map((share) => share.length);
+    splitIntoEntries(queue, 256 * KIB, (bytes) => bytes === SPLIT).map((share) => share.length);
   assert.deepEqual(sizesOf([]), []);
   assert.deepEqual(sizesOf([item(1), item(2), item(3)]), [3]);
   assert.deepEqual(sizesOf([item(200 * KIB), item(50 * KIB), item(50 * KIB)]), [2, 1]);
   assert.deepEqual(sizesOf([item(1), item(1024 * KIB), item(1)]), [1, 1, 1]);
-  const hash = encodeHashCommand({ type: 'compute-hash' });
-  assert.deepEqual(sizesOf([item(1), item(SPLIT), item(1), item(hash), item(1)]), [1, 1, 1, 1, 1]);
+  assert.deepEqual(sizesOf([item(1), item(SPLIT), item(1), item(SPLIT), item(1)]), [1, 1, 1, 1, 1]);
 });

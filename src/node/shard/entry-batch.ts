@@ -3,12 +3,9 @@
 // append. Every command is still applied in order and gets its own result (ADR 0022).
 
 import { ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
-import { isSplit } from '../kv/state/keys/commands.ts';
-import { isHashCommand } from './hash-commands.ts';
-import { maintenanceTypeOf } from '../kv/state/resizing/maintenance-commands.ts';
 
 const COMMAND_VERSION = 1;
-/** Must differ from the kinds of user commands (commands.ts) and of Prophet's commands. */
+/** Must differ from the kinds of the commands of all state machines. */
 const KIND = 0x42;
 
 /** Encodes two or more commands as the data of one entry. */
@@ -52,12 +49,13 @@ export function commandsOf({ data }: { readonly data: Uint8Array }): readonly Ui
 export function splitIntoEntries<Item extends { readonly bytes: Uint8Array }>(
   queue: readonly Item[],
   bytesMax: number,
+  isAlone: (command: Uint8Array) => boolean,
 ): readonly (readonly Item[])[] {
   const groups: Item[][] = [];
   let group: Item[] = [];
   let groupBytes = Number.POSITIVE_INFINITY;
   for (const item of queue) {
-    const bytes = mustBeAlone(item.bytes) ? Number.POSITIVE_INFINITY : item.bytes.length;
+    const bytes = isAlone(item.bytes) ? Number.POSITIVE_INFINITY : item.bytes.length;
     if (groupBytes + bytes > bytesMax) {
       group = [];
       groupBytes = 0;
@@ -67,9 +65,4 @@ export function splitIntoEntries<Item extends { readonly bytes: Uint8Array }>(
     groupBytes += bytes;
   }
   return groups;
-}
-
-/** These need their own entry, because the replica itself acts on them. */
-function mustBeAlone(command: Uint8Array): boolean {
-  return isSplit(command) || isHashCommand(command) || maintenanceTypeOf(command) !== undefined;
 }

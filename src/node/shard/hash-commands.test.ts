@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { DecodeError } from '../../kernel/byte-codec.ts';
-import { encodeCommand } from '../kv/state/keys/commands.ts';
+import { encodeCommand } from '../kv/state/commands.ts';
 import {
   decodeHashCommand,
   decodeHashResult,

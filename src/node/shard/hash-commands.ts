@@ -12,7 +12,7 @@ export type HashCommand =
   | { readonly type: 'verify-hash'; readonly index: LogIndex; readonly hash: Uint8Array };
 
 const COMMAND_VERSION = 1;
-/** Must differ from the kinds of user commands (commands.ts) and of Prophet's commands. */
+/** Must differ from the kinds of the commands of all state machines. */
 const KIND = { 'compute-hash': 0x40, 'verify-hash': 0x41 } as const;
 
 export function encodeHashCommand(command: HashCommand): Uint8Array {

@@ -1,7 +1,7 @@
 // Raft log compaction (ADR 0004). The log is a bounded window, with the same entries in memory and
 // on disk. Each replica compacts its own log when it outgrows the window, and further when the logs
 // of the store exceed their shared memory budget. A leader retains the entries that its active
-// followers still need, up to a hard limit. A shard that is being restored keeps no window.
+// followers still need, up to a hard limit. A shard keeps no window during a bulk load.
 
 import type { LogIndex, ShardId } from '../../kernel/ids.ts';
 import type { RaftLimits } from '../raft/core.ts';
@@ -25,8 +25,8 @@ export interface LogLimits extends RaftLimits {
 const KEEP_SHARE = 0.5;
 /** The hard limit, in windows. A follower that lags further gets a snapshot. */
 const HARD_SHARE = 4;
-/** A shard that is being restored keeps a log of this size, such as its splits. */
-const RESTORE_TAIL_BYTES = 16 * 1024;
+/** During a bulk load, a shard keeps a log of this size, such as its splits. */
+const BULK_TAIL_BYTES = 16 * 1024;
 
 export interface CompactionInput {
   readonly limits: LogLimits;
@@ -72,12 +72,12 @@ export class LogCompactor {
   }
 
   /**
-   * Schedules the entries that all members have for removal. A restore writes its data to all logs
-   * at once, so their windows would fill the store's budget and move from the WAL into LevelDB.
+   * Schedules the entries that all members have for removal. A bulk load writes to all logs at
+   * once, so their windows would fill the store's budget and move from the WAL into LevelDB.
    */
   compactReplicated(held: CompactionInput['held']): void {
     const { raft } = this.#options;
-    if (this.bytes <= RESTORE_TAIL_BYTES) return;
+    if (this.bytes <= BULK_TAIL_BYTES) return;
     const { applied, progress } = raft.status();
     // A follower that only looks inactive would otherwise need a snapshot at once.
     const matches = [...(progress?.values() ?? [])].map(({ match }) => match);

@@ -19,6 +19,7 @@ class Rig {
   readonly said: string[] = [];
   #next: EntryId = { term: 0, index: 0 };
   readonly proposals = new Proposals({
+    isAlone: () => false,
     clock: new SystemClock(),
     metrics: NOOP_OBSERVER.metrics,
     shardId: 1,

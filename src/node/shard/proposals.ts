@@ -36,6 +36,8 @@ export interface ProposalsOptions {
   >;
   readonly clock: Clock;
   readonly metrics: Metrics;
+  /** True for a command that needs its own entry, because the replica itself acts on it. */
+  readonly isAlone: (command: Uint8Array) => boolean;
   /** Builds the NOT_LEADER error. */
   readonly notLeader: () => MatrixError;
   /** While true, proposals stay in the queue, within its bounds and their deadlines. */
@@ -111,8 +113,8 @@ export class Proposals {
   proposeQueued(): void {
     if (!this.areQueued) return;
     const queue = this.#takeForTurn();
-    const { raft, limits } = this.#options;
-    const entries = splitIntoEntries(queue, limits.messageBytesMax / ENTRIES_PER_MESSAGE);
+    const { raft, limits, isAlone } = this.#options;
+    const entries = splitIntoEntries(queue, limits.messageBytesMax / ENTRIES_PER_MESSAGE, isAlone);
     const result = raft.propose(entries.map(dataOf));
     if (result.type !== 'accepted') {
       const error = this.#rejection(result);

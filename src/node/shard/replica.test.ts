@@ -2,15 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, equalBytes, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { encodeCommand } from '../kv/state/commands.ts';
+import { KvMachine } from '../kv/state/kv-machine.ts';
+import { decodeResult } from '../kv/state/results.ts';
+import { putOf, stampOf } from '../kv/testing/machine-harness.ts';
 import type { Entry } from '../raft/messages.ts';
 import { dataKey, hardStateKey, logRange } from '../storage/keys.ts';
 import { encodeConfChange } from './conf-change.ts';
-import { encodeCommand } from '../kv/state/keys/commands.ts';
-import { decodeResult } from '../kv/state/results.ts';
 import { readLog } from './log-store.ts';
 import { confStateOf } from './model/shard-meta.ts';
 import { decodeHardState } from './shard-records.ts';
-import { putOf, stampOf } from '../kv/testing/machine-harness.ts';
 import { LONE_SHARD, ReplicaRig, TRIO_SHARD, wordOf } from './testing/replica-harness.ts';
 
 let sequence = 0;
@@ -55,8 +56,8 @@ test('lesson 1: a lost turn loses data, applied index and session together', asy
   // The new leader commits what was durable, and applies it once.
   await rig.lead();
   assert.ok(isOnDisk(rig, 'b'));
-  const { machine } = rig.replica.machine;
-  assert.ok('counters' in machine);
+  const { machine } = rig.replica;
+  assert.ok(machine instanceof KvMachine);
   assert.equal(machine.counters.lastVersion, 2);
   const again = rig.propose(call);
   await rig.settle();

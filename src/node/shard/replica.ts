@@ -8,7 +8,6 @@
 // - The replica does no other work while it installs a snapshot.
 
 import { assert, must } from '../../kernel/assert.ts';
-import { EMPTY } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError, type RouteHint } from '../../kernel/errors.ts';
 import {
@@ -22,15 +21,14 @@ import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { Ready, SentMessage, SnapshotRequest } from '../raft/messages.ts';
 import { type ProposeResult, Raft, type RaftStatus } from '../raft/raft.ts';
-import { Applier, type ReplicaMachine } from './applier.ts';
+import { Applier } from './applier.ts';
 import { type ConfChange, committedRemoval, encodeConfChange } from './conf-change.ts';
 import { FlushSchedule } from './flush-schedule.ts';
-import { encodeCommand, type SplitCommand } from '../kv/state/keys/commands.ts';
-import { isRestoring } from '../kv/state/restore/restore-state.ts';
-import { withTimestamp } from '../kv/state/expiry/shard-clock.ts';
+import { isHashCommand } from './hash-commands.ts';
 import { LogCompactor, type LogLimits } from './log-compaction.ts';
 import type { StoredLog } from './log-store.ts';
 import { confStateOf, emptyMeta, replicaById, type ShardMeta } from './model/shard-meta.ts';
+import type { KindOf, ShardKind, StateMachine, StateReader } from './model/state-machine.ts';
 import { PendingReads, type Reader } from './pending-reads.ts';
 import { Proposals, type Waiter } from './proposals.ts';
 import { ReadyWriter, withoutVoidVotes } from './ready-writer.ts';
@@ -52,14 +50,13 @@ export interface ReplicaOptions {
   readonly shardId: ShardId;
   readonly replicaId: ReplicaId;
   readonly log: StoredLog;
-  /** Builds the state machine. `meta` returns the metadata as of the entry being applied. */
-  readonly machine: (meta: () => ShardMeta) => ReplicaMachine;
+  readonly kindOf: KindOf;
   readonly timing: ReplicaTiming;
   readonly limits: LogLimits;
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
-  /** True while a leader must not propose commands, for a cluster snapshot. */
+  /** True while a leader must not propose commands. */
   readonly isPaused?: ((shardId: ShardId) => boolean) | undefined;
 }
 
@@ -67,12 +64,11 @@ export interface ReplicaOptions {
 const FLUSH_BYTES = 512 * 1024;
 /** How long after its creation a replica may start an election early. */
 const EARLY_ELECTION_MS = 5000;
-const SAVE_CLOCK_MS = 5000;
+const SAVE_STATE_MS = 5000;
 
-export class Replica {
+export class Replica<Machine extends StateMachine = StateMachine> {
   readonly shardId: ShardId;
   readonly replicaId: ReplicaId;
-  readonly machine: ReplicaMachine;
   readonly #raft: Raft;
   readonly #log: LogCompactor;
   readonly #applier: Applier;
@@ -134,6 +130,7 @@ export class Replica {
       clock,
       metrics,
       notLeader,
+      isAlone: (bytes) => isHashCommand(bytes) || this.machine.resizing?.handles(bytes) === true,
       // A former leader rejects its queue, so that the writers find its successor.
       isPaused: () => isPaused?.(shardId) === true && this.isLeader,
     });
@@ -143,9 +140,13 @@ export class Replica {
       raft: this.#raft,
       proposals: this.#proposals,
       applied: log.applied,
-      machine: options.machine,
+      kindOf: options.kindOf,
     });
-    this.machine = this.#applier.machine;
+  }
+
+  /** Loads the state machine from the engine, at startup and during a snapshot's installation. */
+  load(reader: StateReader): Promise<void> {
+    return this.#applier.load((this.#isInstalling && this.#incoming) || this.meta, reader);
   }
 
   // ---- events and requests ---------------------------------------------------------------------
@@ -153,7 +154,7 @@ export class Replica {
   receive(message: SentMessage): void {
     if (this.#isReplacing) return;
     this.#raft.step(message);
-    this.#compactIfRestoring();
+    this.#compactIfBulkLoading();
   }
 
   /** Offers a staged snapshot to Raft, which decides whether to install it. */
@@ -194,10 +195,6 @@ export class Replica {
     this.#reads.add(waiter);
   }
 
-  proposeSplit(command: SplitCommand, waiter: Waiter<Uint8Array>): void {
-    this.propose(encodeCommand(command), waiter, true);
-  }
-
   /** See `Applier.admitMerge`. */
   admitMerge(): void {
     this.#applier.admitMerge();
@@ -208,23 +205,19 @@ export class Replica {
     return this.#raft.proposeConf(encodeConfChange(change));
   }
 
-  /**
-   * Proposes a timestamp, because a replica that loads the shard's clock from a disk loses the time
-   * since the last one. Returns false unless this is a leader whose clock runs.
-   */
-  saveClock(): boolean {
-    const { type, machine } = this.machine;
-    if (type !== 'data' || !machine.clock.isRunning || !this.hasAppliedOwnTerm || this.isFrozen)
-      return false;
-    const deadline = this.#clock.now() + SAVE_CLOCK_MS;
-    const bytes = withTimestamp(machine.clock.leaderTime(this.term), EMPTY);
+  /** Proposes `StateMachine.leaderState`. Returns false if there is none, or on a follower. */
+  saveLeaderState(): boolean {
+    if (!this.hasAppliedOwnTerm || this.isFrozen) return false;
+    const bytes = this.machine.leaderState?.(this.term);
+    if (bytes === undefined) return false;
+    const deadline = this.#clock.now() + SAVE_STATE_MS;
     this.propose(bytes, { deadline, resolve: () => {}, reject: () => {} });
     return true;
   }
 
   transferLeader(to: ReplicaId): boolean {
     // Raft accepts no proposals during the transfer.
-    if (this.saveClock()) this.#proposals.proposeQueued();
+    if (this.saveLeaderState()) this.#proposals.proposeQueued();
     return this.#raft.transferLeader(to);
   }
 
@@ -353,7 +346,7 @@ export class Replica {
     const handedOut = ready?.committed.at(-1)?.index ?? 0;
     if (handedOut > index) this.#raft.redeliver(index);
     this.#raft.pauseApply(this.pendingMerge !== undefined);
-    this.#compactIfRestoring();
+    this.#compactIfBulkLoading();
     // A change of the range forces a checkpoint.
     this.#durableGeneration = this.meta.epoch.generation;
     for (const message of ready?.messagesAfterPersist ?? []) send(this.shardId, message);
@@ -426,21 +419,20 @@ export class Replica {
     return true;
   }
 
-  #compactIfRestoring(): void {
-    if (this.isRestoring) this.#log.compactReplicated([...this.#snapshotsSending.values()]);
+  #compactIfBulkLoading(): void {
+    if (this.machine.isBulkLoading !== true) return;
+    this.#log.compactReplicated([...this.#snapshotsSending.values()]);
   }
 
   #isFlushDue(): boolean {
     if (!this.#flushes.isUnflushed) return false;
-    const { type, machine } = this.machine;
-    const isFull = type === 'data' && machine.unflushedBytes >= FLUSH_BYTES;
+    const isFull = (this.machine.unflushedBytes ?? 0) >= FLUSH_BYTES;
     const isRead = this.#reads.wantEngine(this.#applier.applied.index);
     return isFull || isRead || this.#flushes.isDue || this.#applier.wantsFlush;
   }
 
   #noticeDeletions(turn: Turn): void {
-    if (this.machine.type !== 'data') return;
-    const bytes = this.machine.machine.takeDeletedBytes();
+    const bytes = this.machine.takeDeletedBytes?.() ?? 0;
     if (bytes > 0) turn.effect({ type: 'data-deleted', shardId: this.shardId, bytes });
   }
 
@@ -491,6 +483,14 @@ export class Replica {
     return this.#applier.meta;
   }
 
+  get machine(): Machine {
+    return this.#applier.machine as Machine;
+  }
+
+  is<Other extends StateMachine>(kind: ShardKind<Other>): this is Replica<Other> {
+    return this.#applier.kind === kind;
+  }
+
   /** False until the replica knows its range and members. */
   get isInitialised(): boolean {
     return this.meta.replicas.length > 0;
@@ -506,7 +506,7 @@ export class Replica {
 
   /** A frozen shard is being merged, and serves no requests (ADR 0053). */
   get isFrozen(): boolean {
-    return this.machine.type === 'data' && this.machine.machine.merges.phase === 'frozen';
+    return this.machine.resizing?.isFrozen === true;
   }
 
   get pendingMerge(): ShardMeta | undefined {
@@ -580,11 +580,6 @@ export class Replica {
     return this.#raft.status();
   }
 
-  get isRestoring(): boolean {
-    const { type, machine } = this.machine;
-    return type === 'data' && isRestoring(machine.phase);
-  }
-
   get pendingProposals(): number {
     return this.#proposals.size;
   }
@@ -596,15 +591,13 @@ export class Replica {
 
   /** The total size of the user keys and values. */
   get sizeBytes(): number {
-    const { type, machine } = this.machine;
-    return type === 'data' ? machine.counters.sizeBytes : 0;
+    return this.machine.counters?.sizeBytes ?? 0;
   }
 
   /** Bytes not yet flushed to the engine: queued, unapplied, or applied only in memory. */
   get pendingBytes(): number {
-    const { type, machine } = this.machine;
     const unapplied = this.#raft.unapplied().reduce((sum, { data }) => sum + data.length, 0);
-    return this.#proposals.queuedBytes + unapplied + (type === 'data' ? machine.unflushedBytes : 0);
+    return this.#proposals.queuedBytes + unapplied + (this.machine.unflushedBytes ?? 0);
   }
 
   /** A NOT_LEADER error, with a hint if the leader is known. */

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
 import { utf8 } from '../../kernel/bytes.ts';
+import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 import { CorruptRecordError, checksummedRecord } from '../storage/checksum.ts';
 import { applyStateKey, garbageKey, hardStateKey, metaKey } from '../storage/keys.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
@@ -20,7 +21,6 @@ import {
   putMeta,
   putTombstone,
 } from './shard-records.ts';
-import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 
 const META: ShardMeta = { ...WHOLE_SHARD, id: 9, start: utf8('b'), end: utf8('x') };
 

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
+import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 import { CorruptRecordError, checksummedRecord } from '../storage/checksum.ts';
 import { decodeHeader, decodePart, encodeHeader, encodePart } from './snapshot-codec.ts';
-import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
 
 const HEADER = { meta: WHOLE_SHARD, last: { term: 7, index: 900 }, from: 10, to: 12, term: 8 };
 const PART = {

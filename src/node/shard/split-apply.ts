@@ -4,8 +4,6 @@
 import { NO_ID, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { HardState } from '../raft/messages.ts';
 import { hardStateKey } from '../storage/keys.ts';
-import type { SplitPart } from '../kv/state/keys/commands.ts';
-import type { KvMachine } from '../kv/state/kv-machine.ts';
 import { replicaOn, type ShardMeta } from './model/shard-meta.ts';
 import type { ApplyBatch } from './model/state-machine.ts';
 import {
@@ -19,34 +17,19 @@ import {
 import { FIRST_ENTRY } from './split.ts';
 import type { Turn } from './turn.ts';
 
-export interface CreatedShards {
-  readonly parts: readonly SplitPart[];
-  readonly created: readonly ShardMeta[];
-  readonly machine: KvMachine;
-  readonly storeId: StoreId;
-  readonly turn: Turn;
-}
-
-/** Writes the new shards, and returns those that now have a replica on this store. */
-export function writeCreated(options: CreatedShards): readonly ShardMeta[] {
-  const { created, parts, machine, turn } = options;
-  const { lastVersion } = machine.counters;
-  return created.filter((meta, position) => {
-    const local = replicaOn(meta, options.storeId);
-    const part = parts[position];
-    if (local === undefined || part === undefined) return false;
-    if (minReplicaId(turn.batch, meta.id) > local.replicaId) {
-      // The new shard removed this replica before this store applied the split.
-      putTombstone(turn.batch, { meta, replicaId: local.replicaId });
-      turn.effect({ type: 'removed', shardId: meta.id, meta });
-      return false;
-    }
-    turn.reserve(meta);
-    writeFirstState(turn.batch, meta, local.replicaId);
-    machine.splitOff(meta, { lastVersion, sizeBytes: part.sizeBytes, keys: part.keys }, turn.batch);
-    machine.transactions.copyTo(meta, turn.batch);
-    return true;
-  });
+/** Writes a new shard's Raft state. Returns false if this store gets no replica of it. */
+export function writeCreated(turn: Turn, meta: ShardMeta, storeId: StoreId): boolean {
+  const local = replicaOn(meta, storeId);
+  if (local === undefined) return false;
+  if (minReplicaId(turn.batch, meta.id) > local.replicaId) {
+    // The new shard removed this replica before this store applied the split.
+    putTombstone(turn.batch, { meta, replicaId: local.replicaId });
+    turn.effect({ type: 'removed', shardId: meta.id, meta });
+    return false;
+  }
+  turn.reserve(meta);
+  writeFirstState(turn.batch, meta, local.replicaId);
+  return true;
 }
 
 /** Writes the metadata, apply state and hard state of a new replica. */

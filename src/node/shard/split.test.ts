@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { compareBytes, EMPTY, utf8 } from '../../kernel/bytes.ts';
-import type { SplitCommand, SplitPart } from '../kv/state/keys/commands.ts';
-import type { ShardMeta } from './model/shard-meta.ts';
-import { KeyPlanner, type KeySize, SPLIT_PARTS_MAX, SplitPlanner, splitShard } from './split.ts';
+import { KeyPlanner, type KeySize, SplitPlanner } from '../kv/resizing/split-planners.ts';
+import type { SplitCommand } from '../kv/state/commands.ts';
 import { WHOLE_SHARD } from '../kv/testing/machine-harness.ts';
+import type { ShardMeta } from './model/shard-meta.ts';
+import type { SplitPart } from './model/state-machine.ts';
+import { SPLIT_PARTS_MAX, splitShard } from './split.ts';
 
 const META: ShardMeta = { ...WHOLE_SHARD, id: 7, start: utf8('b'), end: utf8('x') };
 

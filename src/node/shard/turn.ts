@@ -3,9 +3,8 @@
 
 import type { LogIndex, ReplicaId, ShardId } from '../../kernel/ids.ts';
 import type { SentMessage, SnapshotMeta } from '../raft/messages.ts';
-import type { TimerChange } from '../kv/state/expiry/timers.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
-import type { ApplyBatch } from './model/state-machine.ts';
+import type { ApplyBatch, ShardKind } from './model/state-machine.ts';
 
 /** An action that the store executes for a replica once the turn is durable. */
 export type Effect =
@@ -36,14 +35,12 @@ export type Effect =
     }
   /** Applied commands deleted this many bytes of keys and values. */
   | { readonly type: 'data-deleted'; readonly shardId: ShardId; readonly bytes: number }
-  /** Applied commands added or deleted locks or commit records. */
-  | { readonly type: 'transactions-changed'; readonly shardId: ShardId }
-  /** Applied commands added to the history, or stopped it. */
-  | { readonly type: 'history-changed'; readonly shardId: ShardId }
+  /** An event of the state machine, for the services of its kind. */
   | {
-      readonly type: 'timers-changed';
+      readonly type: 'event';
       readonly shardId: ShardId;
-      readonly changes: readonly TimerChange[];
+      readonly kind: ShardKind;
+      readonly event: unknown;
     }
   /** The leader, members or range changed, which must be reported to Prophet. */
   | { readonly type: 'changed'; readonly shardId: ShardId };

@@ -15,13 +15,13 @@ import { OverlayBatch } from '../storage/overlay-batch.ts';
 import { readPages } from '../storage/read-pages.ts';
 import { requireAboveFence } from './replicas/forgotten-replicas.ts';
 import { type Quarantine, storedReplica } from './replicas/quarantine.ts';
-import type { SweepOptions } from './replicas/range-sweep.ts';
+import type { StateSweepOptions } from './replicas/range-sweep.ts';
 import type { ReplicaFactory } from './replicas/replica-factory.ts';
 import { installStaged } from './replicas/snapshot-install.ts';
 import { clearStaging } from './replicas/staging.ts';
 import type { StoreContext } from './store-context.ts';
 
-export interface BootOptions extends SweepOptions, Pick<StoreContext, 'host' | 'observer'> {
+export interface BootOptions extends StateSweepOptions, Pick<StoreContext, 'host' | 'observer'> {
   readonly quarantine: Quarantine;
   readonly factory: Pick<ReplicaFactory, 'open'>;
   /** Whether the node has the `prophet` role, and therefore the state machine for that group. */

@@ -16,8 +16,6 @@ const DOWN_AFTER_MS = 2000;
 const PENDING_ENTRIES = 64;
 
 export function describeShard(replica: Replica, options: DescribeOptions): LocalShard {
-  const { machine } = replica.machine;
-  const counters = 'counters' in machine ? machine.counters : { sizeBytes: 0, keys: 0 };
   return {
     meta: replica.meta,
     replicaId: replica.replicaId,
@@ -25,8 +23,8 @@ export function describeShard(replica: Replica, options: DescribeOptions): Local
     isLeader: replica.isLeader,
     leaderReplicaId: replica.leader,
     leaderlessMs: replica.leader === NO_ID ? replica.leaderlessMs : 0,
-    sizeBytes: counters.sizeBytes,
-    keys: counters.keys,
+    sizeBytes: replica.sizeBytes,
+    keys: replica.machine.counters?.keys ?? 0,
     health: replica.isLeader ? healthOf(replica, options) : [],
   };
 }

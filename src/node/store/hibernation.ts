@@ -104,7 +104,7 @@ export class Hibernation {
       (isLeader ? leaders : followers).add(idle);
     }
     this.#options.host.hibernate(replica);
-    if (replica.machine.type === 'data') replica.machine.machine.unloadSessions();
+    replica.machine.hibernate?.();
   }
 
   /** The cached description of a hibernating replica, or undefined if it is awake. */

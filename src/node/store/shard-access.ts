@@ -1,5 +1,7 @@
-// Finds the replica that a request addresses. The address is checked twice, before queueing and
-// again at execution, because a split or a leader change may happen in between.
+// Gives a feature the local replicas of one kind, and finds the one that a request addresses. The
+// address is checked twice, before queueing and again at execution, because a split or a leader
+// change may happen in between. A stale address is rejected with the routes that this store knows
+// (lesson 10).
 
 import {
   earlierEnd,
@@ -12,49 +14,71 @@ import {
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ShardId } from '../../kernel/ids.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
+import type { ShardKind, StateMachine } from '../shard/model/state-machine.ts';
 import type { Replica } from '../shard/replica.ts';
+import { CorruptRecordError } from '../storage/checksum.ts';
 import type { StoreContext } from './store-context.ts';
-import type { RestoreRequests } from '../backup/restore/restore-requests.ts';
 
-export interface ShardAccessOptions extends Pick<StoreContext, 'host' | 'enqueue'> {
-  readonly restores: Pick<RestoreRequests, 'checkOpen'>;
-}
+export type ShardAccessOptions = Pick<StoreContext, 'host' | 'enqueue' | 'recordCorrupted'>;
 
-export interface Address {
+/** The shard as the caller knows it. A shard with a different generation rejects the request. */
+export interface ShardAddress {
   readonly shardId: ShardId;
   readonly generation: number;
+}
+
+export interface Address extends ShardAddress {
   /** The requested keys. A rejection lists the local shards that overlap them. */
   readonly range: KeyRange;
   /** True for a reverse scan. */
   readonly isReverse?: boolean;
-  /** Set if the restore of this backup reads, and not a client. */
-  readonly backupId?: string | undefined;
 }
 
-export class ShardAccess {
+export interface ReadOptions {
+  readonly deadline: number;
+  /** The reader uses the engine directly, so the state must be flushed as well as applied. */
+  readonly wantsEngine?: boolean;
+}
+
+export class ShardAccess<Machine extends StateMachine> {
+  readonly kind: ShardKind<Machine>;
   readonly #options: ShardAccessOptions;
 
-  constructor(options: ShardAccessOptions) {
+  constructor(kind: ShardKind<Machine>, options: ShardAccessOptions) {
+    this.kind = kind;
     this.#options = options;
+  }
+
+  /** The shard's local replica, if it is initialised and of this kind. */
+  get(shardId: ShardId): Replica<Machine> | undefined {
+    const replica = this.#options.host.userShard(shardId);
+    return replica?.is(this.kind) === true ? replica : undefined;
+  }
+
+  /** In key order. */
+  all(): readonly Replica<Machine>[] {
+    return this.#options.host.ordered().filter((replica) => replica.is(this.kind));
+  }
+
+  /** Resolves with the state machine's result, once the command is committed and applied. */
+  propose(leader: Replica, command: Uint8Array, deadline: number): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      leader.propose(command, { deadline, resolve, reject });
+      this.#options.enqueue(leader);
+    });
   }
 
   /** Calls `read` in the turn in which the read index is confirmed and applied. */
   whenReadable<Result>(
     address: Address,
-    options: {
-      readonly deadline: number;
-      readonly wantsEngine?: boolean;
-      readonly ignoresRestore?: boolean;
-    },
-    read: (replica: Replica) => Result | Promise<Result>,
+    options: ReadOptions,
+    read: (replica: Replica<Machine>) => Result | Promise<Result>,
   ): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
       const replica = this.leaderAt(address);
       const go = (): void =>
         settleInTurn({ resolve, reject }, () => {
           this.check(address);
-          if (options.ignoresRestore !== true)
-            this.#options.restores.checkOpen(replica, address.backupId);
           return read(replica);
         });
       replica.read({ ...options, resolve: go, reject });
@@ -62,7 +86,7 @@ export class ShardAccess {
     });
   }
 
-  leaderAt(address: Address): Replica {
+  leaderAt(address: Address): Replica<Machine> {
     const replica = this.check(address);
     if (replica.isLeader) return replica;
     // The caller may have found the leader unreachable. Wake up, so that a dead leader times out.
@@ -71,9 +95,9 @@ export class ShardAccess {
     throw replica.notLeader();
   }
 
-  check(address: Address): Replica {
+  check(address: Address): Replica<Machine> {
     const { host } = this.#options;
-    const replica = host.userShard(address.shardId);
+    const replica = this.get(address.shardId);
     if (replica === undefined || replica.isInstalling) {
       throw new MatrixError('SHARD_NOT_FOUND', `Shard ${address.shardId} is not on this store`, {
         hint: { shards: host.overlapping(address.range) },
@@ -87,6 +111,18 @@ export class ShardAccess {
       throw this.#epochError(address, meta);
     }
     return replica;
+  }
+
+  /** Fails a read of a corrupt record with an error that makes the caller try another replica. */
+  checked<Result>(shardId: ShardId, read: () => Result): Result {
+    try {
+      return read();
+    } catch (error) {
+      if (!(error instanceof CorruptRecordError)) throw error;
+      this.#options.recordCorrupted(shardId, error);
+      const text = `Shard ${shardId} is corrupt on this store`;
+      throw new MatrixError('SHARD_NOT_FOUND', text, { cause: error });
+    }
   }
 
   #epochError(address: Address, meta: ShardMeta): MatrixError {

@@ -1,4 +1,4 @@
-// The dependencies and callbacks that the components of a store share. Each component picks the
+// The dependencies and callbacks that the components and services of a store share. Each picks the
 // members it needs. `#connect` at the end of `store.ts` wires all callbacks in one place.
 
 import type { KeyRange } from '../../kernel/bytes.ts';
@@ -8,9 +8,11 @@ import type { ShardId, StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { SentMessage } from '../raft/messages.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
+import type { KindOf } from '../shard/model/state-machine.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { CorruptRecordError } from '../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../storage/engine.ts';
+import type { RecordReader } from '../storage/write-buffer.ts';
 import type { ReplicaHost } from './replicas/replica-host.ts';
 
 export interface StoreContext {
@@ -18,6 +20,7 @@ export interface StoreContext {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly host: ReplicaHost;
+  readonly kindOf: KindOf;
   /** NO_ID until Prophet has assigned an id. */
   storeId(): StoreId;
   /** Allocates consecutive ids from Prophet and resolves with the first. Rejects if it is down. */
@@ -25,6 +28,8 @@ export interface StoreContext {
 
   // ---- store loop ------------------------------------------------------------------------------
 
+  /** Reads the flushed state, including the batch that is still being written. */
+  readonly flushed: RecordReader;
   /** Schedules a replica that may have work for the next turn. */
   enqueue(replica: Replica): void;
   /** Adds writes that belong to no replica's Ready to the next turn. Resolves once durable. */

@@ -45,8 +45,8 @@ function publishData(metrics: Metrics, replicas: readonly Replica[]): void {
     follower: { replicas: 0, bytes: 0, keys: 0 },
   };
   for (const { machine, isLeader } of replicas) {
-    if (machine.type !== 'data') continue;
-    const { sizeBytes, keys } = machine.machine.counters;
+    if (machine.counters === undefined) continue;
+    const { sizeBytes, keys } = machine.counters;
     const held = isLeader ? byRole.leader : byRole.follower;
     held.replicas += 1;
     held.bytes += sizeBytes;

@@ -1,22 +1,19 @@
-// The store: all replicas of a node and the components that drive them. Implements `LocalStore`.
+// The store: all replicas of a node and the components that drive them. It knows no feature. A
+// feature adds a `ShardService`, and reaches its replicas through `context`.
 //
-// The path of a write: `Requests` proposes it on the leader and queues the replica. `TurnLoop`
+// The path of a write: a feature proposes it on the leader and queues the replica. `TurnLoop`
 // collects the work of all queued replicas, writes it in one batch, and sends the messages that
 // waited for the write. `RaftMessages` delivers the peers' responses and queues the replica again.
 // After each turn, `#perform` executes its effects, such as opening a new shard.
-//
-// The constructor builds the components in dependency order. They communicate through one
-// `StoreContext`, which `#connect` creates.
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
-import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
 import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { NO_ID, PROPHET_SHARD, type ShardId, type StoreId } from '../../kernel/ids.ts';
+import { NO_ID, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
 import { type ReplicaDescriptor, replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
-import type { StateMachine } from '../shard/model/state-machine.ts';
+import type { KindOf } from '../shard/model/state-machine.ts';
 import type { Replica, ReplicaTiming } from '../shard/replica.ts';
 import { readTombstone } from '../shard/shard-records.ts';
 import type { Effect } from '../shard/turn.ts';
@@ -24,40 +21,35 @@ import type { Engine, WriteOperation } from '../storage/engine.ts';
 import { dataRange, logRange } from '../storage/keys.ts';
 import { cachedEngine } from '../storage/record-cache.ts';
 import type { Envelope } from '../transport/transport.ts';
-import { StoreParticipant } from '../backup/snapshot/store-participant.ts';
-import { WritePause } from '../backup/snapshot/write-pause.ts';
 import { openReplicas } from './boot.ts';
 import { describeShard } from './describe-shard.ts';
 import { failStopEngine } from './fail-stop-engine.ts';
 import { HashChecks, type ReplicaHashes } from './hashes/hash-checks.ts';
 import { Hibernation, type IsLost } from './hibernation.ts';
-import { LeaderServices } from '../kv/kv-leader.ts';
 import type {
-  LeaseSweeper,
   LocalRoute,
   LocalShard,
   LocalStore,
   StoreListener,
   StoreStep,
-  TransactionResolver,
 } from './local-store.ts';
-import { MergeGate } from './replicas/merge-gate.ts';
 import { RaftMessages } from './raft-messages.ts';
 import { establishFence } from './replicas/forgotten-replicas.ts';
 import { GarbageCollector } from './replicas/garbage-collector.ts';
 import { bestFollower, Lifecycle } from './replicas/lifecycle.ts';
+import { MergeGate } from './replicas/merge-gate.ts';
 import { Quarantine, type QuarantinedReplica } from './replicas/quarantine.ts';
 import { ReplicaFactory } from './replicas/replica-factory.ts';
 import { ReplicaHost } from './replicas/replica-host.ts';
-import { WriteAdmission } from './space/disk-admission.ts';
+import type { ShardService } from './shard-service.ts';
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.ts';
 import { SnapshotSender, type SnapshotStream } from './snapshots/snapshot-sender.ts';
 import { AppendAdmission } from './space/append-admission.ts';
+import { DiskAdmission } from './space/disk-admission.ts';
 import { checkLimits, STORE_LIMITS, type StoreLimits } from './space/limits.ts';
 import { LogBudget } from './space/log-budget.ts';
 import { SnapshotAdmission } from './space/snapshot-admission.ts';
 import { SpaceReclaimer } from './space/space-reclaimer.ts';
-import { Splitter } from '../kv/resizing/splitter.ts';
 import type { StoreContext } from './store-context.ts';
 import { sampleStore } from './store-gauges.ts';
 import { type StepResult, takeStep } from './take-step.ts';
@@ -67,27 +59,18 @@ export interface StoreOptions {
   readonly engine: Engine;
   readonly clock: Clock;
   readonly random: Random;
-  /** For ids that must never repeat. Defaults to `random`. */
-  readonly idRandom?: Random;
   readonly observer: Observer;
   readonly timing: ReplicaTiming & { readonly tickMs: number };
-  /** The size of keys and values at which a shard is split. */
-  readonly shardCapacityBytes: number;
+  readonly kindOf: KindOf;
+  /** Without the role `prophet`, a stored replica of Prophet's group stays closed. */
+  readonly runsProphet: boolean;
   /** Overrides the default limits. The simulator compacts logs early to force snapshots. */
   readonly limits?: Partial<StoreLimits>;
   /** If omitted, disk space is treated as unlimited. */
   readonly space?: SpaceAccount;
-  /** Rejects clients of shards that were never written. */
-  readonly awaitsRestore?: boolean | undefined;
-  /** Reports the data of a restore that has left a log, and is now garbage. */
-  readonly onRestoredBytes?: ((bytes: number) => void) | undefined;
-  /** The highest version that this node has learned. Defaults to the first. */
-  readonly clusterVersion?: () => number;
-  readonly prophetMachine?: StateMachine;
+  /** Reports the data of a bulk load that has left a log, and is now garbage. */
+  readonly onBulkBytes?: ((bytes: number) => void) | undefined;
   readonly listener: StoreListener;
-  /** Functions, because routing is built after the store. */
-  readonly resolver?: () => TransactionResolver;
-  readonly sweeper?: () => LeaseSweeper;
   /** Passes an envelope to the transport, which resolves the store's address. */
   readonly send: (envelope: Envelope) => void;
   readonly streamSnapshot: SnapshotStream;
@@ -101,10 +84,11 @@ const UNLIMITED: SpaceAccount = { check: () => 'free', charge: () => {} };
 const EARLY_ELECTION_TICKS = 6;
 
 export class Store implements LocalStore {
-  /** This store's part in cluster snapshots. */
-  readonly backups: StoreParticipant;
+  readonly context: StoreContext;
+  readonly limits: StoreLimits;
+  readonly admission: DiskAdmission;
   readonly #options: StoreOptions;
-  readonly #context: StoreContext;
+  readonly #services: ShardService[] = [];
   readonly #host = new ReplicaHost();
   readonly #loop: TurnLoop;
   readonly #factory: ReplicaFactory;
@@ -114,10 +98,7 @@ export class Store implements LocalStore {
   readonly #mergeGate: MergeGate;
   readonly #messages: RaftMessages;
   readonly #hibernation: Hibernation;
-  readonly #splitter: Splitter;
-  readonly #admission: WriteAdmission;
   readonly #appends: AppendAdmission;
-  readonly #leaders: LeaderServices;
   readonly #sender: SnapshotSender;
   readonly #incoming: SnapshotAdmission;
   readonly #receiver: SnapshotReceiver;
@@ -130,28 +111,32 @@ export class Store implements LocalStore {
   #isStopped = false;
 
   constructor(options: StoreOptions) {
-    const { timing, shardCapacityBytes: capacityBytes, space = UNLIMITED } = options;
+    const { timing, space = UNLIMITED } = options;
     const limits = { ...STORE_LIMITS, ...options.limits };
     checkLimits(limits);
     this.#options = options;
-    const stored = failStopEngine(options.engine, (error) => this.#context.failed(error));
+    this.limits = limits;
+    const stored = failStopEngine(options.engine, (error) => this.context.failed(error));
     const engine = cachedEngine(stored);
     const context = this.#connect(engine);
-    this.#context = context;
+    this.context = context;
     const loop = new TurnLoop({
       ...context,
       stored,
       limits,
       reserve: (meta) => this.#lifecycle.reserve(meta),
       perform: (effect) => this.#perform(effect),
-      written: (operations) => this.#requests.written(operations),
+      written: (operations) => {
+        for (const service of this.#services) service.onWritten?.(operations);
+      },
       tookTurn: (replica) => this.#logs.count(replica),
     });
     this.#loop = loop;
 
     // Replica lifecycle.
-    const pause = new WritePause(context);
-    const factory = new ReplicaFactory({ ...options, engine, limits, pause });
+    const isPaused = (shardId: ShardId): boolean =>
+      this.#services.some((service) => service.isPaused?.(shardId));
+    const factory = new ReplicaFactory({ ...options, engine, limits, isPaused });
     const quarantine = new Quarantine(context);
     const garbage = new GarbageCollector({ ...context, quarantine });
     this.#reclaimer = new SpaceReclaimer({ ...context, space });
@@ -168,43 +153,21 @@ export class Store implements LocalStore {
     const messages = new RaftMessages({ ...context, factory, quarantine, transmit: options.send });
     this.#messages = messages;
     this.#hibernation = new Hibernation({ ...context, messages, loop, timing });
-    const splitter = new Splitter({ ...context, capacityBytes });
     const health = (leader: Replica): LocalShard['health'] => this.#describe(leader).health;
-    const admission = new WriteAdmission({ ...context, splitter, space, health });
+    const admission = new DiskAdmission({ ...context, space, health });
     this.#appends = new AppendAdmission({ ...context, space });
-    this.#splitter = splitter;
-    this.#admission = admission;
-    const awaitsRestore = options.awaitsRestore === true;
-    this.#leaders = new LeaderServices({
-      ...context,
-      awaitsRestore,
-      limits,
-      admission,
-      splitter,
-      loop,
-      resolver: options.resolver,
-      sweeper: options.sweeper,
-      clusterVersion: options.clusterVersion ?? (() => FIRST_CLUSTER_VERSION),
-      isBackingUp: () => this.backups.isActive,
-    });
+    this.admission = admission;
 
     // Snapshots, consistency checks and space management.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });
     this.#incoming = new SnapshotAdmission({ ...context, admission, space });
     this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission: this.#incoming });
     this.#hashes = new HashChecks(context);
-    const random = options.idRandom ?? options.random;
-    const { merges } = this.#leaders;
-    this.backups = new StoreParticipant({ ...context, pause, awaitsRestore, random, merges });
     this.#logs = new LogBudget({ ...context, limits, loop });
   }
 
   get storeId(): StoreId {
     return this.#storeId;
-  }
-
-  get merges(): LeaderServices['merges'] {
-    return this.#leaders.merges;
   }
 
   get hashes(): ReplicaHashes {
@@ -215,20 +178,25 @@ export class Store implements LocalStore {
     return { sending: this.#sender.sending, receiving: this.#receiver.receiving };
   }
 
+  /** Call before `start`. */
+  addService(service: ShardService): void {
+    this.#services.push(service);
+  }
+
   /** Opens every replica on disk and starts the timers. Rejects if the disk cannot be read. */
   async start(): Promise<void> {
-    const { clock, timing } = this.#options;
-    const context = this.#context;
+    const { clock, timing, runsProphet } = this.#options;
+    const context = this.context;
     await this.#quarantine.load();
     await this.#garbage.resume();
-    const runsProphet = this.#options.prophetMachine !== undefined;
     const parts = { quarantine: this.#quarantine, factory: this.#factory };
     await openReplicas({ ...context, ...parts, runsProphet });
     this.#hibernation.startLater(this.#host.all());
     const fencing = establishFence(context);
     if (fencing !== undefined) this.#timers.push(fencing);
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
-    this.#timers.push(this.#logs.start(), ...this.#leaders.start());
+    this.#timers.push(this.#logs.start());
+    for (const service of this.#services) this.#timers.push(...(service.start?.() ?? []));
     this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context, this.snapshots)));
     this.#timers.push(
       every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#boundaries())),
@@ -245,39 +213,20 @@ export class Store implements LocalStore {
    * Rejects all waiters and finishes the turn in flight. The caller closes the engine afterwards.
    */
   async stop(): Promise<void> {
-    await this.#leaders.saveClocks();
+    for (const service of this.#services) await service.beforeStop?.();
     this.#isStopped = true;
     for (const timer of this.#timers) timer.cancel();
     this.#garbage.stop();
     this.#reclaimer.stop();
     this.#sender.stop();
     this.#receiver.stop();
-    this.backups.stop();
     const error = new MatrixError('UNAVAILABLE', 'The node is stopping', { retry: 'elsewhere' });
-    this.#leaders.stop(error);
+    for (const service of this.#services) service.stop?.(error);
     for (const replica of this.#host.all()) replica.close(error);
     await Promise.all([this.#hashes.stop(), this.#loop.stop()]);
   }
 
-  // ---- requests --------------------------------------------------------------------------------
-
-  readonly get: LocalStore['get'] = (...args) => this.#requests.get(...args);
-  readonly scan: LocalStore['scan'] = (...args) => this.#requests.scan(...args);
-  readonly count: LocalStore['count'] = (...args) => this.#requests.count(...args);
-  readonly deleteRange: LocalStore['deleteRange'] = (...args) =>
-    this.#leaders.rangeDeletes.run(...args);
-  readonly split: LocalStore['split'] = (...args) => this.#requests.split(...args);
-  readonly restore: LocalStore['restore'] = (...args) => this.#requests.restore(...args);
-  readonly write: LocalStore['write'] = (...args) => this.#requests.writes.write(...args);
-  readonly writeBatch: LocalStore['writeBatch'] = (...args) =>
-    this.#requests.writes.writeBatch(...args);
-  readonly transact: LocalStore['transact'] = (...args) => this.#requests.writes.transact(...args);
-  readonly history: LocalStore['history'] = (...args) => this.#leaders.histories.read(...args);
-  readonly list: LocalStore['list'] = (...args) => this.#leaders.histories.list(...args);
-
-  get #requests(): LeaderServices['requests'] {
-    return this.#leaders.requests;
-  }
+  // ---- status -----------------------------------------------------------------------------------
 
   shards(): readonly LocalShard[] {
     return this.#host.ordered().map((replica) => this.#describe(replica));
@@ -313,7 +262,7 @@ export class Store implements LocalStore {
   }
 
   takeStep(step: StoreStep): StepResult {
-    return takeStep(step, { ...this.#context, splitter: this.#splitter });
+    return takeStep(step, this.context);
   }
 
   // ---- replica lifecycle -----------------------------------------------------------------------
@@ -333,7 +282,7 @@ export class Store implements LocalStore {
   }
 
   membersOf(shardId: ShardId): ShardMeta | undefined {
-    return this.shard(shardId)?.meta ?? readTombstone(this.#context.engine, shardId);
+    return this.shard(shardId)?.meta ?? readTombstone(this.context.engine, shardId);
   }
 
   acceptProof(proof: ShardMeta): void {
@@ -358,13 +307,13 @@ export class Store implements LocalStore {
 
   /** Sets the usage level of the local disk. */
   diskIsAt(level: DiskLevel): void {
-    this.#admission.ownDisk(level);
+    this.admission.ownDisk(level);
     this.#reclaimer.spaceIsShort(rejectsWrites(level));
   }
 
   /** Sets the stores whose disks accept no new data, as reported by Prophet. */
   learnFullStores(storeIds: readonly StoreId[]): void {
-    this.#admission.fullStores(storeIds);
+    this.admission.fullStores(storeIds);
   }
 
   /** Admitted bytes that are not flushed to the engine yet. */
@@ -379,13 +328,13 @@ export class Store implements LocalStore {
 
   /** Suspends the store loop, and with it all writes, until `resume`. Compactions continue. */
   hold(): void {
-    this.#admission.outOfSpace(true);
+    this.admission.outOfSpace(true);
     this.#loop.hold();
-    this.backups.releaseAll();
+    for (const service of this.#services) service.onOutOfSpace?.();
   }
 
   resume(): void {
-    this.#admission.outOfSpace(false);
+    this.admission.outOfSpace(false);
     this.#loop.resume();
   }
 
@@ -431,9 +380,9 @@ export class Store implements LocalStore {
     for (const replica of this.#host.awake()) {
       if (isElectionTick) replica.electEarly();
       replica.tick();
-      if (replica.shardId !== PROPHET_SHARD) this.#splitter.consider(replica);
+      for (const service of this.#services) if (replica.is(service.kind)) service.onTick?.(replica);
       if (replica.hasWork()) this.#loop.enqueue(replica);
-      if (replica.isHibernating && !this.#splitter.isBusy(replica.shardId)) {
+      if (replica.isHibernating && !this.#services.some((one) => one.isBusy?.(replica.shardId))) {
         this.#hibernation.add(replica);
       }
     }
@@ -446,13 +395,13 @@ export class Store implements LocalStore {
     const host = this.#host;
     switch (effect.type) {
       case 'changed':
-        this.#context.shardChanged(effect.shardId);
-        this.#leaders.perform(effect);
+        this.context.shardChanged(effect.shardId);
+        for (const service of this.#services) service.onChanged?.(effect.shardId);
         return;
-      case 'transactions-changed':
-      case 'timers-changed':
-      case 'history-changed':
-        this.#leaders.perform(effect);
+      case 'event':
+        for (const service of this.#services) {
+          if (service.kind === effect.kind) service.onEvent?.(effect.shardId, effect.event);
+        }
         return;
       case 'split':
         host.rangesChanged();
@@ -483,7 +432,8 @@ export class Store implements LocalStore {
       case 'log-cut': {
         const log = logRange(effect.shardId, 0, Number.MAX_SAFE_INTEGER);
         this.#reclaimer.deleted(log, effect.bytes);
-        if (host.get(effect.shardId)?.isRestoring) this.#options.onRestoredBytes?.(effect.bytes);
+        if (host.get(effect.shardId)?.machine.isBulkLoading)
+          this.#options.onBulkBytes?.(effect.bytes);
         return;
       }
       case 'data-deleted': {
@@ -496,12 +446,14 @@ export class Store implements LocalStore {
 
   /** Wires the components' callbacks. */
   #connect(engine: Engine): StoreContext {
-    const { clock, observer, listener } = this.#options;
+    const { clock, observer, listener, kindOf } = this.#options;
     return {
       engine,
       clock,
       observer,
       host: this.#host,
+      kindOf,
+      flushed: { get: (key) => this.#loop.get(key) },
       storeId: () => this.#storeId,
       allocateIds: (count) => listener.allocateIds(count),
 
@@ -517,9 +469,9 @@ export class Store implements LocalStore {
       },
       maybeStale: (shardId) => listener.onMaybeStale(shardId),
       replicaDropped: (shardId) => {
-        const parts = [this.#logs, this.#splitter, this.#hibernation, this.#hashes];
-        const more = [this.#appends, this.#incoming, this.#leaders];
-        for (const part of [...parts, ...more]) part.forget(shardId);
+        const parts = [this.#logs, this.#hibernation, this.#hashes, this.#appends, this.#incoming];
+        for (const part of parts) part.forget(shardId);
+        for (const service of this.#services) service.onDropped?.(shardId);
       },
       replicaCorrupted: (replica, found) => this.#lifecycle.quarantine(replica, found),
       recordCorrupted: (shardId, error) => this.#lifecycle.recordCorrupted(shardId, error),

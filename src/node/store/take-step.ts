@@ -7,12 +7,9 @@ import type { ConfChange } from '../shard/conf-change.ts';
 import { replicaById, replicaOn, sameEpoch } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { StoreStep } from './local-store.ts';
-import type { Splitter } from '../kv/resizing/splitter.ts';
 import type { StoreContext } from './store-context.ts';
 
-export interface StepOptions extends Pick<StoreContext, 'host' | 'enqueue'> {
-  readonly splitter: Splitter;
-}
+export type StepOptions = Pick<StoreContext, 'host' | 'enqueue'>;
 
 export type StepResult =
   | { readonly type: 'taken' }
@@ -22,7 +19,7 @@ export type StepResult =
 const PROMOTE_LAG_MAX = 64;
 const TAKEN: StepResult = { type: 'taken' };
 
-export function takeStep(step: StoreStep, { host, splitter, enqueue }: StepOptions): StepResult {
+export function takeStep(step: StoreStep, { host, enqueue }: StepOptions): StepResult {
   const replica = host.userShard(step.shardId);
   if (replica === undefined) {
     return rejected('SHARD_NOT_FOUND', `Shard ${step.shardId} is not on this store`);
@@ -35,12 +32,12 @@ export function takeStep(step: StoreStep, { host, splitter, enqueue }: StepOptio
       `Shard ${step.shardId} has changed since the step was planned`,
     );
   }
-  const result = begin(step, replica, splitter);
+  const result = begin(step, replica);
   enqueue(replica);
   return result;
 }
 
-function begin(step: StoreStep, replica: Replica, splitter: Splitter): StepResult {
+function begin(step: StoreStep, replica: Replica): StepResult {
   switch (step.type) {
     case 'transfer-leader':
       return replica.transferLeader(step.to)
@@ -49,9 +46,6 @@ function begin(step: StoreStep, replica: Replica, splitter: Splitter): StepResul
             'UNAVAILABLE',
             `Replica ${step.to} cannot become the leader of shard ${step.shardId}`,
           );
-    case 'split':
-      void splitter.splitAt(replica, step.keys);
-      return TAKEN;
     case 'conf-change':
       return changeMembers(replica, step.change);
   }

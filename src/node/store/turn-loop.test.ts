@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { rangeContains } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
-import { encodeCommand } from '../kv/state/keys/commands.ts';
+import { encodeCommand } from '../kv/state/commands.ts';
 import { putOf, stampOf } from '../kv/testing/machine-harness.ts';
 import { LONE_SHARD, ReplicaRig } from '../shard/testing/replica-harness.ts';
 import { logRange } from '../storage/keys.ts';

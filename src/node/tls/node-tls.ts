@@ -21,7 +21,7 @@ import {
   type ProtocolDetector,
   startsWithTls,
 } from '../../wire/tcp/first-bytes.ts';
-import type { TlsHealth } from '../kv/kv-service.ts';
+import type { TlsHealth } from '../admin/admin-service.ts';
 import type { PeerSecurity } from '../transport/peer-security.ts';
 import { checkClientCertificate } from './client-certificate.ts';
 import { PeerConnections } from './peer-connections.ts';

@@ -7,17 +7,23 @@ import { must } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { type ClusterFacts, NO_FACTS } from '../../../src/kernel/membership.ts';
 import { decodeIdent, encodeIdent } from '../../../src/node/disk-identity/ident.ts';
-import { decodeMemberDisk, encodeMemberDisk } from '../../../src/node/disk-identity/member-disks.ts';
-import * as policy from '../../../src/node/prophet/state/policy-records.ts';
-import * as prophet from '../../../src/node/prophet/state/records.ts';
+import {
+  decodeMemberDisk,
+  encodeMemberDisk,
+} from '../../../src/node/disk-identity/member-disks.ts';
 import {
   decodeMachineRecord,
   encodeMachineRecord,
 } from '../../../src/node/kv/state/machine-record.ts';
-import { decodeValue, encodeValue } from '../../../src/node/kv/state/keys/record.ts';
-import { decodeSession, encodeSession } from '../../../src/node/kv/state/sessions/session-records.ts';
+import { decodeValue, encodeValue } from '../../../src/node/kv/state/record.ts';
+import {
+  decodeSession,
+  encodeSession,
+} from '../../../src/node/kv/state/sessions/session-records.ts';
 import { SessionResults } from '../../../src/node/kv/state/sessions/session-results.ts';
 import { SessionTable } from '../../../src/node/kv/state/sessions/sessions.ts';
+import * as policy from '../../../src/node/prophet/state/policy-records.ts';
+import * as prophet from '../../../src/node/prophet/state/records.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import {
   decodeApplyState,

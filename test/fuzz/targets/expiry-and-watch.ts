@@ -2,20 +2,20 @@
 
 import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
 import { formatLeaseId, parseLeaseId } from '../../../src/kernel/lease-id.ts';
-import { formatToken, parseToken } from '../../../src/node/kv/watch/watch-token.ts';
 import {
   decodeExpiryCommand,
   type ExpiryCommand,
   encodeExpiryCommand,
 } from '../../../src/node/kv/state/expiry/expiry-commands.ts';
+import { withTimestamp } from '../../../src/node/kv/state/expiry/shard-clock.ts';
 import {
   decodeHistoryCommand,
   encodeHistoryCommand,
   type HistoryCommand,
 } from '../../../src/node/kv/state/history/history-commands.ts';
 import { KvMachine } from '../../../src/node/kv/state/kv-machine.ts';
-import { withTimestamp } from '../../../src/node/kv/state/expiry/shard-clock.ts';
 import { encodeShardCommand } from '../../../src/node/kv/state/shard-command.ts';
+import { formatToken, parseToken } from '../../../src/node/kv/watch/watch-token.ts';
 import { WatchRequest, WatchResponse } from '../../../src/wire/gen/matrixkv/v1/kv_pb.ts';
 import { fromWatchRequest, fromWatchResponse } from '../../../src/wire/protobuf/watch-codec.ts';
 import { bytesDecoder, isDecodeError, refusesWith, textDecoder } from '../decoder.ts';

@@ -5,21 +5,8 @@ import { encodeEntries } from '../../../src/backup/api/entries.ts';
 import { AssertionError } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
-import type { Command as ProphetCommand } from '../../../src/node/prophet/state/commands.ts';
-import * as prophet from '../../../src/node/prophet/state/commands.ts';
-import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
-import type { ConfChange } from '../../../src/node/shard/conf-change.ts';
-import { decodeConfChange, encodeConfChange } from '../../../src/node/shard/conf-change.ts';
-import type { Command } from '../../../src/node/kv/state/keys/commands.ts';
-import { decodeCommand, encodeCommand } from '../../../src/node/kv/state/keys/commands.ts';
-import { decodeEntryBatch, encodeEntryBatch } from '../../../src/node/shard/entry-batch.ts';
-import {
-  decodeHashCommand,
-  decodeHashResult,
-  encodeHashCommand,
-  encodeHashResult,
-  HASH_BYTES,
-} from '../../../src/node/shard/hash-commands.ts';
+import type { Command } from '../../../src/node/kv/state/commands.ts';
+import { decodeCommand, encodeCommand } from '../../../src/node/kv/state/commands.ts';
 import { KvMachine } from '../../../src/node/kv/state/kv-machine.ts';
 import { decodeLoad } from '../../../src/node/kv/state/restore/loaded-entries.ts';
 import {
@@ -39,6 +26,19 @@ import {
   encodeTransactionCommand,
   type TransactionCommand,
 } from '../../../src/node/kv/state/transactions/transaction-commands.ts';
+import type { Command as ProphetCommand } from '../../../src/node/prophet/state/commands.ts';
+import * as prophet from '../../../src/node/prophet/state/commands.ts';
+import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
+import type { ConfChange } from '../../../src/node/shard/conf-change.ts';
+import { decodeConfChange, encodeConfChange } from '../../../src/node/shard/conf-change.ts';
+import { decodeEntryBatch, encodeEntryBatch } from '../../../src/node/shard/entry-batch.ts';
+import {
+  decodeHashCommand,
+  decodeHashResult,
+  encodeHashCommand,
+  encodeHashResult,
+  HASH_BYTES,
+} from '../../../src/node/shard/hash-commands.ts';
 import type { StateMachine } from '../../../src/node/shard/model/state-machine.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';

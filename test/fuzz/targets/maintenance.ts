@@ -1,7 +1,7 @@
 // The commands of recounts, merges and range deletes.
 
 import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import { decodeDeleteKeys, encodeDeleteKeys } from '../../../src/node/kv/state/keys/delete-keys.ts';
+import { decodeDeleteKeys, encodeDeleteKeys } from '../../../src/node/kv/state/delete-keys.ts';
 import {
   decodeMaintenanceCommand,
   encodeMaintenanceCommand,

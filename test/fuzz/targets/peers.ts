@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { utf8 } from '../../../src/kernel/bytes.ts';
-import { encodeValue } from '../../../src/node/kv/state/keys/record.ts';
+import { encodeValue } from '../../../src/node/kv/state/record.ts';
 import { decodeHeader, encodeHeader, encodePart } from '../../../src/node/shard/snapshot-codec.ts';
 import { dataKey } from '../../../src/node/storage/keys.ts';
 import { ExchangeRequest } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';

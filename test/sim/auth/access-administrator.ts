@@ -13,7 +13,7 @@ import { utf8 } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import { AUTH_VERSION } from '../../../src/kernel/cluster-version.ts';
 import { between } from '../../../src/kernel/random.ts';
-import type { AdminService } from '../../../src/node/kv/kv-service.ts';
+import type { AdminService } from '../../../src/node/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { type Acknowledgement, Grant, STALE_MS_MAX } from './grant.ts';

@@ -3,7 +3,7 @@
 
 import type { Entry } from '../../../src/backup/api/entries.ts';
 import { view } from '../../../src/kernel/bytes.ts';
-import { decodeValue } from '../../../src/node/kv/state/keys/record.ts';
+import { decodeValue } from '../../../src/node/kv/state/record.ts';
 import { nameOf as transactionName } from '../../../src/node/kv/state/transactions/transaction.ts';
 import { COMMITS, LOCKS } from '../../../src/node/kv/state/transactions/transaction-records.ts';
 import { readRecord } from '../../../src/node/storage/checksum.ts';

@@ -11,7 +11,7 @@ import type {
   ScanRequest,
   ScanResult,
 } from '../../../src/kernel/kv-types.ts';
-import type { CallContext } from '../../../src/node/kv/kv-service.ts';
+import type { CallContext } from '../../../src/node/routing/call-context.ts';
 import type { KeyService } from '../world/targets.ts';
 
 export interface LibraryKvOptions {

@@ -7,7 +7,7 @@ import { compareBytes, utf8, view } from '../../../src/kernel/bytes.ts';
 import type { Clock } from '../../../src/kernel/clock.ts';
 import type { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { CallContext } from '../../../src/node/kv/kv-service.ts';
+import type { CallContext } from '../../../src/node/routing/call-context.ts';
 import type { Action, Ending, History, Result } from '../../../src/verify/history.ts';
 import { randomAction } from '../../../src/verify/random-actions.ts';
 import { violated } from '../invariants/violation.ts';

@@ -4,11 +4,11 @@
 
 import { must } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
-import type { Clock } from '../../../src/kernel/clock.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
+import { type Clock, sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { AdminService, CallContext } from '../../../src/node/kv/kv-service.ts';
+import type { AdminService } from '../../../src/node/admin/admin-service.ts';
+import type { CallContext } from '../../../src/node/routing/call-context.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { keyNamed } from '../clients/simulated-client.ts';
 import type { Target } from '../world/targets.ts';

@@ -8,10 +8,10 @@ import { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type {
   AdminService,
-  CallContext,
   MemberChange,
   MemberView,
-} from '../../../src/node/kv/kv-service.ts';
+} from '../../../src/node/admin/admin-service.ts';
+import type { CallContext } from '../../../src/node/routing/call-context.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { Deployment } from '../world/deployment.ts';
 import type { World } from '../world/world.ts';

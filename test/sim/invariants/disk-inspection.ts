@@ -22,12 +22,12 @@ import {
   type ShardMeta,
   sameEpoch,
 } from '../../../src/node/shard/model/shard-meta.ts';
-import { stateRangesOf } from '../../../src/node/shard/model/state-ranges.ts';
 import {
   decodeApplyState,
   decodeMeta,
   type MetaRecord,
 } from '../../../src/node/shard/shard-records.ts';
+import { stateRangesOf } from '../../../src/node/shard-kinds.ts';
 import type { Engine, EngineEntry } from '../../../src/node/storage/engine.ts';
 import {
   applyStateKey,

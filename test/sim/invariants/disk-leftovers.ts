@@ -4,7 +4,7 @@
 
 import { EMPTY, type KeyRange } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
-import { decodeValue } from '../../../src/node/kv/state/keys/record.ts';
+import { decodeValue } from '../../../src/node/kv/state/record.ts';
 import { decodeMeta } from '../../../src/node/shard/shard-records.ts';
 import type { Engine, EngineEntry } from '../../../src/node/storage/engine.ts';
 import {

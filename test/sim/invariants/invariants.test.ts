@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, test } from 'node:test';
 import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import type { Entry } from '../../../src/node/raft/messages.ts';
+import { encodeValue } from '../../../src/node/kv/state/record.ts';
 import { encodeMaintenanceCommand } from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
-import { encodeValue } from '../../../src/node/kv/state/keys/record.ts';
+import type { Entry } from '../../../src/node/raft/messages.ts';
 import { putEntries } from '../../../src/node/shard/log-store.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../src/node/shard/model/state-machine.ts';

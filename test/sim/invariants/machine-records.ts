@@ -1,7 +1,7 @@
 // At the end of a run, every merge and recount has finished, and exact counters match the data.
 
 import { decodeMachineRecord } from '../../../src/node/kv/state/machine-record.ts';
-import { decodeValue } from '../../../src/node/kv/state/keys/record.ts';
+import { decodeValue } from '../../../src/node/kv/state/record.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import { dataRange, machineStateKey, userKeyOf } from '../../../src/node/storage/keys.ts';

@@ -4,12 +4,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { CLIENT_ID_BYTES } from '../../../src/kernel/write-session.ts';
-import { encodeEntryBatch } from '../../../src/node/shard/entry-batch.ts';
-import { NOT_COMMITTED, transactionIdOf } from '../../../src/node/kv/state/transactions/transaction.ts';
+import {
+  NOT_COMMITTED,
+  transactionIdOf,
+} from '../../../src/node/kv/state/transactions/transaction.ts';
 import {
   encodeTransactionCommand,
   type TransactionCommand,
 } from '../../../src/node/kv/state/transactions/transaction-commands.ts';
+import { encodeEntryBatch } from '../../../src/node/shard/entry-batch.ts';
 import { putEntries } from '../../../src/node/shard/log-store.ts';
 import { writeFirstState } from '../../../src/node/shard/split-apply.ts';
 import { OverlayBatch } from '../../../src/node/storage/overlay-batch.ts';

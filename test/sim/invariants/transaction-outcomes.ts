@@ -9,7 +9,6 @@
 import { describeKey } from '../../../src/kernel/batches.ts';
 import { EMPTY, type KeyRange, rangeContains, toMapKey } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
-import { commandsOf } from '../../../src/node/shard/entry-batch.ts';
 import { readTimestamped } from '../../../src/node/kv/state/expiry/shard-clock.ts';
 import { NOT_COMMITTED, nameOf } from '../../../src/node/kv/state/transactions/transaction.ts';
 import {
@@ -17,6 +16,7 @@ import {
   isTransactionCommand,
   type TransactionCommand,
 } from '../../../src/node/kv/state/transactions/transaction-commands.ts';
+import { commandsOf } from '../../../src/node/shard/entry-batch.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import { dataOf, type WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';

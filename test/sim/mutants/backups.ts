@@ -125,7 +125,7 @@ export const BACKUPS: readonly Mutant[] = [
     text: 'A shard serves reads while it is being restored',
     edits: [
       {
-        file: 'node/backup/restore/restore-requests.ts',
+        file: 'node/kv/kv-shards.ts',
         replace: 'if (this.isClosed(replica)) throw closedError(state.phase);',
         by: "if (state.phase === 'unwritten') throw closedError(state.phase);",
       },

@@ -39,7 +39,7 @@ export const LIFETIMES: readonly Mutant[] = [
         by: 'offsetMs = this.timestamp - this.#local.now()',
       },
       // The timestamp before a transfer would hide the bug.
-      { file: 'node/shard/replica.ts', replace: 'if (this.saveClock())', by: 'if (false)' },
+      { file: 'node/shard/replica.ts', replace: 'if (this.saveLeaderState())', by: 'if (false)' },
     ],
     scenario: 'clock-transfers',
     runsMax: 15,
@@ -60,7 +60,9 @@ export const LIFETIMES: readonly Mutant[] = [
   {
     name: 'grace-starts-again',
     text: 'Each new leader gives an overdue lease a whole grace period',
-    edits: [{ file: 'node/kv/state/expiry/lease-grace.ts', replace: '(STEPS - used)', by: 'STEPS' }],
+    edits: [
+      { file: 'node/kv/state/expiry/lease-grace.ts', replace: '(STEPS - used)', by: 'STEPS' },
+    ],
     scenario: 'short-leaderships',
     runsMax: 3,
   },

@@ -170,7 +170,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'The estimated counters of a split count as exact',
     edits: [
       {
-        file: 'node/kv/state/keys/shard-counters.ts',
+        file: 'node/kv/state/shard-counters.ts',
         replace: "=== 'exact' ? 'counting' : this.accuracy",
         by: '',
       },

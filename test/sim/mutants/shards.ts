@@ -81,8 +81,8 @@ export const SHARDS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/kv/keys/read-requests.ts',
-        replace: 'machine.read(key, this.#options.loop)',
-        by: 'this.#options.loop.get(key)',
+        replace: 'machine.read(key, this.#options.flushed)',
+        by: 'this.#options.flushed.get(key)',
       },
     ],
     scenario: 'restarts',
@@ -124,7 +124,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Preconditions of writes are ignored',
     edits: [
       {
-        file: 'node/kv/state/keys/shard-values.ts',
+        file: 'node/kv/state/shard-values.ts',
         replace: 'holds(write.precondition, current) }',
         by: 'true }',
       },
@@ -136,7 +136,11 @@ export const SHARDS: readonly Mutant[] = [
     name: 'no-dedup',
     text: 'A retried write is applied again',
     edits: [
-      { file: 'node/kv/state/sessions/sessions.ts', replace: 'if (result !== undefined)', by: 'if (false)' },
+      {
+        file: 'node/kv/state/sessions/sessions.ts',
+        replace: 'if (result !== undefined)',
+        by: 'if (false)',
+      },
     ],
     scenario: 'retries',
     runsMax: 6,
@@ -144,7 +148,7 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'heads-outlive-state',
     text: 'The value metadata cache survives a snapshot installation',
-    edits: [{ file: 'node/kv/state/keys/shard-values.ts', replace: 'this.#metadata.clear();', by: '' }],
+    edits: [{ file: 'node/kv/state/shard-values.ts', replace: 'this.#metadata.clear();', by: '' }],
     scenario: 'moves',
     runsMax: 12,
   },
@@ -153,7 +157,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'The first write of a batch is skipped',
     edits: [
       {
-        file: 'node/kv/state/keys/shard-values.ts',
+        file: 'node/kv/state/shard-values.ts',
         replace: 'this.#write(one, version);',
         by: 'if (found.length === 1 || one !== found[0]) this.#write(one, version);',
       },
@@ -199,8 +203,8 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A new shard restarts its version counter',
     edits: [
       {
-        file: 'node/shard/split-apply.ts',
-        replace: '{ lastVersion, sizeBytes',
+        file: 'node/kv/state/resizing/kv-resizing.ts',
+        replace: '{ lastVersion: before.lastVersion, sizeBytes',
         by: '{ lastVersion: 0, sizeBytes',
       },
     ],

@@ -29,7 +29,7 @@ export const STORES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/store/replicas/snapshot-install.ts',
-        replace: '[...old, ...stateRangesOf(meta), log]',
+        replace: '[...old, ...kindOf(meta).stateRanges(meta), log]',
         by: '[log]',
       },
     ],
@@ -182,7 +182,7 @@ export const STORES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/routing/leader-search.ts',
-        replace: 'this.isWrite = call.isWrite;',
+        replace: 'this.isWrite = call.operation.isWrite(call.request);',
         by: 'this.isWrite = false;',
       },
     ],

@@ -3,7 +3,8 @@
 import { must } from '../../../src/kernel/assert.ts';
 import type { ErrorCode } from '../../../src/kernel/errors.ts';
 import { between, type Random } from '../../../src/kernel/random.ts';
-import type { CallContext, KvService } from '../../../src/node/kv/kv-service.ts';
+import type { KvService } from '../../../src/node/kv/kv-service.ts';
+import type { CallContext } from '../../../src/node/routing/call-context.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { ActorContext } from '../simulation.ts';
 

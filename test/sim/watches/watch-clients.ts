@@ -5,7 +5,7 @@ import { Client } from '../../../src/client/client.ts';
 import { describeBytes, EMPTY, view } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import { fork } from '../../../src/kernel/random.ts';
-import { decodeValue } from '../../../src/node/kv/state/keys/record.ts';
+import { decodeValue } from '../../../src/node/kv/state/record.ts';
 import { isDataKey, userKeyOf } from '../../../src/node/storage/keys.ts';
 import { DRIFT_PPM_MAX } from '../faults/fault-plan.ts';
 import { violated } from '../invariants/violation.ts';

@@ -4,7 +4,8 @@
 import type { PolicyService } from '../../../src/auth/policy-service.ts';
 import type { Metrics } from '../../../src/kernel/observer.ts';
 import { between, fork, type Random } from '../../../src/kernel/random.ts';
-import type { AdminService, KvService } from '../../../src/node/kv/kv-service.ts';
+import type { AdminService } from '../../../src/node/admin/admin-service.ts';
+import type { KvService } from '../../../src/node/kv/kv-service.ts';
 import type { Engine, WriteOperation } from '../../../src/node/storage/engine.ts';
 import type { MemoryNetwork } from '../../../src/node/transport/testing/memory-wire.ts';
 import type { Envelope } from '../../../src/node/transport/transport.ts';

@@ -9,9 +9,10 @@ import {
 } from '../../../src/kernel/cluster-version.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { chance, fork, type Random } from '../../../src/kernel/random.ts';
+import type { AdminService } from '../../../src/node/admin/admin-service.ts';
+import type { KvService } from '../../../src/node/kv/kv-service.ts';
 import { build, type Node } from '../../../src/node/node.ts';
 import type { NodeConfig } from '../../../src/node/node-config.ts';
-import type { AdminService, KvService } from '../../../src/node/kv/kv-service.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
 import type { Deployment } from './deployment.ts';

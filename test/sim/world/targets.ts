@@ -4,7 +4,8 @@ import type { PolicyService } from '../../../src/auth/policy-service.ts';
 import type { RestoreService } from '../../../src/backup/api/restore-service.ts';
 import type { SnapshotService } from '../../../src/backup/api/snapshot-service.ts';
 import type { Clock } from '../../../src/kernel/clock.ts';
-import type { AdminService, KvService } from '../../../src/node/kv/kv-service.ts';
+import type { AdminService } from '../../../src/node/admin/admin-service.ts';
+import type { KvService } from '../../../src/node/kv/kv-service.ts';
 
 export interface Target {
   readonly name: string;

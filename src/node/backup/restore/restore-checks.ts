@@ -6,8 +6,8 @@ import { describeKey } from '../../../kernel/batches.ts';
 import { ByteReader, DecodeError } from '../../../kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { checkKey } from '../../server/limits.ts';
 import { decodeLoad } from '../../kv/state/restore/loaded-entries.ts';
+import { checkKey } from '../../server/limits.ts';
 
 /** Leaves each shard 2^44 versions below the largest safe integer. */
 const VERSION_FLOOR_MAX = 2 ** 53 - 2 ** 44;

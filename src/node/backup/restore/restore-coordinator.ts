@@ -16,22 +16,22 @@ import { EMPTY, endsAfter, type KeyRange } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult } from '../../../kernel/kv-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import type { ProphetService } from '../../prophet-client/prophet-calls.ts';
-import { ignoreCallFailure, REPORT_TIMEOUT_MS } from '../../routing/fan-out.ts';
-import { countRange } from '../../kv/keys/range-requests.ts';
-import type { Router } from '../../routing/router.ts';
+import { RangeRequests } from '../../kv/keys/range-requests.ts';
 import { entriesBefore, firstKeyOf } from '../../kv/state/restore/loaded-entries.ts';
 import { isRestoring, type ShardPhase } from '../../kv/state/restore/restore-state.ts';
-import type { RestoreCall, RestoreOutcome } from '../../store/local-store.ts';
-import { restoreCall } from './restore-operation.ts';
+import type { ProphetService } from '../../prophet-client/prophet-calls.ts';
+import { ignoreCallFailure, REPORT_TIMEOUT_MS } from '../../routing/fan-out.ts';
+import type { Router } from '../../routing/router.ts';
 import { checkBackupId, checkLoad, checkSplitKeys, checkVersionFloor } from './restore-checks.ts';
+import { RESTORE } from './restore-operation.ts';
+import type { RestoreCall, RestoreOutcome } from './restore-requests.ts';
 import { awaitRestoreVersion, type VersionWaitOptions } from './restore-version.ts';
 import { type Walk, walkShards } from './shard-walk.ts';
 
 export interface RestoreCoordinatorOptions extends VersionWaitOptions {
   readonly observer: Observer;
   readonly prophet: Pick<ProphetService, 'cluster' | 'routes'>;
-  readonly router: Pick<Router, 'rangeContext'>;
+  readonly router: Pick<Router, 'find' | 'attempts'>;
   readonly policyAdmin: Pick<PolicyService, 'change'>;
   readonly config: { readonly valueBytesMax: number; readonly awaitsRestore?: boolean };
 }
@@ -92,7 +92,7 @@ export class RestoreCoordinator implements RestoreService {
       await awaitRestoreVersion(this.#options, options.deadline, { hasTtls: true });
       this.#supportsTtls = true;
     }
-    const { find } = this.#options.router.rangeContext(options);
+    const find = (key: Uint8Array) => this.#options.router.find(key, options.deadline);
     for (let rest = entries; rest.length > 0; ) {
       const key = firstKeyOf(rest);
       const route = await find(key);
@@ -108,7 +108,7 @@ export class RestoreCoordinator implements RestoreService {
 
   async count(backupId: string, range: KeyRange, options: CallOptions): Promise<CountResult> {
     checkBackupId(backupId);
-    return await countRange(range, { ...this.#options.router.rangeContext(options), backupId });
+    return await new RangeRequests(this.#options).count(range, options, backupId);
   }
 
   async loadPolicy(backupId: string, policy: Policy, options: CallOptions): Promise<void> {
@@ -196,9 +196,8 @@ export class RestoreCoordinator implements RestoreService {
   }
 
   async #send(key: Uint8Array, { call, options }: Sent<RestoreCall>): Promise<RestoreOutcome> {
-    const { send } = this.#options.router.rangeContext<RestoreOutcome>(options);
     try {
-      return await send(restoreCall(key, call));
+      return await this.#options.router.attempts(RESTORE, { key, call }, options).run();
     } catch (error) {
       if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
       // A store of an older release does not know the call. Prophet can name it.

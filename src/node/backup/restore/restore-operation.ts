@@ -1,38 +1,33 @@
-// Both ends of the peer call that runs one step of a restore on one shard.
+// The shard operation that runs one step of a restore.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type * as wire from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
-import type { ShardAddress, ShardCall } from '../../kv/keys/key-operations.ts';
-import type { LocalStore, RestoreCall, RestoreOutcome } from '../../store/local-store.ts';
+import type { ShardOperation } from '../../routing/shard-operation.ts';
+import type { ShardAddress } from '../../store/shard-access.ts';
+import type {
+  RestoreCall,
+  RestoreOutcome,
+  RestoreRequests,
+  ShardRestore,
+} from './restore-requests.ts';
 
-/** `key` selects the shard. */
-export function restoreCall(key: Uint8Array, call: RestoreCall): ShardCall<RestoreOutcome> {
-  return {
-    key,
-    isWrite: call.action !== 'inspect',
-    runLocally: (store, address, deadline) => store.restore({ ...address, key, call }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: { ...address, operation: { case: 'restore', value: { key, ...call } } },
-    }),
-    read: (result) => (result.case === 'restore' ? readOutcome(result.value) : undefined),
-  };
-}
+type Restore = Omit<ShardRestore, keyof ShardAddress>;
 
-export async function handleRestoreCall(
-  request: wire.RestoreRequest,
-  target: { readonly store: LocalStore; readonly address: ShardAddress; readonly deadline: number },
-): Promise<wire.RestoreResponseInit> {
-  const { store, address, deadline } = target;
-  try {
-    const call = readCall(request);
-    const { state, end } = await store.restore({ ...address, key: request.key, call }, deadline);
-    return { ...state, end };
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    throw new MatrixError('INVALID_ARGUMENT', `Entries are malformed: ${error.message}`);
-  }
+export const RESTORE: ShardOperation<'restore', RestoreRequests, Restore, RestoreOutcome> = {
+  name: 'restore',
+  keyOf: ({ key }) => key,
+  isWrite: ({ call }) => call.action !== 'inspect',
+  run: (restores, request, deadline) => restores.execute(request, deadline).catch(rethrowAsInvalid),
+  encodeRequest: ({ key, call }) => ({ value: { key, ...call } }),
+  decodeRequest: (request) => ({ key: request.key, call: readCall(request) }),
+  encodeResult: ({ state, end }) => ({ case: 'restore', value: { ...state, end } }),
+  decodeResult: (result) => (result.case === 'restore' ? readOutcome(result.value) : undefined),
+};
+
+function rethrowAsInvalid(error: unknown): never {
+  if (!(error instanceof DecodeError)) throw error;
+  throw new MatrixError('INVALID_ARGUMENT', `Entries are malformed: ${error.message}`);
 }
 
 function readCall(request: wire.RestoreRequest): RestoreCall {

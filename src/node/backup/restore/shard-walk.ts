@@ -3,7 +3,7 @@
 
 import { EMPTY, endsAfter, type KeyRange } from '../../../kernel/bytes.ts';
 import type { ShardPhase } from '../../kv/state/restore/restore-state.ts';
-import type { RestoreOutcome } from '../../store/local-store.ts';
+import type { RestoreOutcome } from './restore-requests.ts';
 
 export interface Walk {
   /** Known shard boundaries, in ascending order. They only divide the work. */

@@ -20,14 +20,9 @@ import { describeBytes, toHex } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
-import type {
-  ShardReports,
-  ShardState,
-  SnapshotParticipant,
-  WantedState,
-} from './participant.ts';
 import { Coverage, type ReportedShard } from './coverage.ts';
 import { checkListSize } from './list-size.ts';
+import type { ShardReports, ShardState, SnapshotParticipant, WantedState } from './participant.ts';
 import { type Poll, pollStores, type StoreFailures } from './poll-stores.ts';
 
 export interface AttemptOptions extends SnapshotRequest, CallOptions {

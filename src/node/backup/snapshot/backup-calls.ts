@@ -11,9 +11,9 @@ import type {
 } from '../../../wire/gen/matrixkv/v1/backup_pb.ts';
 import { fromErrorMessage } from '../../../wire/protobuf/error-codec.ts';
 import type { AddressBook } from '../../prophet-client/address-book.ts';
-import type { SnapshotParticipant } from './participant.ts';
 import type { IncomingCall, Transport } from '../../transport/transport.ts';
 import { checkListSize } from './list-size.ts';
+import type { SnapshotParticipant } from './participant.ts';
 
 export interface RemoteStore {
   readonly transport: Pick<Transport, 'call'>;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8, view } from '../../../kernel/bytes.ts';
-import type { ShardReport } from './participant.ts';
 import { Coverage } from './coverage.ts';
 import { checkListSize } from './list-size.ts';
+import type { ShardReport } from './participant.ts';
 
 /** Reads `start-end@version`. */
 function reportOf(text: string): ShardReport {

@@ -16,7 +16,7 @@ import type { ShardId } from '../../../kernel/ids.ts';
 import { TTL_MS_MAX } from '../../../kernel/kv-limits.ts';
 import type { BatchEntry } from '../../../kernel/kv-types.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
-import { decodeValue } from '../../kv/state/keys/record.ts';
+import { decodeValue } from '../../kv/state/record.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import { dataRange, userKeyOf } from '../../storage/keys.ts';
 import type { StoreContext } from '../../store/store-context.ts';

@@ -18,10 +18,10 @@ import { generateBytes, type Random } from '../../../kernel/random.ts';
 import { readPolicy } from '../../auth/read-policy.ts';
 import type { AddressBook } from '../../prophet-client/address-book.ts';
 import type { ProphetService } from '../../prophet-client/prophet-calls.ts';
-import type { SnapshotParticipant } from './participant.ts';
 import type { Transport } from '../../transport/transport.ts';
 import { Attempt, VoidedError } from './attempt.ts';
 import { remoteParticipant } from './backup-calls.ts';
+import type { SnapshotParticipant } from './participant.ts';
 import { pollStores } from './poll-stores.ts';
 
 export interface SnapshotCoordinatorOptions {
@@ -34,7 +34,8 @@ export interface SnapshotCoordinatorOptions {
   readonly addressBook: AddressBook;
   readonly prophet: ProphetService;
   /** Its id is NO_ID on a node without a store. */
-  readonly store: { readonly storeId: StoreId; readonly backups: SnapshotParticipant };
+  readonly store: { readonly storeId: StoreId };
+  readonly participant: SnapshotParticipant;
 }
 
 interface Broadcast {
@@ -151,7 +152,7 @@ export class SnapshotCoordinator implements SnapshotService {
 
   #participant(storeId: StoreId, deadline: number): SnapshotParticipant {
     const { transport, addressBook, store } = this.#options;
-    if (storeId === store.storeId) return store.backups;
+    if (storeId === store.storeId) return this.#options.participant;
     return remoteParticipant({ transport, addressBook, storeId, deadline });
   }
 }

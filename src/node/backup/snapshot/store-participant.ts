@@ -1,6 +1,6 @@
-// Executes the phases of a cluster snapshot on the local replicas. `node/backup/snapshot/attempt.ts`
-// describes the protocol. A call waits briefly for replicas that are not ready, and then returns
-// what it has, because the coordinator asks again.
+// Executes the phases of a cluster snapshot on the local replicas. `attempt.ts` describes the
+// protocol. A call waits briefly for replicas that are not ready, and then returns what it has,
+// because the coordinator asks again.
 
 import { SNAPSHOT_LEASE_MS, type SnapshotPage } from '../../../backup/api/snapshot-service.ts';
 import { toHex } from '../../../kernel/bytes.ts';
@@ -8,11 +8,11 @@ import { sleep } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import { generateBytes, type Random } from '../../../kernel/random.ts';
-import type { Replica } from '../../shard/replica.ts';
-import type { LocalMerges } from '../../kv/resizing/local-merges.ts';
-import { isClosed } from '../restore/restore-requests.ts';
+import type { KvLeader } from '../../kv/kv-leader.ts';
+import type { KvReplica } from '../../kv/kv-shards.ts';
+import type { ShardKind } from '../../shard/model/state-machine.ts';
+import type { ShardService } from '../../store/shard-service.ts';
 import type { StoreContext } from '../../store/store-context.ts';
-import { transactionsOf } from '../../kv/transactions/lock-waits.ts';
 import { OpenSnapshots } from './open-snapshots.ts';
 import { PageReader } from './page-reader.ts';
 import {
@@ -26,14 +26,11 @@ import {
   type SnapshotParticipant,
   type WantedState,
 } from './participant.ts';
-import type { WritePause } from './write-pause.ts';
+import { WritePause } from './write-pause.ts';
 
-export interface StoreParticipantOptions extends StoreContext {
+export interface StoreParticipantOptions extends StoreContext, Pick<KvLeader, 'shards' | 'merges'> {
   /** Real randomness, because the process id must never repeat. */
   readonly random: Random;
-  readonly pause: WritePause;
-  readonly awaitsRestore: boolean;
-  readonly merges: Pick<LocalMerges, 'isLeaving'>;
 }
 
 /** How long a call waits for replicas to apply and flush their entries. */
@@ -45,8 +42,10 @@ const READ_WAIT_MS = 1000;
 const PREPARED_LEASE_MS = 15_000;
 const PROCESS_ID_BYTES = 12;
 
-export class StoreParticipant implements SnapshotParticipant {
+export class StoreParticipant implements SnapshotParticipant, ShardService {
+  readonly kind: ShardKind;
   readonly #options: StoreParticipantOptions;
+  readonly #pause: WritePause;
   readonly #snapshots: OpenSnapshots;
   readonly #pages: PageReader;
   #processId: string | undefined;
@@ -56,13 +55,19 @@ export class StoreParticipant implements SnapshotParticipant {
 
   constructor(options: StoreParticipantOptions) {
     this.#options = options;
-    this.#snapshots = new OpenSnapshots(options);
+    this.kind = options.shards.kind;
+    this.#pause = new WritePause(options);
+    this.#snapshots = new OpenSnapshots({ ...options, pause: this.#pause });
     this.#pages = new PageReader({ ...options, snapshots: this.#snapshots });
   }
 
   /** True while a snapshot is open. */
   get isActive(): boolean {
     return this.#snapshots.size > 0;
+  }
+
+  isPaused(shardId: ShardId): boolean {
+    return this.#pause.isPaused(shardId);
   }
 
   async prepare(id: string): Promise<ShardReports> {
@@ -79,7 +84,7 @@ export class StoreParticipant implements SnapshotParticipant {
     await this.#readEach(this.#leaders(), (leader) => {
       // The attempt then waits until the target of the merge reports the range.
       if (!this.#options.merges.isLeaving(leader)) shards.push(reportOf(leader));
-      isRestoring ||= isClosed(leader, this.#options);
+      isRestoring ||= this.#options.shards.isClosed(leader);
     });
     if (isRestoring) {
       const text = 'Cannot take a snapshot: the cluster awaits a restore, or is being restored';
@@ -103,7 +108,7 @@ export class StoreParticipant implements SnapshotParticipant {
   async pin(id: string, states: readonly WantedState[]): Promise<PinnedShards> {
     this.#snapshots.renew(id, SNAPSHOT_LEASE_MS);
     await this.#untilEach(states, (wanted) => {
-      const replica = this.#options.host.userShard(wanted.shardId);
+      const replica = this.#options.shards.get(wanted.shardId);
       if (replica === undefined) return true;
       const current = reportOf(replica);
       if (isBehind(current, wanted)) return false;
@@ -130,7 +135,7 @@ export class StoreParticipant implements SnapshotParticipant {
       const isUnchanged =
         state !== undefined && !leader.isFrozen && isSameState(reportOf(leader), state);
       (isUnchanged ? unchangedShardIds : changedShardIds).push(leader.shardId);
-      this.#options.pause.resumeShard(id, leader.shardId);
+      this.#pause.resumeShard(id, leader.shardId);
     });
     return { unchangedShardIds, changedShardIds };
   }
@@ -153,21 +158,21 @@ export class StoreParticipant implements SnapshotParticipant {
   }
 
   /** Frees the before-images and blob files that snapshots retain. */
-  releaseAll(): void {
+  onOutOfSpace(): void {
     this.#snapshots.releaseAll();
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.releaseAll();
+    this.#snapshots.releaseAll();
   }
 
   /** The read flushes the shard, so no write has to pause. */
-  #pinWhenRead(id: string, leaders: readonly Replica[]): Promise<void> {
+  #pinWhenRead(id: string, leaders: readonly KvReplica[]): Promise<void> {
     return this.#readEach(leaders, (leader) => this.#pinOrFlush(id, leader), { wantsEngine: true });
   }
 
-  #pinWhenDrained(id: string, leaders: readonly Replica[]): Promise<void> {
+  #pinWhenDrained(id: string, leaders: readonly KvReplica[]): Promise<void> {
     return this.#untilEach(leaders, (leader) => {
       if (!leader.isLeader) return true;
       if (leader.hasUnapplied) return false;
@@ -181,18 +186,18 @@ export class StoreParticipant implements SnapshotParticipant {
    * Returns false if the replica must flush first. Once it has, no write in flight changes its
    * data, so the engine snapshot has exactly the state that the replica reports.
    */
-  #pinOrFlush(id: string, replica: Replica): boolean {
+  #pinOrFlush(id: string, replica: KvReplica): boolean {
     const { host, enqueue } = this.#options;
     const isInService =
       host.get(replica.shardId) === replica && !replica.isInstalling && !replica.isFrozen;
     // A restore may have begun since `prepare`.
-    if (!isInService || isClosed(replica, this.#options) || !this.#snapshots.has(id)) return true;
+    if (!isInService || this.#options.shards.isClosed(replica) || !this.#snapshots.has(id))
+      return true;
     if (replica.isFlushed) {
-      const { machine } = replica;
       this.#snapshots.pin(id, {
         shard: reportOf(replica),
-        locks: transactionsOf(replica)?.allLocks() ?? [],
-        stamp: machine.type === 'data' ? machine.machine.clock.timestamp : 0,
+        locks: replica.machine.transactions.allLocks(),
+        stamp: replica.machine.clock.timestamp,
       });
       return true;
     }
@@ -214,13 +219,13 @@ export class StoreParticipant implements SnapshotParticipant {
 
   /** Calls `read` in the turn in which ReadIndex succeeds, and skips leaders for which it fails. */
   async #readEach(
-    leaders: readonly Replica[],
-    read: (leader: Replica) => void,
+    leaders: readonly KvReplica[],
+    read: (leader: KvReplica) => void,
     { wantsEngine } = { wantsEngine: false },
   ): Promise<void> {
     const { clock, enqueue } = this.#options;
     const deadline = clock.now() + READ_WAIT_MS;
-    const readOne = (leader: Replica): Promise<void> =>
+    const readOne = (leader: KvReplica): Promise<void> =>
       new Promise((done) => {
         const resolve = (): void => {
           read(leader);
@@ -246,8 +251,8 @@ export class StoreParticipant implements SnapshotParticipant {
     throw new MatrixError('UNAVAILABLE', `The disk of store ${storeId()} is stalled or full`);
   }
 
-  #leaders(): Replica[] {
-    return this.#options.host.ordered().filter(({ isLeader }) => isLeader);
+  #leaders(): KvReplica[] {
+    return this.#options.shards.all().filter(({ isLeader }) => isLeader);
   }
 
   #ownProcessId(): string {
@@ -257,11 +262,11 @@ export class StoreParticipant implements SnapshotParticipant {
 }
 
 /** The applied state, which is always committed. */
-function reportOf(replica: Replica): ShardReport {
+function reportOf(replica: KvReplica): ShardReport {
   const { shardId, meta, machine, sizeBytes } = replica;
-  const lastVersion = machine.type === 'data' ? machine.machine.counters.lastVersion : 0;
+  const { lastVersion } = machine.counters;
   const { start, end, epoch } = meta;
-  const table = transactionsOf(replica);
+  const table = machine.transactions;
   return {
     shardId,
     generation: epoch.generation,
@@ -269,8 +274,8 @@ function reportOf(replica: Replica): ShardReport {
     start,
     end,
     sizeBytes,
-    lockedBy: table?.allLocks().map(({ transaction }) => transaction.id) ?? [],
-    commits: table?.allCommits().map(({ transaction }) => transaction.id) ?? [],
+    lockedBy: table.allLocks().map(({ transaction }) => transaction.id),
+    commits: table.allCommits().map(({ transaction }) => transaction.id),
   };
 }
 

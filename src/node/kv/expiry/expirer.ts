@@ -3,18 +3,17 @@
 import { sleep } from '../../../kernel/clock.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
-import type { TimerChange } from '../state/expiry/timers.ts';
-import { machineOf } from '../leader-time.ts';
-import type { StoreLimits } from '../../store/space/limits.ts';
 import type { StoreContext } from '../../store/store-context.ts';
+import type { LeaderLimits } from '../leader-limits.ts';
+import type { TimerChange } from '../state/expiry/timers.ts';
 import { LeaseEnder, type LeaseEnderOptions } from './lease-ender.ts';
 import { ShardExpirer, type ShardExpirerOptions } from './shard-expirer.ts';
 
 export interface ExpirerOptions
-  extends Pick<StoreContext, 'host' | 'nextTurn'>,
+  extends Pick<StoreContext, 'nextTurn'>,
     Pick<LeaseEnderOptions, 'sweeper'>,
     Omit<ShardExpirerOptions, 'leases' | 'scans' | 'capacity'> {
-  readonly limits: Pick<StoreLimits, 'heldTimersMax'>;
+  readonly limits: Pick<LeaderLimits, 'heldTimersMax'>;
 }
 
 /** For all shards together. Each holds up to twice its share. */
@@ -50,9 +49,8 @@ export class Expirer {
       return;
     }
     this.forget(shardId);
-    const replica = this.#options.host.userShard(shardId);
-    if (this.#isStopped || replica?.isLeader !== true || !machineOf(replica).clock.isRunning)
-      return;
+    const replica = this.#options.shards.get(shardId);
+    if (this.#isStopped || replica?.isLeader !== true || !replica.machine.clock.isRunning) return;
     this.#shards.set(shardId, new ShardExpirer(this.#shared, replica));
   }
 

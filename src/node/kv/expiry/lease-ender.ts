@@ -3,18 +3,16 @@
 
 import { MatrixError } from '../../../kernel/errors.ts';
 import { formatLeaseId, type LeaseId } from '../../../kernel/lease-id.ts';
-import type { LeaseSweeper } from '../../store/local-store.ts';
-import type { Requests } from '../keys/read-requests.ts';
-import type { Address } from '../../store/shard-access.ts';
+import type { ShardAddress } from '../../store/shard-access.ts';
 import type { StoreContext } from '../../store/store-context.ts';
+import type { WriteRequests } from '../keys/write-requests.ts';
+import type { Leases } from './leases.ts';
 
 export interface LeaseEnderOptions extends Pick<StoreContext, 'clock' | 'observer' | 'failed'> {
-  readonly requests: Pick<Requests, 'writes'>;
+  readonly writes: WriteRequests;
   /** Absent in tests of a store without routing. */
-  readonly sweeper?: (() => LeaseSweeper) | undefined;
+  readonly sweeper?: Pick<Leases, 'sweep'> | undefined;
 }
-
-type LedShard = Pick<Address, 'shardId' | 'generation'>;
 
 /** Each has a few deletes in flight, which share the node's session with the writes of clients. */
 const RUNNING_MAX = 128;
@@ -31,7 +29,7 @@ export class LeaseEnder {
   }
 
   /** Calls `retry` if the caller must try again after a delay. */
-  end(shard: LedShard, lease: LeaseId, retry: (delayMs: number) => void): void {
+  end(shard: ShardAddress, lease: LeaseId, retry: (delayMs: number) => void): void {
     const name = formatLeaseId(lease);
     const isRunning = this.#running.has(name);
     if (isRunning || this.#running.size >= RUNNING_MAX) {
@@ -47,13 +45,13 @@ export class LeaseEnder {
       });
   }
 
-  async #run({ shardId, generation }: LedShard, lease: LeaseId): Promise<void> {
-    const { requests, sweeper, clock, observer } = this.#options;
+  async #run({ shardId, generation }: ShardAddress, lease: LeaseId): Promise<void> {
+    const { writes, sweeper, clock, observer } = this.#options;
     // Not routed, because a new leader must have its own grace period.
     const command = { type: 'expire-lease', generation, lease } as const;
-    const result = await requests.writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
+    const result = await writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
     if (result.type !== 'lease-ended') return;
-    await sweeper?.().sweep(lease, result.bindings);
+    await sweeper?.sweep(lease, result.bindings);
     observer.metrics.count('matrixkv_leases_expired_total');
   }
 }

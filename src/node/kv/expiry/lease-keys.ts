@@ -6,35 +6,32 @@ import { tryDecode } from '../../../kernel/byte-codec.ts';
 import { equalBytes, view } from '../../../kernel/bytes.ts';
 import { isSameLease, type LeaseId } from '../../../kernel/lease-id.ts';
 import { commandsOf } from '../../shard/entry-batch.ts';
+import type { RecordReader } from '../../storage/write-buffer.ts';
+import type { KvReplica } from '../kv-shards.ts';
 import { type Binding, PENDING_VERSION } from '../state/expiry/expiry-commands.ts';
 import { readTimestamped } from '../state/expiry/shard-clock.ts';
-import { decodeShardCommand, leasedKeysOf } from '../state/shard-command.ts';
-import { machineOf } from '../leader-time.ts';
-import type { Replica } from '../../shard/replica.ts';
-import type { RecordReader } from '../../storage/write-buffer.ts';
+import type { CommandResult } from '../state/results.ts';
+import { decodeShardCommand, leasedKeysOf, type ShardCommand } from '../state/shard-command.ts';
 
-export interface Revocation {
-  readonly lease: LeaseId;
-  readonly writablePrefixes?: readonly Uint8Array[];
-}
-
-/** Requires `hasAppliedOwnTerm`. Throws CorruptRecordError. */
-export function forbiddenBindings(
-  replica: Replica,
-  { lease, writablePrefixes = [] }: Revocation,
+/** Undefined for any other command. Requires `hasAppliedOwnTerm`. Throws CorruptRecordError. */
+export function denyRevocation(
+  replica: KvReplica,
+  command: ShardCommand,
   flushed: RecordReader,
-): readonly Binding[] {
-  if (writablePrefixes.length === 0) return [];
-  const bound = machineOf(replica).bindingsOf(lease, flushed);
+): CommandResult | undefined {
+  if (command.type !== 'revoke' || !command.writablePrefixes?.length) return undefined;
+  const { lease, writablePrefixes } = command;
+  const bound = replica.machine.bindingsOf(lease, flushed);
   // The keys of a lease that has ended are deleted anyway.
-  if (bound === undefined) return [];
+  if (bound === undefined) return undefined;
   const isForbidden = ({ key }: Binding): boolean =>
     !writablePrefixes.some((prefix) => equalBytes(prefix, key.subarray(0, prefix.length)));
   const pending = pendingBindings(replica, lease).find(isForbidden);
-  return pending === undefined ? bound.filter(isForbidden) : [pending];
+  const bindings = pending === undefined ? bound.filter(isForbidden) : [pending];
+  return bindings.length > 0 ? { type: 'lease-forbidden', bindings } : undefined;
 }
 
-function pendingBindings(replica: Replica, lease: LeaseId): readonly Binding[] {
+function pendingBindings(replica: KvReplica, lease: LeaseId): readonly Binding[] {
   return (
     replica
       .unappliedData()

@@ -8,13 +8,13 @@ import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
 import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../kernel/kv-limits.ts';
 import type { ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
 import { type LeaseId, withSecret } from '../../../kernel/lease-id.ts';
+import type { CallContext } from '../../routing/call-context.ts';
+import { visitAll } from '../../routing/visit-all.ts';
+import type { DeleteRequest, GrantRequest, KvContext, Lease } from '../kv-service.ts';
 import { type Binding, PENDING_VERSION } from '../state/expiry/expiry-commands.ts';
 import type { CommandResult } from '../state/results.ts';
-import type { LeaseSweeper } from '../../store/local-store.ts';
-import type { CallContext, DeleteRequest, GrantRequest, Lease } from '../kv-service.ts';
 import { leaseNotFound, unexpected } from '../transactions/transact-operation.ts';
 import { groupByShard, type TransactionContext } from '../transactions/transaction-context.ts';
-import { visitAll } from '../../routing/visit-all.ts';
 
 export interface LeasesOptions
   extends Pick<TransactionContext, 'clock' | 'random' | 'send' | 'known'> {
@@ -30,7 +30,7 @@ const SHARDS_AT_ONCE = 4;
 const KEYS_AT_ONCE = 8;
 const FAILED_SHARDS_MAX = 1000;
 
-export class Leases implements LeaseSweeper {
+export class Leases {
   readonly #options: LeasesOptions;
   /** The shards in which a sweep has failed lately, which would hold up other sweeps too. */
   readonly #failed = new Map<ShardId, { readonly untilMs: number; readonly error: MatrixError }>();
@@ -49,7 +49,7 @@ export class Leases implements LeaseSweeper {
     return leaseOf(lease.name, await this.#options.send({ type: 'renew', lease }, call).run());
   }
 
-  async revoke(lease: LeaseId, call: CallContext): Promise<void> {
+  async revoke(lease: LeaseId, call: KvContext): Promise<void> {
     const result = await this.#end(lease, call);
     // A lease is dropped only after its keys.
     if (result.type === 'lease-not-found') return;
@@ -118,7 +118,7 @@ export class Leases implements LeaseSweeper {
   }
 
   /** Throws the caller's denial if the end would delete a key that the caller may not write. */
-  async #end(lease: LeaseId, call: CallContext): Promise<CommandResult> {
+  async #end(lease: LeaseId, call: KvContext): Promise<CommandResult> {
     const { send } = this.#options;
     const { writable } = call;
     for (;;) {

@@ -8,25 +8,23 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Term } from '../../../kernel/ids.ts';
 import type { LeaseId } from '../../../kernel/lease-id.ts';
 import type { Semaphore } from '../../../kernel/semaphore.ts';
-import { GRACE_STEP_MS, LEASE_GRACE_MS } from '../state/expiry/lease-grace.ts';
-import { deadlineOf, type TimerChange } from '../state/expiry/timers.ts';
-import { leaderTime, machineOf, withTime } from '../leader-time.ts';
-import type { Replica } from '../../shard/replica.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import { leaseIdOf, leaseRange, timerRange } from '../../storage/keys.ts';
-import type { Requests } from '../keys/read-requests.ts';
 import type { StoreContext } from '../../store/store-context.ts';
-import type { TurnLoop } from '../../store/turn-loop.ts';
+import type { WriteRequests } from '../keys/write-requests.ts';
+import { type KvReplica, type KvShards, leaderTime, withTime } from '../kv-shards.ts';
+import { GRACE_STEP_MS, LEASE_GRACE_MS } from '../state/expiry/lease-grace.ts';
+import { deadlineOf, type TimerChange } from '../state/expiry/timers.ts';
 import { HeldTimers } from './held-timers.ts';
 import type { LeaseEnder } from './lease-ender.ts';
 
 export interface ShardExpirerOptions
   extends Pick<
     StoreContext,
-    'engine' | 'clock' | 'observer' | 'enqueue' | 'recordCorrupted' | 'failed'
+    'engine' | 'flushed' | 'clock' | 'observer' | 'enqueue' | 'recordCorrupted' | 'failed'
   > {
-  readonly requests: Pick<Requests, 'writes' | 'access'>;
-  readonly loop: Pick<TurnLoop, 'get'>;
+  readonly shards: KvShards;
+  readonly writes: WriteRequests;
   readonly leases: LeaseEnder;
   /** Shared by all shards, so that their scans leave threads for the WAL. */
   readonly scans: Semaphore;
@@ -56,7 +54,7 @@ const EARLY_TIMESTAMP = { share: 1 / 2, minMs: 500 };
 
 export class ShardExpirer {
   readonly #options: ShardExpirerOptions;
-  readonly #replica: Replica;
+  readonly #replica: KvReplica;
   readonly #term: Term;
   readonly #generation: number;
   readonly #held: HeldTimers;
@@ -68,7 +66,7 @@ export class ShardExpirer {
   #isRunning = false;
   #isStopped = false;
 
-  constructor(options: ShardExpirerOptions, replica: Replica) {
+  constructor(options: ShardExpirerOptions, replica: KvReplica) {
     this.#options = options;
     this.#replica = replica;
     this.#term = replica.term;
@@ -91,7 +89,8 @@ export class ShardExpirer {
 
   /** Returns false if the shard has no timers, or this is no longer its leader. */
   saveClock(): boolean {
-    if (this.#held.next === Number.POSITIVE_INFINITY || !this.#replica.saveClock()) return false;
+    if (this.#held.next === Number.POSITIVE_INFINITY || !this.#replica.saveLeaderState())
+      return false;
     this.#options.enqueue(this.#replica);
     return true;
   }
@@ -109,7 +108,7 @@ export class ShardExpirer {
   }
 
   #nextTimestampAt(): number {
-    const { timestamp } = machineOf(this.#replica).clock;
+    const { timestamp } = this.#replica.machine.clock;
     const { next } = this.#held;
     if (next === Number.POSITIVE_INFINITY) return next;
     // The next leader counts these timestamps towards the grace period.
@@ -163,9 +162,9 @@ export class ShardExpirer {
     this.#held.beginScan();
     const address = { shardId, generation: this.#generation, range: meta };
     const wait = { deadline: this.#deadline(), wantsEngine: true };
-    await this.#options.requests.access.whenReadable(address, wait, () => {});
+    await this.#options.shards.whenOpen(address, wait, () => {});
     if (!this.isCurrent) throw this.#replica.notLeader();
-    this.#leaderSince = machineOf(this.#replica).clock.leaderSince(this.#term);
+    this.#leaderSince = this.#replica.machine.clock.leaderSince(this.#term);
     for (const { start: first, end } of [leaseRange(meta), timerRange(meta)]) {
       for (let start: Uint8Array | undefined = first; start !== undefined; ) {
         const { timers, next } = await this.#readPage(start, end);
@@ -210,10 +209,10 @@ export class ShardExpirer {
   }
 
   async #expireKeys(keys: readonly Uint8Array[]): Promise<void> {
-    const { requests, observer } = this.#options;
+    const { writes, observer } = this.#options;
     const command = { type: 'expire', generation: this.#generation, keys } as const;
     const request = { shardId: this.#replica.shardId, command };
-    const result = await requests.writes.transact(request, this.#deadline());
+    const result = await writes.transact(request, this.#deadline());
     if (result.type === 'expired')
       observer.metrics.count('matrixkv_keys_expired_total', result.keys);
   }
@@ -238,9 +237,9 @@ export class ShardExpirer {
     const now = this.#now();
     const ownMs = (this.#leaderSince ?? now) + LEASE_GRACE_MS - now;
     if (ownMs <= 0) return 0;
-    const machine = machineOf(this.#replica);
+    const machine = this.#replica.machine;
     // The deadline in memory may be that of a retry.
-    const record = machine.read(key, this.#options.loop);
+    const record = machine.read(key, this.#options.flushed);
     if (record === undefined) return 0;
     return Math.min(ownMs, machine.clock.grace.remainingMs(deadlineOf(key, record)));
   }

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { compareBytes, EMPTY, type KeyRange, rangeContains, utf8 } from '../../../kernel/bytes.ts';
 import type { ScanItem } from '../../../kernel/kv-types.ts';
 import { between, type Random, SeededRandom } from '../../../kernel/random.ts';
-import { decodeValue, encodeValue } from '../state/keys/record.ts';
 import type { Engine, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataKey } from '../../storage/keys.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
+import { decodeValue, encodeValue } from '../state/record.ts';
 import { ItemPages, type WantedPage } from './item-pages.ts';
 
 const ALL: KeyRange = { start: EMPTY, end: EMPTY };

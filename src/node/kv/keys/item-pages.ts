@@ -4,9 +4,9 @@
 import type { ReadBudget } from '../../../kernel/budget.ts';
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { StoredValue } from '../state/keys/record.ts';
 import type { Engine, ScanOptions, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataRange, userKeyOf } from '../../storage/keys.ts';
+import type { StoredValue } from '../state/record.ts';
 import { type StoredItem, storedItem } from './lifetimes.ts';
 import { type KnownRange, ScanCache } from './scan-cache.ts';
 

@@ -1,172 +1,160 @@
-// One operation on one shard, which can run on the local replica or as an RPC to another store.
-// This interface is all that the leader search knows about an operation.
+// The shard operations on plain keys.
 
-import { claimPage, claimValue, type ReadBudget } from '../../../kernel/budget.ts';
-import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
-import type { ShardId } from '../../../kernel/ids.ts';
-import type {
-  BatchResult,
-  CountResult,
-  GetResult,
-  ScanRequest,
-  WriteResult,
-} from '../../../kernel/kv-types.ts';
-import type { SessionStamp } from '../../../kernel/write-session.ts';
-import type { ShardResponse } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
+import { hasLifetime } from '../../../kernel/batches.ts';
+import { claimPage, claimValue } from '../../../kernel/budget.ts';
+import { EMPTY } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { BatchResult, CountResult, GetResult, WriteResult } from '../../../kernel/kv-types.ts';
+import { ShardRequest } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
 import {
+  checkedScan,
+  fromBatchRequest,
   fromCountResponse,
   fromGetResponse,
   fromScanResponse,
+  fromSession,
+  fromWriteRequest,
   toBatchRequest,
   toDeleteRequest,
+  toGetResponse,
   toPutRequest,
+  toScanResponse,
 } from '../../../wire/protobuf/kv-codec.ts';
-import type { PeerQuestion } from '../../../wire/protobuf/peer-messages.ts';
-import type { BatchCommand, WriteCommand } from '../state/keys/commands.ts';
-import type { LocalStore, ShardPage, SplitOutcome } from '../../store/local-store.ts';
+import { checkedKey, type ShardOperation } from '../../routing/shard-operation.ts';
+import type { ShardAddress } from '../../store/shard-access.ts';
+import type { BatchCommand, WriteCommand } from '../state/commands.ts';
+import type { RangeDeletes, ShardRangeDelete } from './range-deletes.ts';
+import type { ReadRequests, ShardCount, ShardGet, ShardPage, ShardScan } from './read-requests.ts';
+import type { WriteRequests } from './write-requests.ts';
 
-/** The shard as the caller knows it. A shard with a different generation rejects the request. */
-export interface ShardAddress {
-  readonly shardId: ShardId;
-  readonly generation: number;
+export interface KeyLeader {
+  readonly reads: Pick<ReadRequests, 'get' | 'scan' | 'count'>;
+  readonly writes: Pick<WriteRequests, 'write' | 'writeBatch'>;
+  readonly rangeDeletes: Pick<RangeDeletes, 'run'>;
 }
 
-export interface ShardCall<Result> {
-  /** Any key in the target shard. */
-  readonly key: Uint8Array;
-  readonly isWrite: boolean;
-  runLocally(store: LocalStore, address: ShardAddress, deadline: number): Promise<Result>;
-  toRequest(address: ShardAddress): PeerQuestion;
-  /** Decodes the result. Undefined if it belongs to another operation. */
-  read(result: ShardResponse['result']): Result | undefined;
-  /** True for a rejection that an attempt at a newer generation may not get. */
-  dependsOnRange?(result: Result): boolean;
-}
+/** A request without its address, which each attempt fills in. */
+type Unsent<Request> = Omit<Request, keyof ShardAddress>;
+type Write<Type> = Unsent<Extract<WriteCommand, { readonly type: Type }>>;
+/** `key` selects the shard, because a reverse scan begins before the end of its range. */
+type Scan = Unsent<ShardScan> & { readonly key: Uint8Array };
 
-/** A write without its generation, which each attempt fills in. */
-export type AddressedLater<Command> = Command extends WriteCommand | BatchCommand
-  ? Omit<Command, 'generation'>
-  : never;
+export const GET: ShardOperation<'get', KeyLeader, Unsent<ShardGet>, GetResult> = {
+  name: 'get',
+  keyOf: ({ key }) => key,
+  isWrite: () => false,
+  isBudgeted: true,
+  run: ({ reads }, request, deadline) => reads.get(request, deadline),
+  encodeRequest: ({ key }) => ({ value: { key } }),
+  decodeRequest: ({ key }, { budget }) => ({ key: checkedKey(key), budget }),
+  encodeResult: (result) => ({ case: 'get', value: toGetResponse(result) }),
+  decodeResult: (result, { budget }) =>
+    result.case === 'get' ? claimValue(fromGetResponse(result.value), budget) : undefined,
+};
 
-export function getCall(key: Uint8Array, budget?: ReadBudget): ShardCall<GetResult> {
-  return {
-    key,
-    isWrite: false,
-    runLocally: (store, address, deadline) => store.get({ ...address, key, budget }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: { ...address, operation: { case: 'get', value: { key } } },
-    }),
-    read: (result) =>
-      result.case === 'get' ? claimValue(fromGetResponse(result.value), budget) : undefined,
-  };
-}
+export const PUT: ShardOperation<'put', KeyLeader, Write<'put'>, WriteResult> = {
+  name: 'put',
+  keyOf: ({ key }) => key,
+  isWrite: () => true,
+  run: ({ writes }, command, deadline) =>
+    writes.write({ shardId: command.shardId, command }, deadline),
+  encodeRequest: (put) => ({ value: toPutRequest(put), session: put.session }),
+  decodeRequest: (put, { message }) => ({
+    type: 'put',
+    value: put.value,
+    ...decodeWrite(put, message),
+  }),
+  encodeResult: (value) => ({ case: 'put', value }),
+  decodeResult: (result) => (result.case === 'put' ? result.value : undefined),
+};
 
-export function writeCall(write: AddressedLater<WriteCommand>): ShardCall<WriteResult> {
-  return {
-    key: write.key,
-    isWrite: true,
-    runLocally: (store, { shardId, generation }, deadline) =>
-      store.write({ shardId, command: { ...write, generation } }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: {
-        ...address,
-        operation:
-          write.type === 'put'
-            ? { case: 'put', value: toPutRequest(write) }
-            : { case: 'delete', value: toDeleteRequest(write) },
-        session: write.session,
-      },
-    }),
-    read: (result) => (result.case === write.type ? result.value : undefined),
-  };
-}
+export const DELETE: ShardOperation<'delete', KeyLeader, Write<'delete'>, WriteResult> = {
+  name: 'delete',
+  keyOf: ({ key }) => key,
+  isWrite: () => true,
+  run: ({ writes }, command, deadline) =>
+    writes.write({ shardId: command.shardId, command }, deadline),
+  encodeRequest: (write) => ({ value: toDeleteRequest(write), session: write.session }),
+  decodeRequest: (write, { message }) => ({ type: 'delete', ...decodeWrite(write, message) }),
+  encodeResult: (value) => ({ case: 'delete', value }),
+  decodeResult: (result) => (result.case === 'delete' ? result.value : undefined),
+};
 
-export function batchCall(batch: AddressedLater<BatchCommand>): ShardCall<BatchResult> {
-  return {
-    key: batch.writes[0]?.key ?? EMPTY,
-    isWrite: true,
-    runLocally: (store, { shardId, generation }, deadline) =>
-      store.writeBatch({ shardId, command: { ...batch, generation } }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: {
-        ...address,
-        operation: { case: 'batch', value: toBatchRequest(batch.writes) },
-        session: batch.session,
-      },
-    }),
-    read: (result) => (result.case === 'batch' ? result.value : undefined),
-  };
-}
+/** For a cluster below version 5. Later ones send batches with `TRANSACT`. */
+export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, BatchResult> = {
+  name: 'batch',
+  keyOf: ({ writes }) => writes[0]?.key ?? EMPTY,
+  isWrite: () => true,
+  run: ({ writes }, command, deadline) =>
+    writes.writeBatch({ shardId: command.shardId, command }, deadline),
+  encodeRequest: ({ writes, session }) => ({ value: toBatchRequest(writes), session }),
+  decodeRequest: (batch, { message }) => {
+    const writes = fromBatchRequest(batch);
+    for (const { key } of writes) checkedKey(key);
+    if (writes.some(hasLifetime)) {
+      throw new MatrixError('INVALID_ARGUMENT', 'A TTL or lease needs `transact`');
+    }
+    return { type: 'batch', session: fromSession(message.session), writes };
+  },
+  encodeResult: (value) => ({ case: 'batch', value }),
+  decodeResult: (result) => (result.case === 'batch' ? result.value : undefined),
+};
 
-/** `key` selects the shard, and the range must be within that shard. */
-export function scanCall(
-  key: Uint8Array,
-  scan: ScanRequest,
-  budget?: ReadBudget,
-): ShardCall<ShardPage> {
-  return {
-    key,
-    isWrite: false,
-    runLocally: (store, address, deadline) => store.scan({ ...address, scan, budget }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: { ...address, operation: { case: 'scan', value: scan } },
-    }),
-    read: (result) => {
-      if (result.case !== 'scan' && result.case !== 'scanToLock') return undefined;
-      const page = claimPage(fromScanResponse(result.value), budget);
-      return result.case === 'scan' ? page : { ...page, endsAtLock: true };
-    },
-  };
-}
+/** The range must be within one shard. */
+export const SCAN: ShardOperation<'scan', KeyLeader, Scan, ShardPage> = {
+  name: 'scan',
+  keyOf: ({ key }) => key,
+  isWrite: () => false,
+  isBudgeted: true,
+  run: ({ reads }, request, deadline) => reads.scan(request, deadline),
+  encodeRequest: ({ scan }) => ({ value: scan }),
+  decodeRequest: (scan, { budget }) => ({ key: scan.start, scan: checkedScan(scan), budget }),
+  encodeResult: (page) => ({
+    case: page.endsAtLock === true ? 'scanToLock' : 'scan',
+    value: toScanResponse(page),
+  }),
+  decodeResult: (result, { budget }) => {
+    if (result.case !== 'scan' && result.case !== 'scanToLock') return undefined;
+    const page = claimPage(fromScanResponse(result.value), budget);
+    return result.case === 'scan' ? page : { ...page, endsAtLock: true };
+  },
+};
 
-/** `key` selects the shard, and the range must be within that shard. */
-export function countCall(
-  key: Uint8Array,
-  range: KeyRange,
-  backupId?: string,
-): ShardCall<CountResult> {
-  return {
-    key,
-    isWrite: false,
-    runLocally: (store, address, deadline) =>
-      store.count({ ...address, range, backupId }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: { ...address, backupId, operation: { case: 'count', value: range } },
-    }),
-    read: (result) => (result.case === 'count' ? fromCountResponse(result.value) : undefined),
-  };
-}
+export const COUNT: ShardOperation<'count', KeyLeader, Unsent<ShardCount>, CountResult> = {
+  name: 'count',
+  keyOf: ({ range }) => range.start,
+  isWrite: () => false,
+  run: ({ reads }, request, deadline) => reads.count(request, deadline),
+  encodeRequest: ({ range, backupId }) => ({ value: range, backupId }),
+  decodeRequest: (range, { message }) => ({ range, backupId: message.backupId }),
+  encodeResult: (value) => ({ case: 'count', value }),
+  decodeResult: (result) => (result.case === 'count' ? fromCountResponse(result.value) : undefined),
+};
 
-/** Goes to the shard that holds the start of the range. */
-export function deleteRangeCall(range: KeyRange, session: SessionStamp): ShardCall<CountResult> {
-  return {
-    key: range.start,
-    isWrite: true,
-    runLocally: (store, address, deadline) =>
-      store.deleteRange({ ...address, range, session }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: { ...address, session, operation: { case: 'deleteRange', value: range } },
-    }),
-    read: (result) => (result.case === 'deleteRange' ? fromCountResponse(result.value) : undefined),
-  };
-}
+export const DELETE_RANGE: ShardOperation<
+  'deleteRange',
+  KeyLeader,
+  Unsent<ShardRangeDelete>,
+  CountResult
+> = {
+  name: 'deleteRange',
+  keyOf: ({ range }) => range.start,
+  isWrite: () => true,
+  run: ({ rangeDeletes }, request, deadline) => rangeDeletes.run(request, deadline),
+  encodeRequest: ({ range, session }) => ({ value: range, session }),
+  decodeRequest: (range, { message }) => ({ range, session: fromSession(message.session) }),
+  encodeResult: (value) => ({ case: 'deleteRange', value }),
+  decodeResult: (result) =>
+    result.case === 'deleteRange' ? fromCountResponse(result.value) : undefined,
+};
 
-/** A split needs no session, because repeating it has no further effect. */
-export function splitCall(key: Uint8Array): ShardCall<SplitOutcome> {
-  return {
-    key,
-    isWrite: true,
-    runLocally: (store, address, deadline) => store.split({ ...address, key }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: { ...address, operation: { case: 'split', value: { key } } },
-    }),
-    read: (result) => (result.case === 'split' ? result.value : undefined),
-  };
+export const KEY_OPERATIONS = [GET, PUT, DELETE, BATCH, SCAN, COUNT, DELETE_RANGE];
+
+function decodeWrite(
+  write: Parameters<typeof fromWriteRequest>[0],
+  { session }: ShardRequest,
+): Omit<Write<'delete'>, 'type'> {
+  const fields = fromWriteRequest(write);
+  checkedKey(fields.key);
+  return { ...fields, session: fromSession(session) };
 }

@@ -1,8 +1,8 @@
 // Converts the stored deadline of a key into the remaining TTL that a read reports.
 
 import type { RemainingLifetime, ScanItem } from '../../../kernel/kv-types.ts';
-import type { StoredValue } from '../state/keys/record.ts';
 import type { ShardClock } from '../state/expiry/shard-clock.ts';
+import type { StoredValue } from '../state/record.ts';
 
 export interface StoredItem extends StoredValue {
   readonly key: Uint8Array;

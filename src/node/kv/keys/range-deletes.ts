@@ -1,18 +1,26 @@
 // Deletes the first keys of a range on the shard's leader, with one log entry.
 
-import { EMPTY, rangeContains } from '../../../kernel/bytes.ts';
+import { EMPTY, type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import type { CountResult } from '../../../kernel/kv-types.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
-import type { DeleteKeysCommand, ListedKey } from '../state/keys/delete-keys.ts';
-import { machineOf } from '../leader-time.ts';
-import type { Replica } from '../../shard/replica.ts';
-import type { ShardRangeDelete } from '../../store/local-store.ts';
-import type { Requests } from './read-requests.ts';
+import type { SessionStamp } from '../../../kernel/write-session.ts';
+import type { ShardAddress } from '../../store/shard-access.ts';
+import type { KvReplica, KvShards } from '../kv-shards.ts';
+import type { DeleteKeysCommand, ListedKey } from '../state/delete-keys.ts';
+import type { ReadRequests } from './read-requests.ts';
+import type { WriteRequests } from './write-requests.ts';
+
+export interface ShardRangeDelete extends ShardAddress {
+  readonly range: KeyRange;
+  readonly session: SessionStamp;
+}
 
 export interface RangeDeletesOptions {
   readonly clock: Clock;
-  readonly requests: Pick<Requests, 'access' | 'scan' | 'writes'>;
+  readonly shards: KvShards;
+  readonly reads: ReadRequests;
+  readonly writes: WriteRequests;
 }
 
 type KeyList = Pick<DeleteKeysCommand, 'writes' | 'next' | 'lastVersion'>;
@@ -47,22 +55,22 @@ export class RangeDeletes {
         key: range.start,
         ...list,
       } as const;
-      return await this.#options.requests.writes.deleteKeys({ shardId, command }, deadline);
+      return await this.#options.writes.deleteKeys({ shardId, command }, deadline);
     } finally {
       this.#calls.release();
     }
   }
 
   async #list(request: ShardRangeDelete, deadline: number): Promise<KeyList> {
-    const { clock, requests } = this.#options;
+    const { clock, shards, reads } = this.#options;
     const { shardId, generation, range } = request;
-    const { meta } = requests.access.leaderAt(request);
+    const { meta } = shards.leaderAt(request);
     const untilMs = clock.now() + LIST_MS;
     const writes: ListedKey[] = [];
     let lastVersion = 0;
     let keyBytes = 0;
-    const onRead = (replica: Replica): void => {
-      if (writes.length === 0) lastVersion = machineOf(replica).counters.lastVersion;
+    const onRead = (replica: KvReplica): void => {
+      if (writes.length === 0) lastVersion = replica.machine.counters.lastVersion;
     };
     for (let { start } = range; ; ) {
       const scan = {
@@ -72,7 +80,7 @@ export class RangeDeletes {
         reverse: false,
         keysOnly: false,
       };
-      const { items, next } = await requests.scan({ shardId, generation, scan }, deadline, onRead);
+      const { items, next } = await reads.scan({ shardId, generation, scan }, deadline, onRead);
       for (const { key, value, ttlMs } of items) {
         keyBytes += key.length;
         if (keyBytes > KEY_BYTES_MAX) return { writes, lastVersion, next: key };

@@ -3,8 +3,8 @@ import { describe, test } from 'node:test';
 import { EMPTY, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult, ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
-import type { Router } from '../../routing/router.ts';
 import { TestCluster } from '../../routing/testing/test-cluster.ts';
+import type { KvRouter } from '../kv-router.ts';
 
 const KEYS = Array.from({ length: 26 }, (_, index) => String.fromCharCode(97 + index));
 
@@ -29,7 +29,7 @@ function keysOf(result: ScanResult): string {
   return result.items.map(({ key }) => Buffer.from(key).toString()).join('');
 }
 
-function scan(cluster: TestCluster, router: Router, wanted: ScanRequest): Promise<ScanResult> {
+function scan(cluster: TestCluster, router: KvRouter, wanted: ScanRequest): Promise<ScanResult> {
   return cluster.settle(router.scan(wanted, { deadline: cluster.clock.now() + 10_000 }));
 }
 
@@ -146,7 +146,7 @@ describe('scan', () => {
 });
 
 describe('count', () => {
-  const countOf = (cluster: TestCluster, router: Router, range: KeyRange): Promise<CountResult> =>
+  const countOf = (cluster: TestCluster, router: KvRouter, range: KeyRange): Promise<CountResult> =>
     cluster.settle(router.count(range, { deadline: cluster.clock.now() + 10_000 }));
 
   test('one call spans all shards of a range', async () => {

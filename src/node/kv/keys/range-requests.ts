@@ -2,7 +2,6 @@
 // that holds the part's first key. Each part is linearizable, but the parts together are not a
 // consistent snapshot.
 
-import type { ReadBudget } from '../../../kernel/budget.ts';
 import {
   compareBytes,
   concatBytes,
@@ -13,89 +12,112 @@ import {
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult, ScanItem, ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
+import type { CallContext } from '../../routing/call-context.ts';
+import type { Router } from '../../routing/router.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { ShardPage } from '../../store/local-store.ts';
-import type { RoutingLimits } from '../../routing/routing-limits.ts';
-import { countCall, type ShardCall, scanCall } from './key-operations.ts';
+import { COUNT, SCAN } from './key-operations.ts';
+import type { ShardPage } from './read-requests.ts';
 
-/** The dependencies for reaching the shards of a range. */
-export interface RangeContext<Result> {
+export interface RangeLimits {
+  /** The size at which a scan ends its page. */
+  readonly scanBytes: number;
+  /** The most shards that one scan visits. */
+  readonly scanShards: number;
+  /** A count returns a partial result after this many keys, or after `countMs`. */
+  readonly countKeys: number;
+  readonly countMs: number;
+}
+
+export const RANGE_LIMITS: RangeLimits = {
+  scanBytes: 2 ** 20,
+  scanShards: 128,
+  countKeys: 100_000,
+  countMs: 1000,
+};
+
+export interface RangeRequestsOptions {
   readonly clock: Clock;
-  readonly limits: RoutingLimits;
-  readonly budget?: ReadBudget | undefined;
-  /** Set for a count by the restore of this backup. */
-  readonly backupId?: string;
-  /** Finds the shard that holds the key. */
-  readonly find: (key: Uint8Array) => Promise<ShardMeta>;
-  /** Sends the call to the leader of its shard. */
-  readonly send: (call: ShardCall<Result>) => Promise<Result>;
+  readonly router: Pick<Router, 'find' | 'attempts'>;
+  readonly rangeLimits?: RangeLimits;
 }
 
-/**
- * Reads page after page in the requested direction, until it reaches the item limit, the response
- * size limit or the end of the range.
- */
-export async function scanRange(
-  request: ScanRequest,
-  context: RangeContext<ShardPage>,
-): Promise<ScanResult> {
-  const { scanBytes, scanShards } = context.limits;
-  const items: ScanItem[] = [];
-  let rest: ScanRequest | undefined = isEmptyRange(request) ? undefined : request;
-  let bytes = 0;
-  for (let page = 0; rest !== undefined && page < scanShards; page += 1) {
-    const wanted: ScanRequest = { ...rest, limit: request.limit - items.length };
-    const found: Part<ScanRequest, ShardPage> | MatrixError = await readFirstPart(wanted, {
-      find: context.find,
-      send: (key, part) => context.send(scanCall(key, part, context.budget)),
-    });
-    if (found instanceof MatrixError) {
-      // Return the items so far as a valid page. The request for the next page hits the error.
-      if (items.length === 0 || found.retry === 'no') throw found;
-      break;
-    }
-    rest = found.rest;
-    for (const item of found.result.items) {
-      if (items.length > 0 && bytes + sizeOf(item) > scanBytes) {
-        return { items, next: borderBefore(item, { items, request }) };
+/** Its calls bypass the limit on requests in flight. */
+export class RangeRequests {
+  readonly #options: RangeRequestsOptions;
+  readonly #limits: RangeLimits;
+
+  constructor(options: RangeRequestsOptions) {
+    this.#options = options;
+    this.#limits = options.rangeLimits ?? RANGE_LIMITS;
+  }
+
+  /**
+   * Reads page after page in the requested direction, until it reaches the item limit, the response
+   * size limit or the end of the range.
+   */
+  async scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
+    const { router } = this.#options;
+    const { budget, deadline } = context;
+    const { scanBytes, scanShards } = this.#limits;
+    const items: ScanItem[] = [];
+    let rest: ScanRequest | undefined = isEmptyRange(request) ? undefined : request;
+    let bytes = 0;
+    for (let page = 0; rest !== undefined && page < scanShards; page += 1) {
+      const wanted: ScanRequest = { ...rest, limit: request.limit - items.length };
+      const found: Part<ScanRequest, ShardPage> | MatrixError = await readFirstPart(wanted, {
+        find: (key) => router.find(key, deadline),
+        send: (key, scan) => router.attempts(SCAN, { key, scan, budget }, context).run(),
+      });
+      if (found instanceof MatrixError) {
+        // Return the items so far as a valid page. The request for the next page hits the error.
+        if (items.length === 0 || found.retry === 'no') throw found;
+        break;
       }
-      items.push(item);
-      bytes += sizeOf(item);
+      rest = found.rest;
+      for (const item of found.result.items) {
+        if (items.length > 0 && bytes + sizeOf(item) > scanBytes) {
+          return { items, next: borderBefore(item, { items, request }) };
+        }
+        items.push(item);
+        bytes += sizeOf(item);
+      }
+      if (items.length >= request.limit || bytes >= scanBytes) break;
+      // Waiting for the lock would show the rest of the shard at another point in time.
+      if (found.result.endsAtLock === true) break;
     }
-    if (items.length >= request.limit || bytes >= scanBytes) break;
-    // Waiting for the lock would show the rest of the shard at another point in time.
-    if (found.result.endsAtLock === true) break;
+    if (rest === undefined) return { items };
+    return { items, next: request.reverse ? rest.end : rest.start };
   }
-  if (rest === undefined) return { items };
-  return { items, next: request.reverse ? rest.end : rest.start };
-}
 
-/** Counts until the end of the range, or until the key or time limit of one response. */
-export async function countRange(
-  range: KeyRange,
-  context: RangeContext<CountResult>,
-): Promise<CountResult> {
-  const { clock, limits } = context;
-  const untilMs = clock.now() + limits.countMs;
-  let rest: DirectedRange | undefined = isEmptyRange(range)
-    ? undefined
-    : { ...range, reverse: false };
-  let count = 0;
-  for (let part = 1; rest !== undefined; part += 1) {
-    const found: Part<DirectedRange, CountResult> | MatrixError = await readFirstPart(rest, {
-      find: context.find,
-      send: (key, clipped) => context.send(countCall(key, clipped, context.backupId)),
-    });
-    if (found instanceof MatrixError) {
-      // Return the count so far as a valid partial result. The next call hits the error.
-      if (part === 1 || found.retry === 'no') throw found;
-      break;
+  /**
+   * Counts until the end of the range, or until the key or time limit of one response. The restore
+   * of `backupId` may count keys that clients cannot read yet.
+   */
+  async count(range: KeyRange, context: CallContext, backupId?: string): Promise<CountResult> {
+    const { clock, router } = this.#options;
+    const limits = this.#limits;
+    const untilMs = clock.now() + limits.countMs;
+    let rest: DirectedRange | undefined = isEmptyRange(range)
+      ? undefined
+      : { ...range, reverse: false };
+    let count = 0;
+    for (let part = 1; rest !== undefined; part += 1) {
+      const found: Part<DirectedRange, CountResult> | MatrixError = await readFirstPart(rest, {
+        find: (key) => router.find(key, context.deadline),
+        send: (_key, clipped) =>
+          router.attempts(COUNT, { range: clipped, backupId }, context).run(),
+      });
+      if (found instanceof MatrixError) {
+        // Return the count so far as a valid partial result. The next call hits the error.
+        if (part === 1 || found.retry === 'no') throw found;
+        break;
+      }
+      count += found.result.count;
+      rest = found.rest;
+      if (count >= limits.countKeys || clock.now() >= untilMs) break;
     }
-    count += found.result.count;
-    rest = found.rest;
-    if (count >= limits.countKeys || clock.now() >= untilMs) break;
+    return rest === undefined ? { count } : { count, next: rest.start };
   }
-  return rest === undefined ? { count } : { count, next: rest.start };
 }
 
 /** The continuation key that makes this item the first of the next page. */

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, keyAfter, utf8 } from '../../../kernel/bytes.ts';
 import type { ScanItem } from '../../../kernel/kv-types.ts';
-import { encodeValue } from '../state/keys/record.ts';
 import type { WriteOperation } from '../../storage/engine.ts';
 import { dataKey } from '../../storage/keys.ts';
+import { encodeValue } from '../state/record.ts';
 import { ScanCache } from './scan-cache.ts';
 
 const LIMITS = { limit: 10, bytesMax: 1e6 };

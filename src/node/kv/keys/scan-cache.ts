@@ -14,10 +14,10 @@ import {
   type KeyRange,
   rangeContains,
 } from '../../../kernel/bytes.ts';
-import { decodeValue } from '../state/keys/record.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { ScanOptions, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { isDataKey, userKeyOf } from '../../storage/keys.ts';
+import { decodeValue } from '../state/record.ts';
 import { type StoredItem, storedItem } from './lifetimes.ts';
 
 /** A range and all of its items, in key order. */

@@ -4,6 +4,7 @@
 import { bytesOf, describeKey } from '../../../kernel/batches.ts';
 import { EMPTY, rangeContains, toMapKey } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import type { ShardId } from '../../../kernel/ids.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -11,9 +12,14 @@ import type {
   WriteResult,
 } from '../../../kernel/kv-types.ts';
 import type { Series } from '../../../kernel/observer.ts';
-import type { BatchCommand } from '../state/keys/commands.ts';
-import type { DeleteKeysCommand } from '../state/keys/delete-keys.ts';
-import type { Binding } from '../state/expiry/expiry-commands.ts';
+import type { LogLimits } from '../../shard/log-compaction.ts';
+import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import type { Waiter } from '../../shard/proposals.ts';
+import { type Address, pointRange, settleInTurn } from '../../store/shard-access.ts';
+import type { StoreContext } from '../../store/store-context.ts';
+import { closedError, type KvReplica, type KvShards, withTime } from '../kv-shards.ts';
+import type { BatchCommand, WriteCommand } from '../state/commands.ts';
+import type { DeleteKeysCommand } from '../state/delete-keys.ts';
 import type { MaintenanceStep } from '../state/resizing/maintenance-commands.ts';
 import { type CommandResult, decodeResult, encodeResult } from '../state/results.ts';
 import {
@@ -24,37 +30,45 @@ import {
   type ShardCommand,
 } from '../state/shard-command.ts';
 import type { Transaction } from '../state/transactions/transaction.ts';
-import { withTime } from '../leader-time.ts';
-import type { LogLimits } from '../../shard/log-compaction.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { Waiter } from '../../shard/proposals.ts';
-import type { Replica } from '../../shard/replica.ts';
-import type { ShardWrite } from '../../store/local-store.ts';
-import type { StoreContext } from '../../store/store-context.ts';
 import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
-import { type LockWaits, transactionsOf } from '../transactions/lock-waits.ts';
-import type { Revocation } from '../expiry/lease-keys.ts';
-import { closedError, type RestoreRequests } from '../../backup/restore/restore-requests.ts';
-import { type Address, pointRange, type ShardAccess, settleInTurn } from '../../store/shard-access.ts';
-import type { WriteAdmission } from '../../store/space/disk-admission.ts';
+import type { LockWaits } from '../transactions/lock-waits.ts';
+import type { WriteAdmission } from './write-admission.ts';
+
+export interface ShardWrite<Command = WriteCommand> {
+  readonly shardId: ShardId;
+  readonly command: Command;
+}
 
 export interface WriteRequestsOptions extends Pick<StoreContext, 'host' | 'observer' | 'enqueue'> {
   readonly limits: Pick<LogLimits, 'messageBytesMax'>;
   readonly admission: WriteAdmission;
   readonly lockWaits: LockWaits;
   readonly lockAdmission: LockAdmission;
-  readonly access: ShardAccess;
-  readonly restores: Pick<RestoreRequests, 'isClosed'>;
-  forbiddenBindings(replica: Replica, revocation: Revocation): readonly Binding[];
+  readonly shards: KvShards;
+  /** The result of a command that the leader rejects without proposing it. */
+  denialOf(replica: KvReplica, command: ShardCommand): CommandResult | undefined;
 }
 
 /** A command is large if at most this many fit in a message: 1 KiB or more. */
 const LARGE_PER_MESSAGE = 1024;
 /** The results that the caller of `transact` interprets. All others become errors. */
 const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
-  ...(['batch-written', 'keys-apart', 'prepared', 'prepared-before', 'committed'] as const),
-  ...(['aborted', 'outcome', 'resolved', 'forgotten', 'done', 'expired'] as const),
-  ...(['lease', 'lease-not-found', 'lease-ended', 'lease-full', 'lease-forbidden'] as const),
+  'batch-written',
+  'keys-apart',
+  'prepared',
+  'prepared-before',
+  'committed',
+  'aborted',
+  'outcome',
+  'resolved',
+  'forgotten',
+  'done',
+  'expired',
+  'lease',
+  'lease-not-found',
+  'lease-ended',
+  'lease-full',
+  'lease-forbidden',
 ]);
 
 export class WriteRequests {
@@ -110,11 +124,11 @@ export class WriteRequests {
   #execute<Result>(
     request: ShardWrite<ShardCommand>,
     deadline: number,
-    read: (result: CommandResult, replica: Replica) => Result | undefined,
+    read: (result: CommandResult, replica: KvReplica) => Result | undefined,
     hasReserved = false,
   ): Promise<Result> {
     const { shardId, command } = request;
-    const { access, admission, lockAdmission, lockWaits, enqueue } = this.#options;
+    const { shards, admission, lockAdmission, lockWaits, enqueue } = this.#options;
     const range = pointRange(routingKeyOf(command));
     const address = { shardId, generation: command.generation, range };
     const retryAfter = (wait: Promise<void>): Promise<Result> => {
@@ -124,7 +138,7 @@ export class WriteRequests {
       return retry.finally(() => lockWaits.release(reservation));
     };
     return new Promise<Result>((resolve, reject) => {
-      const replica = access.leaderAt(address);
+      const replica = shards.leaderAt(address);
       const wait = this.#obstacle(replica, { command, address, deadline });
       if (wait !== undefined) {
         resolve(retryAfter(wait));
@@ -159,22 +173,22 @@ export class WriteRequests {
 
   /** What the command must wait for before it is worth proposing. */
   #obstacle(
-    replica: Replica,
+    replica: KvReplica,
     call: { readonly command: ShardCommand; readonly address: Address; readonly deadline: number },
   ): Promise<void> | undefined {
-    const { access, restores, lockWaits } = this.#options;
+    const { shards, lockWaits } = this.#options;
     const { command, address, deadline } = call;
     // A restore visits every shard, and would wait for the frozen one.
     if (command.type === 'merge') return undefined;
     // Only a read proves it, because a new leader may not have applied the end of the restore.
-    if (restores.isClosed(replica)) return access.whenReadable(address, { deadline }, () => {});
+    if (shards.isClosed(replica)) return shards.whenOpen(address, { deadline }, () => {});
     if (!replica.hasAppliedOwnTerm && needsTime(command)) {
-      return access.whenReadable(address, { deadline, wantsEngine: true }, () => {});
+      return shards.whenOpen(address, { deadline, wantsEngine: true }, () => {});
     }
     const entries = entriesOf(command);
     const transaction = transactionOf(command);
     const takesLocks = command.type === 'prepare';
-    const locks = transactionsOf(replica)?.conflictsOf(entries, transaction);
+    const locks = replica.machine.transactions.conflictsOf(entries, transaction);
     if (locks === undefined && !takesLocks) return undefined;
     const write = { entries, age: transaction, takesLocks, deadline, bytes: bytesOf(entries) };
     return lockWaits.waitToWrite(replica.shardId, locks ?? [], write);
@@ -184,11 +198,10 @@ export class WriteRequests {
    * Deduplicates attempts of a large write before the log, so that retries do not add to overload.
    * Commits are exempt, because those of different transactions can share the client's stamp.
    */
-  #propose(replica: Replica, command: ShardCommand, waiter: Waiter<Uint8Array>): void {
-    const bindings =
-      command.type === 'revoke' ? this.#options.forbiddenBindings(replica, command) : [];
-    if (bindings.length > 0) {
-      waiter.resolve(encodeResult({ type: 'lease-forbidden', bindings }));
+  #propose(replica: KvReplica, command: ShardCommand, waiter: Waiter<Uint8Array>): void {
+    const denial = this.#options.denialOf(replica, command);
+    if (denial !== undefined) {
+      waiter.resolve(encodeResult(denial));
       return;
     }
     const encoded = encodeShardCommand(command);
@@ -199,8 +212,7 @@ export class WriteRequests {
       return;
     }
     const { session, generation } = command;
-    const { machine } = replica;
-    const result = machine.type === 'data' ? machine.machine.resultOf(session) : undefined;
+    const result = replica.machine.resultOf(session);
     if (result !== undefined) {
       waiter.resolve(result);
       return;

@@ -3,9 +3,8 @@
 
 import { compareBytes } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
-import { machineOf } from '../leader-time.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { Replica } from '../../shard/replica.ts';
+import type { KvReplica } from '../kv-shards.ts';
 
 export interface EmptyShardsOptions {
   readonly clock: Clock;
@@ -23,16 +22,16 @@ interface Seen {
 
 export class EmptyShards {
   readonly #options: EmptyShardsOptions;
-  readonly #seen = new WeakMap<Replica, Seen>();
+  readonly #seen = new WeakMap<KvReplica, Seen>();
 
   constructor(options: EmptyShardsOptions) {
     this.#options = options;
   }
 
   /** Notes the replica's state, and returns true if its shard should merge. */
-  isDue(replica: Replica): boolean {
+  isDue(replica: KvReplica): boolean {
     const { clock, mergeAfterMs, historyMs } = this.#options;
-    const machine = machineOf(replica);
+    const machine = replica.machine;
     if (mergeAfterMs === 0 || machine.exactKeys !== 0) {
       this.#seen.delete(replica);
       return false;
@@ -49,7 +48,7 @@ export class EmptyShards {
   }
 
   /** Restarts the time. */
-  postpone(replica: Replica): void {
+  postpone(replica: KvReplica): void {
     this.#seen.delete(replica);
   }
 }

@@ -1,11 +1,11 @@
 // Measures the keys of a range, for a split or a recount.
 
 import type { KeyRange } from '../../../kernel/bytes.ts';
-import { decodeValue } from '../state/keys/record.ts';
-import type { KeySize } from '../../shard/split.ts';
 import type { Engine } from '../../storage/engine.ts';
 import { dataRange, userKeyOf } from '../../storage/keys.ts';
 import { readPages } from '../../storage/read-pages.ts';
+import { decodeValue } from '../state/record.ts';
+import type { KeySize } from './split-planners.ts';
 
 const PAGE = { limit: 1000, bytesMax: 1024 * 1024 };
 

@@ -8,15 +8,18 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { ProphetService } from '../../prophet-client/prophet-calls.ts';
-import type { MergeCommand } from '../state/resizing/maintenance-commands.ts';
-import { machineOf } from '../leader-time.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { Replica } from '../../shard/replica.ts';
-import type { LocalStore } from '../../store/local-store.ts';
-import type { LocalMerges, MergeReadiness } from './local-merges.ts';
-import { EmptyShards, type EmptyShardsOptions } from './empty-shards.ts';
-import { PROBE_TIMEOUT_MS, type ProbeOptions, probeReplica } from '../../stale-replicas/replica-probe.ts';
+import {
+  PROBE_TIMEOUT_MS,
+  type ProbeOptions,
+  probeReplica,
+} from '../../stale-replicas/replica-probe.ts';
 import type { StaleReplicas } from '../../stale-replicas/stale-replicas.ts';
+import type { LocalStore } from '../../store/local-store.ts';
+import type { KvReplica } from '../kv-shards.ts';
+import type { MergeCommand } from '../state/resizing/maintenance-commands.ts';
+import { EmptyShards, type EmptyShardsOptions } from './empty-shards.ts';
+import type { LocalMerges, MergeReadiness } from './local-merges.ts';
 
 export interface MergerOptions extends ProbeOptions, EmptyShardsOptions {
   readonly observer: Observer;
@@ -40,7 +43,7 @@ export class Merger {
   /** The shards with a step in progress. */
   readonly #running = new Set<ShardId>();
   /** The shards that were due at the start of the current round and were not tried yet. */
-  #queue: Replica[] = [];
+  #queue: KvReplica[] = [];
   #isMerging = false;
   #committedVersion = 0;
   #timer: Timer | undefined;
@@ -62,10 +65,10 @@ export class Merger {
 
   #check(): void {
     const { merges, stale } = this.#options;
-    const due: Replica[] = [];
+    const due: KvReplica[] = [];
     for (const replica of merges.replicas()) {
       const isDue = this.#empty.isDue(replica);
-      const { phase } = machineOf(replica).merges;
+      const { phase } = replica.machine.merges;
       if (phase === 'frozen') stale.suspect(replica.shardId);
       if (!replica.isLeader) continue;
       if (phase === 'frozen') void this.#run(replica, () => this.#handOver(replica));
@@ -90,7 +93,7 @@ export class Merger {
   }
 
   /** Never rejects. A later check repeats a step that has failed. */
-  async #run({ shardId }: Replica, step: () => Promise<void>): Promise<void> {
+  async #run({ shardId }: KvReplica, step: () => Promise<void>): Promise<void> {
     const { observer, onFatal } = this.#options;
     if (this.#running.has(shardId)) return;
     this.#running.add(shardId);
@@ -104,10 +107,10 @@ export class Merger {
     }
   }
 
-  async #merge(replica: Replica): Promise<void> {
+  async #merge(replica: KvReplica): Promise<void> {
     const { clock, observer, prophet, merges } = this.#options;
     const { meta } = replica;
-    const { lastVersion } = machineOf(replica).counters;
+    const { lastVersion } = replica.machine.counters;
     if (!(await this.#isEnabled())) return;
     const next = { start: meta.end, end: EMPTY, limit: 1 };
     const target = (await prophet.routes(next, clock.now() + PROBE_TIMEOUT_MS)).routes[0]?.shard;
@@ -133,14 +136,14 @@ export class Merger {
     return clusterVersion >= MERGE_VERSION;
   }
 
-  async #handOver({ meta }: Replica): Promise<void> {
+  async #handOver({ meta }: KvReplica): Promise<void> {
     const { clock, merges, send } = this.#options;
     const source = merges.sourceOf(meta.id);
     if (source === undefined) return;
     await send({ type: 'merge', key: meta.end, source }, clock.now() + COMMAND_MS);
   }
 
-  async #confirm({ meta }: Replica): Promise<void> {
+  async #confirm({ meta }: KvReplica): Promise<void> {
     const { clock, merges } = this.#options;
     if ((await this.#probe(meta)) === 'lagging') return;
     await merges.confirm(meta, clock.now() + COMMAND_MS);

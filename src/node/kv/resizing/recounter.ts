@@ -1,22 +1,21 @@
 // Makes the counters of the shards that this store leads exact, after a split or an upgrade. It
 // scans one shard at a time. Writes continue, because they do not change the counters' error.
 
-import { every, type Timer } from '../../../kernel/clock.ts';
+import type { Timer } from '../../../kernel/clock.ts';
 import { MERGE_VERSION } from '../../../kernel/cluster-version.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { isRestoring } from '../state/restore/restore-state.ts';
-import type { ShardSize } from '../state/keys/shard-counters.ts';
-import { machineOf } from '../leader-time.ts';
-import type { Replica } from '../../shard/replica.ts';
-import { CorruptRecordError } from '../../storage/checksum.ts';
-import type { Requests } from '../keys/read-requests.ts';
+import { startLeaderJob } from '../../store/leader-job.ts';
 import { addressOf } from '../../store/shard-access.ts';
-import { measureKeys } from './key-sizes.ts';
 import type { StoreContext } from '../../store/store-context.ts';
+import type { WriteRequests } from '../keys/write-requests.ts';
+import type { KvReplica, KvShards } from '../kv-shards.ts';
+import { isRestoring } from '../state/restore/restore-state.ts';
+import type { ShardSize } from '../state/shard-counters.ts';
+import { measureKeys } from './key-sizes.ts';
 
 export interface RecounterOptions
-  extends Pick<StoreContext, 'host' | 'engine' | 'clock' | 'recordCorrupted' | 'failed'> {
-  readonly requests: Pick<Requests, 'access' | 'writes'>;
+  extends Pick<StoreContext, 'engine' | 'clock' | 'recordCorrupted' | 'failed'> {
+  readonly shards: KvShards;
+  readonly writes: WriteRequests;
   readonly clusterVersion: () => number;
 }
 
@@ -25,52 +24,39 @@ const COMMAND_MS = 5000;
 
 export class Recounter {
   readonly #options: RecounterOptions;
-  #isRunning = false;
 
   constructor(options: RecounterOptions) {
     this.#options = options;
   }
 
   start(): Timer {
-    const { clock, clusterVersion, failed } = this.#options;
-    return every(clock, CHECK_MS, () => {
-      if (!this.#isRunning && clusterVersion() >= MERGE_VERSION) this.#recountAll().catch(failed);
+    const { shards, clusterVersion } = this.#options;
+    return startLeaderJob({
+      ...this.#options,
+      everyMs: CHECK_MS,
+      due: () => (clusterVersion() >= MERGE_VERSION ? shards.all().filter(needsRecount) : []),
+      run: (replica) => this.#recount(replica),
     });
   }
 
-  async #recountAll(): Promise<void> {
-    const { host, recordCorrupted } = this.#options;
-    this.#isRunning = true;
-    for (const replica of host.ordered().filter(needsRecount)) {
-      try {
-        await this.#recount(replica);
-      } catch (error) {
-        // The next check tries again.
-        if (error instanceof CorruptRecordError) recordCorrupted(replica.shardId, error);
-        else if (!(error instanceof MatrixError)) throw error;
-      }
-    }
-    this.#isRunning = false;
-  }
-
-  async #recount(replica: Replica): Promise<void> {
-    const { clock, requests } = this.#options;
+  async #recount(replica: KvReplica): Promise<void> {
+    const { clock, shards, writes } = this.#options;
     const { meta } = replica;
     const deadline = (): number => clock.now() + COMMAND_MS;
-    if (machineOf(replica).size.accuracy === 'estimated') {
-      await requests.writes.maintain(meta, { type: 'start-count' }, deadline());
+    if (replica.machine.size.accuracy === 'estimated') {
+      await writes.maintain(meta, { type: 'start-count' }, deadline());
     }
-    const correction = await requests.access.whenReadable(
+    const correction = await shards.whenOpen(
       addressOf(meta),
       { deadline: deadline(), wantsEngine: true },
       (leader) => this.#measureError(leader),
     );
-    await requests.writes.maintain(meta, { type: 'finish-count', correction }, deadline());
+    await writes.maintain(meta, { type: 'finish-count', correction }, deadline());
   }
 
   /** The engine must hold the replica's applied state. */
-  async #measureError(replica: Replica): Promise<ShardSize> {
-    const { keys, sizeBytes } = machineOf(replica).size;
+  async #measureError(replica: KvReplica): Promise<ShardSize> {
+    const { keys, sizeBytes } = replica.machine.size;
     const correction = { keys: -keys, sizeBytes: -sizeBytes };
     await measureKeys(this.#options.engine, replica.meta, ({ bytes }) => {
       correction.keys += 1;
@@ -81,8 +67,8 @@ export class Recounter {
 }
 
 /** A shard that was never written may await a restore. Without a count it does not merge either. */
-function needsRecount(replica: Replica): boolean {
-  const { size, phase: state } = machineOf(replica);
+function needsRecount(replica: KvReplica): boolean {
+  const { size, phase: state } = replica.machine;
   if (!replica.isLeader || size.accuracy === 'exact') return false;
   return state.phase !== 'unwritten' && !isRestoring(state);
 }

@@ -4,17 +4,17 @@
 
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import type { SplitCommand, SplitPart } from '../state/keys/commands.ts';
-import type { KvMachine } from '../state/kv-machine.ts';
-import { decodeResult } from '../state/results.ts';
-import { machineOf } from '../leader-time.ts';
 import { type Epoch, sameEpoch } from '../../shard/model/shard-meta.ts';
-import type { Replica } from '../../shard/replica.ts';
-import { KeyPlanner, type PlannedPart, type Planner, SplitPlanner } from '../../shard/split.ts';
+import type { SplitPart } from '../../shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { StoreContext } from '../../store/store-context.ts';
+import type { KvReplica } from '../kv-shards.ts';
+import { encodeCommand, type SplitCommand } from '../state/commands.ts';
+import type { KvMachine } from '../state/kv-machine.ts';
+import { decodeResult } from '../state/results.ts';
 import { GrowthThrottle } from './growth-throttle.ts';
 import { measureKeys } from './key-sizes.ts';
+import { KeyPlanner, type PlannedPart, type Planner, SplitPlanner } from './split-planners.ts';
 
 export interface SplitterOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'allocateIds'>,
@@ -65,11 +65,10 @@ export class Splitter {
   }
 
   /** Starts a split if the shard is oversized. Cheap, because it is called on every tick. */
-  consider(replica: Replica): void {
+  consider(replica: KvReplica): void {
     this.#queued.delete(replica.shardId);
-    if (!replica.isLeader || replica.machine.type !== 'data' || this.#busy.has(replica.shardId))
-      return;
-    const { machine } = replica.machine;
+    if (!replica.isLeader || this.#busy.has(replica.shardId)) return;
+    const { machine } = replica;
     const { sizeBytes, keys } = machine.counters;
     if (sizeBytes < this.#options.capacityBytes || machine.merges.phase !== 'idle') return;
     if (this.#options.clock.now() < this.#pausedUntil) return;
@@ -83,28 +82,30 @@ export class Splitter {
     void this.#run(replica, () => this.#splitBySize(replica, machine));
   }
 
-  /** Returns an error if new data must wait until this shard is split. */
-  rejection(replica: Replica): MatrixError | undefined {
-    if (replica.machine.type !== 'data') return undefined;
-    const { shardId, meta, machine } = replica;
-    const { sizeBytes } = machine.machine.counters;
-    return this.#throttle.rejection(
+  /** Throws OVERLOADED if new data must wait until this shard is split. */
+  checkGrowth(replica: KvReplica): void {
+    const { shardId, meta, sizeBytes } = replica;
+    const error = this.#throttle.rejection(
       { shardId, generation: meta.epoch.generation, sizeBytes },
       () => {
         this.consider(replica);
         return this.#busy.get(shardId) === 'running';
       },
     );
+    if (error === undefined) return;
+    const { metrics } = this.#options.observer;
+    metrics.count('matrixkv_store_writes_refused_total', 1, { reason: 'shard-too-large' });
+    throw error;
   }
 
   /** Splits at the given keys. Never rejects. */
-  async splitAt(replica: Replica, keys: readonly Uint8Array[]): Promise<SplitAttempt> {
+  async splitAt(replica: KvReplica, keys: readonly Uint8Array[]): Promise<SplitAttempt> {
     const { shardId, meta } = replica;
     if (this.#busy.has(shardId) || this.#busy.size >= SPLITS_MAX) {
       const text = `Cannot split shard ${shardId} yet: another split is in progress`;
       return { type: 'failed', error: new MatrixError('OVERLOADED', text) };
     }
-    if (machineOf(replica).merges.phase !== 'idle') {
+    if (replica.machine.merges.phase !== 'idle') {
       const text = `Cannot split shard ${shardId} until all its replicas have applied a merge`;
       return { type: 'failed', error: new MatrixError('OVERLOADED', text) };
     }
@@ -125,7 +126,7 @@ export class Splitter {
     this.#throttle.forget(shardId);
   }
 
-  #run(replica: Replica, work: () => Promise<SplitAttempt>): Promise<SplitAttempt> {
+  #run(replica: KvReplica, work: () => Promise<SplitAttempt>): Promise<SplitAttempt> {
     const { clock, observer } = this.#options;
     this.#busy.set(replica.shardId, 'running');
     const end = (): void => {
@@ -151,7 +152,7 @@ export class Splitter {
     });
   }
 
-  async #splitBySize(replica: Replica, machine: KvMachine): Promise<SplitAttempt> {
+  async #splitBySize(replica: KvReplica, machine: KvMachine): Promise<SplitAttempt> {
     const { epoch, start } = replica.meta;
     const { keys, sizeBytes } = machine.counters;
     const targetBytes = this.#options.capacityBytes;
@@ -171,7 +172,7 @@ export class Splitter {
     return await this.#propose(replica, { parts, epoch });
   }
 
-  async #measure(replica: Replica, planner: Planner): Promise<readonly PlannedPart[]> {
+  async #measure(replica: KvReplica, planner: Planner): Promise<readonly PlannedPart[]> {
     const { engine, enqueue, nextTurn } = this.#options;
     // Flush first, because the counters include writes that the engine does not have yet.
     replica.requestFlush();
@@ -182,7 +183,7 @@ export class Splitter {
   }
 
   async #propose(
-    replica: Replica,
+    replica: KvReplica,
     plan: { readonly parts: readonly PlannedPart[]; readonly epoch: Epoch },
   ): Promise<SplitAttempt> {
     const { clock, observer, enqueue } = this.#options;
@@ -199,8 +200,8 @@ export class Splitter {
     const command: SplitCommand = { type: 'split', epoch: plan.epoch, parts };
     const deadline = clock.now() + PROPOSAL_TIMEOUT_MS;
     const result = await new Promise<Uint8Array>((resolve, reject) => {
-      replica.saveClock();
-      replica.proposeSplit(command, { deadline, resolve, reject });
+      replica.saveLeaderState();
+      replica.propose(encodeCommand(command), { deadline, resolve, reject }, true);
       enqueue(replica);
     });
     if (decodeResult(result).type !== 'split-done') {

@@ -5,7 +5,7 @@ import { utf8 } from '../../../kernel/bytes.ts';
 import type { BatchedResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
 import { dataKey } from '../../storage/keys.ts';
 import { batchOf, MachineRig, putOf, stampOf, WHOLE_SHARD } from '../testing/machine-harness.ts';
-import { decodeValue } from './keys/record.ts';
+import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
 import { SESSION_BYTES_MAX } from './sessions/session-results.ts';
 

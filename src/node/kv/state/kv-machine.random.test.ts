@@ -13,8 +13,8 @@ import {
   stampOf,
   WHOLE_SHARD,
 } from '../testing/machine-harness.ts';
-import { type BatchCommand, encodeCommand, type WriteCommand } from './keys/commands.ts';
-import { decodeValue } from './keys/record.ts';
+import { type BatchCommand, encodeCommand, type WriteCommand } from './commands.ts';
+import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
 
 const META = { ...WHOLE_SHARD, start: Buffer.from('b'), end: Buffer.from('f') };

@@ -10,8 +10,8 @@ import {
   stampOf,
   WHOLE_SHARD,
 } from '../testing/machine-harness.ts';
-import type { SplitCommand } from './keys/commands.ts';
-import { decodeValue } from './keys/record.ts';
+import type { SplitCommand } from './commands.ts';
+import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
 import { SESSIONS_MAX } from './sessions/session-records.ts';
 import { SESSION_WINDOW_MAX } from './sessions/session-results.ts';

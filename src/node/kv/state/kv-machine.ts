@@ -9,38 +9,49 @@
 import type { Entry } from '../../../backup/api/entries.ts';
 import { onlyResult } from '../../../kernel/batches.ts';
 import { tryDecode } from '../../../kernel/byte-codec.ts';
-import { equalBytes, type KeyRange, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
+import { EMPTY, equalBytes, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
-import type { EntryId, ShardId } from '../../../kernel/ids.ts';
+import type { EntryId, ShardId, Term } from '../../../kernel/ids.ts';
 import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
 import type { LeaseId } from '../../../kernel/lease-id.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
+import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import type {
+  ApplyBatch,
+  Resizing,
+  StateMachine,
+  StateReader,
+} from '../../shard/model/state-machine.ts';
 import { machineRange, machineStateKey, sessionRange } from '../../storage/keys.ts';
 import { type RecordReader, WriteBuffer } from '../../storage/write-buffer.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { ApplyBatch, StateMachine, StateReader } from '../../shard/model/state-machine.ts';
-import { stateRangesOf } from '../../shard/model/state-ranges.ts';
-import { deleteKeys } from './keys/delete-keys.ts';
+import { deleteKeys } from './delete-keys.ts';
 import type { Binding } from './expiry/expiry-commands.ts';
-import { type FastPut, readFastPut } from './keys/fast-put.ts';
-import { History } from './history/history.ts';
-import { isHistoryCommand } from './history/history-commands.ts';
 import { expireKeys } from './expiry/key-expiry.ts';
 import { LeaseTable } from './expiry/lease-table.ts';
-import { decodeLoad } from './restore/loaded-entries.ts';
-import { LoadedRanges } from './restore/loaded-ranges.ts';
+import { readTimestamped, ShardClock, withTimestamp } from './expiry/shard-clock.ts';
+import { type TimerChange, Timers } from './expiry/timers.ts';
+import { type FastPut, readFastPut } from './fast-put.ts';
+import { History } from './history/history.ts';
+import { isHistoryCommand } from './history/history-commands.ts';
 import { decodeMachineRecord, encodeMachineRecord, type MachineRecord } from './machine-record.ts';
+import { KvResizing } from './resizing/kv-resizing.ts';
 import {
   isMaintenanceCommand,
   type MaintenanceCommand,
   type MergeSource,
 } from './resizing/maintenance-commands.ts';
 import { MergeParticipant } from './resizing/merge-participant.ts';
+import { decodeLoad } from './restore/loaded-entries.ts';
+import { LoadedRanges } from './restore/loaded-ranges.ts';
 import { decodeRestoreCommand, isRestoreCommand } from './restore/restore-commands.ts';
-import { accepts, isRestoring, type RestoreState, type ShardPhase } from './restore/restore-state.ts';
+import {
+  accepts,
+  isRestoring,
+  type RestoreState,
+  type ShardPhase,
+} from './restore/restore-state.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
 import { SessionTable } from './sessions/sessions.ts';
-import { readTimestamped, ShardClock } from './expiry/shard-clock.ts';
 import {
   decodeShardCommand,
   entriesOf,
@@ -49,12 +60,11 @@ import {
   type ShardCommand,
   type StampedCommand,
 } from './shard-command.ts';
-import type { Accuracy, ShardSize } from './keys/shard-counters.ts';
-import { type KvCounters, resultOfKey, ShardValues } from './keys/shard-values.ts';
-import { Timers } from './expiry/timers.ts';
+import type { Accuracy, ShardSize } from './shard-counters.ts';
+import { type KvCounters, resultOfKey, ShardValues } from './shard-values.ts';
 import { TransactionTable } from './transactions/transaction-table.ts';
 import { TwoPhaseCommit } from './transactions/two-phase-commit.ts';
-import { ValueMetadataCache } from './keys/value-metadata-cache.ts';
+import { ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The approximate memory of a buffered write, without its key and record. */
 const WRITE_OVERHEAD_BYTES = 135;
@@ -64,6 +74,11 @@ const SESSION_REJECTIONS: Readonly<Record<'stale' | 'full', CommandResult>> = {
   stale: { type: 'stale-duplicate' },
   full: { type: 'session-full' },
 };
+
+/** What applied commands have changed, for the jobs of the leader. */
+export type KvEvent =
+  | { readonly type: 'transactions-changed' | 'history-changed' }
+  | { readonly type: 'timers-changed'; readonly changes: readonly TimerChange[] };
 
 export interface KvMachineOptions {
   /** The cache that all shards of the store share. */
@@ -79,6 +94,7 @@ export class KvMachine implements StateMachine {
   readonly timers: Timers;
   readonly history: History;
   readonly merges: MergeParticipant;
+  readonly resizing: Resizing;
   readonly #shardId: ShardId;
   readonly #meta: () => ShardMeta;
   readonly #sessions: SessionTable;
@@ -108,6 +124,7 @@ export class KvMachine implements StateMachine {
     const parts = { values: this.#values, sessions: this.#sessions, table: this.transactions };
     this.#twoPhase = new TwoPhaseCommit({ ...parts, range: meta });
     this.merges = new MergeParticipant({ ...parts, history, meta });
+    this.resizing = new KvResizing(this, meta);
   }
 
   get counters(): KvCounters {
@@ -126,6 +143,10 @@ export class KvMachine implements StateMachine {
 
   get phase(): ShardPhase {
     return this.#restore ?? (this.#values.lastVersion === 0 ? UNWRITTEN : WRITTEN);
+  }
+
+  get isBulkLoading(): boolean {
+    return isRestoring(this.#restore);
   }
 
   /** An upper bound on the key and value bytes that a flush would write. */
@@ -148,7 +169,6 @@ export class KvMachine implements StateMachine {
     return this.#sessions.findLoaded(clientId)?.results.get(sequence);
   }
 
-  /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */
   takeDeletedBytes(): number {
     return this.#values.takeDeletedBytes();
   }
@@ -257,7 +277,7 @@ export class KvMachine implements StateMachine {
   }
 
   #maintain(command: MaintenanceCommand): CommandResult {
-    // The applier executes a merge, because it changes the shard's range.
+    // `KvResizing` applies a merge, because it changes the shard's range.
     if (command.type === 'merge') return { type: 'bad-command' };
     if (command.type === 'start-count') this.#values.size.startCount();
     if (command.type === 'finish-count') this.#values.size.finishCount(command.correction);
@@ -331,12 +351,26 @@ export class KvMachine implements StateMachine {
   }
 
   /** Frees the sessions' memory. They are reloaded on the next write. */
-  unloadSessions(): void {
+  hibernate(): void {
     this.#sessions.unload();
   }
 
-  stateRanges(): readonly KeyRange[] {
-    return stateRangesOf(this.#meta());
+  endEntry(batch: ApplyBatch): void {
+    this.history.endEntry(batch);
+  }
+
+  takeEvents(): readonly KvEvent[] {
+    const events: KvEvent[] = [];
+    if (this.transactions.takeChanged()) events.push({ type: 'transactions-changed' });
+    if (this.history.takeChanged()) events.push({ type: 'history-changed' });
+    const changes = this.timers.takeChanges();
+    if (changes !== undefined) events.push({ type: 'timers-changed', changes });
+    return events;
+  }
+
+  /** A timestamp, because a replica that loads the clock loses the time since the last one. */
+  leaderState(term: Term): Uint8Array | undefined {
+    return this.clock.isRunning ? withTimestamp(this.clock.leaderTime(term), EMPTY) : undefined;
   }
 
   /** Writes what a shard that is split off inherits, except for its share of the locks. */

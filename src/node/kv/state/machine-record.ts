@@ -10,7 +10,7 @@ import {
   readSignedSize,
   type ShardSize,
   writeSignedSize,
-} from './keys/shard-counters.ts';
+} from './shard-counters.ts';
 
 export interface MachineRecord {
   readonly lastVersion: number;

@@ -10,13 +10,13 @@ import {
   encodeCommand,
   type SplitCommand,
   type WriteCommand,
-} from './keys/commands.ts';
+} from './commands.ts';
 import {
   type DeleteKeysCommand,
   decodeDeleteKeys,
   encodeDeleteKeys,
   isDeleteKeys,
-} from './keys/delete-keys.ts';
+} from './delete-keys.ts';
 import {
   decodeExpiryCommand,
   type ExpiryCommand,

@@ -4,6 +4,8 @@
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import type { BatchEntry, Precondition } from '../../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
+import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import type { ApplyBatch, StateReader } from '../../shard/model/state-machine.ts';
 import type { Engine, EngineEntry } from '../../storage/engine.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
@@ -12,12 +14,10 @@ import {
   type Command,
   encodeCommand,
   type WriteCommand,
-} from '../state/keys/commands.ts';
+} from '../state/commands.ts';
 import { KvMachine } from '../state/kv-machine.ts';
 import { type CommandResult, decodeResult } from '../state/results.ts';
 import { encodeShardCommand, type ShardCommand } from '../state/shard-command.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { ApplyBatch, StateReader } from '../../shard/model/state-machine.ts';
 
 export const WHOLE_SHARD: ShardMeta = {
   id: 1,

@@ -14,13 +14,17 @@ import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
 import type { LeaseId } from '../../../kernel/lease-id.ts';
 import type { Attempts, SessionStamp } from '../../../kernel/write-session.ts';
 import { nextBackoffMs } from '../../../retry/backoff.ts';
+import type { CallContext } from '../../routing/call-context.ts';
+import { visitAll } from '../../routing/visit-all.ts';
 import type { Binding } from '../state/expiry/expiry-commands.ts';
 import type { CommandResult } from '../state/results.ts';
 import { primaryKeyOf } from '../state/shard-command.ts';
-import { NOT_COMMITTED, type Transaction, transactionIdOf } from '../state/transactions/transaction.ts';
+import {
+  NOT_COMMITTED,
+  type Transaction,
+  transactionIdOf,
+} from '../state/transactions/transaction.ts';
 import type { PreparedKey } from '../state/transactions/transaction-commands.ts';
-import type { CallContext } from '../kv-service.ts';
-import { visitAll } from '../../routing/visit-all.ts';
 import type { LockResolver } from './lock-resolver.ts';
 import { leaseNotFound, type Unaddressed, unexpected } from './transact-operation.ts';
 import { groupAround, groupByShard, type TransactionContext } from './transaction-context.ts';

@@ -6,10 +6,12 @@ import { bytesOf } from '../../../kernel/batches.ts';
 import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import type { KvReplica } from '../kv-shards.ts';
 import type { Locks } from '../state/transactions/transaction.ts';
-import { TRANSACTION_BYTES_MAX, TRANSACTIONS_MAX } from '../state/transactions/transaction-table.ts';
-import { machineOf } from '../leader-time.ts';
-import type { Replica } from '../../shard/replica.ts';
+import {
+  TRANSACTION_BYTES_MAX,
+  TRANSACTIONS_MAX,
+} from '../state/transactions/transaction-table.ts';
 import { stuckError } from './lock-waits.ts';
 import type { TransactionCleaner } from './transaction-cleaner.ts';
 
@@ -32,13 +34,13 @@ export class LockAdmission {
   }
 
   /** Throws OVERLOADED. Call the returned function once, when the prepare has a result. */
-  admit(replica: Replica, { transaction, writes }: Locks): () => void {
+  admit(replica: KvReplica, { transaction, writes }: Locks): () => void {
     const { shardId } = replica;
     const stuck = this.#options.cleaner.stuckIn(shardId);
     const primary = stuck.locks.length > 0 && this.#options.rangeOf(transaction.primaryKey);
     if (primary && stuck.locks.some((one) => rangeContains(primary, one.transaction.primaryKey)))
       throw stuckError('The batch would start a transaction');
-    const held = machineOf(replica).transactions.lockUsage;
+    const held = replica.machine.transactions.lockUsage;
     const proposed = this.#proposed.get(shardId) ?? { count: 0, bytes: 0 };
     const bytes = bytesOf(writes);
     const isFull =

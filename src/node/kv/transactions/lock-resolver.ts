@@ -1,28 +1,30 @@
 // Carries the outcome of a transaction from its primary to the shards that hold its locks.
 
-import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
+import { rangeContains } from '../../../kernel/bytes.ts';
+import { visitAll } from '../../routing/visit-all.ts';
 import type { CommandResult } from '../state/results.ts';
 import type { CommitRecord, Transaction } from '../state/transactions/transaction.ts';
-import type { TransactionResolver } from '../../store/local-store.ts';
-import { visitAll } from '../../routing/visit-all.ts';
 import { type Unaddressed, unexpected } from './transact-operation.ts';
 import { groupByShard, type TransactionContext } from './transaction-context.ts';
 
 /** The timeout of each command. The leaders that hold the records start over after a failure. */
 const COMMAND_MS = 5000;
 
-export class LockResolver implements TransactionResolver {
+/** Its calls are idempotent, and fail with MatrixErrors. */
+export class LockResolver {
   readonly #context: TransactionContext;
 
   constructor(context: TransactionContext) {
     this.#context = context;
   }
 
+  /** Resolves all locks of a committed transaction, and then deletes its record. */
   async finish(record: CommitRecord): Promise<void> {
     await this.resolve(record);
     await this.#send({ type: 'forget', transaction: record.transaction });
   }
 
+  /** Aborts the transaction unless it has committed, and resolves its locks on these keys. */
   async settle(transaction: Transaction, keys: readonly Uint8Array[]): Promise<void> {
     const outcome = await this.#send({ type: 'abort', transaction });
     if (outcome.type !== 'outcome') throw unexpected(outcome);
@@ -44,14 +46,6 @@ export class LockResolver implements TransactionResolver {
       const rest = group.map(({ key }) => key).filter((key) => !rangeContains(result, key));
       if (rest.length > 0) await this.resolve({ transaction, version, keys: rest });
     });
-  }
-
-  rangeOf(key: Uint8Array): KeyRange | undefined {
-    return this.#context.known(key);
-  }
-
-  priorityTime(): number {
-    return this.#context.priority.now();
   }
 
   #send(command: Unaddressed): Promise<CommandResult> {

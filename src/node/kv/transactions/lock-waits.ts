@@ -7,13 +7,14 @@
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import { type Age, isOlder, nameOf, type Transaction } from '../state/transactions/transaction.ts';
-import type { Lock, TransactionTable } from '../state/transactions/transaction-table.ts';
-import type { Replica } from '../../shard/replica.ts';
 import type { StoreContext } from '../../store/store-context.ts';
+import type { KvShards } from '../kv-shards.ts';
+import { type Age, isOlder, nameOf, type Transaction } from '../state/transactions/transaction.ts';
+import type { Lock } from '../state/transactions/transaction-table.ts';
 import { type Keyed, type Reservation, Reservations } from './reservations.ts';
 
-export interface LockWaitsOptions extends Pick<StoreContext, 'host' | 'clock' | 'observer'> {
+export interface LockWaitsOptions extends Pick<StoreContext, 'clock' | 'observer'> {
+  readonly shards: KvShards;
   readonly cleaner: {
     abortNow(shardId: ShardId, holder: Transaction): void;
     isStuck(shardId: ShardId, holder: Transaction): boolean;
@@ -162,8 +163,8 @@ export class LockWaits {
   }
 
   #holdsLocks(shardId: ShardId, holder: Transaction): boolean {
-    const replica = this.#options.host.userShard(shardId);
-    return replica?.isLeader === true && transactionsOf(replica)?.locksOf(holder) !== undefined;
+    const replica = this.#options.shards.get(shardId);
+    return replica?.isLeader === true && replica.machine.transactions.locksOf(holder) !== undefined;
   }
 }
 
@@ -178,9 +179,4 @@ function wake(queue: Queue | undefined, error?: MatrixError): void {
 export function stuckError(subject: string): MatrixError {
   const text = `${subject} that cannot finish: the shard of its first key does not respond, and may have no quorum`;
   return new MatrixError('OVERLOADED', text, { hint: { isStuck: true } });
-}
-
-/** Undefined for Prophet's group. */
-export function transactionsOf({ machine }: Replica): TransactionTable | undefined {
-  return machine.type === 'data' ? machine.machine.transactions : undefined;
 }

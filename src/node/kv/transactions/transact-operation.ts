@@ -1,14 +1,17 @@
-// The call that proposes a batch, one step of a transaction or a command of a lease in one shard.
+// The shard operation that proposes a batch, a step of a transaction, or any other `ShardCommand`.
 
-import { tryDecode } from '../../../kernel/byte-codec.ts';
+import { DecodeError, tryDecode } from '../../../kernel/byte-codec.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { type CommandResult, decodeRemoteResult } from '../state/results.ts';
+import type { ShardId } from '../../../kernel/ids.ts';
+import { checkedKey, type ShardOperation } from '../../routing/shard-operation.ts';
+import { type CommandResult, decodeRemoteResult, encodeResult } from '../state/results.ts';
 import {
+  decodeShardCommand,
   encodeShardCommand,
+  entriesOf,
   routingKeyOf,
   type ShardCommand,
 } from '../state/shard-command.ts';
-import type { ShardCall } from '../keys/key-operations.ts';
 import type { PriorityClock } from './priority-clock.ts';
 
 /** A command without its generation, which each attempt fills in. */
@@ -25,32 +28,54 @@ const DECIDING: ReadonlySet<ShardCommand['type']> = new Set([
   'revoke',
 ]);
 
-export function transactCall(
-  command: Unaddressed,
-  priority: PriorityClock,
-): ShardCall<CommandResult> {
-  const at = (generation: number): ShardCommand => ({ ...command, generation });
-  return {
-    key: routingKeyOf(at(0)),
-    isWrite: DECIDING.has(command.type),
-    dependsOnRange: ({ type }) => type === 'keys-apart',
-    runLocally: (store, { shardId, generation }, deadline) =>
-      store.transact({ shardId, command: at(generation) }, deadline),
-    toRequest: (address) => {
-      const value = {
-        command: encodeShardCommand(at(address.generation)),
-        time: priority.now(),
-        writablePrefixes: (command.type === 'revoke' && command.writablePrefixes) || [],
-      };
-      return { case: 'shard', value: { ...address, operation: { case: 'transact', value } } };
-    },
-    read: (result) => {
-      if (result.case !== 'transact') return undefined;
-      priority.observe(result.value.time);
-      return tryDecode(result.value.result, decodeRemoteResult);
-    },
+interface Transact {
+  readonly command: Unaddressed;
+  /** This node's clock. Both messages carry its time. */
+  readonly priority: PriorityClock;
+}
+
+export interface TransactLeader {
+  readonly priority: PriorityClock;
+  readonly writes: {
+    transact(
+      request: { shardId: ShardId; command: ShardCommand },
+      deadline: number,
+    ): Promise<CommandResult>;
   };
 }
+
+export const TRANSACT: ShardOperation<'transact', TransactLeader, Transact, CommandResult> = {
+  name: 'transact',
+  keyOf: ({ command }) => routingKeyOf({ ...command, generation: 0 }),
+  isWrite: ({ command }) => DECIDING.has(command.type),
+  dependsOnRange: ({ type }) => type === 'keys-apart',
+  run: ({ writes }, { shardId, generation, command }, deadline) =>
+    writes.transact({ shardId, command: { ...command, generation } }, deadline),
+  encodeRequest: ({ command, priority }, { generation }) => ({
+    value: {
+      command: encodeShardCommand({ ...command, generation }),
+      time: priority.now(),
+      writablePrefixes: (command.type === 'revoke' && command.writablePrefixes) || [],
+    },
+  }),
+  decodeRequest: ({ command: bytes, time, writablePrefixes }, { leader: { priority } }) => {
+    const command = checkedCommand(bytes);
+    priority.observe(time);
+    return {
+      command: command.type === 'revoke' ? { ...command, writablePrefixes } : command,
+      priority,
+    };
+  },
+  encodeResult: (result, { priority }) => ({
+    case: 'transact',
+    value: { result: encodeResult(result), time: priority.now() },
+  }),
+  decodeResult: (result, { priority }) => {
+    if (result.case !== 'transact') return undefined;
+    priority.observe(result.value.time);
+    return tryDecode(result.value.result, decodeRemoteResult);
+  },
+};
 
 /** For a result that the command cannot have. */
 export function unexpected({ type }: CommandResult): MatrixError {
@@ -59,4 +84,19 @@ export function unexpected({ type }: CommandResult): MatrixError {
 
 export function leaseNotFound(): MatrixError {
   return new MatrixError('NOT_FOUND', 'The lease has expired or was revoked');
+}
+
+function checkedCommand(bytes: Uint8Array): ShardCommand {
+  try {
+    const command = decodeShardCommand(bytes);
+    if (command.type === 'put' || command.type === 'delete' || command.type === 'split') {
+      throw new DecodeError(`a ${command.type} has a call of its own`);
+    }
+    checkedKey(routingKeyOf(command));
+    for (const { key } of entriesOf(command)) checkedKey(key);
+    return command;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new MatrixError('INVALID_ARGUMENT', `Command is malformed: ${error.message}`);
+  }
 }

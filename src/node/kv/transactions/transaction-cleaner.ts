@@ -7,20 +7,21 @@ import { bytesOf } from '../../../kernel/batches.ts';
 import type { Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import type { StoreContext } from '../../store/store-context.ts';
+import type { KvShards } from '../kv-shards.ts';
 import {
   type CommitRecord,
   type Locks,
   nameOf,
   type Transaction,
 } from '../state/transactions/transaction.ts';
-import type { TransactionResolver } from '../../store/local-store.ts';
-import type { StoreContext } from '../../store/store-context.ts';
-import { transactionsOf } from './lock-waits.ts';
+import type { LockResolver } from './lock-resolver.ts';
 
 export interface TransactionCleanerOptions
-  extends Pick<StoreContext, 'host' | 'clock' | 'observer' | 'failed'> {
+  extends Pick<StoreContext, 'clock' | 'observer' | 'failed'> {
+  readonly shards: KvShards;
   /** Absent in tests of a store without routing. */
-  readonly resolver?: (() => TransactionResolver) | undefined;
+  readonly resolver?: LockResolver | undefined;
   /** Called when another lock of the shard counts as stuck. */
   onStuck(shardId: ShardId): void;
 }
@@ -60,9 +61,9 @@ export class TransactionCleaner {
 
   /** Call when the shard's leader, range, locks or commit records have changed. */
   update(shardId: ShardId): void {
-    const { host, clock } = this.#options;
-    const replica = host.userShard(shardId);
-    const table = replica?.isLeader === true ? transactionsOf(replica) : undefined;
+    const { shards, clock } = this.#options;
+    const replica = shards.get(shardId);
+    const table = replica?.isLeader === true ? replica.machine.transactions : undefined;
     const known = this.#jobs.get(shardId);
     const jobs = new Map<string, Job>();
     const add = (name: string, delayMs: number, record: Job['record']): void => {
@@ -138,7 +139,7 @@ export class TransactionCleaner {
     const repeatLater = (): void => {
       job.dueAt = clock.now() + CHECK_MS;
     };
-    run(resolver(), job.record).then(repeatLater, (error: unknown) => {
+    run(resolver, job.record).then(repeatLater, (error: unknown) => {
       if (error instanceof MatrixError) repeatLater();
       else failed(error);
     });
@@ -154,7 +155,7 @@ export class TransactionCleaner {
   }
 }
 
-function run(resolver: TransactionResolver, record: Job['record']): Promise<void> {
+function run(resolver: LockResolver, record: Job['record']): Promise<void> {
   if (!('writes' in record)) return resolver.finish(record);
   const keys = record.writes.map(({ key }) => key);
   return resolver.settle(record.transaction, keys);

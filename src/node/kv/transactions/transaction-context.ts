@@ -5,9 +5,9 @@ import type { Clock } from '../../../kernel/clock.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { Random } from '../../../kernel/random.ts';
 import type { Attempts, WriteSession } from '../../../kernel/write-session.ts';
-import type { CommandResult } from '../state/results.ts';
+import type { CallContext } from '../../routing/call-context.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { CallContext } from '../kv-service.ts';
+import type { CommandResult } from '../state/results.ts';
 import type { PriorityClock } from './priority-clock.ts';
 import type { Unaddressed } from './transact-operation.ts';
 

@@ -7,13 +7,13 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { isFinal, MatrixError } from '../../../kernel/errors.ts';
 import type { Random } from '../../../kernel/random.ts';
 import type { WatchEvent } from '../../../kernel/watch-types.ts';
+import type { CallContext } from '../../routing/call-context.ts';
+import { visitAll } from '../../routing/visit-all.ts';
 import type { Changes } from '../state/history/history.ts';
 import { sizeOfEvent } from '../state/history/history-records.ts';
-import type { CallContext } from '../kv-service.ts';
-import { visitAll } from '../../routing/visit-all.ts';
 import { CollectionBudget } from './collection-budget.ts';
 import type { Feeds } from './feeds.ts';
-import { listCall } from './history-operations.ts';
+import { LIST } from './history-operations.ts';
 import { readHistory, restOf, type Send } from './history-reader.ts';
 import { joinPieces, type Piece } from './watch-token.ts';
 
@@ -130,8 +130,8 @@ class Collector {
   /** The page becomes a piece at its own position, so that no change is missed or repeated. */
   async list({ start, end }: KeyRange): Promise<void> {
     const scan = { start, end, limit: LISTED_KEYS, reverse: false, keysOnly: false };
-    const call = listCall(scan, this.#budget);
-    const { items, next, position } = await this.#sources.send(call, this.#context);
+    const request = { scan, budget: this.#budget };
+    const { items, next, position } = await this.#sources.send(LIST, request, this.#context);
     const events = items.map(({ key, value, version }): WatchEvent => {
       return { type: 'put', key, value, version, isInitial: true };
     });

@@ -5,7 +5,7 @@ import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../../../k
 import type { WatchEvent } from '../../../kernel/watch-types.ts';
 import type { Changes } from '../state/history/history.ts';
 import { type HistoryRecord, sizeOfEvent } from '../state/history/history-records.ts';
-import type { HistoryPage } from '../../store/local-store.ts';
+import type { HistoryPage } from './history-requests.ts';
 import type { Piece } from './watch-token.ts';
 
 export interface Subscription {

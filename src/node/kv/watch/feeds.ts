@@ -14,9 +14,9 @@ import {
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import type { HistoryPage } from '../../store/local-store.ts';
 import { Feed } from './feed.ts';
 import { readHistory, restOf, type Send } from './history-reader.ts';
+import type { HistoryPage } from './history-requests.ts';
 import type { Piece } from './watch-token.ts';
 
 export interface FeedsOptions {

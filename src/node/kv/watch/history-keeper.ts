@@ -2,20 +2,19 @@
 // reads. The state machine itself trims by size. The times are not replicated, so a new leader
 // starts counting again.
 
-import { every, type Timer } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import type { Timer } from '../../../kernel/clock.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import { machineOf } from '../leader-time.ts';
-import type { Replica } from '../../shard/replica.ts';
-import type { Requests } from '../keys/read-requests.ts';
-import type { StoreLimits } from '../../store/space/limits.ts';
+import { startLeaderJob } from '../../store/leader-job.ts';
 import type { StoreContext } from '../../store/store-context.ts';
-import type { TurnLoop } from '../../store/turn-loop.ts';
+import type { WriteRequests } from '../keys/write-requests.ts';
+import type { KvReplica, KvShards } from '../kv-shards.ts';
+import type { LeaderLimits } from '../leader-limits.ts';
 
-export interface HistoryKeeperOptions extends Pick<StoreContext, 'host' | 'clock' | 'failed'> {
-  readonly requests: Pick<Requests, 'writes' | 'checked'>;
-  readonly loop: Pick<TurnLoop, 'get'>;
-  readonly limits: Pick<StoreLimits, 'historyMs'>;
+export interface HistoryKeeperOptions
+  extends Pick<StoreContext, 'clock' | 'flushed' | 'recordCorrupted' | 'failed'> {
+  readonly shards: KvShards;
+  readonly writes: WriteRequests;
+  readonly limits: Pick<LeaderLimits, 'historyMs'>;
   readonly hasWaitingReads: (shardId: ShardId) => boolean;
 }
 
@@ -31,16 +30,17 @@ const COMMAND_MS = 5000;
 export class HistoryKeeper {
   readonly #options: HistoryKeeperOptions;
   readonly #kept = new Map<ShardId, Kept>();
-  #isChecking = false;
 
   constructor(options: HistoryKeeperOptions) {
     this.#options = options;
   }
 
   start(): Timer {
-    const { clock, limits, failed } = this.#options;
-    return every(clock, limits.historyMs / CHECKS_PER_RETENTION, () => {
-      if (!this.#isChecking) this.#checkAll().catch(failed);
+    return startLeaderJob({
+      ...this.#options,
+      everyMs: this.#options.limits.historyMs / CHECKS_PER_RETENTION,
+      due: () => this.#options.shards.all(),
+      run: (replica) => this.#check(replica),
     });
   }
 
@@ -52,43 +52,30 @@ export class HistoryKeeper {
     this.#kept.delete(shardId);
   }
 
-  async #checkAll(): Promise<void> {
-    this.#isChecking = true;
-    for (const replica of [...this.#options.host.ordered()]) {
-      const { isKept, first, next } = machineOf(replica).history.state;
-      try {
-        if (replica.isLeader && (isKept || first < next)) await this.#check(replica);
-        else this.forget(replica.shardId);
-      } catch (error) {
-        // The next check tries again.
-        if (!(error instanceof MatrixError)) throw error;
-      }
-    }
-    this.#isChecking = false;
-  }
-
-  async #check(replica: Replica): Promise<void> {
-    const { clock, limits, requests, loop, hasWaitingReads } = this.#options;
+  async #check(replica: KvReplica): Promise<void> {
+    const { clock, limits, shards, writes, flushed, hasWaitingReads } = this.#options;
     const { shardId } = replica;
-    const { history } = machineOf(replica);
+    const { history } = replica.machine;
+    const { isKept, first, next } = history.state;
+    if (!replica.isLeader || (!isKept && first >= next)) return this.forget(shardId);
     if (hasWaitingReads(shardId)) this.wasRead(shardId);
     const { readAt, marks } = this.#keptOf(shardId);
     const oldAt = clock.now() - limits.historyMs;
     marks.push({ at: clock.now(), position: history.position });
     const old = marks.splice(0, marks.filter(({ at }) => at <= oldAt).length).at(-1);
-    const isStopping = history.state.isKept && readAt <= oldAt;
-    const position = isStopping || !history.state.isKept ? history.position : (old?.position ?? 0);
+    const isStopping = isKept && readAt <= oldAt;
+    const position = isStopping || !isKept ? history.position : (old?.position ?? 0);
     const propose = (type: 'trim-history' | 'stop-history'): Promise<unknown> => {
       const { start: key, epoch } = replica.meta;
       const command = { type, generation: epoch.generation, key, position };
-      return requests.writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
+      return writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
     };
     if (isStopping) await propose('stop-history');
     const hasOld = (): boolean =>
-      this.#options.host.get(shardId) === replica &&
+      shards.get(shardId) === replica &&
       replica.isLeader &&
-      history.hasRecordsUpTo(position, loop);
-    while (requests.checked(shardId, hasOld)) await propose('trim-history');
+      history.hasRecordsUpTo(position, flushed);
+    while (shards.checked(shardId, hasOld)) await propose('trim-history');
   }
 
   #keptOf(shardId: ShardId): Kept {

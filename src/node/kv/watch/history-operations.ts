@@ -1,81 +1,97 @@
-// The calls that read a shard for a watch, on both the calling and the serving node.
+// The operations that read a shard for a watch.
 
 import type { ReadBudget } from '../../../kernel/budget.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ScanRequest } from '../../../kernel/kv-types.ts';
 import type {
+  HistoryResponse,
   HistoryResponseInit,
-  HistoryRequest as WireRequest,
 } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
-import { fromScanResponse } from '../../../wire/protobuf/kv-codec.ts';
+import { checkedScan, fromScanResponse } from '../../../wire/protobuf/kv-codec.ts';
 import { fromWatchEvent, toWatchEvent } from '../../../wire/protobuf/watch-codec.ts';
-import type { HistoryPage, HistoryRequest, ListedPage } from '../../store/local-store.ts';
-import type { ShardCall } from '../keys/key-operations.ts';
+import type { ShardOperation } from '../../routing/shard-operation.ts';
+import type {
+  HistoryPage,
+  HistoryRequest,
+  HistoryRequests,
+  ListedPage,
+} from './history-requests.ts';
 
 /** Higher than any node asks for, so only a faulty peer exceeds it. */
 const BYTES_CEILING = 4 * 1024 * 1024;
 const MILLION = 1_000_000;
 
-export function historyCall(request: HistoryRequest, budget?: ReadBudget): ShardCall<HistoryPage> {
-  const { range, ...fields } = request;
-  const value = { ...fields, start: range.start, end: range.end };
+type Budgeted<Request> = Request & { readonly budget?: ReadBudget | undefined };
+
+export const HISTORY: ShardOperation<
+  'history',
+  HistoryRequests,
+  Budgeted<HistoryRequest>,
+  HistoryPage
+> = {
+  name: 'history',
+  keyOf: ({ key }) => key,
+  isWrite: () => false,
+  run: (histories, request, deadline) => histories.read(request, deadline),
+  encodeRequest: ({ range, ...fields }) => ({
+    value: { ...fields, start: range.start, end: range.end },
+  }),
+  decodeRequest: ({ start, end, ...fields }, { budget }) => {
+    if (fields.bytesMax <= BYTES_CEILING) return { ...fields, range: { start, end }, budget };
+    throw new MatrixError('INVALID_ARGUMENT', `Size limit ${fields.bytesMax} is out of range`);
+  },
+  encodeResult: (page) => ({ case: 'history', value: toHistoryResponse(page) }),
+  decodeResult: (result) =>
+    result.case === 'history' ? fromHistoryResponse(result.value) : undefined,
+};
+
+export const LIST: ShardOperation<
+  'list',
+  HistoryRequests,
+  Budgeted<{ scan: ScanRequest }>,
+  ListedPage
+> = {
+  name: 'list',
+  keyOf: ({ scan }) => scan.start,
+  isWrite: () => false,
+  run: (histories, request, deadline) => histories.list(request, deadline),
+  encodeRequest: ({ scan }) => ({ value: scan }),
+  decodeRequest: (scan, { budget }) => ({ scan: { ...checkedScan(scan), reverse: false }, budget }),
+  encodeResult: (page) => ({ case: 'list', value: { page, position: page.position } }),
+  decodeResult: (result) => {
+    if (result.case !== 'list' || result.value.page === undefined) return undefined;
+    return { ...fromScanResponse(result.value.page), position: result.value.position };
+  },
+};
+
+export const WATCH_OPERATIONS = [HISTORY, LIST];
+
+function toHistoryResponse({
+  shard,
+  records,
+  turnover,
+  ...fields
+}: HistoryPage): HistoryResponseInit {
   return {
-    key: request.key,
-    isWrite: false,
-    runLocally: (store, address, deadline) =>
-      store.history({ ...address, ...request, budget }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: { ...address, operation: { case: 'history', value } },
-    }),
-    read: (result) => {
-      if (result.case !== 'history') return undefined;
-      const { start, end, position, isLatest, turnoverPpm, omitsValues, originEnd } = result.value;
-      const records = result.value.records.map((record) => ({
-        ...record,
-        events: record.events.map(fromWatchEvent),
-      }));
-      // The bounds are copied, because they outlive the frame that they arrived in.
-      return {
-        shard: { start: Uint8Array.from(start), end: Uint8Array.from(end) },
-        records,
-        position,
-        isLatest,
-        turnover: turnoverPpm / MILLION,
-        omitsValues,
-        originEnd,
-      };
-    },
+    ...shard,
+    ...fields,
+    records: records.map((record) => ({ ...record, events: record.events.map(toWatchEvent) })),
+    turnoverPpm: Math.ceil(Math.min(1, turnover) * MILLION),
   };
 }
 
-export function checkedHistoryRequest({ start, end, ...fields }: WireRequest): HistoryRequest {
-  if (fields.bytesMax <= BYTES_CEILING) return { ...fields, range: { start, end } };
-  throw new MatrixError('INVALID_ARGUMENT', `Size limit ${fields.bytesMax} is out of range`);
-}
-
-export function toHistoryResponse(page: HistoryPage): HistoryResponseInit {
-  const { shard, records, turnover, ...fields } = page;
-  const turnoverPpm = Math.ceil(Math.min(1, turnover) * MILLION);
-  const converted = records.map((record) => ({
-    ...record,
-    events: record.events.map(toWatchEvent),
-  }));
-  return { ...shard, ...fields, records: converted, turnoverPpm };
-}
-
-export function listCall(scan: ScanRequest, budget?: ReadBudget): ShardCall<ListedPage> {
+function fromHistoryResponse({
+  start,
+  end,
+  records,
+  turnoverPpm,
+  ...fields
+}: HistoryResponse): HistoryPage {
   return {
-    key: scan.start,
-    isWrite: false,
-    runLocally: (store, address, deadline) => store.list({ ...address, scan, budget }, deadline),
-    toRequest: (address) => ({
-      case: 'shard',
-      value: { ...address, operation: { case: 'list', value: scan } },
-    }),
-    read: (result) => {
-      if (result.case !== 'list' || result.value.page === undefined) return undefined;
-      return { ...fromScanResponse(result.value.page), position: result.value.position };
-    },
+    ...fields,
+    // The bounds are copied, because they outlive the frame that they arrived in.
+    shard: { start: Uint8Array.from(start), end: Uint8Array.from(end) },
+    records: records.map((record) => ({ ...record, events: record.events.map(fromWatchEvent) })),
+    turnover: turnoverPpm / MILLION,
   };
 }

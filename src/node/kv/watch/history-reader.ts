@@ -3,16 +3,17 @@
 
 import type { ReadBudget } from '../../../kernel/budget.ts';
 import { endsAfter, equalBytes, intersectRanges, type KeyRange } from '../../../kernel/bytes.ts';
-import { historyGone } from '../state/history/history.ts';
-import type { HistoryPage, HistoryRequest } from '../../store/local-store.ts';
+import type { CallContext } from '../../routing/call-context.ts';
+import type { Operation } from '../../routing/shard-operation.ts';
 import { lastKeyBefore } from '../keys/range-requests.ts';
-import type { CallContext } from '../kv-service.ts';
-import type { ShardCall } from '../keys/key-operations.ts';
-import { historyCall } from './history-operations.ts';
+import { historyGone } from '../state/history/history.ts';
+import { HISTORY } from './history-operations.ts';
+import type { HistoryPage, HistoryRequest } from './history-requests.ts';
 
-/** Delivers a call that may wait for `waitMs` at the leader. */
-export type Send = <Result>(
-  call: ShardCall<Result>,
+/** Delivers an operation that may wait for `waitMs` at the leader. */
+export type Send = <Request, Result>(
+  operation: Operation<Request, Result>,
+  request: NoInfer<Request>,
   context: CallContext,
   waitMs?: number,
 ) => Promise<Result>;
@@ -20,14 +21,10 @@ export type Send = <Result>(
 /** The page covers the part of the range that belongs to `shard`. Throws HISTORY_GONE. */
 export async function readHistory(
   send: Send,
-  { budget, ...request }: Omit<HistoryRequest, 'key' | 'upTo'> & { readonly budget?: ReadBudget },
+  request: Omit<HistoryRequest, 'key' | 'upTo'> & { readonly budget?: ReadBudget },
   context: CallContext,
 ): Promise<HistoryPage> {
-  let page = await send(
-    historyCall({ ...request, key: request.range.start }, budget),
-    context,
-    request.waitMs,
-  );
+  let page = await send(HISTORY, { ...request, key: request.range.start }, context, request.waitMs);
   const { shard, isLatest, omitsValues } = page;
   // The origin's history can turn over unseen, so an older position must not be relied on.
   const turnover = page.originEnd === undefined ? page.turnover : 1;
@@ -35,7 +32,7 @@ export async function readHistory(
   while (page.originEnd !== undefined) {
     const { originEnd, position: upTo } = page;
     const origin = { key: lastKeyBefore(originEnd), range, upTo, waitMs: 0, mayOmitValues: false };
-    page = await send(historyCall({ ...request, ...origin }, budget), context);
+    page = await send(HISTORY, { ...request, ...origin }, context);
     // The origin was merged. A later split may have created another shard with the same end.
     if (!equalBytes(page.shard.end, originEnd) || page.position > upTo) throw historyGone(range);
   }

@@ -2,6 +2,7 @@
 // the history needs no ReadIndex round, and a waiting one lets the shard hibernate. A leader
 // confirms that it is up to date only before it starts a watch or reports a missing position.
 
+import type { ReadBudget } from '../../../kernel/budget.ts';
 import {
   EMPTY,
   equalBytes,
@@ -11,29 +12,61 @@ import {
   rangeCovers,
 } from '../../../kernel/bytes.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import { historyGone } from '../state/history/history.ts';
-import { type HistoryRecord, sizeOfEvent } from '../state/history/history-records.ts';
-import { machineOf } from '../leader-time.ts';
-import type { Replica } from '../../shard/replica.ts';
-import type {
-  HistoryPage,
-  ListedPage,
-  ShardHistory,
-  ShardPage,
-  ShardScan,
-} from '../../store/local-store.ts';
-import type { Requests } from '../keys/read-requests.ts';
-import { type Address, pointRange } from '../../store/shard-access.ts';
-import type { StoreLimits } from '../../store/space/limits.ts';
+import type { ScanResult } from '../../../kernel/kv-types.ts';
+import { type Address, pointRange, type ShardAddress } from '../../store/shard-access.ts';
 import type { StoreContext } from '../../store/store-context.ts';
-import type { TurnLoop } from '../../store/turn-loop.ts';
+import type { ReadRequests, ShardPage, ShardScan } from '../keys/read-requests.ts';
+import type { WriteRequests } from '../keys/write-requests.ts';
+import type { KvReplica, KvShards } from '../kv-shards.ts';
+import type { LeaderLimits } from '../leader-limits.ts';
+import type { Changes } from '../state/history/history.ts';
+import { type HistoryQuery, historyGone } from '../state/history/history.ts';
+import { type HistoryRecord, sizeOfEvent } from '../state/history/history-records.ts';
 import type { HistoryKeeper } from './history-keeper.ts';
 
-export interface HistoryRequestsOptions extends Pick<StoreContext, 'clock'> {
-  readonly requests: Pick<Requests, 'access' | 'writes' | 'scan' | 'checked'>;
-  readonly loop: Pick<TurnLoop, 'get'>;
+export interface HistoryRequest extends Pick<HistoryQuery, 'bytesMax' | 'isStrict'> {
+  /** Selects the shard. It is the start of the range, unless the caller follows an origin. */
+  readonly key: Uint8Array;
+  readonly range: KeyRange;
+  /** Without it, the shard starts its history and returns its latest position. */
+  readonly after?: number | undefined;
+  /** Set if the caller follows an origin: the position at which the range left this shard. */
+  readonly upTo?: number | undefined;
+  /** How long to wait for a change. */
+  readonly waitMs: number;
+  /** The end of the shard that the caller has read so far. It does not wait at another shard. */
+  readonly shardEnd?: Uint8Array | undefined;
+  /** The caller accepts events without values if it is far behind. */
+  readonly mayOmitValues?: boolean | undefined;
+}
+
+export interface ShardHistory extends HistoryRequest, ShardAddress {
+  readonly budget?: ReadBudget | undefined;
+}
+
+export interface HistoryPage extends Changes {
+  /** Without `upTo`, the page covers only the keys in this range. */
+  readonly shard: KeyRange;
+  /** The shard has applied no change after `position`. */
+  readonly isLatest: boolean;
+  /** The fraction of the history's size limit that the read has passed, including other keys. */
+  readonly turnover: number;
+  readonly omitsValues?: boolean | undefined;
+  /** The shard was split off at `position`. Earlier changes are in the shard that ends here. */
+  readonly originEnd?: Uint8Array | undefined;
+}
+
+export interface ListedPage extends ScanResult {
+  /** The position in the shard's history at which the page was read. */
+  readonly position: number;
+}
+
+export interface HistoryRequestsOptions extends Pick<StoreContext, 'clock' | 'flushed'> {
+  readonly shards: KvShards;
+  readonly writes: WriteRequests;
+  readonly reads: ReadRequests;
   readonly keeper: Pick<HistoryKeeper, 'wasRead'>;
-  readonly limits: Pick<StoreLimits, 'historyBytesMax'>;
+  readonly limits: Pick<LeaderLimits, 'historyBytesMax'>;
 }
 
 interface LocalPage extends HistoryPage {
@@ -60,8 +93,9 @@ export class HistoryRequests {
     this.#options = options;
   }
 
+  /** Reads the changes after a position, or fails with HISTORY_GONE. It calls `budget.run`. */
   async read(request: ShardHistory, deadline: number): Promise<HistoryPage> {
-    const { clock, requests, keeper } = this.#options;
+    const { clock, shards, keeper } = this.#options;
     const { shardId, generation, key, budget } = request;
     const address = { shardId, generation, range: pointRange(key) };
     let untilMs = Math.min(clock.now() + request.waitMs, deadline - RESPONSE_MS);
@@ -70,14 +104,14 @@ export class HistoryRequests {
       return {
         shard: rangeOf(replica),
         records: [],
-        position: machineOf(replica).history.position,
+        position: replica.machine.history.position,
         isLatest: true,
         turnover: 0,
       };
     }
     let turnover = 0;
     for (let { after } = request; ; ) {
-      const { history } = machineOf(requests.access.leaderAt(address));
+      const { history } = shards.leaderAt(address).machine;
       keeper.wasRead(shardId);
       if (!history.covers(after)) await this.#keep(address, { deadline, after });
       const read = async (): Promise<LocalPage> => this.#readNow(address, { ...request, after });
@@ -101,10 +135,10 @@ export class HistoryRequests {
     const { shardId, generation, scan, budget } = request;
     await this.#keep({ shardId, generation, range: scan }, { deadline });
     let position = 0;
-    const onRead = (replica: Replica): void => {
-      position = machineOf(replica).history.position;
+    const onRead = (replica: KvReplica): void => {
+      position = replica.machine.history.position;
     };
-    const read = (): Promise<ShardPage> => this.#options.requests.scan(request, deadline, onRead);
+    const read = (): Promise<ShardPage> => this.#options.reads.scan(request, deadline, onRead);
     const { items, next } = await (budget?.run(read, { deadline }) ?? read());
     return next === undefined ? { items, position } : { items, next, position };
   }
@@ -127,20 +161,17 @@ export class HistoryRequests {
   async #keep(
     address: Address,
     { deadline, after }: { readonly deadline: number; readonly after?: number },
-  ): Promise<Replica> {
-    const { requests, limits, keeper } = this.#options;
+  ): Promise<KvReplica> {
+    const { shards, writes, limits, keeper } = this.#options;
     const { shardId, generation, range } = address;
-    const replica = await requests.access.whenReadable(address, { deadline }, (leader) => leader);
-    const { state, position } = machineOf(replica).history;
+    const replica = await shards.whenOpen(address, { deadline }, (leader) => leader);
+    const { state, position } = replica.machine.history;
     keeper.wasRead(shardId);
     if (!state.isKept && position === (after ?? position)) {
       const fields = { generation, key: range.start, bytesMax: limits.historyBytesMax };
-      await requests.writes.transact(
-        { shardId, command: { type: 'keep-history', ...fields } },
-        deadline,
-      );
+      await writes.transact({ shardId, command: { type: 'keep-history', ...fields } }, deadline);
     }
-    return requests.access.check(address);
+    return shards.check(address);
   }
 
   /** Extends the page as far as possible, and keeps only the keys of its events. */
@@ -167,10 +198,10 @@ export class HistoryRequests {
   }
 
   #readNow(address: Address, request: ShardHistory & { readonly after: number }): LocalPage {
-    const { requests, loop } = this.#options;
+    const { shards, flushed } = this.#options;
     const { after, upTo = Number.POSITIVE_INFINITY, bytesMax, isStrict, budget } = request;
-    const replica = requests.access.check(address);
-    const { history } = machineOf(replica);
+    const replica = shards.check(address);
+    const { history } = replica.machine;
     const { floor, originEnd } = history.state;
     const shard = rangeOf(replica);
     // A caller that follows an origin asks for keys that have left the shard.
@@ -194,7 +225,7 @@ export class HistoryRequests {
     if (!history.covers(after)) throw historyGone(range);
     budget?.check();
     const query = { range, after, upTo, bytesMax, isStrict };
-    const changes = requests.checked(address.shardId, () => history.read(query, loop));
+    const changes = shards.checked(address.shardId, () => history.read(query, flushed));
     budget?.claim(
       changes.records
         .flatMap(({ events }) => events)
@@ -232,6 +263,6 @@ function withoutValues({ position, events }: HistoryRecord): HistoryRecord {
   };
 }
 
-function rangeOf({ meta }: Replica): KeyRange {
+function rangeOf({ meta }: KvReplica): KeyRange {
   return { start: meta.start, end: meta.end };
 }

@@ -7,7 +7,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import { WATCH_SHARDS_MAX } from '../../../kernel/kv-limits.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
-import type { CallContext } from '../kv-service.ts';
+import type { CallContext } from '../../routing/call-context.ts';
 import { visitAll } from '../../routing/visit-all.ts';
 import {
   type Collected,

@@ -112,7 +112,6 @@ function obsoleteReason(operator: Operator, shard: ShardInfo, cluster: ClusterIn
 }
 
 function isVisible(step: Step, shard: ShardInfo): boolean {
-  if (step.type === 'split') return false;
   const replica = replicaById(shard.meta, step.replicaId);
   if (step.type === 'add-learner') return replica !== undefined;
   if (step.type === 'promote') return replica?.role === 'voter';

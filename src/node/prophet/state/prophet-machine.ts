@@ -7,29 +7,28 @@
 
 import { unreachable } from '../../../kernel/assert.ts';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
-import type { KeyRange } from '../../../kernel/bytes.ts';
 import { equalBytes, view } from '../../../kernel/bytes.ts';
 import { descendsFrom } from '../../../kernel/cluster-lineage.ts';
 import { FIRST_CLUSTER_VERSION } from '../../../kernel/cluster-version.ts';
 import type { EntryId, ShardId, StoreId } from '../../../kernel/ids.ts';
 import { isClaimed, type Membership } from '../../../kernel/membership.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import { isNewerEpoch } from '../../shard/model/shard-meta.ts';
+import { isNewerEpoch, type ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../../shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { KnownStore } from '../protocol.ts';
-import type { CommandOf, ProphetState, Rejection } from './command-checks.ts';
 import {
+  type CommandOf,
   checkBootstrap,
   checkRegistration,
   checkShard,
   checkStateChange,
   hasForeignId,
   highestId,
+  type ProphetState,
+  type Rejection,
 } from './command-checks.ts';
-import type { Command, CommandResult } from './commands.ts';
-import { decodeCommand, encodeResult } from './commands.ts';
+import { type Command, type CommandResult, decodeCommand, encodeResult } from './commands.ts';
 import { initialShards, isInitial } from './initial-shards.ts';
 import { isPolicyKey, PolicyState } from './policy-state.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
@@ -96,10 +95,6 @@ export class ProphetMachine implements StateMachine {
 
   flush(_batch: ApplyBatch): void {
     // Every command writes its own records, so nothing is buffered until the end of the turn.
-  }
-
-  stateRanges(): readonly KeyRange[] {
-    return [records.PROPHET_RANGE];
   }
 
   #fill(entries: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]): void {

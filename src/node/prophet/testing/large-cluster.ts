@@ -198,7 +198,7 @@ export class LargeCluster {
 
   #execute({ shardId, epoch, step }: protocol.ShardStep): void {
     const shard = must(this.#shards.get(shardId), 'The shard of a step');
-    if (step.type === 'split' || !sameEpoch(epoch, shard.meta.epoch)) return;
+    if (!sameEpoch(epoch, shard.meta.epoch)) return;
     const { replicaId } = step;
     if (step.type === 'transfer-leader') this.#elect(shard, replicaId);
     else {

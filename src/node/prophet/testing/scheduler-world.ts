@@ -165,7 +165,7 @@ export class World {
   /** Executes a step like a shard leader, and asserts that the step is legal. */
   apply({ shardId, epoch, step }: ShardStep): void {
     const meta = this.metas.get(shardId);
-    assert.ok(meta && step.type !== 'split');
+    assert.ok(meta);
     assert.deepEqual(epoch, meta.epoch);
     this.#assertQuorum(meta, 'before');
     const replica = meta.replicas.find((one) => one.replicaId === step.replicaId);

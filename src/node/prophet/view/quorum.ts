@@ -94,7 +94,7 @@ export function hasQuorum(
 export function keepsQuorum(cluster: ClusterInfo, shard: ShardInfo, step: Step): boolean {
   const voters = votersOf(shard);
   if (!hasQuorum(cluster, shard, voters)) return false;
-  if (step.type === 'add-learner' || step.type === 'split') return true;
+  if (step.type === 'add-learner') return true;
   const replica = replicaById(shard.meta, step.replicaId);
   if (replica === undefined) return false;
   switch (step.type) {

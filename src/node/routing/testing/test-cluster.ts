@@ -13,6 +13,7 @@ import {
   rangesOverlap,
   toMapKey,
 } from '../../../kernel/bytes.ts';
+import { FIRST_CLUSTER_VERSION } from '../../../kernel/cluster-version.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type {
   BatchResult,
@@ -27,26 +28,32 @@ import { SeededRandom } from '../../../kernel/random.ts';
 import type { PeerRequestInit, PeerResponse } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { ExchangeRequest, ExchangeResponse } from '../../../wire/gen/matrixkv/v1/transport_pb.ts';
 import { fromErrorMessage } from '../../../wire/protobuf/error-codec.ts';
-import { AddressBook } from '../../prophet-client/address-book.ts';
+import { KEY_OPERATIONS } from '../../kv/keys/key-operations.ts';
+import {
+  type DirectedRange,
+  RANGE_LIMITS,
+  type RangeLimits,
+} from '../../kv/keys/range-requests.ts';
+import type { ShardCount, ShardGet, ShardScan } from '../../kv/keys/read-requests.ts';
+import type { ShardWrite } from '../../kv/keys/write-requests.ts';
+import { KvRouter } from '../../kv/kv-router.ts';
+import { type BatchCommand, type WriteCommand, writesOf } from '../../kv/state/commands.ts';
+import { PriorityClock } from '../../kv/transactions/priority-clock.ts';
+import { TRANSACT } from '../../kv/transactions/transact-operation.ts';
 import { createCallHandler } from '../../peer-handlers.ts';
 import type { RoutesRequest, RoutesResponse, StoreDescriptor } from '../../prophet/protocol.ts';
-import { type BatchCommand, type WriteCommand, writesOf } from '../../kv/state/keys/commands.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import { replicaOn } from '../../shard/model/shard-meta.ts';
+import { AddressBook } from '../../prophet-client/address-book.ts';
+import { replicaOn, type ShardMeta } from '../../shard/model/shard-meta.ts';
 import type {
   LocalShard,
   LocalStore,
   QuarantinedShard,
-  ShardCount,
-  ShardGet,
-  ShardScan,
-  ShardWrite,
   StoreStep,
 } from '../../store/local-store.ts';
 import type { CallOptions } from '../../transport/transport.ts';
-import type { DirectedRange } from '../../kv/keys/range-requests.ts';
 import { Router } from '../router.ts';
 import type { RoutingLimits } from '../routing-limits.ts';
+import { OperationTable } from '../shard-operation.ts';
 
 /** Longer than the first attempt timeout of a router. */
 const LOSS_NOTICED_MS = 1500;
@@ -130,14 +137,18 @@ export class TestCluster {
 
   /** A router on a node that holds no shards, unless a store is named. */
   router(
-    options: { at?: number; limits?: Partial<RoutingLimits>; addressBook?: AddressBook } = {},
-  ): Router {
+    options: {
+      at?: number;
+      limits?: Partial<RoutingLimits & RangeLimits>;
+      addressBook?: AddressBook;
+    } = {},
+  ): KvRouter & { readonly core: Router } {
     const { addressBook = new AddressBook([]) } = options;
     if (options.addressBook === undefined) {
       addressBook.learn([...this.stores.keys()].map(descriptorOf));
     }
     const local = options.at === undefined ? undefined : this.store(options.at);
-    return new Router({
+    const core = new Router({
       clock: this.clock,
       random: this.random,
       observer: NOOP_OBSERVER,
@@ -147,6 +158,18 @@ export class TestCluster {
       prophet: { routes: (request) => this.routes(request) },
       ...(options.limits === undefined ? {} : { limits: options.limits }),
     });
+    local?.serve(core.operations);
+    const kv = new KvRouter({
+      clock: this.clock,
+      random: this.random,
+      observer: NOOP_OBSERVER,
+      router: core,
+      clusterId: '',
+      clusterVersion: () => FIRST_CLUSTER_VERSION,
+      committedVersion: async () => FIRST_CLUSTER_VERSION,
+      rangeLimits: { ...RANGE_LIMITS, ...options.limits },
+    });
+    return Object.assign(kv, { core });
   }
 
   async call(address: string, sent: PeerRequestInit, options: CallOptions): Promise<PeerResponse> {
@@ -160,6 +183,7 @@ export class TestCluster {
     if (request === undefined) throw new Error('Frame without request');
     const handle = createCallHandler({
       localStore: () => this.store(storeId),
+      operations: this.store(storeId).serve(new OperationTable()),
       prophet: () => undefined,
       addressBook: new AddressBook([]),
       onFatal: (error) => {
@@ -242,8 +266,12 @@ export class TestStore implements LocalStore {
   /** The routers of these tests stay at the first cluster version. */
   readonly transact = (): Promise<never> =>
     Promise.reject(new MatrixError('UNSUPPORTED', 'This store has only the first commands'));
-  readonly history = this.transact;
-  readonly list = this.transact;
+
+  serve(table: OperationTable): OperationTable {
+    table.add({ reads: this, writes: this, rangeDeletes: { run: this.transact } }, KEY_OPERATIONS);
+    table.add({ writes: this, priority: new PriorityClock(this.#cluster.clock) }, [TRANSACT]);
+    return table;
+  }
 
   freeze(group: Group): void {
     const { meta, leaderStoreId, term } = group;
@@ -261,14 +289,6 @@ export class TestStore implements LocalStore {
   ): Promise<BatchResult> {
     const group = this.#leading(shardId, command.generation, command.writes[0]?.key);
     return this.#befall(deadline, () => this.#apply(group, command));
-  }
-
-  restore(): Promise<never> {
-    return Promise.reject(new MatrixError('UNSUPPORTED', 'This store predates restores'));
-  }
-
-  split(): Promise<never> {
-    return Promise.reject(new MatrixError('UNSUPPORTED', 'This store predates manual splits'));
   }
 
   async get(request: ShardGet, deadline: number): Promise<GetResult> {
@@ -350,10 +370,6 @@ export class TestStore implements LocalStore {
 
   membersOf(shardId: number): ShardMeta | undefined {
     return this.shard(shardId)?.meta;
-  }
-
-  deleteRange(): Promise<CountResult> {
-    return Promise.reject(new MatrixError('UNSUPPORTED', 'The test store deletes no ranges'));
   }
 
   acceptSuccessor(): void {}

@@ -20,7 +20,8 @@ import type { OperationSlice, ReadOperation } from '../../../wire/protobuf/opera
 import { toWatchResponse } from '../../../wire/protobuf/watch-codec.ts';
 import type { ClientLink, LinkEvents } from '../../../wire/streams/link.ts';
 import { ResponseQueue } from '../../../wire/streams/response-queue.ts';
-import type { CallContext, PlaceService } from '../../kv/kv-service.ts';
+import type { KvContext } from '../../kv/kv-service.ts';
+import type { PlaceService } from '../../routing/router.ts';
 import type { Admission, Ticket } from '../admission.ts';
 import { authorizedPlaces } from '../authorized-kv.ts';
 import { toFailure } from '../failure.ts';
@@ -292,7 +293,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   /** Throws synchronously if the request is invalid. */
   #perform(
     request: Exclude<Request, { case: 'poll' | 'cancelPoll' }>,
-    context: CallContext,
+    context: KvContext,
   ): Promise<Result['value']> {
     const { kv } = this.#options;
     switch (request.case) {
@@ -338,7 +339,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   #contextOf(
     { session }: Operation,
     { ticket, deadline }: { readonly ticket: Ticket; readonly deadline: number },
-  ): CallContext {
+  ): KvContext {
     return {
       deadline,
       budget: ticket.reads,

@@ -27,9 +27,8 @@ import {
   toGetResponse,
   toScanResponse,
 } from '../../../wire/protobuf/kv-codec.ts';
-import type { CallContext, KvService } from '../../kv/kv-service.ts';
+import type { KvContext, KvService } from '../../kv/kv-service.ts';
 import { type AuthorizedKvOptions, authorizedKv } from '../authorized-kv.ts';
-import type { ServerLimits } from '../limits.ts';
 import {
   BATCH_WRITE_BYTES,
   checkBatch,
@@ -41,6 +40,7 @@ import {
   checkValue,
   checkWatch,
   SCAN_LIMIT_DEFAULT,
+  type ServerLimits,
 } from '../limits.ts';
 
 export class GrpcKv {
@@ -52,12 +52,12 @@ export class GrpcKv {
     this.#limits = options.limits;
   }
 
-  get({ key }: GetRequest, context: CallContext): Promise<GetResponseInit> {
+  get({ key }: GetRequest, context: KvContext): Promise<GetResponseInit> {
     checkKey(key);
     return this.#kv.get(key, context).then(toGetResponse);
   }
 
-  put(request: PutRequest, context: CallContext): Promise<WriteResult> {
+  put(request: PutRequest, context: KvContext): Promise<WriteResult> {
     checkKey(request.key);
     checkValue(request.value, this.#limits);
     const put = fromPutRequest(request);
@@ -65,31 +65,31 @@ export class GrpcKv {
     return this.#kv.put(put, context);
   }
 
-  delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
+  delete(request: DeleteRequest, context: KvContext): Promise<WriteResult> {
     checkKey(request.key);
     return this.#kv.delete(fromWriteRequest(request), context);
   }
 
-  batch({ writes }: BatchRequest, context: CallContext): Promise<BatchResult> {
+  batch({ writes }: BatchRequest, context: KvContext): Promise<BatchResult> {
     const decoded = writes.map(fromBatchWrite);
     checkBatch(decoded, this.#limits);
     context.ticket?.charge(decoded.length * BATCH_WRITE_BYTES);
     return this.#kv.batch(decoded, context);
   }
 
-  count({ start, end }: CountRequest, context: CallContext): Promise<CountResult> {
+  count({ start, end }: CountRequest, context: KvContext): Promise<CountResult> {
     checkBound(start);
     checkBound(end);
     return this.#kv.count({ start, end }, context);
   }
 
-  deleteRange({ start, end }: CountRequest, context: CallContext): Promise<CountResult> {
+  deleteRange({ start, end }: CountRequest, context: KvContext): Promise<CountResult> {
     checkBound(start);
     checkBound(end);
     return this.#kv.deleteRange({ start, end }, context);
   }
 
-  scan(request: ScanRequest, context: CallContext): Promise<ScanResponseInit> {
+  scan(request: ScanRequest, context: KvContext): Promise<ScanResponseInit> {
     const { start, end, reverse, keysOnly } = request;
     const limit = request.limit === 0 ? SCAN_LIMIT_DEFAULT : request.limit;
     checkBound(start);
@@ -98,23 +98,23 @@ export class GrpcKv {
     return this.#kv.scan({ start, end, limit, reverse, keysOnly }, context).then(toScanResponse);
   }
 
-  grant(request: GrantRequest, context: CallContext): Promise<GrantResponseInit> {
+  grant(request: GrantRequest, context: KvContext): Promise<GrantResponseInit> {
     checkGrant(request);
     return this.#kv
       .grant(request, context)
       .then(({ id, ttlMs }) => ({ lease: formatLeaseId(id), ttlMs }));
   }
 
-  renew({ lease }: RenewRequest, context: CallContext): Promise<RenewResponseInit> {
+  renew({ lease }: RenewRequest, context: KvContext): Promise<RenewResponseInit> {
     return this.#kv.renew(parseLeaseId(lease), context).then(({ ttlMs }) => ({ ttlMs }));
   }
 
-  revoke({ lease }: RevokeRequest, context: CallContext): Promise<RevokeResponseInit> {
+  revoke({ lease }: RevokeRequest, context: KvContext): Promise<RevokeResponseInit> {
     return this.#kv.revoke(parseLeaseId(lease), context).then(() => ({}));
   }
 
   /** One poll. It takes the decoded request, because a stream repeats it with new tokens. */
-  watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+  watch(request: WatchRequest, context: KvContext): Promise<WatchResult> {
     checkWatch(request);
     return this.#kv.watch(request, context);
   }

@@ -17,8 +17,7 @@ import type { AccessControl } from '../../../auth/access-control.ts';
 import type { Credential } from '../../../auth/credential.ts';
 import { must } from '../../../kernel/assert.ts';
 import { view } from '../../../kernel/bytes.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { every } from '../../../kernel/clock.ts';
+import { type Clock, every } from '../../../kernel/clock.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toServiceError, toServiceOfBytes } from '../../../wire/grpc/grpc.ts';
@@ -26,11 +25,11 @@ import type { CallGuard, ServiceHost } from '../../../wire/grpc/grpc-host.ts';
 import { allowSmallMessages } from '../../../wire/grpc/grpc-intake.ts';
 import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/protobuf/service.ts';
-import type { AdminService, CallContext, KvService } from '../../kv/kv-service.ts';
+import type { AdminService } from '../../admin/admin-service.ts';
+import type { KvContext, KvService } from '../../kv/kv-service.ts';
 import { type Account, Admission } from '../admission.ts';
 import { waitAtMost } from '../failure.ts';
-import type { ServerLimits } from '../limits.ts';
-import { assertLimits } from '../limits.ts';
+import { assertLimits, type ServerLimits } from '../limits.ts';
 import {
   codeOfResult,
   type KvOperation,
@@ -179,7 +178,7 @@ function rpcsOf(kv: GrpcKv): Record<KvOperation, Rpc> {
 function rpcOf<Request>(
   method: Method & { readonly request: MessageCodec<never, Request> },
   kind: 'read' | 'write',
-  run: (request: Request, context: CallContext) => Promise<object>,
+  run: (request: Request, context: KvContext) => Promise<object>,
 ): Rpc {
   const codec: MessageCodec<never, Request> = method.request;
   return {

@@ -6,7 +6,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
 import type { PollRequest } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
 import { fromWatchRequest } from '../../../wire/protobuf/watch-codec.ts';
-import type { CallContext } from '../../kv/kv-service.ts';
+import type { KvContext } from '../../kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
 import { DISCONNECTED, type WatchPoller } from '../watch-poller.ts';
 
@@ -80,10 +80,10 @@ export class StreamPolls {
 }
 
 /** Has the stream's current credential, because a client can replace its token while it waits. */
-class PollContext implements CallContext {
+class PollContext implements KvContext {
   readonly deadline: number;
   readonly signal: AbortSignal;
-  readonly budget: CallContext['budget'];
+  readonly budget: KvContext['budget'];
   readonly #credential: () => Credential;
 
   constructor(

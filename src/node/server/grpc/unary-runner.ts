@@ -6,7 +6,7 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { Method } from '../../../wire/protobuf/service.ts';
-import type { CallContext } from '../../kv/kv-service.ts';
+import type { KvContext } from '../../kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
@@ -23,7 +23,7 @@ export interface Rpc {
   /**
    * Takes the encoded request, so that a decoding error can be reported to the client in detail.
    */
-  run(request: Uint8Array, context: CallContext): Promise<object>;
+  run(request: Uint8Array, context: KvContext): Promise<object>;
 }
 
 /** A call whose request is complete. The runner calls either `respond` or `fail`, exactly once. */

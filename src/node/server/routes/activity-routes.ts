@@ -3,16 +3,15 @@
 import { formatTime } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
+import type { AdminService } from '../../admin/admin-service.ts';
 import {
   BEFORE_ALL_EVENTS,
   type ClusterEvent,
   EVENTS_MAX,
   type EventPosition,
 } from '../../prophet/events/event-log.ts';
-import type { AdminService } from '../../kv/kv-service.ts';
 import { REQUEST_SECONDS } from '../request-metrics.ts';
-import { GET, type Route, type RouteRequest, type RouteResponse } from './route.ts';
-import { jsonResponse } from './route.ts';
+import { GET, jsonResponse, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 
 const EVENTS_DEFAULT = 100;
 const EVENT_ID = /^(\d{1,15})-(\d{1,15})$/;

@@ -4,14 +4,21 @@
 import { describeKey } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
-import type { AdminService, ShardView } from '../../kv/kv-service.ts';
+import type { AdminService, ShardView } from '../../admin/admin-service.ts';
 import { checkBound, checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson, bytesToJson } from './byte-text.ts';
 import { checkAdminBody } from './ignored-restrictions.ts';
 import { allowFields, idField, parseJsonObject } from './json-body.ts';
 import { parseInteger, type Query } from './query.ts';
-import { DELETE, GET, POST, type Route, type RouteRequest, type RouteResponse } from './route.ts';
-import { jsonResponse } from './route.ts';
+import {
+  DELETE,
+  GET,
+  jsonResponse,
+  POST,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+} from './route.ts';
 import { decodeScanToken, encodeScanToken } from './scan-routes.ts';
 import { allShardsResponse, SHARDS_PER_PAGE_MAX } from './shard-list.ts';
 

@@ -7,15 +7,27 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { describeVersion, type WriteResult } from '../../../kernel/kv-types.ts';
 import { rejectIgnoredRestrictions } from '../../../kernel/restrictions.ts';
-import type { AdminService, KvService, ShardView } from '../../kv/kv-service.ts';
-import type { ServerLimits } from '../limits.ts';
-import { checkKey, checkValue, KEY_BODY_BYTES_MAX, setBodyBytesMax } from '../limits.ts';
+import type { AdminService, ShardView } from '../../admin/admin-service.ts';
+import type { KvService } from '../../kv/kv-service.ts';
+import {
+  checkKey,
+  checkValue,
+  KEY_BODY_BYTES_MAX,
+  type ServerLimits,
+  setBodyBytesMax,
+} from '../limits.ts';
 import { bytesToJson } from './byte-text.ts';
 import { LEGACY_WRITE } from './ignored-restrictions.ts';
 import { parseJsonObject, stringField } from './json-body.ts';
 import { preconditionIn } from './preconditions.ts';
-import { GET, POST, type Route, type RouteRequest, type RouteResponse } from './route.ts';
-import { jsonResponse } from './route.ts';
+import {
+  GET,
+  jsonResponse,
+  POST,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+} from './route.ts';
 import { allShardsResponse } from './shard-list.ts';
 
 export interface CompatOptions {

@@ -3,9 +3,16 @@
 // Kubernetes would kill an overloaded node that failed its probes.
 
 import { formatTime } from '../../../kernel/clock.ts';
-import type { AdminService, Health, TlsHealth } from '../../kv/kv-service.ts';
-import { PROBE, type Route, type RouteRequest, type RouteResponse } from './route.ts';
-import { jsonResponse, rawResponse, textResponse } from './route.ts';
+import type { AdminService, Health, TlsHealth } from '../../admin/admin-service.ts';
+import {
+  jsonResponse,
+  PROBE,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+  rawResponse,
+  textResponse,
+} from './route.ts';
 
 export interface MetricsText {
   readonly contentType: string;

@@ -4,7 +4,7 @@
 import { invalid } from '../../../kernel/errors.ts';
 import { NODE_NAME, readHostPort } from '../../../kernel/node-names.ts';
 import { formatHostPort } from '../../../kernel/quantity.ts';
-import type { AdminService } from '../../kv/kv-service.ts';
+import type { AdminService } from '../../admin/admin-service.ts';
 import { allowFields, flagField, parseJsonObject, stringField } from './json-body.ts';
 import {
   DELETE,

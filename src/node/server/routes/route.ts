@@ -3,7 +3,7 @@
 
 import type { Requirement } from '../../../auth/policy.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
-import type { CallContext } from '../../kv/kv-service.ts';
+import type { KvContext } from '../../kv/kv-service.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { KvOperation } from '../request-metrics.ts';
 import type { Query } from './query.ts';
@@ -65,7 +65,7 @@ export interface RouteRequest {
   readonly query: Query;
   readonly headers: Headers;
   readonly body: Uint8Array;
-  readonly context: CallContext;
+  readonly context: KvContext;
   /** Adds details to the audit record of an administrative change. Never pass a secret. */
   audit(details: Readonly<Record<string, unknown>>): void;
 }

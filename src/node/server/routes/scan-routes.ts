@@ -9,13 +9,19 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv-types.ts';
 import { RangeDeletion } from '../../../kernel/range-deletion.ts';
-import type { CallContext, KvService } from '../../kv/kv-service.ts';
+import type { KvContext, KvService } from '../../kv/kv-service.ts';
 import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '../limits.ts';
 import type { Encoding } from './byte-text.ts';
 import { bytesToJson, encodingIn } from './byte-text.ts';
 import type { Query } from './query.ts';
-import { DELETE, GET, type Route, type RouteRequest, type RouteResponse } from './route.ts';
-import { jsonResponse } from './route.ts';
+import {
+  DELETE,
+  GET,
+  jsonResponse,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+} from './route.ts';
 
 /** A step covers at most one shard, so a request reaches as far as a scan. */
 const DELETE_STEPS_MAX = 128;
@@ -103,7 +109,7 @@ async function deleteRange(
 async function deleteStep(
   kv: KvService,
   clock: Clock,
-  { range, context }: { readonly range: KeyRange; readonly context: CallContext },
+  { range, context }: { readonly range: KeyRange; readonly context: KvContext },
 ): Promise<CountResult> {
   const deletion = new RangeDeletion(range, {
     deleteRange: (rest) => kv.deleteRange(rest, context),

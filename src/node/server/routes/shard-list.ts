@@ -2,13 +2,14 @@
 // because serializing 100,000 at once would block the event loop for most of a second.
 
 import { compareBytes, EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import type { AdminService, CallContext, ShardQuery, ShardView } from '../../kv/kv-service.ts';
+import type { AdminService, ShardQuery, ShardView } from '../../admin/admin-service.ts';
+import type { KvContext } from '../../kv/kv-service.ts';
 import { jsonResponse, type RouteResponse } from './route.ts';
 
 export const SHARDS_PER_PAGE_MAX = 1000;
 
 export interface ShardListing extends Omit<ShardQuery, 'limit'> {
-  readonly context: CallContext;
+  readonly context: KvContext;
   /** The fields of the response before `shards`. */
   readonly fields: object;
   readonly toJson: (shard: ShardView) => unknown;

@@ -4,7 +4,7 @@ import { rangeContains } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { WatchEvent, WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
-import type { CallContext } from '../../kv/kv-service.ts';
+import type { KvContext } from '../../kv/kv-service.ts';
 
 const RESULT_BYTES = 2 ** 20;
 
@@ -38,7 +38,7 @@ export class MemoryHistory {
     this.#trimmed = this.#events.length;
   }
 
-  async poll(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+  async poll(request: WatchRequest, context: KvContext): Promise<WatchResult> {
     const after = Number(request.token);
     if (!Number.isSafeInteger(after)) throw new MatrixError('INVALID_ARGUMENT', 'Malformed token');
     if (this.#read(request, after).events.length === 0) await this.#wait(request, context);
@@ -66,7 +66,7 @@ export class MemoryHistory {
     return { events, token: String(position), isListing: false };
   }
 
-  async #wait(request: WatchRequest, { deadline, signal }: CallContext): Promise<void> {
+  async #wait(request: WatchRequest, { deadline, signal }: KvContext): Promise<void> {
     const waitMs = Math.min(request.waitMs, deadline - this.#clock.now());
     if (waitMs <= 0 || signal?.aborted === true) return;
     const { promise, resolve } = Promise.withResolvers<void>();

@@ -10,8 +10,7 @@ import {
   rangeContains,
   toMapKey,
 } from '../../../kernel/bytes.ts';
-import type { Clock, Timer } from '../../../kernel/clock.ts';
-import { SystemClock } from '../../../kernel/clock.ts';
+import { type Clock, SystemClock, type Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type {
   BatchEntry,
@@ -28,27 +27,28 @@ import type {
 import { formatLeaseId, isSameLease, type LeaseId } from '../../../kernel/lease-id.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
-import { type EventQuery, selectEvents } from '../../prophet/events/event-log.ts';
 import type {
   AdminService,
-  CallContext,
   ClusterStats,
   ClusterView,
-  DeleteRequest,
   EventsView,
-  GrantRequest,
   Health,
-  KvService,
-  Lease,
   MemberChange,
-  PutRequest,
   SafetyView,
   ShardQuery,
   ShardView,
   StoreView,
+} from '../../admin/admin-service.ts';
+import type {
+  DeleteRequest,
+  GrantRequest,
+  KvContext,
+  KvService,
+  Lease,
+  PutRequest,
 } from '../../kv/kv-service.ts';
-import type { HttpServer, HttpServerOptions } from '../http/http-server.ts';
-import { startHttpServer } from '../http/http-server.ts';
+import { type EventQuery, selectEvents } from '../../prophet/events/event-log.ts';
+import { type HttpServer, type HttpServerOptions, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import type { Route } from '../routes/route.ts';
 import { allRoutes } from '../routes/route-table.ts';
@@ -73,7 +73,7 @@ export class MemoryKv implements KvService {
   readonly history: MemoryHistory;
   #version = 0;
   #gate: PromiseWithResolvers<void> | undefined;
-  #arrived = Promise.withResolvers<CallContext>();
+  #arrived = Promise.withResolvers<KvContext>();
   /** The name of every call, in arrival order: `put`, `get`, and so on. */
   readonly calls: string[] = [];
   /** If set, every call fails with this error. */
@@ -105,34 +105,34 @@ export class MemoryKv implements KvService {
   }
 
   /** Resolves with the context of the next call when it arrives. */
-  nextCall(): Promise<CallContext> {
+  nextCall(): Promise<KvContext> {
     this.#arrived = Promise.withResolvers();
     return this.#arrived.promise;
   }
 
-  async get(key: Uint8Array, context: CallContext): Promise<GetResult> {
+  async get(key: Uint8Array, context: KvContext): Promise<GetResult> {
     await this.#enter('get', context);
     const stored = this.#keys.get(toMapKey(key));
     if (stored === undefined) return { found: false };
     return { found: true, value: stored.value, version: stored.version, ...remaining(stored) };
   }
 
-  async put(request: PutRequest, context: CallContext): Promise<WriteResult> {
+  async put(request: PutRequest, context: KvContext): Promise<WriteResult> {
     await this.#enter('put', context);
     return onlyResult(this.#write([{ type: 'put', ...request }]));
   }
 
-  async delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
+  async delete(request: DeleteRequest, context: KvContext): Promise<WriteResult> {
     await this.#enter('delete', context);
     return onlyResult(this.#write([{ type: 'delete', ...request }]));
   }
 
-  async batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
+  async batch(writes: readonly BatchEntry[], context: KvContext): Promise<BatchResult> {
     await this.#enter('batch', context);
     return this.#write(writes);
   }
 
-  async count(range: KeyRange, context: CallContext): Promise<CountResult> {
+  async count(range: KeyRange, context: KvContext): Promise<CountResult> {
     await this.#enter('count', context);
     const keys = [...this.#keys.values()].map(({ key }) => key).sort(compareBytes);
     const counted = keys.filter((key) => rangeContains(range, key));
@@ -140,7 +140,7 @@ export class MemoryKv implements KvService {
     return next === undefined ? { count: counted.length } : { count: this.countMax, next };
   }
 
-  async deleteRange(range: KeyRange, context: CallContext): Promise<CountResult> {
+  async deleteRange(range: KeyRange, context: KvContext): Promise<CountResult> {
     if (!this.deletesRanges) throw new MatrixError('UNSUPPORTED', 'Use scans and batches');
     await this.#enter('deleteRange', context);
     const found = [...this.#keys.values()].filter(({ key }) => rangeContains(range, key));
@@ -148,7 +148,7 @@ export class MemoryKv implements KvService {
     return { count: found.length };
   }
 
-  async scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
+  async scan(request: ScanRequest, context: KvContext): Promise<ScanResult> {
     await this.#enter('scan', context);
     const { start, end, limit, reverse, keysOnly } = request;
     const all = [...this.#keys.values()]
@@ -163,7 +163,7 @@ export class MemoryKv implements KvService {
     return { items, next: reverse ? (items.at(-1)?.key ?? end) : following.key };
   }
 
-  async grant({ name, ttlMs }: GrantRequest, context: CallContext): Promise<Lease> {
+  async grant({ name, ttlMs }: GrantRequest, context: KvContext): Promise<Lease> {
     await this.#enter('grant', context);
     this.#version += 1;
     const lease = { id: { name: Uint8Array.from(name), version: this.#version }, ttlMs };
@@ -171,12 +171,12 @@ export class MemoryKv implements KvService {
     return lease;
   }
 
-  async renew(id: LeaseId, context: CallContext): Promise<Lease> {
+  async renew(id: LeaseId, context: KvContext): Promise<Lease> {
     await this.#enter('renew', context);
     return this.#liveLease(id);
   }
 
-  async revoke(id: LeaseId, context: CallContext): Promise<void> {
+  async revoke(id: LeaseId, context: KvContext): Promise<void> {
     await this.#enter('revoke', context);
     this.#leases.delete(formatLeaseId(id));
     for (const { key, lease } of this.#keys.values()) {
@@ -184,7 +184,7 @@ export class MemoryKv implements KvService {
     }
   }
 
-  async watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+  async watch(request: WatchRequest, context: KvContext): Promise<WatchResult> {
     await this.#enter('watch', context);
     if (request.token !== undefined) return this.history.poll(request, context);
     const events = [...(request.initial === true ? this.#keys.values() : [])]
@@ -232,14 +232,14 @@ export class MemoryKv implements KvService {
     };
   }
 
-  async #enter(call: string, context: CallContext): Promise<void> {
+  async #enter(call: string, context: KvContext): Promise<void> {
     this.calls.push(call);
     this.#arrived.resolve(context);
     if (this.#gate !== undefined) await this.#wait(this.#gate.promise, context);
     if (this.failure !== undefined) throw this.failure;
   }
 
-  async #wait(gate: Promise<void>, { deadline, signal }: CallContext): Promise<void> {
+  async #wait(gate: Promise<void>, { deadline, signal }: KvContext): Promise<void> {
     const late = Promise.withResolvers<void>();
     const stop = (): void => late.reject(new MatrixError('TIMEOUT', 'No response in time'));
     signal?.addEventListener('abort', stop, { once: true });

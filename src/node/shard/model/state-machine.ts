@@ -1,8 +1,22 @@
 // The interface between replication and the replicated state. A shard is a Raft group plus a state
-// machine: KvMachine for user data, or ProphetMachine for Prophet's own group.
+// machine, and this file is all that the core knows about the latter (ADR 0059).
 
 import type { KeyRange } from '../../../kernel/bytes.ts';
-import type { EntryId } from '../../../kernel/ids.ts';
+import type { EntryId, ReplicaId, ShardId, Term } from '../../../kernel/ids.ts';
+import type { Epoch, ShardMeta } from './shard-meta.ts';
+
+/** What the core must know about a kind of shard without having a replica of it. */
+export interface ShardKind<Machine extends StateMachine = StateMachine> {
+  /** `meta` returns the shard as of the entry being applied. */
+  create(shardId: ShardId, meta: () => ShardMeta): Machine;
+  /** The engine key ranges that hold the entire state. A snapshot copies and replaces them. */
+  stateRanges(meta: ShardMeta): readonly KeyRange[];
+  /** A follower whose disk is full rejects such a command. */
+  addsData(command: Uint8Array): boolean;
+}
+
+/** Must return the same object for all shards of a kind, on every node. */
+export type KindOf = (meta: ShardMeta) => ShardKind;
 
 /** Read access to durable state. */
 export interface StateReader {
@@ -37,8 +51,75 @@ export interface StateMachine {
    * flushes, the engine holds the state as of the earlier one.
    */
   flush(batch: ApplyBatch): void;
-  /** The engine key ranges that hold the entire state. A snapshot copies and replaces them. */
-  stateRanges(): readonly KeyRange[];
+
+  /** Called after the last command of each entry. */
+  endEntry?(batch: ApplyBatch): void;
+  /** What has happened since the last call. The store passes it to the services of the kind. */
+  takeEvents?(): readonly unknown[];
+  /** The group is idle, so the machine may free memory that it can reload. */
+  hibernate?(): void;
+  /** A command that replicates what only the leader of this term holds in memory, if anything. */
+  leaderState?(term: Term): Uint8Array | undefined;
+  /** The size of the user's data. */
+  readonly counters?: { readonly sizeBytes: number; readonly keys: number };
+  readonly unflushedBytes?: number;
+  /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */
+  takeDeletedBytes?(): number;
+  /** While true, the replica keeps no log entries that all members have. */
+  readonly isBulkLoading?: boolean;
+  /** Absent if the shard neither splits nor merges. */
+  readonly resizing?: Resizing;
+}
+
+/** A state machine's side of splits and merges. */
+export interface Resizing {
+  /** A frozen shard is being merged, and serves no requests (ADR 0053). */
+  readonly isFrozen: boolean;
+  /** True for a command that needs an entry of its own, and `apply` below. */
+  handles(command: Uint8Array): boolean;
+  /** Like `StateMachine.apply`, but may change the shard itself. */
+  apply(id: EntryId, command: Uint8Array, shard: ShardEditor): Uint8Array;
+  /** The engine key ranges that the target of a merge will scan, and that may hold tombstones. */
+  sharedRanges(): readonly KeyRange[];
+}
+
+/** Changes a shard's metadata in the same batch as its state. */
+export interface ShardEditor {
+  readonly batch: ApplyBatch;
+  /** Returns false, and changes nothing, if the plan does not match the shard's epoch or range. */
+  split(plan: SplitPlan, state: SplitState): boolean;
+  /**
+   * Calls `absorb` and grows the range. If the store must first delete the other replicas in that
+   * range, it does neither, and the entry is applied again later.
+   */
+  merge(merged: ShardMeta, absorb: () => void): void;
+  /** Flushes the state in this turn, and notifies the services and Prophet. */
+  reportChange(): void;
+}
+
+/** Divides a machine's state. Both are called before the range shrinks. */
+export interface SplitState {
+  /** Writes the state of a new shard. It is skipped if this store gets no replica of the shard. */
+  splitOff(created: ShardMeta, part: SplitPart): void;
+  shrinkTo(rest: ShardMeta): void;
+}
+
+/** A -> B1, B2, …, A'. Each new shard ends at its split key, and the last part keeps the old id. */
+export interface SplitPlan {
+  readonly epoch: Epoch;
+  /** In ascending key order, all inside the shard. */
+  readonly parts: readonly SplitPart[];
+}
+
+export interface SplitPart {
+  /** The split key: the exclusive end of this shard and the start of the next. */
+  readonly end: Uint8Array;
+  readonly shardId: ShardId;
+  /** One id per replica of the parent shard, in the order of its metadata. */
+  readonly replicaIds: readonly ReplicaId[];
+  /** Measured by the leader when it chose the keys. Later writes are counted toward the parent. */
+  readonly sizeBytes: number;
+  readonly keys: number;
 }
 
 /**

@@ -4,11 +4,12 @@ import type { Clock } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
+import { engineReader, WHOLE_SHARD } from '../../kv/testing/machine-harness.ts';
 import type { Message } from '../../raft/messages.ts';
+import { shardKinds } from '../../shard-kinds.ts';
 import { applyStateKey, metaKey } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
-import { KvMachine } from '../../kv/state/kv-machine.ts';
 import type { LogLimits } from '../log-compaction.ts';
 import { readLog } from '../log-store.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
@@ -22,7 +23,6 @@ import {
 } from '../shard-records.ts';
 import { writeFirstState } from '../split-apply.ts';
 import type { Effect, Turn } from '../turn.ts';
-import { engineReader, WHOLE_SHARD } from '../../kv/testing/machine-harness.ts';
 
 const RIG_LIMITS: LogLimits = {
   messageBytesMax: 100_000,
@@ -106,14 +106,14 @@ export class ReplicaRig {
       shardId: id,
       replicaId: record?.replicaId ?? 10,
       log: await readLog(this.engine, id),
-      machine: (meta) => ({ type: 'data', machine: new KvMachine(id, meta) }),
+      kindOf: shardKinds().kindOf,
       timing: { electionTicks: 10, heartbeatTicks: 2 },
       limits: this.#limits,
       clock,
       random: new SeededRandom(1),
       observer: NOOP_OBSERVER,
     });
-    await replica.machine.machine.load(engineReader(this.engine));
+    await replica.load(engineReader(this.engine));
     this.#replica = replica;
   }
 

@@ -7,11 +7,11 @@
 
 import { createHash, type Hash } from 'node:crypto';
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
+import type { KeyRange } from '../../../kernel/bytes.ts';
 import { type Clock, sleep } from '../../../kernel/clock.ts';
 import type { LogIndex, ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
-import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import { CorruptRecordError, openRecord } from '../../storage/checksum.ts';
 import type { Engine, EngineEntry, EngineSnapshot } from '../../storage/engine.ts';
 import { readPages } from '../../storage/read-pages.ts';
@@ -26,7 +26,7 @@ export type HashResult =
 
 export type StateHashesOptions = Pick<
   StoreContext,
-  'engine' | 'clock' | 'observer' | 'recordCorrupted'
+  'engine' | 'kindOf' | 'clock' | 'observer' | 'recordCorrupted'
 >;
 
 /** Limited because each computation holds an engine snapshot, which pins deleted files. */
@@ -81,11 +81,12 @@ export class StateHashes {
   }
 
   async #compute(meta: ShardMeta, computation: Computation): Promise<void> {
-    const { engine, clock, recordCorrupted, observer } = this.#options;
-    const snapshot = engine.snapshot(stateRangesOf(meta));
+    const { engine, clock, recordCorrupted, observer, kindOf } = this.#options;
+    const ranges = kindOf(meta).stateRanges(meta);
+    const snapshot = engine.snapshot(ranges);
     const isStopped = (): boolean => this.#newest.get(meta.id) !== computation;
     try {
-      const hash = await hashState({ engine, clock, meta, snapshot, isStopped });
+      const hash = await hashState({ engine, clock, meta, ranges, snapshot, isStopped });
       computation.result = hash === undefined ? UNKNOWN : { type: 'done', hash };
     } catch (error) {
       computation.result = UNKNOWN;
@@ -101,6 +102,7 @@ interface HashedState {
   readonly engine: Engine;
   readonly clock: Clock;
   readonly meta: ShardMeta;
+  readonly ranges: readonly KeyRange[];
   readonly snapshot: EngineSnapshot;
   /** Checked between pages. True aborts the computation. */
   readonly isStopped: () => boolean;
@@ -108,10 +110,10 @@ interface HashedState {
 
 /** Returns undefined if aborted. Throws CorruptRecordError for a corrupt record. */
 async function hashState(state: HashedState): Promise<Uint8Array | undefined> {
-  const { engine, clock, meta, snapshot, isStopped } = state;
+  const { engine, clock, meta, ranges, snapshot, isStopped } = state;
   const hash = createHash('sha256');
   hash.update(encodeShardMeta(new ByteWriter(128), meta).finish());
-  for (const range of stateRangesOf(meta)) {
+  for (const range of ranges) {
     const options = { ...range, snapshot, limit: PAGE_KEYS, bytesMax: PAGE_BYTES };
     for await (const page of readPages(engine, options)) {
       if (isStopped()) return undefined;

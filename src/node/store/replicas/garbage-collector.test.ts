@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { emptyMeta } from '../../shard/model/shard-meta.ts';
+import { shardKinds } from '../../shard-kinds.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { ReplicaHost } from './replica-host.ts';
@@ -18,6 +19,7 @@ test('a removed replica is deleted, no matter how soon after the previous remova
     const host = new ReplicaHost();
     const deleted: number[] = [];
     const collector: GarbageCollector = new GarbageCollector({
+      ...shardKinds(),
       engine,
       submit: (operations) => engine.write(operations),
       host,

@@ -4,7 +4,6 @@
 import { CorruptionError } from '../../../kernel/corruption.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import { decodeGarbage, readTombstone } from '../../shard/shard-records.ts';
 import {
   applyStateKey,
@@ -18,10 +17,10 @@ import {
 } from '../../storage/keys.ts';
 import type { StoreContext } from '../store-context.ts';
 import { type Quarantine, storedReplica } from './quarantine.ts';
-import { type SweepOptions, sweepRanges } from './range-sweep.ts';
+import { type StateSweepOptions, sweepRanges } from './range-sweep.ts';
 
 export interface GarbageCollectorOptions
-  extends SweepOptions,
+  extends StateSweepOptions,
     Pick<StoreContext, 'host' | 'observer' | 'failed'> {
   readonly quarantine: Pick<Quarantine, 'add' | 'get' | 'release'>;
 }
@@ -106,9 +105,9 @@ export class GarbageCollector {
   }
 
   async #sweep(meta: ShardMeta): Promise<void> {
-    const { submit } = this.#options;
+    const { submit, kindOf } = this.#options;
     const log = logRange(meta.id, 0, Number.MAX_SAFE_INTEGER);
-    await sweepRanges(this.#options, [...stateRangesOf(meta), log]);
+    await sweepRanges(this.#options, [...kindOf(meta).stateRanges(meta), log]);
     // A snapshot that is still being received needs its staging record for its own cleanup.
     if (!this.#options.host.isFilling(meta.id)) {
       await sweepRanges(this.#options, [stagingRange(meta.id)]);

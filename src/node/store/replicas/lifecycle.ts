@@ -12,7 +12,6 @@ import {
   type ShardId,
   type StoreId,
 } from '../../../kernel/ids.ts';
-import { machineOf } from '../../kv/leader-time.ts';
 import { readLog } from '../../shard/log-store.ts';
 import {
   emptyMeta,
@@ -26,7 +25,7 @@ import type { Replica } from '../../shard/replica.ts';
 import { type MetaRecord, minReplicaId, putTombstone } from '../../shard/shard-records.ts';
 import { writeFirstState } from '../../shard/split-apply.ts';
 import { type CorruptRecordError, openRecord } from '../../storage/checksum.ts';
-import { dataRange, metaKey, ownerKeyOf, timerRange } from '../../storage/keys.ts';
+import { dataRange, metaKey, ownerKeyOf } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import type { SpaceReclaimer } from '../space/space-reclaimer.ts';
 import type { FoundCorruption, StoreContext } from '../store-context.ts';
@@ -224,9 +223,8 @@ export class Lifecycle {
       const swept = replica?.isFrozen === true ? { ...old, ...NO_KEYS } : old;
       this.#destroy(known, { proof: old, swept, reason: 'was merged' }).catch(failed);
       // An earlier process may have deleted the keys, and the target's scans must not pay for it.
-      reclaimer.emptied(dataRange(old));
-      if (replica !== undefined && machineOf(replica).clock.isRunning)
-        reclaimer.emptied(timerRange(old));
+      const ranges = replica?.machine.resizing?.sharedRanges() ?? [dataRange(old)];
+      for (const range of ranges) reclaimer.emptied(range);
     }
   }
 

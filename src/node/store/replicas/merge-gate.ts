@@ -2,8 +2,8 @@
 // on disk have no shard prefix, so the target would serve whatever another replica has left there.
 
 import type { ShardId } from '../../../kernel/ids.ts';
-import type { Lifecycle } from './lifecycle.ts';
 import type { StoreContext } from '../store-context.ts';
+import type { Lifecycle } from './lifecycle.ts';
 
 export interface MergeGateOptions extends Pick<StoreContext, 'host' | 'enqueue'> {
   readonly lifecycle: Pick<Lifecycle, 'acceptSuccessor'>;

@@ -9,6 +9,8 @@ export interface SweepOptions
   extends Pick<StoreContext, 'engine' | 'submit'>,
     Partial<Pick<StoreContext, 'deleted'>> {}
 
+export type StateSweepOptions = SweepOptions & Pick<StoreContext, 'kindOf'>;
+
 const PAGE_KEYS = 2000;
 /** Values are read only to count the deleted bytes. */
 const PAGE_BYTES = 4 * 1024 * 1024;

@@ -5,13 +5,9 @@ import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../../../ker
 import type { Observer } from '../../../kernel/observer.ts';
 import { fork, type Random } from '../../../kernel/random.ts';
 import type { HardState } from '../../raft/messages.ts';
-import type { ReplicaMachine } from '../../shard/applier.ts';
-import { KvMachine } from '../../kv/state/kv-machine.ts';
-import { ValueMetadataCache } from '../../kv/state/keys/value-metadata-cache.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { StoredLog } from '../../shard/log-store.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { StateMachine } from '../../shard/model/state-machine.ts';
+import type { KindOf } from '../../shard/model/state-machine.ts';
 import { Replica, type ReplicaTiming } from '../../shard/replica.ts';
 import { decodeHardState, type MetaRecord } from '../../shard/shard-records.ts';
 import type { Engine } from '../../storage/engine.ts';
@@ -25,16 +21,14 @@ export interface ReplicaFactoryOptions {
   readonly observer: Observer;
   readonly timing: ReplicaTiming;
   readonly limits: LogLimits;
-  /** Prophet's state machine, on a node with that role. */
-  readonly prophetMachine?: StateMachine;
-  readonly pause?: { isPaused(shardId: ShardId): boolean };
+  readonly kindOf: KindOf;
+  readonly isPaused: (shardId: ShardId) => boolean;
 }
 
 const NOTHING = { term: 0, index: 0 };
 
 export class ReplicaFactory {
   readonly #options: ReplicaFactoryOptions;
-  readonly #metadata = new ValueMetadataCache();
 
   constructor(options: ReplicaFactoryOptions) {
     this.#options = options;
@@ -54,7 +48,7 @@ export class ReplicaFactory {
 
   /** Loads the state machine from the engine, at startup and after a snapshot. */
   load(replica: Replica): Promise<void> {
-    return replica.machine.machine.load(stateReader(this.#options.engine));
+    return replica.load(stateReader(this.#options.engine));
   }
 
   /**
@@ -73,38 +67,23 @@ export class ReplicaFactory {
     record?: MetaRecord;
     log: StoredLog;
   }): Replica {
-    const { clock, random, observer, limits, pause } = this.#options;
+    const { clock, random, observer, limits, kindOf, isPaused } = this.#options;
     // Prophet's group never hibernates, because it monitors the cluster while the shards do.
     const neverHibernates = replica.shardId === PROPHET_SHARD;
     const timing = {
       ...this.#options.timing,
       ...(neverHibernates && { quietTicks: Number.POSITIVE_INFINITY }),
     };
-    const machine = (meta: () => ShardMeta): ReplicaMachine => this.#machine(replica.shardId, meta);
     return new Replica({
       ...replica,
-      machine,
+      kindOf,
       clock,
       observer,
       timing,
       limits,
       random: fork(random),
-      isPaused: (shardId) => pause?.isPaused(shardId) === true,
+      isPaused,
     });
-  }
-
-  #machine(shardId: ShardId, meta: () => ShardMeta): ReplicaMachine {
-    const { prophetMachine } = this.#options;
-    if (shardId === PROPHET_SHARD && prophetMachine !== undefined) {
-      return { type: 'prophet', machine: prophetMachine };
-    }
-    return {
-      type: 'data',
-      machine: new KvMachine(shardId, meta, {
-        metadata: this.#metadata,
-        clock: this.#options.clock,
-      }),
-    };
   }
 
   #storedHardState(shardId: ShardId): HardState {

@@ -8,14 +8,13 @@ import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { EntryId, ReplicaId, ShardId } from '../../../kernel/ids.ts';
 import { CorruptReplicaError } from '../../shard/log-store.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import { putApplyState, putMeta, readMeta } from '../../shard/shard-records.ts';
 import { decodePart } from '../../shard/snapshot-codec.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../../storage/engine.ts';
 import { logRange, stagingHeaderKey, stagingKey, stagingRange } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
-import { type SweepOptions, sweepRanges } from './range-sweep.ts';
+import { type StateSweepOptions, sweepRanges } from './range-sweep.ts';
 import { readStaging, type Staging } from './staging.ts';
 
 export interface InstalledSnapshot {
@@ -25,7 +24,7 @@ export interface InstalledSnapshot {
 
 /** Resolves once the new state is durable and the shard is `normal` again. Idempotent. */
 export async function installStaged(
-  options: SweepOptions,
+  options: StateSweepOptions,
   replica: { readonly shardId: ShardId; readonly replicaId: ReplicaId },
 ): Promise<InstalledSnapshot> {
   const { engine, submit } = options;
@@ -47,11 +46,11 @@ export async function installStaged(
   return { meta, last };
 }
 
-async function replaceState(options: SweepOptions, { meta, chunks }: Staging): Promise<void> {
-  const { engine, submit } = options;
+async function replaceState(options: StateSweepOptions, { meta, chunks }: Staging): Promise<void> {
+  const { engine, submit, kindOf } = options;
   const old = replacedRanges(options, meta.id);
   const log = logRange(meta.id, 0, Number.MAX_SAFE_INTEGER);
-  await sweepRanges(options, [...old, ...stateRangesOf(meta), log]);
+  await sweepRanges(options, [...old, ...kindOf(meta).stateRanges(meta), log]);
   for (let chunk = 0; chunk < chunks; chunk += 1) {
     await submit(entriesOf(engine, stagingKey(meta.id, chunk)));
   }
@@ -72,7 +71,10 @@ function entriesOf(engine: Engine, key: Uint8Array): readonly WriteOperation[] {
 }
 
 /** The old ranges, recorded in the turn in which Raft accepted the snapshot. */
-function replacedRanges({ engine }: SweepOptions, shardId: ShardId): readonly KeyRange[] {
+function replacedRanges(
+  { engine, kindOf }: StateSweepOptions,
+  shardId: ShardId,
+): readonly KeyRange[] {
   const replaced = readMeta(engine, shardId)?.replaced;
-  return replaced === undefined ? [] : stateRangesOf(replaced);
+  return replaced === undefined ? [] : kindOf(replaced).stateRanges(replaced);
 }

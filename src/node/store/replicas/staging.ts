@@ -7,11 +7,10 @@ import { CorruptionError } from '../../../kernel/corruption.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
-import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../../storage/engine.ts';
 import { stagingHeaderKey, stagingKey, stagingRange } from '../../storage/keys.ts';
-import { type SweepOptions, sweepRanges } from './range-sweep.ts';
+import { type StateSweepOptions, sweepRanges } from './range-sweep.ts';
 
 export interface Staging {
   readonly meta: ShardMeta;
@@ -48,10 +47,12 @@ export function readStaging(engine: Pick<Engine, 'get'>, shardId: ShardId): Stag
 }
 
 /** Deletes a snapshot that was not accepted or is no longer needed. Idempotent. */
-export async function clearStaging(options: SweepOptions, shardId: ShardId): Promise<void> {
+export async function clearStaging(options: StateSweepOptions, shardId: ShardId): Promise<void> {
   const filling = fillingOf(options.engine, shardId);
   // Delete the record last, because it locates the data.
-  if (filling !== undefined) await sweepRanges(options, stateRangesOf(filling));
+  if (filling !== undefined) {
+    await sweepRanges(options, options.kindOf(filling).stateRanges(filling));
+  }
   await sweepRanges(options, [stagingRange(shardId)]);
 }
 

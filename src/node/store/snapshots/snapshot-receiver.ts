@@ -11,7 +11,6 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../kernel/ids.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
 import { confStateOf, replicaOn, supersedes } from '../../shard/model/shard-meta.ts';
-import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import { minReplicaId } from '../../shard/shard-records.ts';
 import { decodeHeader, decodePart, type SnapshotHeader } from '../../shard/snapshot-codec.ts';
 import { openRecord } from '../../storage/checksum.ts';
@@ -19,13 +18,13 @@ import type { EngineEntry, WriteOperation } from '../../storage/engine.ts';
 import { stagingKey, stagingRange } from '../../storage/keys.ts';
 import { requireAboveFence } from '../replicas/forgotten-replicas.ts';
 import type { Lifecycle } from '../replicas/lifecycle.ts';
-import { type SweepOptions, sweepRanges } from '../replicas/range-sweep.ts';
+import { type StateSweepOptions, sweepRanges } from '../replicas/range-sweep.ts';
 import { clearStaging, putFilling, putStaging } from '../replicas/staging.ts';
 import type { SnapshotAdmission } from '../space/snapshot-admission.ts';
 import type { StoreContext } from '../store-context.ts';
 
 export interface SnapshotReceiverOptions
-  extends SweepOptions,
+  extends StateSweepOptions,
     Pick<StoreContext, 'clock' | 'host' | 'storeId' | 'enqueue' | 'nextTurn' | 'maybeStale'> {
   readonly admission: Pick<SnapshotAdmission, 'admits' | 'admitsChunk'>;
   readonly lifecycle: Pick<Lifecycle, 'forSnapshot' | 'installed'>;
@@ -155,8 +154,8 @@ export class SnapshotReceiver {
   }
 
   async #fill(header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { submit } = this.#options;
-    await sweepRanges(this.#options, stateRangesOf(header.meta));
+    const { submit, kindOf } = this.#options;
+    await sweepRanges(this.#options, kindOf(header.meta).stateRanges(header.meta));
     await submit(putFilling(header));
     await this.#writeAll(header, chunks, ({ entries }) =>
       entries.map(({ key, value }) => ({ type: 'put', key, value })),
@@ -187,7 +186,8 @@ export class SnapshotReceiver {
     let receivedBytes = 0;
     const writes: Promise<void>[] = [];
     try {
-      for await (const part of verifiedParts(header, chunks)) {
+      const ranges = this.#options.kindOf(header.meta).stateRanges(header.meta);
+      for await (const part of verifiedParts(ranges, chunks)) {
         if (writes.length >= WRITES_MAX) await writes.shift();
         // A removal replaces the claim.
         if (host.claimOf(header.meta.id) !== 'snapshot') {
@@ -247,10 +247,9 @@ export class SnapshotReceiver {
  * CorruptRecordError if the stream is malformed or corrupt.
  */
 async function* verifiedParts(
-  { meta }: SnapshotHeader,
+  ranges: readonly KeyRange[],
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<ReceivedPart> {
-  const ranges = stateRangesOf(meta);
   let count = 0;
   let isComplete = false;
   for await (const chunk of chunks) {

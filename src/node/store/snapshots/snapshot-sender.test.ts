@@ -4,6 +4,7 @@ import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { encodeConfChange } from '../../shard/conf-change.ts';
 import { decodeHeader } from '../../shard/snapshot-codec.ts';
 import { ReplicaRig, TRIO_SHARD } from '../../shard/testing/replica-harness.ts';
+import { shardKinds } from '../../shard-kinds.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
 /** The index and configuration version that replica 10 sends after entry 6 removed a replica. */
@@ -23,6 +24,7 @@ async function snapshotsAfterRemovalOf(replicaId: number): Promise<[number, numb
 
   const sent: [number, number][] = [];
   const sender = new SnapshotSender({
+    ...shardKinds(),
     engine: rig.engine,
     clock: { now: () => 0, wallNow: () => 0, after: () => ({ cancel() {} }), soon() {} },
     observer: NOOP_OBSERVER,

@@ -5,7 +5,6 @@
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { ReplicaId, ShardId } from '../../../kernel/ids.ts';
 import { type ReplicaDescriptor, replicaById } from '../../shard/model/shard-meta.ts';
-import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { CHUNK_BYTES_MAX, encodeHeader, encodePart } from '../../shard/snapshot-codec.ts';
 import { CorruptRecordError, openRecord } from '../../storage/checksum.ts';
@@ -25,7 +24,10 @@ export type SnapshotStream = (
 ) => Promise<void>;
 
 export interface SnapshotSenderOptions
-  extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'enqueue' | 'recordCorrupted'> {
+  extends Pick<
+    StoreContext,
+    'engine' | 'kindOf' | 'clock' | 'observer' | 'enqueue' | 'recordCorrupted'
+  > {
   readonly stream: SnapshotStream;
   readonly lifecycle: Pick<Lifecycle, 'splitAt' | 'snapshotDelivered'>;
 }
@@ -116,9 +118,9 @@ export class SnapshotSender {
   }
 
   async #stream(replica: Replica, receiver: ReplicaDescriptor, signal: AbortSignal): Promise<void> {
-    const { engine, clock, observer, stream } = this.#options;
+    const { engine, clock, observer, stream, kindOf } = this.#options;
     const { meta, flushed, shardId } = replica;
-    const ranges = stateRangesOf(meta);
+    const ranges = kindOf(meta).stateRanges(meta);
     const snapshot = engine.snapshot(ranges);
     const header = encodeHeader({
       meta,

@@ -5,17 +5,16 @@
 // A follower that rejects new data also ignores that leader for a while. If a majority does so, it
 // elects a leader without the rejected entries, which would otherwise block all deletes.
 
-import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { SpaceAccount, SpaceUse } from '../../../kernel/disk-level.ts';
 import { type LogIndex, PROPHET_SHARD, type ShardId, type Term } from '../../../kernel/ids.ts';
-import type { AppendRequest, Entry } from '../../raft/messages.ts';
+import type { AppendRequest } from '../../raft/messages.ts';
 import { commandsOf } from '../../shard/entry-batch.ts';
-import { decodeShardCommand, entriesOf } from '../../kv/state/shard-command.ts';
+import { emptyMeta } from '../../shard/model/shard-meta.ts';
 import type { Envelope } from '../../transport/transport.ts';
 import type { StoreContext } from '../store-context.ts';
 
 export interface AppendAdmissionOptions
-  extends Pick<StoreContext, 'host' | 'clock' | 'observer' | 'enqueue'> {
+  extends Pick<StoreContext, 'host' | 'kindOf' | 'clock' | 'observer' | 'enqueue'> {
   readonly space: SpaceAccount;
 }
 
@@ -64,13 +63,21 @@ export class AppendAdmission {
   #admitsAppend(shardId: ShardId, append: AppendRequest): boolean {
     const { space, observer } = this.#options;
     const verdict = space.check(this.#useOf(shardId, append));
-    if (verdict === 'free' || !append.entries.some(addsData)) {
+    if (verdict === 'free' || !this.#addsData(shardId, append)) {
       space.charge(append.entries.reduce((sum, { data }) => sum + data.length, 0));
       return true;
     }
     observer.metrics.count('matrixkv_store_appends_dropped_total');
     if (verdict === 'used') this.#reject(shardId, append);
     return false;
+  }
+
+  #addsData(shardId: ShardId, { entries }: AppendRequest): boolean {
+    const { host, kindOf } = this.#options;
+    const kind = kindOf(host.get(shardId)?.meta ?? emptyMeta(shardId));
+    return entries.some(
+      (entry) => entry.kind === 'normal' && commandsOf(entry).some((one) => kind.addsData(one)),
+    );
   }
 
   /** Without a commit since the rejection, the backlog is bounded and may end in deletes. */
@@ -86,20 +93,5 @@ export class AppendAdmission {
     // A hibernating follower's election timer is suspended.
     if (replica.isHibernating) replica.wake(0);
     enqueue(replica);
-  }
-}
-
-function addsData(entry: Entry): boolean {
-  return entry.kind === 'normal' && commandsOf(entry).some(hasPut);
-}
-
-function hasPut(bytes: Uint8Array): boolean {
-  try {
-    const command = decodeShardCommand(bytes);
-    return command.type !== 'split' && entriesOf(command).some(({ type }) => type === 'put');
-  } catch (error) {
-    // Other commands, such as hash checks, store no user data.
-    if (error instanceof DecodeError) return false;
-    throw error;
   }
 }

@@ -1,21 +1,16 @@
 // Admission control for writes on the leader, before they are queued. A full disk rejects new data
 // to keep space for the operations that free it: deletes, compactions and replica moves (lesson
-// 16). A far oversized shard delays new data (growth-throttle.ts). A rejected write has no effect.
+// 16). A rejected write has no effect.
 
-import { bytesOf } from '../../../kernel/batches.ts';
 import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../../kernel/disk-level.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
-import type { BatchEntry } from '../../../kernel/kv-types.ts';
 import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type { ReplicaHealth } from '../local-store.ts';
-import type { Splitter } from '../../kv/resizing/splitter.ts';
 import type { StoreContext } from '../store-context.ts';
 
-export interface WriteAdmissionOptions
-  extends Pick<StoreContext, 'clock' | 'observer' | 'storeId'> {
-  readonly splitter: Pick<Splitter, 'rejection'>;
+export interface DiskAdmissionOptions extends Pick<StoreContext, 'clock' | 'observer' | 'storeId'> {
   readonly space: SpaceAccount;
   /** The health of the leader's followers. */
   readonly health: (leader: Replica) => readonly ReplicaHealth[];
@@ -29,17 +24,15 @@ const FULL_STORES_TTL_MS = 10_000;
 const RETRY_AFTER_MS = 1000;
 /** Admitted data reaches the disk within a few turns. */
 const RESERVED_RETRY_AFTER_MS = 50;
-/** Approximate on-disk overhead of a write: session, lengths and checksums. */
-const WRITE_OVERHEAD_BYTES = 48;
 
-export class WriteAdmission {
-  readonly #options: WriteAdmissionOptions;
+export class DiskAdmission {
+  readonly #options: DiskAdmissionOptions;
   #ownDisk: DiskLevel = 'roomy';
   #isOutOfSpace = false;
   #fullStores: ReadonlySet<StoreId> = new Set();
   #fullStoresAt = Number.NEGATIVE_INFINITY;
 
-  constructor(options: WriteAdmissionOptions) {
+  constructor(options: DiskAdmissionOptions) {
     this.#options = options;
   }
 
@@ -63,26 +56,20 @@ export class WriteAdmission {
     this.#fullStoresAt = this.#options.clock.now();
   }
 
-  /** Throws DISK_FULL or OVERLOADED if the write cannot be admitted now. */
-  check(replica: Replica, writes: readonly BatchEntry[]): void {
-    if (writes.every(({ type }) => type !== 'put')) {
-      if (this.#isOutOfSpace) throw this.#exhausted(replica);
-      return;
-    }
-    this.checkNewData(replica, bytesOf(writes) + writes.length * WRITE_OVERHEAD_BYTES);
+  /** For a write that adds no data. Throws DISK_FULL. */
+  checkNotExhausted(replica: Replica): void {
+    if (this.#isOutOfSpace) throw this.#exhausted(replica);
   }
 
-  /** Like `check`, for this many bytes of new data. */
-  checkNewData(replica: Replica, bytes: number): void {
-    this.#checkDisks(replica);
-    const tooLarge = this.#options.splitter.rejection(replica);
-    if (tooLarge !== undefined) throw this.#counted(tooLarge, 'shard-too-large');
+  /** Charges new data that has passed `checkNotFull`. Throws OVERLOADED. */
+  reserve(replica: Replica, bytes: number): void {
     const { space } = this.#options;
     if (space.check('write') !== 'free') throw this.#reserved(replica);
     space.charge(bytes);
   }
 
-  #checkDisks(replica: Replica): void {
+  /** For a write that adds data. Throws DISK_FULL. */
+  checkNotFull(replica: Replica): void {
     const full = replica.meta.replicas.filter((one) => one.role === 'voter' && this.#isFull(one));
     if (full.length === 0) return;
     const own = full.find(({ replicaId }) => replicaId === replica.replicaId);
@@ -138,10 +125,7 @@ export class WriteAdmission {
     return this.#counted(error, 'disk-full');
   }
 
-  #counted(
-    error: MatrixError,
-    reason: 'disk-full' | 'disk-reserved' | 'shard-too-large',
-  ): MatrixError {
+  #counted(error: MatrixError, reason: 'disk-full' | 'disk-reserved'): MatrixError {
     const { metrics } = this.#options.observer;
     metrics.count('matrixkv_store_writes_refused_total', 1, { reason });
     return error;

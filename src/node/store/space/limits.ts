@@ -13,12 +13,6 @@ export interface StoreLimits extends LogLimits {
   readonly allLogsBytesMax: number;
   /** Once a turn's batch reaches this size, the remaining replicas wait for the next turn. */
   readonly turnBytesMax: number;
-  /** The size of a watched shard's history, beyond which its oldest changes are deleted. */
-  readonly historyBytesMax: number;
-  /** A history keeps changes at least this long, and stops if no watch has read it for as long. */
-  readonly historyMs: number;
-  /** The most timers of one shard that its leader holds in memory. */
-  readonly heldTimersMax: number;
 }
 
 export const STORE_LIMITS: StoreLimits = {
@@ -35,9 +29,6 @@ export const STORE_LIMITS: StoreLimits = {
   readsMax: 65_536,
   allLogsBytesMax: 128 * MIB,
   turnBytesMax: 16 * MIB,
-  historyBytesMax: 64 * MIB,
-  historyMs: 60 * 60 * 1000,
-  heldTimersMax: 10_000,
 };
 
 const TURNS_PER_VOLUME = 512;

@@ -6,11 +6,11 @@
 import type { SpaceAccount } from '../../../kernel/disk-level.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { SnapshotHeader } from '../../shard/snapshot-codec.ts';
-import type { WriteAdmission } from './disk-admission.ts';
 import type { StoreContext } from '../store-context.ts';
+import type { DiskAdmission } from './disk-admission.ts';
 
 export interface SnapshotAdmissionOptions extends Pick<StoreContext, 'host' | 'clock'> {
-  readonly admission: Pick<WriteAdmission, 'isDiskFull'>;
+  readonly admission: Pick<DiskAdmission, 'isDiskFull'>;
   readonly space: SpaceAccount;
 }
 

@@ -3,7 +3,7 @@
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
 import type { LeaseId } from '../../../../kernel/lease-id.ts';
-import { COMMAND_VERSION, readLeaseId, readTtl, writeLeaseId } from '../keys/commands.ts';
+import { COMMAND_VERSION, readLeaseId, readTtl, writeLeaseId } from '../commands.ts';
 
 /** The end of a lease deletes the key if it still has this version. */
 export interface Binding {

@@ -4,9 +4,9 @@ import { EMPTY, rangeContains, utf8 } from '../../../../kernel/bytes.ts';
 import { SeededRandom } from '../../../../kernel/random.ts';
 import { leaseIdOf, leaseKey, leaseRange, timerKey } from '../../../storage/keys.ts';
 import { batchOf, MachineRig, putOf, stampOf } from '../../testing/machine-harness.ts';
-import { ShardClock, withTimestamp } from './shard-clock.ts';
 import { encodeShardCommand, type ShardCommand } from '../shard-command.ts';
 import { NOT_COMMITTED, transactionIdOf } from '../transactions/transaction.ts';
+import { ShardClock, withTimestamp } from './shard-clock.ts';
 
 const key = utf8('k');
 const generation = 1;

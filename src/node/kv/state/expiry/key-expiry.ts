@@ -2,12 +2,12 @@
 // have been written again since the leader chose it.
 
 import { type KeyRange, rangeContains } from '../../../../kernel/bytes.ts';
-import { timerKey } from '../../../storage/keys.ts';
 import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
-import type { ShardClock } from './shard-clock.ts';
-import type { ShardValues } from '../keys/shard-values.ts';
-import type { Timers } from './timers.ts';
+import { timerKey } from '../../../storage/keys.ts';
+import type { ShardValues } from '../shard-values.ts';
 import type { TransactionTable } from '../transactions/transaction-table.ts';
+import type { ShardClock } from './shard-clock.ts';
+import type { Timers } from './timers.ts';
 
 export interface ExpiryState {
   readonly range: KeyRange;

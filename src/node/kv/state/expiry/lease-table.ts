@@ -10,11 +10,11 @@ import type { LeaseId } from '../../../../kernel/lease-id.ts';
 import { readRecord } from '../../../storage/checksum.ts';
 import { leaseKey } from '../../../storage/keys.ts';
 import type { RecordReader, WriteBuffer } from '../../../storage/write-buffer.ts';
-import { type Binding, type LeaseCommand, readBindings, writeBindings } from './expiry-commands.ts';
 import type { CommandResult } from '../results.ts';
-import type { ShardClock } from './shard-clock.ts';
 import type { LeasedKeys } from '../shard-command.ts';
-import type { ShardValues } from '../keys/shard-values.ts';
+import type { ShardValues } from '../shard-values.ts';
+import { type Binding, type LeaseCommand, readBindings, writeBindings } from './expiry-commands.ts';
+import type { ShardClock } from './shard-clock.ts';
 import type { Timers } from './timers.ts';
 
 export interface LeaseTableOptions {

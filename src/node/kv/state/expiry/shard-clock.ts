@@ -8,11 +8,11 @@ import { type ByteReader, ByteWriter, readU64 } from '../../../../kernel/byte-co
 import { view } from '../../../../kernel/bytes.ts';
 import type { Clock } from '../../../../kernel/clock.ts';
 import type { ShardId, Term } from '../../../../kernel/ids.ts';
+import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { checksummedRecord, readRecord } from '../../../storage/checksum.ts';
 import { clockKey } from '../../../storage/keys.ts';
 import type { RecordReader } from '../../../storage/write-buffer.ts';
-import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
-import { COMMAND_VERSION } from '../keys/commands.ts';
+import { COMMAND_VERSION } from '../commands.ts';
 import { LeaseGrace } from './lease-grace.ts';
 
 /** Must differ from the kinds of the other commands of a shard. */

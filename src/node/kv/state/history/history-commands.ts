@@ -1,7 +1,7 @@
 // The commands that start, trim and stop a shard's history. They need cluster version 6.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
-import { COMMAND_VERSION } from '../keys/commands.ts';
+import { COMMAND_VERSION } from '../commands.ts';
 
 export type HistoryCommand = {
   readonly generation: number;

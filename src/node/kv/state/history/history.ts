@@ -7,11 +7,11 @@ import { type KeyRange, rangeContains, rangesOverlap } from '../../../../kernel/
 import { MatrixError } from '../../../../kernel/errors.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
 import type { WatchEvent } from '../../../../kernel/watch-types.ts';
+import type { ShardMeta } from '../../../shard/model/shard-meta.ts';
+import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../../storage/checksum.ts';
 import { historyKey, historyStateKey } from '../../../storage/keys.ts';
 import type { RecordReader, WriteBuffer } from '../../../storage/write-buffer.ts';
-import type { ShardMeta } from '../../../shard/model/shard-meta.ts';
-import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import type { HistoryCommand } from './history-commands.ts';
 import {
   encodeHistoryRecord,

@@ -3,9 +3,9 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
 import { compareBytes } from '../../../../kernel/bytes.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
-import { COMMAND_VERSION } from '../keys/commands.ts';
+import { COMMAND_VERSION } from '../commands.ts';
 import { readSessions, type SessionHandover, writeSessions } from '../sessions/session-records.ts';
-import { readSignedSize, type ShardSize, writeSignedSize } from '../keys/shard-counters.ts';
+import { readSignedSize, type ShardSize, writeSignedSize } from '../shard-counters.ts';
 
 /** All that remains of a frozen shard. */
 export interface MergeSource {

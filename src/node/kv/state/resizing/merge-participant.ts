@@ -4,13 +4,13 @@
 //   target:  idle ─merge─► unconfirmed ─confirm-merge─► idle
 
 import { equalBytes, rangeContains } from '../../../../kernel/bytes.ts';
-import type { RecordReader } from '../../../storage/write-buffer.ts';
 import type { ShardMeta } from '../../../shard/model/shard-meta.ts';
+import type { RecordReader } from '../../../storage/write-buffer.ts';
 import type { History } from '../history/history.ts';
-import type { MergeCommand, MergeSource } from './maintenance-commands.ts';
 import type { SessionTable } from '../sessions/sessions.ts';
-import type { ShardValues } from '../keys/shard-values.ts';
+import type { ShardValues } from '../shard-values.ts';
 import type { TransactionTable } from '../transactions/transaction-table.ts';
+import type { MergeCommand, MergeSource } from './maintenance-commands.ts';
 
 export interface MergeState {
   readonly phase: 'idle' | 'frozen' | 'unconfirmed';

@@ -2,7 +2,7 @@
 // session. `restore-state.ts` defines when each one takes effect.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
-import { COMMAND_VERSION } from '../keys/commands.ts';
+import { COMMAND_VERSION } from '../commands.ts';
 
 export type RestoreChange = { readonly backupId: string } & (
   | { readonly action: 'begin'; readonly versionFloor: number }

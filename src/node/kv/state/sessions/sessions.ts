@@ -12,10 +12,10 @@ import { compareBytes, equalBytes, mapKeyBytes, toMapKey } from '../../../../ker
 import { BytesMap } from '../../../../kernel/bytes-map.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../../kernel/write-session.ts';
+import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../../storage/checksum.ts';
 import { sessionKey } from '../../../storage/keys.ts';
 import type { RecordReader } from '../../../storage/write-buffer.ts';
-import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import {
   decodeSession,
   encodeSession,

@@ -15,7 +15,7 @@ import {
   readWrites,
   type WriteHeader,
   writeLeaseId,
-} from '../keys/commands.ts';
+} from '../commands.ts';
 import { readTransaction, type Transaction, writeTransaction } from './transaction.ts';
 
 /** Evaluates entries in a shard other than the primary, and locks their keys. */

@@ -4,11 +4,11 @@
 import { ByteReader, ByteWriter } from '../../../../kernel/byte-codec.ts';
 import { type KeyRange, rangeContains } from '../../../../kernel/bytes.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
+import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { checksummedRecord, readRecord } from '../../../storage/checksum.ts';
 import type { EngineEntry } from '../../../storage/engine.ts';
 import { commitKey, commitRange, locksKey, locksRange } from '../../../storage/keys.ts';
-import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
-import { encodeWrites, readWrites } from '../keys/commands.ts';
+import { encodeWrites, readWrites } from '../commands.ts';
 import {
   type CommitRecord,
   type Locks,

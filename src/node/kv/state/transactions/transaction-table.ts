@@ -2,13 +2,18 @@
 //
 // Invariants: a key has at most one lock, and every locked key and primary key is in the shard.
 
-import { compareBytes, equalBytes, type KeyRange, rangeContains } from '../../../../kernel/bytes.ts';
+import {
+  compareBytes,
+  equalBytes,
+  type KeyRange,
+  rangeContains,
+} from '../../../../kernel/bytes.ts';
 import { BytesMap } from '../../../../kernel/bytes-map.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
 import type { BatchEntry } from '../../../../kernel/kv-types.ts';
-import type { EngineEntry } from '../../../storage/engine.ts';
 import type { ShardMeta } from '../../../shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
+import type { EngineEntry } from '../../../storage/engine.ts';
 import type { CommitRecord, Locks, Transaction } from './transaction.ts';
 import { COMMITS, LOCKS, TransactionRecords } from './transaction-records.ts';
 

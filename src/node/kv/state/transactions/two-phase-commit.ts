@@ -14,7 +14,7 @@ import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { type CommandResult, encodeResult } from '../results.ts';
 import type { SessionTable } from '../sessions/sessions.ts';
 import { entriesOf, type StampedCommand } from '../shard-command.ts';
-import { resultOfKey, type ShardValues } from '../keys/shard-values.ts';
+import { resultOfKey, type ShardValues } from '../shard-values.ts';
 import { NOT_COMMITTED, stampOf, type Transaction } from './transaction.ts';
 import type { CleanupCommand, CommitCommand, PrepareCommand } from './transaction-commands.ts';
 import type { TransactionTable } from './transaction-table.ts';

@@ -1,8 +1,8 @@
 // The fast path for decoding an unconditional put, which reads the fields in place. Most writes are
 // such puts, and `decodeCommand` would double the cost of applying them.
 
-import { readU64 } from '../../../../kernel/byte-codec.ts';
-import { CLIENT_ID_BYTES } from '../../../../kernel/write-session.ts';
+import { readU64 } from '../../../kernel/byte-codec.ts';
+import { CLIENT_ID_BYTES } from '../../../kernel/write-session.ts';
 import { COMMAND_VERSION, KIND, PRECONDITION } from './commands.ts';
 
 export interface FastPut {

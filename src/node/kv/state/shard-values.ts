@@ -1,20 +1,20 @@
 // The keys of one shard and their counters, as its state machine reads and writes them.
 
-import { EMPTY } from '../../../../kernel/bytes.ts';
+import { EMPTY } from '../../../kernel/bytes.ts';
 import type {
   BatchEntry,
   BatchedResult,
   Lifetime,
   Precondition,
-} from '../../../../kernel/kv-types.ts';
-import { dataKey, timerKey } from '../../../storage/keys.ts';
-import type { WriteBuffer } from '../../../storage/write-buffer.ts';
-import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
-import type { History } from '../history/history.ts';
+} from '../../../kernel/kv-types.ts';
+import type { ApplyBatch } from '../../shard/model/state-machine.ts';
+import { dataKey, timerKey } from '../../storage/keys.ts';
+import type { WriteBuffer } from '../../storage/write-buffer.ts';
+import type { ShardClock } from './expiry/shard-clock.ts';
+import type { Timers } from './expiry/timers.ts';
+import type { History } from './history/history.ts';
 import { decodeValue, encodeValue, type StoredValue } from './record.ts';
-import type { ShardClock } from '../expiry/shard-clock.ts';
 import { ShardCounters, type ShardSize } from './shard-counters.ts';
-import type { Timers } from '../expiry/timers.ts';
 import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The replicated counters of a shard. All parts of a split inherit the version counter. */

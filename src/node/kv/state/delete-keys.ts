@@ -1,9 +1,9 @@
 // One step of a range deletion. Applying an entry cannot wait for a scan, so the leader lists the
 // keys. It adds their sizes, which saves every replica a read of each key. Needs cluster version 7.
 
-import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
-import { compareBytes, EMPTY } from '../../../../kernel/bytes.ts';
-import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
+import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import { compareBytes, EMPTY } from '../../../kernel/bytes.ts';
+import type { ApplyBatch } from '../../shard/model/state-machine.ts';
 import { COMMAND_VERSION, encodeHeader, readHeader, type WriteHeader } from './commands.ts';
 import type { ShardValues } from './shard-values.ts';
 

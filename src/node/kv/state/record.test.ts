@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, utf8 } from '../../../../kernel/bytes.ts';
-import { CorruptRecordError } from '../../../storage/checksum.ts';
+import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
+import { CorruptRecordError } from '../../storage/checksum.ts';
 import { decodeValue, encodeValue } from './record.ts';
 
 const KEY = utf8('key');

@@ -9,14 +9,14 @@
 // A command carries everything needed to apply it: the generation it was addressed to, and the
 // session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.
 
-import { checkEncodedTtl } from '../../../../backup/api/entries.ts';
-import { bytesOf, describeKey, haveOneLease, repeatedKey } from '../../../../kernel/batches.ts';
-import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
-import type { ReplicaId, ShardId } from '../../../../kernel/ids.ts';
-import type { BatchEntry, KeyWrite, Precondition } from '../../../../kernel/kv-types.ts';
-import type { LeaseId } from '../../../../kernel/lease-id.ts';
-import { CLIENT_ID_BYTES, type SessionStamp } from '../../../../kernel/write-session.ts';
-import type { Epoch } from '../../../shard/model/shard-meta.ts';
+import { checkEncodedTtl } from '../../../backup/api/entries.ts';
+import { bytesOf, describeKey, haveOneLease, repeatedKey } from '../../../kernel/batches.ts';
+import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import type { ReplicaId } from '../../../kernel/ids.ts';
+import type { BatchEntry, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
+import type { LeaseId } from '../../../kernel/lease-id.ts';
+import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
+import type { SplitPart, SplitPlan } from '../../shard/model/state-machine.ts';
 
 export interface WriteHeader {
   readonly generation: number;
@@ -32,23 +32,8 @@ export interface BatchCommand extends WriteHeader {
   readonly writes: readonly BatchEntry[];
 }
 
-/** A -> B1, B2, …, A'. Each new shard ends at its split key, and the last part keeps the old id. */
-export interface SplitCommand {
+export interface SplitCommand extends SplitPlan {
   readonly type: 'split';
-  readonly epoch: Epoch;
-  /** In ascending key order, all inside the shard. */
-  readonly parts: readonly SplitPart[];
-}
-
-export interface SplitPart {
-  /** The split key: the exclusive end of this shard and the start of the next. */
-  readonly end: Uint8Array;
-  readonly shardId: ShardId;
-  /** One id per replica of the parent shard, in the order of its metadata. */
-  readonly replicaIds: readonly ReplicaId[];
-  /** Measured by the leader when it chose the keys. Later writes are counted toward the parent. */
-  readonly sizeBytes: number;
-  readonly keys: number;
 }
 
 export type Command = WriteCommand | BatchCommand | SplitCommand;
@@ -244,7 +229,6 @@ function decodeSplit(reader: ByteReader): SplitCommand {
   return { type: 'split', epoch, parts };
 }
 
-/** True for a split, which the replica applies itself instead of its state machine. */
 export function isSplit(bytes: Uint8Array): boolean {
   return bytes[0] === COMMAND_VERSION && bytes[1] === KIND.split;
 }

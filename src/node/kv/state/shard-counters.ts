@@ -4,7 +4,7 @@
 //   estimated ─start-count─► counting ─finish-count─► exact
 //                               ▲────────split──────────┘
 
-import type { ByteReader, ByteWriter } from '../../../../kernel/byte-codec.ts';
+import type { ByteReader, ByteWriter } from '../../../kernel/byte-codec.ts';
 
 export interface ShardSize {
   /** Of keys and values. */

@@ -5,8 +5,8 @@
 // update it, with each write. Any other change of state, such as a snapshot, ends by reloading a
 // state machine, which clears the cache.
 
-import { TwoGenerationLru } from '../../../../collections/two-generation-lru.ts';
-import { readU64, writeU64 } from '../../../../kernel/byte-codec.ts';
+import { TwoGenerationLru } from '../../../collections/two-generation-lru.ts';
+import { readU64, writeU64 } from '../../../kernel/byte-codec.ts';
 import type { StoredValue } from './record.ts';
 
 export interface ValueMetadata {

@@ -1,8 +1,8 @@
 // The on-disk record of a user value: flags, version and value. Its checksum also covers the key,
 // so a read detects both corrupt and misplaced records (lesson 23).
 
-import type { ByteReader } from '../../../../kernel/byte-codec.ts';
-import { finishRecord, readRecord, recordWriter } from '../../../storage/checksum.ts';
+import type { ByteReader } from '../../../kernel/byte-codec.ts';
+import { finishRecord, readRecord, recordWriter } from '../../storage/checksum.ts';
 
 export interface StoredValue {
   readonly version: number;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { DecodeError } from '../../../../kernel/byte-codec.ts';
-import { toMapKey, utf8 } from '../../../../kernel/bytes.ts';
-import { deleteOf, putOf, stampOf } from '../../testing/machine-harness.ts';
+import { DecodeError } from '../../../kernel/byte-codec.ts';
+import { toMapKey, utf8 } from '../../../kernel/bytes.ts';
+import { deleteOf, putOf, stampOf } from '../testing/machine-harness.ts';
 import { type Command, decodeCommand, encodeCommand, isSplit } from './commands.ts';
 import { readFastPut } from './fast-put.ts';
 
