@@ -10,7 +10,9 @@ import {
   machineRange,
   timerRange,
 } from '../../storage/keys.ts';
+import { readTimestamped } from './expiry/shard-clock.ts';
 import { KvMachine } from './kv-machine.ts';
+import { decodeRestoreCommand, isRestoreCommand } from './restore/restore-commands.ts';
 import { decodeShardCommand, entriesOf } from './shard-command.ts';
 import { ValueMetadataCache } from './value-metadata-cache.ts';
 
@@ -30,8 +32,11 @@ export function kvKind(clock: Pick<Clock, 'now'>): ShardKind<KvMachine> {
   };
 }
 
-function addsData(bytes: Uint8Array): boolean {
+/** The same commands that the leader admits as new data. */
+function addsData(stamped: Uint8Array): boolean {
+  const bytes = readTimestamped(stamped)?.command ?? stamped;
+  if (isRestoreCommand(bytes)) return tryDecode(bytes, decodeRestoreCommand)?.action === 'load';
   const command = tryDecode(bytes, decodeShardCommand);
   if (command === undefined || command.type === 'split') return false;
-  return entriesOf(command).some(({ type }) => type === 'put');
+  return command.type === 'grant' || entriesOf(command).some(({ type }) => type === 'put');
 }
