@@ -8,6 +8,7 @@ import * as notation from '../../../src/console/model/key-notation.ts';
 import { AssertionError } from '../../../src/kernel/assert.ts';
 import { utf8, view } from '../../../src/kernel/bytes.ts';
 import { formatTime, parseTime } from '../../../src/kernel/clock.ts';
+import { parseObjectOrEmpty } from '../../../src/kernel/json-reader.ts';
 import {
   formatHostPort,
   parseDuration,
@@ -99,6 +100,11 @@ export const TEXTS: readonly Target[] = [
     samples: ['2026-12-20T10:00:00.000Z', '2026-12-20T10:00:00Z'],
     decode: parseTime,
     encode: (wallMs) => (wallMs === undefined ? '' : formatTime(wallMs)),
+    isRejection: never,
+  }),
+  textDecoder('error-page', {
+    samples: ['{"error":{"code":"TIMEOUT"}}', '<html>Bad Gateway</html>'],
+    decode: parseObjectOrEmpty,
     isRejection: never,
   }),
   textDecoder('operator-options', {
