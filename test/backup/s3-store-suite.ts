@@ -22,7 +22,7 @@ export function describeS3Store(server: () => Seaweed, ca: string): void {
   };
 
   describeObjectStore('S3Store over HTTPS, with small pages', () =>
-    open({ endpoint: server().httpsEndpoint, ca }, { pageObjectsMax: 2 }),
+    open({ endpoint: server().httpsEndpoint, trust: { ca } }, { pageObjectsMax: 2 }),
   );
 
   describeOverlaps('S3', () => open({}));
@@ -42,7 +42,10 @@ export function describeS3Store(server: () => Seaweed, ca: string): void {
         [{ credentials: { ...WRITER, secretAccessKey: 'wrong' } }, /Check AWS_SECRET_ACCESS_KEY/],
         [{ endpoint: `http://127.0.0.1:${await findFreePorts(1)}` }, /ECONNREFUSED.*--s3-endpoint/],
         [{ endpoint: httpsEndpoint }, /Set AWS_CA_BUNDLE/],
-        [{ endpoint: httpsEndpoint.replace('127.0.0.1', 'localhost'), ca }, /Use a host name/],
+        [
+          { endpoint: httpsEndpoint.replace('127.0.0.1', 'localhost'), trust: { ca } },
+          /Use a host name/,
+        ],
         [{ endpoint: endpoint.replace('http', 'https') }, /start the endpoint with http:/],
         [{ endpoint: httpsEndpoint.replace('https', 'http') }, /HTTP 400.*--s3-endpoint/],
       ];

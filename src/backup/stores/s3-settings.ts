@@ -10,8 +10,8 @@ export interface S3Settings {
   readonly region?: string | undefined;
   /** By default, the SDK searches the AWS profile, web identity, container and instance roles. */
   readonly credentials?: S3Credentials | undefined;
-  /** PEM certificates that replace the default certificate authorities. */
-  readonly ca?: string | undefined;
+  /** TLS options that replace the default certificate authorities. */
+  readonly trust?: { readonly ca: string; readonly allowPartialTrustChain?: true } | undefined;
 }
 
 export interface S3Credentials {

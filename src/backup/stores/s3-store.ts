@@ -263,7 +263,7 @@ export class S3Store implements ObjectStore {
 }
 
 function createClient(settings: S3Settings, { idleTimeoutMs }: S3Limits): S3Client {
-  const { endpoint, region, credentials, ca } = settings;
+  const { endpoint, region, credentials, trust } = settings;
   return new S3Client({
     ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
     ...(region !== undefined && { region }),
@@ -279,7 +279,7 @@ function createClient(settings: S3Settings, { idleTimeoutMs }: S3Limits): S3Clie
     requestHandler: {
       connectionTimeout: idleTimeoutMs,
       socketTimeout: idleTimeoutMs,
-      ...(ca !== undefined && { httpsAgent: { ca } }),
+      ...(trust !== undefined && { httpsAgent: trust }),
     },
   });
 }

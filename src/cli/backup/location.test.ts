@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { connect, createServer } from 'node:tls';
-import { TestAuthority } from '../../tls/testing/test-authority.ts';
+import { isolateAwsSdk } from '../../backup/testing/aws-isolation.ts';
+import { DAY_MS, TestAuthority } from '../../tls/testing/test-authority.ts';
+import { runMkv } from '../testing/run-mkv.ts';
 import { parseLocation } from './location.ts';
 import { readS3Environment } from './s3-environment.ts';
 
@@ -84,25 +86,38 @@ test('readS3Environment() trims values, and prefers the most specific endpoint',
     endpoint: 'http://specific:9000',
     region: 'us-east-1',
     credentials: { accessKeyId: 'id', secretAccessKey: 'secret' },
-    ca: undefined,
+    trust: undefined,
   });
   assert.equal((await readS3Environment(environment, 'https://flag')).endpoint, 'https://flag');
   assert.equal((await readS3Environment({}, undefined)).region, undefined);
   assert.equal((await readS3Environment({ AWS_DEFAULT_REGION: 'eu' }, undefined)).region, 'eu');
 });
 
-test('AWS_CA_BUNDLE may hold an intermediate authority', async (t) => {
+test('AWS_CA_BUNDLE may hold an intermediate authority, until that expires', async (t) => {
+  isolateAwsSdk();
   const parent = await TestAuthority.inHierarchy('root');
-  const authority = await TestAuthority.inHierarchy('storage', { parent });
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-bundle-'));
   t.after(() => rm(directory, { recursive: true }));
   const bundle = join(directory, 'ca.crt');
-  await writeFile(bundle, authority.cert);
-  const { ca } = await readS3Environment({ AWS_CA_BUNDLE: bundle }, undefined);
-  await using server = createServer(await authority.issue('s3://test'), (socket) => socket.end());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(connect({ host: '127.0.0.1', port, ca }).resume(), 'end');
+  for (const [notAfter, notes] of [
+    [Date.now() + DAY_MS, /^No backups/],
+    [Date.now() - DAY_MS, /CERT_HAS_EXPIRED/],
+  ] as const) {
+    const authority = await TestAuthority.inHierarchy('storage', { parent, notAfter });
+    await writeFile(bundle, authority.cert);
+    await using server = createServer(await authority.issue('s3://test'), (_request, response) =>
+      response.end('<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>'),
+    );
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const environment = {
+      // A TCP server has such an address.
+      AWS_ENDPOINT_URL_S3: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      AWS_ACCESS_KEY_ID: 'id',
+      AWS_SECRET_ACCESS_KEY: 'secret',
+      AWS_CA_BUNDLE: bundle,
+    };
+    assert.match((await runMkv(['backup', 'list', 's3://bucket'], { environment })).notes, notes);
+  }
 });
 
 test('readS3Environment() rejects unusable settings', async () => {

@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { S3Credentials, S3Settings } from '../../backup/stores/s3-settings.ts';
-import { trustOptions } from '../../tls/trust-anchors.ts';
+import { type TrustOptions, trustOptions } from '../../tls/trust-anchors.ts';
 import { CliError } from '../exit-codes.ts';
 import { textOf } from '../file-text.ts';
 import type { Environment } from '../output/terminal.ts';
@@ -29,7 +29,7 @@ export async function readS3Environment(
     endpoint,
     region: region ?? (endpoint && CUSTOM_ENDPOINT_REGION),
     credentials: credentialsIn(variable),
-    ca: bundle && (await readBundle(bundle)),
+    trust: bundle === undefined ? undefined : await readBundle(bundle),
   };
 }
 
@@ -56,12 +56,12 @@ function credentialsIn(variable: Variables): S3Credentials | undefined {
   return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
 }
 
-async function readBundle(path: string): Promise<string> {
+async function readBundle(path: string): Promise<TrustOptions> {
   try {
     const pem = textOf(await readFile(path));
     // TLS silently ignores a file without certificates.
     new X509Certificate(pem);
-    return trustOptions(pem).ca;
+    return trustOptions(pem);
   } catch (error) {
     const reason = CliError.from(error).message;
     throw new CliError('usage', `Cannot read a PEM certificate from AWS_CA_BUNDLE: ${reason}`);
