@@ -1,6 +1,8 @@
 // The commands on a location that several clusters share, against a node's real listeners.
 
 import assert from 'node:assert/strict';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import type { ClusterSnapshot } from '../../src/backup/api/snapshot-service.ts';
 import { type Result, runMkv } from '../../src/cli/testing/run-mkv.ts';
@@ -68,4 +70,15 @@ test('restore does not guess the cluster, and --prefix prefers the live one', as
   const own = await backUp(LIVE);
   await backUp('other');
   assert.equal((await json(...byPrefix))['name'], own);
+});
+
+test('two clusters with the same endpoints each lock the backup that they restore', async () => {
+  await backUp('lost');
+  const cluster = await node.admin.cluster();
+  for (const clusterId of ['first', 'second', 'first']) {
+    node.admin.cluster = async () => ({ ...cluster, clusterId });
+    // This node drops the keys, so every restore stays unfinished.
+    assert.match((await mkv('restore', location)).notes, /The restore is incomplete/);
+  }
+  assert.equal((await readdir(join(location, 'locks'))).length, 2);
 });

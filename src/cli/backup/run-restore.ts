@@ -77,7 +77,7 @@ interface Destination {
 
 async function restore(session: StorageSession, destination: Destination): Promise<RestoreResult> {
   const { options, service } = destination;
-  await requireNewClusterId(session, destination);
+  const clusterId = await readNewClusterId(session, destination);
   let hasBegun = false;
   const begin: RestoreService['begin'] = (...args) => {
     hasBegun = true;
@@ -90,7 +90,8 @@ async function restore(session: StorageSession, destination: Destination): Promi
     return await restoreBackup({
       ...session,
       restore: { ...service, begin },
-      target: destination.endpoints.toSorted().join(),
+      // Clusters in different networks can have the same endpoints, or the same id.
+      target: [clusterId, ...destination.endpoints.toSorted()].join(),
       name: options.backup,
       versionsAbove: options.versionsAbove,
       skipUsers: options.skipUsers === true,
@@ -106,17 +107,17 @@ async function restore(session: StorageSession, destination: Destination): Promi
 }
 
 /** Store and shard ids start again in a new cluster, so only its id keeps the old nodes out. */
-async function requireNewClusterId(
+async function readNewClusterId(
   session: StorageSession,
   { options, api, service }: Destination,
-): Promise<void> {
+): Promise<string> {
   const { clock, signal } = session;
   const { state } = await service.status({ deadline: clock.now() + options.timeout, signal });
-  if (state !== 'empty') return;
-  const name = options.backup ?? (await defaultBackupName(session));
-  const { clusterId } = (await openBackup({ ...session, name })).summary;
   const cluster = await api.cluster();
-  if (decode(() => stringIn(cluster, 'clusterId')) !== clusterId) return;
+  const clusterId = decode(() => stringIn(cluster, 'clusterId'));
+  if (state !== 'empty') return clusterId;
+  const name = options.backup ?? (await defaultBackupName(session));
+  if ((await openBackup({ ...session, name })).summary.clusterId !== clusterId) return clusterId;
   throw new MatrixError(
     'PRECONDITION_FAILED',
     `This cluster has the id ${clusterId}, like the cluster of the backup, so an old node could join it and corrupt it. Start the nodes with empty data directories and another --cluster-id`,
