@@ -9,6 +9,7 @@ import type { Environment } from '../output/terminal.ts';
 import { readProcFile } from './process-table.ts';
 
 const VARIABLE = 'MATRIXKV_LOCK_MARKS';
+const ATTEMPTS_MAX = 5;
 
 /** Has 16 digits, so that no mark contains another. */
 export function newMark(): string {
@@ -34,7 +35,9 @@ export function withMarkedLimit<Value>(
   }
 }
 
-function setOwnLimit(soft: string): boolean {
+/** A signal for the process group can kill `prlimit`, and `mkv` must not keep the mark then. */
+function setOwnLimit(soft: string, attemptsLeft = ATTEMPTS_MAX): boolean {
   const args = [`--pid=${process.pid}`, `--locks=${soft}:`];
-  return spawnSync('prlimit', args, { stdio: 'ignore' }).status === 0;
+  const { status, signal } = spawnSync('prlimit', args, { stdio: 'ignore' });
+  return signal !== null && attemptsLeft > 1 ? setOwnLimit(soft, attemptsLeft - 1) : status === 0;
 }
