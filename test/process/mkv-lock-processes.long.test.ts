@@ -6,7 +6,7 @@ import { systemProcessTable } from '../../src/cli/lock/process-table.ts';
 import { MKV } from './local-cluster.ts';
 import { MkvNode, untilOutput } from './mkv-node.ts';
 import { NEEDS_TERMINAL, openShell, type TerminalShell } from './pseudo-terminal.ts';
-import { kill, type Started } from './started-processes.ts';
+import { kill, type Started, startProgram } from './started-processes.ts';
 import { until } from './until.ts';
 
 const LINUX_ONLY = { skip: process.platform !== 'linux' && 'This test needs setsid and prlimit' };
@@ -126,6 +126,17 @@ test('lock forwards every signal that would end it', LINUX_ONLY, async (t) => {
     lines,
     signals.map((signal) => `got ${signal}`),
   );
+});
+
+/** Sends SIGTERM at the moment when `mkv` stops forwarding signals. */
+const LATE_SIGNAL =
+  '--import=data:text/javascript,process.on("removeListener",' +
+  '(name)=>name==="SIGQUIT"&&process.kill(process.pid))';
+
+test('lock releases the lock although a signal arrives as the command ends', async () => {
+  const args = ['-e', node.url, '--timeout=60s', 'lock', 'late', '--', 'sh', '-c', 'exit 7'];
+  assert.equal((await startProgram([LATE_SIGNAL, MKV, ...args]).ended).code, 7);
+  assert.equal((await node.mkv(['get', 'late'])).code, 1);
 });
 
 describe('lock on a terminal', { ...NEEDS_TERMINAL, concurrency: true }, () => {

@@ -73,7 +73,10 @@ export async function runChild(
     clearInterval(following);
     group.close();
     await watchdog.close();
-    for (const signal of FORWARDED_SIGNALS) process.off(signal, onSignal);
+    // The caller installs its handlers first, so that no late signal finds `mkv` without one.
+    setImmediate(() => {
+      for (const signal of FORWARDED_SIGNALS) process.off(signal, onSignal);
+    });
   }
 }
 
