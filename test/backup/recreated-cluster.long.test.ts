@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { TestAuthority } from '../../src/tls/testing/test-authority.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
-import { RealCluster } from './real-cluster.ts';
+import { until } from '../process/until.ts';
+import { RealCluster, WITHIN_MS } from './real-cluster.ts';
 
 test('a recreated cluster prunes only its own backups, also after a restart', async (t) => {
   const root = await makeDirectory();
@@ -33,6 +34,10 @@ test('a recreated cluster prunes only its own backups, also after a restart', as
 
   await recreated.nodes.kill(0);
   await recreated.nodes.start(0);
+  await until({ what: 'the restart', withinMs: WITHIN_MS }, async () => {
+    const { code, notes } = await recreated.mkv(['get', 'a']);
+    return code === 0 ? '' : notes;
+  });
   const second = await backUp(recreated);
   await lost.json(['backup', 'prune', location, '--keep=1']);
   assert.deepEqual(await listed(), [needed, second]);

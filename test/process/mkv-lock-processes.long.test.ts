@@ -18,13 +18,15 @@ before(async () => {
 });
 after(() => node.close());
 
-/** Each prints its id, and ends by itself if a test fails. */
+/** Each prints its id, and ends by itself if a test fails. SIGUSR1 ends only their parent. */
 const WORKERS = `
+  trap 'exit 7' USR1
   work='echo pid $$; exec sleep 100 >&- 2>&-'
   sh -c "$work" &
   (sh -c "trap '' TERM; $work" &)
   (setsid sh -c "$work" &)
-  (env -i setsid sh -c "trap '' TERM; $work" &)`;
+  (env -i setsid sh -c "trap '' TERM; $work" &)
+  wait`;
 
 function pidsIn(output: string): readonly number[] {
   return [...output.matchAll(/pid (\d+)/g)].map(([, pid]) => Number(pid));
@@ -40,9 +42,10 @@ async function untilTrue(what: string, isTrue: () => boolean): Promise<void> {
 
 async function startWorkers(
   context: TestContext,
-  { options, last = 'wait' }: { readonly options: readonly string[]; readonly last?: string },
+  name: string,
+  ttl = '1h',
 ): Promise<{ readonly holder: Started; readonly pids: readonly number[] }> {
-  const holder = node.spawn(['lock', ...options, '--', 'sh', '-c', `${WORKERS}\n${last}`]);
+  const holder = node.spawn(['lock', name, '--ttl', ttl, '--', 'sh', '-c', WORKERS]);
   context.after(() => holder.signal('SIGKILL'));
   await untilOutput(holder, /(pid \d+\n.*){4}/s);
   return { holder, pids: pidsIn(holder.output()) };
@@ -50,7 +53,7 @@ async function startWorkers(
 
 describe('lock ends all processes of the command', { ...LINUX_ONLY, concurrency: true }, () => {
   test('on SIGTERM, before the next holder starts', async (t) => {
-    const { holder, pids } = await startWorkers(t, { options: ['term'] });
+    const { holder, pids } = await startWorkers(t, 'term');
     const states = `for pid in ${pids.join(' ')}; do grep -s 'State:.[^Z]' /proc/$pid/status; done`;
     const next = node.spawn(['lock', 'term', '--', 'sh', '-c', `${states}; echo next`]);
     holder.signal('SIGTERM');
@@ -60,25 +63,26 @@ describe('lock ends all processes of the command', { ...LINUX_ONLY, concurrency:
   });
 
   test('when the lock is lost', async (t) => {
-    const { holder, pids } = await startWorkers(t, { options: ['lost'] });
+    const { holder, pids } = await startWorkers(t, 'lost');
     await node.ok(['delete', 'lost']);
     assert.deepEqual([(await holder.ended).code, running(pids)], [10, []]);
   });
 
   test('when the command exits, and keeps its exit code', async (t) => {
-    const { holder, pids } = await startWorkers(t, { options: ['exit'], last: 'exit 7' });
+    const { holder, pids } = await startWorkers(t, 'exit');
+    holder.signal('SIGUSR1');
     assert.deepEqual([(await holder.ended).code, running(pids)], [7, []]);
     assert.match(holder.output(), /Terminating the processes that the command left/);
   });
 
   test('when mkv is killed', async (t) => {
-    const { holder, pids } = await startWorkers(t, { options: ['killed'] });
+    const { holder, pids } = await startWorkers(t, 'killed');
     holder.signal('SIGKILL');
     await untilTrue('the processes have exited', () => running(pids).length === 0);
   });
 
   test('but only pauses them while mkv is stopped briefly', async (t) => {
-    const { holder, pids } = await startWorkers(t, { options: ['paused', '--ttl', '1h'] });
+    const { holder, pids } = await startWorkers(t, 'paused');
     const areStopped = (is: boolean) => pids.every((pid) => table.find(pid)?.isStopped === is);
     holder.signal('SIGSTOP');
     await untilTrue('the processes are stopped', () => areStopped(true));
@@ -87,7 +91,7 @@ describe('lock ends all processes of the command', { ...LINUX_ONLY, concurrency:
   });
 
   test('when mkv stays stopped', async (t) => {
-    const { holder, pids } = await startWorkers(t, { options: ['stopped'] });
+    const { holder, pids } = await startWorkers(t, 'stopped', '10s');
     const children = table.all().filter(({ parentPid }) => parentPid === holder.pid);
     holder.signal('SIGSTOP');
     const wait = { what: 'the processes have exited', withinMs: 60_000, pollMs: 1 };
@@ -99,7 +103,7 @@ describe('lock ends all processes of the command', { ...LINUX_ONLY, concurrency:
   });
 
   test('and no process of another command', async (t) => {
-    const { holder, pids } = await startWorkers(t, { options: ['bystander'] });
+    const { holder, pids } = await startWorkers(t, 'bystander');
     assert.equal((await node.spawn(['lock', 'other', '--', 'true']).ended).code, 0);
     assert.deepEqual([holder.isRunning(), running(pids)], [true, pids]);
   });

@@ -131,11 +131,11 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** The test runner and the shell must not configure the nodes. */
+/** The test runner and the shell must not configure the nodes. `_` may name `nohup`. */
 function withoutOwnVariables(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(environment).filter(
-      ([name]) => !name.startsWith('MATRIXKV_') && name !== 'NODE_TEST_CONTEXT',
+      ([name]) => !name.startsWith('MATRIXKV_') && name !== 'NODE_TEST_CONTEXT' && name !== '_',
     ),
   );
 }
