@@ -19,7 +19,6 @@ export interface BackupContext {
 export type ProgressEvent =
   | {
       readonly type: 'progress';
-      readonly phase: Phase;
       /** Starts at 0 again if a backup needs a new snapshot. */
       readonly doneBytes: number;
       /** An estimate during a backup, but never less than `doneBytes`. */
@@ -29,8 +28,6 @@ export type ProgressEvent =
   /** A retry, a wait or a repair that the user should know about. */
   | { readonly type: 'notice'; readonly message: string };
 
-type Phase = 'backup' | 'verify' | 'restore';
-
 /** Counts finished work, and reports the sums. */
 export type Advance = (done: { readonly sizeBytes: number; readonly keys: number }) => void;
 
@@ -38,17 +35,14 @@ export function notify({ onProgress }: BackupContext, message: string): void {
   onProgress?.({ type: 'notice', message });
 }
 
-export function startPhase(
-  { onProgress }: BackupContext,
-  { phase, totalBytes }: { readonly phase: Phase; readonly totalBytes: number },
-): Advance {
+export function startProgress({ onProgress }: BackupContext, totalBytes: number): Advance {
   let doneBytes = 0;
   let keys = 0;
   const advance: Advance = (done) => {
     doneBytes += done.sizeBytes;
     keys += done.keys;
     const total = Math.max(totalBytes, doneBytes);
-    onProgress?.({ type: 'progress', phase, doneBytes, totalBytes: total, keys });
+    onProgress?.({ type: 'progress', doneBytes, totalBytes: total, keys });
   };
   advance({ sizeBytes: 0, keys: 0 });
   return advance;

@@ -5,7 +5,7 @@ import { DecodeError } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { SnapshotShard } from '../api/snapshot-service.ts';
-import { type Advance, startPhase } from '../context.ts';
+import { type Advance, startProgress } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';
 import { type ChunkContent, Chunker } from '../format/chunker.ts';
 import { type BackupShard, withEnds } from '../format/manifest-body.ts';
@@ -40,7 +40,7 @@ export async function copySnapshot(copy: Copy): Promise<CopiedShards> {
   const previousByTag = new Map(
     copy.previous.flatMap((shard) => shard.tags.map((tag) => [tag, shard] as const)),
   );
-  const advance = startPhase(copy, { phase: 'backup', totalBytes: sizeOf(snapshot.shards) });
+  const advance = startProgress(copy, sizeOf(snapshot.shards));
   const shards: BackupShard[] = [];
   let skippedShards = 0;
   const tasks = { items: snapshot.shards.entries(), tasksMax: SHARDS_MAX, signal: copy.signal };

@@ -325,7 +325,7 @@ describe('createBackup()', () => {
         const events: ProgressEvent[] = [];
         const { backup } = await world.create({ onProgress: (event) => events.push(event) });
         const sizes = { doneBytes: backup.sizeBytes, totalBytes: backup.sizeBytes };
-        assert.deepEqual(events.at(-1), { type: 'progress', phase: 'backup', keys: 300, ...sizes });
+        assert.deepEqual(events.at(-1), { type: 'progress', keys: 300, ...sizes });
       }
     }));
 });

@@ -6,7 +6,6 @@ import { concatBytes, EMPTY, toHex, view } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { generateBytes, type Random } from '../../kernel/random.ts';
 
-export const KEY_FILE_BYTES_MAX = 4096;
 const SECRET_BYTES_MIN = 32;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
@@ -53,9 +52,6 @@ export function parseBackupKey(fileContent: Uint8Array): BackupKey {
 }
 
 function secretIn(fileContent: Uint8Array): Uint8Array {
-  if (fileContent.length > KEY_FILE_BYTES_MAX) {
-    throw invalid(`The key file has more than ${KEY_FILE_BYTES_MAX} bytes`);
-  }
   const content = view(fileContent).toString('latin1');
   if (!/^[\t\n\r -~]*$/.test(content)) return fileContent;
   const text = content.trim().replaceAll(/[\r\n]/g, '');

@@ -32,7 +32,6 @@ describe('parseBackupKey()', () => {
       [utf8('correct-horse-battery-staple-and-some-more-words'), /is text/],
       [utf8('a'.repeat(63)), /is text/],
       [utf8(`0x${'a'.repeat(64)}`), /is text/],
-      [Buffer.alloc(5000), /more than 4096/],
     ] as const) {
       assert.throws(() => parseBackupKey(content), { code: 'INVALID_ARGUMENT', message });
     }

@@ -9,12 +9,9 @@ export const MANIFESTS = 'backups/';
 export const CHUNKS = 'chunks/';
 export const LOCKS = 'locks/';
 
-export type LockKind = 'create' | 'prune' | HoldKind;
-/** These locks name one backup. A complete restore has its own kind, which outlasts the command. */
-export type HoldKind = 'read' | 'restore';
-
 export interface LockName {
-  readonly kind: LockKind;
+  /** The last two name one backup. The lock of a complete restore outlasts its command. */
+  readonly kind: 'create' | 'prune' | 'read' | 'restore';
   /** The backup that a hold protects. */
   readonly backup?: string;
 }

@@ -1,7 +1,7 @@
 // Finds, reads and verifies the chunks of a location.
 
 import { BackupError, missingObject } from '../backup-error.ts';
-import { type BackupContext, startPhase } from '../context.ts';
+import { type BackupContext, startProgress } from '../context.ts';
 import {
   type Chunk,
   decodeChunk,
@@ -54,7 +54,7 @@ export async function checkPresent(
 
 /** Throws BackupError at the first chunk that fails. */
 export function verifyChunks(context: BackupContext, chunks: readonly Chunk[]): Promise<void> {
-  const advance = startPhase(context, { phase: 'verify', totalBytes: sizeOf(chunks) });
+  const advance = startProgress(context, sizeOf(chunks));
   const tasks = { items: chunks, tasksMax: DOWNLOADS_MAX, signal: context.signal };
   return forEachConcurrently(tasks, async (chunk, signal) => {
     await readChunk({ ...context, signal }, chunk);

@@ -6,7 +6,7 @@ import { describeKey } from '../../kernel/batches.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { LOAD_BYTES_MAX, type RestoreService } from '../api/restore-service.ts';
-import { type BackupContext, startPhase } from '../context.ts';
+import { type BackupContext, startProgress } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';
 import { EntryCursor } from '../format/entry-cursor.ts';
 import type { Manifest } from '../format/manifest.ts';
@@ -33,7 +33,7 @@ export async function loadChunks(
   { isResumed }: { readonly isResumed: boolean },
 ): Promise<LoadCounts> {
   const { summary } = load.manifest;
-  const advance = startPhase(load, { phase: 'restore', totalBytes: summary.sizeBytes });
+  const advance = startProgress(load, summary.sizeBytes);
   let loadedChunks = 0;
   const tasks = { items: interleaved(load.manifest), tasksMax: TASKS_MAX, signal: load.signal };
   await forEachConcurrently(tasks, async (chunk, signal) => {

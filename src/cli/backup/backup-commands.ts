@@ -21,7 +21,30 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .command('backup')
     .description('create, list, verify, prune and delete backups')
     .addHelpText('after', HELP);
-  addCreateCommand(backup, context);
+  addLocation(backup.command('create'))
+    .description('back up a running cluster at one consistent moment')
+    .addOption(
+      keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
+    )
+    .addOption(
+      new Option('--rate <size>', 'bytes read from the cluster per second, or unlimited')
+        .argParser(parseRate)
+        .default(50_000_000, '50MB'),
+    )
+    .addOption(
+      new Option('--pause-max <time>', 'longest time for which writes may wait')
+        .argParser(parsePause)
+        .default(5_000, '5s'),
+    )
+    .option('--per-shard', 'pause no writes; each shard is then from its own moment')
+    .option('--full', 'read every shard, and check and repair the stored chunks that are reused')
+    .addOption(keepOption('after a success, prune all but this many backups of this cluster'))
+    .addOption(resultFileOption())
+    .addHelpText('after', CREATE_HELP)
+    .action(async (_location: string, _options: unknown, command: Command) => {
+      const { runCreate } = await import('./run-create.ts');
+      await runCreate(optionsOf(command), context);
+    });
   addLocation(backup.command('list'))
     .description('list the backups in a location, oldest first')
     .addHelpText('after', LIST_HELP)
@@ -39,10 +62,6 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       const { runVerify } = await import('./run-verify.ts');
       await runVerify(optionsOf(command), context);
     });
-  addDeletingCommands(backup, context);
-}
-
-function addDeletingCommands(backup: Command, context: CommandContext): void {
   addLocation(backup.command('prune'))
     .description('delete old backups, and the data that only they use')
     .addOption(keepOption('number of backups to keep for each cluster').makeOptionMandatory())
@@ -68,33 +87,6 @@ function addDeletingCommands(backup: Command, context: CommandContext): void {
     .action(async (_location: string, names: string[], _options: unknown, command: Command) => {
       const { runPrune } = await import('./run-prune.ts');
       await runPrune({ ...optionsOf(command), names }, context);
-    });
-}
-
-function addCreateCommand(backup: Command, context: CommandContext): void {
-  addLocation(backup.command('create'))
-    .description('back up a running cluster at one consistent moment')
-    .addOption(
-      keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
-    )
-    .addOption(
-      new Option('--rate <size>', 'bytes read from the cluster per second, or unlimited')
-        .argParser(parseRate)
-        .default(50_000_000, '50MB'),
-    )
-    .addOption(
-      new Option('--pause-max <time>', 'longest time for which writes may wait')
-        .argParser(parsePause)
-        .default(5_000, '5s'),
-    )
-    .option('--per-shard', 'pause no writes; each shard is then from its own moment')
-    .option('--full', 'read every shard, and check and repair the stored chunks that are reused')
-    .addOption(keepOption('after a success, prune all but this many backups of this cluster'))
-    .addOption(resultFileOption())
-    .addHelpText('after', CREATE_HELP)
-    .action(async (_location: string, _options: unknown, command: Command) => {
-      const { runCreate } = await import('./run-create.ts');
-      await runCreate(optionsOf(command), context);
     });
 }
 

@@ -1,6 +1,7 @@
 // `RestoreService` over the HTTP API. Every call is idempotent, so it moves on to the next node
 // after any failure that a retry can cure.
 
+import { toBase64 } from '../../backup/api/base64.ts';
 import type { CallOptions } from '../../backup/api/call-options.ts';
 import { policyToJson } from '../../backup/api/policy-json.ts';
 import type { RestoreService, RestoreStatus } from '../../backup/api/restore-service.ts';
@@ -38,7 +39,7 @@ export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): R
       return post(pathOf('begin', backupId), body, options).catch(explainOlderNode);
     },
     split: (backupId, keys, options) => {
-      const items = keys.map((key) => ({ key: view(key).toString('base64'), encoding: 'base64' }));
+      const items = keys.map((key) => ({ key: toBase64(key), encoding: 'base64' }));
       return post(pathOf('split', backupId), JSON.stringify({ keys: items }), options);
     },
     load: (backupId, entries, options) => post(pathOf('load', backupId), entries, options),

@@ -3,15 +3,12 @@
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import {
-  type BackupKey,
-  KEY_FILE_BYTES_MAX,
-  parseBackupKey,
-} from '../../backup/format/backup-key.ts';
+import { type BackupKey, parseBackupKey } from '../../backup/format/backup-key.ts';
 import { view } from '../../kernel/bytes.ts';
 import { CliError } from '../exit-codes.ts';
 import { expandHome } from './location.ts';
 
+const KEY_FILE_BYTES_MAX = 4096;
 const LOOKS_LIKE_A_KEY = /^(?:[\w+/-]{43,}={1,2}|[0-9a-f]{64,})\s*$/i;
 
 export async function readKeyFile(path: string): Promise<BackupKey> {

@@ -9,10 +9,9 @@ import type { Client } from '../../client/connect.ts';
 import { prefixEnd, utf8 } from '../../kernel/bytes.ts';
 import { stringIn } from '../../kernel/json-reader.ts';
 import { counted } from '../../kernel/quantity.ts';
-import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
+import { apiOf, type CommandContext, printJson } from '../command-context.ts';
 import { CliError, EXIT_CODES } from '../exit-codes.ts';
-import { Api, decode } from '../http/api.ts';
-import { HttpCaller } from '../http/http-caller.ts';
+import { decode } from '../http/api.ts';
 import { withClient } from '../key-client.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
@@ -106,11 +105,8 @@ async function liveClusterId(
   options: PrefixOptions,
   context: CommandContext,
 ): Promise<string | undefined> {
-  const target = await endpointsOf(options, context);
   try {
-    const cluster = await new Api(
-      new HttpCaller({ ...target, timeoutMs: options.timeout }),
-    ).cluster();
+    const cluster = await (await apiOf(options, context)).cluster();
     return decode(() => stringIn(cluster, 'clusterId'));
   } catch (error) {
     if (CliError.from(error).code === 'PERMISSION_DENIED') return undefined;

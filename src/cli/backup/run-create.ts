@@ -1,7 +1,7 @@
 // Runs `mkv backup create`.
 
-import { createBackup } from '../../backup/create/create-backup.ts';
-import { pruneBackups } from '../../backup/prune-backups.ts';
+import { type CreateResult, createBackup } from '../../backup/create/create-backup.ts';
+import { type PruneResult, pruneBackups } from '../../backup/prune-backups.ts';
 import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
@@ -23,8 +23,6 @@ interface CreateOptions extends StorageOptions {
   readonly resultFile?: string;
 }
 
-type Created = Awaited<ReturnType<typeof createBackup>>;
-
 export async function runCreate(options: CreateOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
   await withResultFile(options.resultFile, async () => {
@@ -37,7 +35,7 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
         isPerShard: options.perShard === true,
         isFull: options.full === true,
         pauseMaxMs: options.pauseMax,
-        bytesPerSecondMax: Number.isFinite(options.rate) ? options.rate : undefined,
+        bytesPerSecondMax: options.rate,
       }).catch((error: unknown) => {
         if (session.signal.aborted) throw new CliError('failed', INTERRUPTED, 'CANCELLED');
         const { code, message } = CliError.from(error);
@@ -45,7 +43,7 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
       });
       session.progress.stop();
       const { backup, ...figures } = created;
-      const pruned = await prune(session, { keep: options.keep, backup });
+      const pruned = await prune(session, { keep: options.keep, name: backup.name });
       if (options.output === 'json') {
         const json = { ...backupToJson(backup), ...figures, pruned: pruned && pruneToJson(pruned) };
         printJson(terminal, json);
@@ -66,10 +64,9 @@ const FULL =
 
 async function prune(
   session: StorageSession,
-  { keep, backup }: { readonly keep: number | undefined; readonly backup: Created['backup'] },
-): Promise<Awaited<ReturnType<typeof pruneBackups>> | undefined> {
+  { keep, name }: { readonly keep: number | undefined; readonly name: string },
+): Promise<PruneResult | undefined> {
   if (keep === undefined) return undefined;
-  const { name } = backup;
   try {
     return await pruneBackups({ ...session, keep, created: name });
   } catch (error) {
@@ -79,7 +76,7 @@ async function prune(
   }
 }
 
-function describeCreated(created: Created, location: string): string {
+function describeCreated(created: CreateResult, location: string): string {
   const { backup, uploadedBytes, uploadedChunks, repairedChunks, pauseMs } = created;
   const uploaded = `Uploaded ${uploadedChunks} of ${counted(backup.chunks, 'chunk')} (${formatSize(uploadedBytes)})`;
   const repaired = repairedChunks > 0 ? `, and repaired ${repairedChunks}` : '';

@@ -1,6 +1,6 @@
 // Runs `mkv backup prune` and `mkv backup delete`, and prints the result for `create --keep` too.
 
-import { pruneBackups } from '../../backup/prune-backups.ts';
+import { type PruneResult, pruneBackups } from '../../backup/prune-backups.ts';
 import type { Retention } from '../../backup/retention/select-backups.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
@@ -14,8 +14,6 @@ interface PruneOptions extends StorageOptions {
   readonly grace?: number;
   readonly dryRun?: boolean;
 }
-
-type PruneResult = Awaited<ReturnType<typeof pruneBackups>>;
 
 export async function runPrune(
   options: PruneOptions & Retention,
