@@ -2,7 +2,7 @@
 // reconciles, and the standby keeps its informer caches warm. A leader that loses the Lease exits,
 // because work in flight could otherwise overlap with that of its successor.
 
-import { SystemClock } from '../kernel/clock.ts';
+import { type Clock, SystemClock } from '../kernel/clock.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { observeProgram, type ProgramObserver } from '../telemetry/program-observer.ts';
 import { ignoreStraySignals, STOP_SIGNALS } from '../telemetry/signals.ts';
@@ -26,12 +26,14 @@ import { StatusGauges } from './status/status-gauges.ts';
 
 /** The timeout of one call to the API server. */
 const CALL_MS = 10_000;
+/** A signal can arrive several times, such as from the terminal and from npm. */
+const DUPLICATE_SIGNAL_MS = 1_000;
 
 async function run(config: OperatorConfig, program: ProgramObserver): Promise<void> {
   const clock = new SystemClock();
   const random = new SystemRandom();
   const { observer } = program;
-  const stopped = stopRequested();
+  const stopped = stopRequested(clock);
   observer.metrics.gauge('matrixkv_operator_build_info', 1, { version: await readVersion() });
   const api = connectApiServer({ clock, timeoutMs: CALL_MS, credentials: findCredentials() });
   const common = { clock, random, observer };
@@ -105,9 +107,13 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
 }
 
 /** Resolves on a stop signal. Without a handler, PID 1 would ignore it. */
-function stopRequested(): Promise<void> {
+function stopRequested(clock: Clock): Promise<void> {
   return new Promise((resolve) => {
-    for (const signal of STOP_SIGNALS) process.once(signal, () => resolve());
+    const onSignal = (signal: NodeJS.Signals): void => {
+      clock.after(DUPLICATE_SIGNAL_MS, () => process.off(signal, onSignal));
+      resolve();
+    };
+    for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
   });
 }
 

@@ -8,8 +8,10 @@
 // - With a selector, an object that no longer matches is reported as deleted.
 // - A bookmark contains only a version.
 
+import { writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import type { Credentials } from '../../src/operator/kube/credentials.ts';
 import { KINDS, type Kind, type ObjectKey } from '../../src/operator/kube/kube-client.ts';
@@ -75,6 +77,19 @@ export class FakeApiServer {
     const fake = new FakeApiServer();
     await new Promise<void>((resolve) => fake.#server.listen(0, '127.0.0.1', resolve));
     return fake;
+  }
+
+  /** Returns the path of a file with which a real operator process reaches this server. */
+  async writeKubeconfig(directory: string): Promise<string> {
+    const path = join(directory, 'kubeconfig');
+    const kubeconfig = {
+      clusters: [{ name: 'test', cluster: { server: this.url, 'insecure-skip-tls-verify': true } }],
+      users: [{ name: 'test', user: { token: this.token } }],
+      contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],
+      'current-context': 'test',
+    };
+    await writeFile(path, JSON.stringify(kubeconfig));
+    return path;
   }
 
   get url(): string {

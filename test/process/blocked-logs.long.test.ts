@@ -1,8 +1,6 @@
 // Real programs whose standard output and standard error accept nothing.
 
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { FakeApiServer } from '../operator/fake-api-server.ts';
@@ -75,14 +73,7 @@ test('the operator serves and stops when it logs to /dev/full', LINUX_ONLY, asyn
     findFreePorts(1),
   ]);
   t.after(() => Promise.all([api.close(), removeDirectory(directory)]));
-  const KUBECONFIG = join(directory, 'kubeconfig');
-  const kubeconfig = {
-    clusters: [{ name: 'test', cluster: { server: api.url, 'insecure-skip-tls-verify': true } }],
-    users: [{ name: 'test', user: { token: 'sesame' } }],
-    contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],
-    'current-context': 'test',
-  };
-  await writeFile(KUBECONFIG, JSON.stringify(kubeconfig));
+  const KUBECONFIG = await api.writeKubeconfig(directory);
   const flags = ['--http', `127.0.0.1:${port}`, '--lease-namespace', 'test', '--identity', 'one'];
   const launcher = redirecting('>/dev/full');
   const operator = startProgram([OPERATOR, ...flags], { launcher, environment: { KUBECONFIG } });

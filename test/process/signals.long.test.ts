@@ -1,15 +1,25 @@
 // What signals do to the long-running programs: docs/reference/signals.md.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
-import { after, before, describe, test } from 'node:test';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { type FileHandle, open, readFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { after, before, describe, type TestContext, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { FORWARDED_SIGNALS } from '../../src/telemetry/signals.ts';
+import { FakeApiServer } from '../operator/fake-api-server.ts';
+import { redirecting } from './broken-outputs.ts';
+import { findFreePorts } from './free-ports.ts';
 import { MKV } from './local-cluster.ts';
 import { MkvNode, untilOutput } from './mkv-node.ts';
 import { assertGracefulExit, startServer } from './server-process.ts';
-import { type Started, startProgram } from './started-processes.ts';
+import { type Started, type StartOptions, startProgram } from './started-processes.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';
+import { until } from './until.ts';
 
+const OPERATOR = fileURLToPath(new URL('../../src/operator/main.ts', import.meta.url));
 const LINUX_ONLY = { skip: process.platform !== 'linux' && 'Some signals exist only on Linux' };
 const WITHOUT_EFFECT = 'USR1 USR2 ALRM VTALRM PROF IO PWR STKFLT PIPE XFSZ WINCH URG CHLD CONT';
 /** Makes bin/mkv.js take this Node for an old one, and start the pinned one as a child. */
@@ -72,4 +82,118 @@ describe('signals', { ...LINUX_ONLY, concurrency: true }, () => {
       FORWARDED_SIGNALS,
     );
   });
+});
+
+/** Repeats SIGTERM at once, as npm does with a signal for its process group. */
+const REPEAT_SIGNAL =
+  '--import=data:text/javascript,' +
+  'process.once("SIGTERM",()=>process.nextTick(process.kill,process.pid))';
+
+function start(t: TestContext, args: readonly string[], options: StartOptions = {}): Started {
+  const program = startProgram([REPEAT_SIGNAL, ...args], options);
+  t.after(() => program.signal('SIGKILL'));
+  return program;
+}
+
+function makePipe(name: string): string {
+  execFileSync('mkfifo', [`${directory}/${name}`]);
+  return `${directory}/${name}`;
+}
+
+/** Resolves when the pipe has a reader. */
+async function openPipe(t: TestContext, path: string): Promise<FileHandle> {
+  const writer = await open(path, 'w');
+  t.after(() => writer.close());
+  return writer;
+}
+
+interface Program {
+  /** Resolves when the program is at work, and would stay so. */
+  start(t: TestContext): Promise<Started>;
+  readonly code: number;
+  readonly output: RegExp;
+}
+
+const PROGRAMS: Readonly<Record<string, Program>> = {
+  'the operator': {
+    async start(t) {
+      const api = await FakeApiServer.start();
+      t.after(() => api.close());
+      const flags = [`--http=127.0.0.1:${await findFreePorts(1)}`, '--lease-namespace=test'];
+      const KUBECONFIG = await api.writeKubeconfig(directory);
+      const operator = start(t, [OPERATOR, ...flags, '--identity=one'], {
+        environment: { KUBECONFIG },
+      });
+      await untilOutput(operator, /caches are synced/);
+      return operator;
+    },
+    code: 0,
+    output: /Shutting down/,
+  },
+  'mkv backup create': {
+    async start(t) {
+      await node.ok(['set', 'large', '-'], 'x'.repeat(1_000_000));
+      const location = `${directory}/backups`;
+      const mkv = start(t, [MKV, 'backup', 'create', location, '--rate=10kB', '-e', node.url]);
+      await until({ what: 'the lock', withinMs: 60_000 }, () =>
+        existsSync(`${location}/locks`) ? '' : `more than: ${mkv.output()}`,
+      );
+      return mkv;
+    },
+    code: 5,
+    output: /Interrupted before the backup was complete/,
+  },
+  'mkv restore': {
+    async start(t) {
+      const port = await findFreePorts(1);
+      const unresponsive = createServer((socket) => socket.on('error', () => {}).resume());
+      t.after(() => void unresponsive.close());
+      await once(unresponsive.listen(port, '127.0.0.1'), 'listening');
+      const mkv = start(t, [MKV, 'restore', directory, '--timeout=60s', '-e', `127.0.0.1:${port}`]);
+      await once(unresponsive, 'connection');
+      return mkv;
+    },
+    code: 5,
+    output: /Interrupted/,
+  },
+  'mkv import': {
+    async start(t) {
+      const pipe = makePipe('input');
+      const mkv = start(t, [MKV, 'import', '--timeout=60s', '-e', node.url], {
+        launcher: redirecting(`<${pipe}`),
+      });
+      // The line exceeds the buffer of the pipe, so the write ends only once `mkv` reads.
+      const line = JSON.stringify({ key: 'imported', value: 'x'.repeat(200_000) });
+      await (await openPipe(t, pipe)).writeFile(`${line}\n`);
+      return mkv;
+    },
+    code: 5,
+    output: /The import was interrupted/,
+  },
+  'mkv recover': {
+    async start(t) {
+      const pipe = makePipe('report');
+      const mkv = start(t, [MKV, 'recover', 'plan', pipe, '--to', `${directory}/plan`]);
+      await openPipe(t, pipe);
+      return mkv;
+    },
+    code: 5,
+    output: /^$/,
+  },
+};
+
+describe('stray signals have no effect, and SIGTERM stops', {
+  ...LINUX_ONLY,
+  concurrency: 2,
+}, () => {
+  for (const [name, { start, code, output }] of Object.entries(PROGRAMS)) {
+    test(name, async (t) => {
+      const program = await start(t);
+      sendStraySignals(program);
+      program.signal('SIGTERM');
+      assert.deepEqual(await program.ended, { code, signal: undefined }, program.output());
+      assert.match(program.output(), output);
+      assert.doesNotMatch(program.output(), /Debugger|inspector/);
+    });
+  }
 });
