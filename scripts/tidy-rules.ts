@@ -211,7 +211,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'backup/api',
     'client',
     'kernel',
-    'node/server/routes/batch-json.ts',
+    'node/server/routes/input/batch-json.ts',
     'node/storage/buffer-garbage.ts',
     'telemetry/signals.ts',
     'telemetry/standard-streams.ts',
@@ -241,7 +241,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/shard-kinds.ts',
     'telemetry/signals.ts',
   ],
-  console: ['kernel/disk-level.ts', 'kernel/quantity.ts'],
+  console: ['kernel/cluster/disk-level.ts', 'kernel/quantity.ts'],
   operator: ['kernel', 'retry', 'telemetry', 'tls'],
 };
 

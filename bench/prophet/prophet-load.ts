@@ -9,7 +9,7 @@ import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
 import { serviceThrough } from '../../src/node/prophet-client/prophet-calls.ts';
 import * as codec from '../../src/node/prophet-client/prophet-codec.ts';
 import { adminRoutes } from '../../src/node/server/routes/admin-routes.ts';
-import { Query } from '../../src/node/server/routes/query.ts';
+import { Query } from '../../src/node/server/routes/input/query.ts';
 import * as wire from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
 import { Progress } from '../progress.ts';
 import { StepMeter } from './step-meter.ts';

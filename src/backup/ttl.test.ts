@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { EMPTY, utf8, view } from '../kernel/bytes.ts';
-import { TTL_MS_MAX } from '../kernel/kv-limits.ts';
+import { TTL_MS_MAX } from '../kernel/kv/kv-limits.ts';
 import { encodeEntries } from './api/entries.ts';
 import { EntryCursor } from './format/entry-cursor.ts';
 import { type BackupWorld, inWorld, KEY, keyAt } from './testing/backup-world.ts';

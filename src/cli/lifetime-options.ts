@@ -1,8 +1,8 @@
 // Parses the options and arguments that give a key, a lease or a token its lifetime.
 
 import { InvalidArgumentError } from 'commander';
-import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN, TTL_MS_MAX } from '../kernel/kv-limits.ts';
-import { parseLeaseId } from '../kernel/lease-id.ts';
+import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN, TTL_MS_MAX } from '../kernel/kv/kv-limits.ts';
+import { parseLeaseId } from '../kernel/kv/lease-id.ts';
 import { parseDuration } from '../kernel/quantity.ts';
 
 const DAY_MS = 86_400_000;

@@ -20,7 +20,7 @@ import { addProphetCommands } from './commands/prophet-commands.ts';
 import { addRecoverCommand } from './commands/recover-command.ts';
 import { addScanCommand } from './commands/scan-command.ts';
 import { addServerCommand } from './commands/server-command.ts';
-import { CliError, EXIT_CODE_HELP, type ExitCode } from './exit-codes.ts';
+import { type CliError, EXIT_CODE_HELP, type ExitCode } from './exit-codes.ts';
 import { addLocalCommand } from './local/local-command.ts';
 import { addLockCommand } from './lock/lock-command.ts';
 import { requireText } from './text-arguments.ts';

@@ -10,9 +10,9 @@ import type {
   Precondition,
   ScanRequest,
   WriteResult,
-} from '../kernel/kv-types.ts';
+} from '../kernel/kv/kv-types.ts';
+import { RangeDeletion } from '../kernel/kv/range-deletion.ts';
 import { promised } from '../kernel/promised.ts';
-import { RangeDeletion } from '../kernel/range-deletion.ts';
 import { Semaphore } from '../kernel/semaphore.ts';
 import { SharedTimers } from '../retry/shared-timers.ts';
 import { Calls } from './calls.ts';

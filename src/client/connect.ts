@@ -15,7 +15,7 @@ export type {
   BatchResult,
   Precondition,
   WriteResult,
-} from '../kernel/kv-types.ts';
+} from '../kernel/kv/kv-types.ts';
 export type {
   ClientOptions,
   ParallelScanOptions,

@@ -3,15 +3,15 @@
 import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
 import { invalid } from '../kernel/errors.ts';
-import { TTL_MS_MAX } from '../kernel/kv-limits.ts';
+import { TTL_MS_MAX } from '../kernel/kv/kv-limits.ts';
 import type {
   BatchEntry,
   KeyWrite,
   Lifetime,
   Precondition,
   RemainingLifetime,
-} from '../kernel/kv-types.ts';
-import { type LeaseId, parseLeaseId } from '../kernel/lease-id.ts';
+} from '../kernel/kv/kv-types.ts';
+import { type LeaseId, parseLeaseId } from '../kernel/kv/lease-id.ts';
 import { rejectMisnamedBounds } from './misnamed-fields.ts';
 import { checkFields, isPassedBack, markItemValue, WRITE_CALLS } from './write-options.ts';
 

@@ -3,8 +3,8 @@
 
 import { type Clock, sleep, type Timer } from '../kernel/clock.ts';
 import { inPart, MatrixError } from '../kernel/errors.ts';
-import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../kernel/kv-limits.ts';
-import { formatLeaseId, type LeaseId } from '../kernel/lease-id.ts';
+import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../kernel/kv/kv-limits.ts';
+import { formatLeaseId, type LeaseId } from '../kernel/kv/lease-id.ts';
 import { type Bytes, type CallOptions, toBytes, toLeaseId, toTtl } from './item.ts';
 import { type ClientLimits, deadlineAfter } from './limits.ts';
 import { grantRequest, renewRequest, revokeRequest, type TypedRequest } from './requests.ts';

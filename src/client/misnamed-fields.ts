@@ -3,7 +3,7 @@
 
 import { types } from 'node:util';
 import { invalid } from '../kernel/errors.ts';
-import { isTypoOf, normalizeName } from '../kernel/restrictions.ts';
+import { isTypoOf, normalizeName } from '../kernel/kv/restrictions.ts';
 
 interface Field {
   readonly name: string;

@@ -6,7 +6,7 @@
 import { assert } from '../kernel/assert.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import type { Place } from '../kernel/kv-types.ts';
+import type { Place } from '../kernel/kv/kv-types.ts';
 import type { SessionStamp } from '../kernel/write-session.ts';
 import type { Attempt } from '../retry/attempt.ts';
 import type {

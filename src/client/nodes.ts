@@ -11,7 +11,7 @@ import { RangeList } from '../collections/range-list.ts';
 import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import type { Place } from '../kernel/kv-types.ts';
+import type { Place } from '../kernel/kv/kv-types.ts';
 import type { CredentialCache } from './credentials.ts';
 import type { ClientLimits } from './limits.ts';
 import { NodeStream } from './node-stream.ts';

@@ -1,8 +1,8 @@
 // Builds the request of each operation and converts its response for the application.
 
-import { bytesOf, hasLifetime } from '../kernel/batches.ts';
 import { EMPTY, type KeyRange } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
+import { bytesOf, hasLifetime } from '../kernel/kv/batches.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -12,9 +12,9 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../kernel/kv-types.ts';
-import { formatLeaseId, type LeaseId, parseLeaseId } from '../kernel/lease-id.ts';
-import type { WatchRequest, WatchResult } from '../kernel/watch-types.ts';
+} from '../kernel/kv/kv-types.ts';
+import { formatLeaseId, type LeaseId, parseLeaseId } from '../kernel/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../kernel/kv/watch-types.ts';
 import {
   fromCountResponse,
   fromGetResponse,

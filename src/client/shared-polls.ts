@@ -2,7 +2,7 @@
 // so they share one poll.
 
 import { equalBytes, type KeyRange } from '../kernel/bytes.ts';
-import type { WatchResult } from '../kernel/watch-types.ts';
+import type { WatchResult } from '../kernel/kv/watch-types.ts';
 
 interface Poll {
   readonly range: KeyRange;

@@ -4,7 +4,7 @@
 import { toMapKey } from '../kernel/bytes.ts';
 import { type Clock, sleep, type Timer } from '../kernel/clock.ts';
 import { invalid, MatrixError } from '../kernel/errors.ts';
-import type { BatchResult, Precondition } from '../kernel/kv-types.ts';
+import type { BatchResult, Precondition } from '../kernel/kv/kv-types.ts';
 import { unlessAborted } from '../kernel/promised.ts';
 import type { Random } from '../kernel/random.ts';
 import { nextBackoffMs } from '../retry/backoff.ts';

@@ -4,9 +4,9 @@
 import { type KeyRange, keyAfter, view } from '../kernel/bytes.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { invalid, MatrixError } from '../kernel/errors.ts';
-import { WATCH_TOKEN_LENGTH_MAX } from '../kernel/kv-limits.ts';
+import { WATCH_TOKEN_LENGTH_MAX } from '../kernel/kv/kv-limits.ts';
+import type { WatchEvent as Change, WatchRequest, WatchResult } from '../kernel/kv/watch-types.ts';
 import type { Semaphore } from '../kernel/semaphore.ts';
-import type { WatchEvent as Change, WatchRequest, WatchResult } from '../kernel/watch-types.ts';
 import { type Bytes, ownCopy, type Range, toBytes, toKeyRange } from './item.ts';
 import { type ClientLimits, deadlineAfter } from './limits.ts';
 import { rejectMisnamedKey } from './misnamed-fields.ts';

@@ -7,7 +7,7 @@ import {
   conditionAdvice,
   rejectIgnoredRestrictions,
   type WriteCall,
-} from '../kernel/restrictions.ts';
+} from '../kernel/kv/restrictions.ts';
 
 const CALL = ['timeoutMs', 'signal'];
 const ENTRY = ['type', 'key', 'value', 'onlyIf'];

@@ -1,7 +1,7 @@
 // The memory budget as the modules below the servers see it. `node/server/admission.ts` implements
 // it (ADR 0037).
 
-import type { GetResult, ScanResult } from './kv-types.ts';
+import type { GetResult, ScanResult } from './kv/kv-types.ts';
 
 /** Memory overhead of a scan item, in addition to its key and value. */
 const ITEM_BYTES = 64;

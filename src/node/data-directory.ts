@@ -2,7 +2,7 @@
 
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DiskSpace } from '../kernel/disk-level.ts';
+import type { DiskSpace } from '../kernel/cluster/disk-level.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Random } from '../kernel/random.ts';
 import type { Config } from './config/config.ts';

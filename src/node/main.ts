@@ -5,8 +5,8 @@
 // signal that has no handler, so the runtime would wait out its whole grace period.
 
 import { SystemClock } from '../kernel/clock.ts';
+import { NODE_EXIT_CODES, nodeExitCodeOf } from '../kernel/cluster/node-exit-codes.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import { NODE_EXIT_CODES, nodeExitCodeOf } from '../kernel/node-exit-codes.ts';
 import { ignoreStraySignals, STOP_SIGNALS } from '../telemetry/signals.ts';
 import { openStandardStreams } from '../telemetry/standard-streams.ts';
 

@@ -1,7 +1,7 @@
 // The settings that a node is built with. They come from the flags or from the simulator.
 
-import type { DiskThresholds } from '../kernel/disk-level.ts';
-import type { MemberAddress } from '../kernel/membership.ts';
+import type { DiskThresholds } from '../kernel/cluster/disk-level.ts';
+import type { MemberAddress } from '../kernel/cluster/membership.ts';
 import type { LeaderLimits } from './kv/leader-limits.ts';
 import type { StoreLimits } from './store/space/limits.ts';
 

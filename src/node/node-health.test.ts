@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shardMeta } from '../../test/store/hand-made.ts';
 import { EMPTY_POLICY } from '../auth/policy.ts';
-import type { DiskLevel } from '../kernel/disk-level.ts';
+import type { DiskLevel } from '../kernel/cluster/disk-level.ts';
 import { NodeHealth, type NodeHealthOptions } from './node-health.ts';
 
 function healthOf(

@@ -11,7 +11,7 @@ import {
   type DiskSpace,
   describeUsed,
   isOutOfSpace,
-} from '../kernel/disk-level.ts';
+} from '../kernel/cluster/disk-level.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
 import type { Health, HealthCheck, TlsHealth } from './admin/admin-service.ts';
 import type { MemberState } from './disk-identity/prophet-member.ts';

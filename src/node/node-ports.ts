@@ -2,7 +2,7 @@
 
 import type { AccessControlOptions } from '../auth/access-control.ts';
 import type { Clock } from '../kernel/clock.ts';
-import type { DiskSpace } from '../kernel/disk-level.ts';
+import type { DiskSpace } from '../kernel/cluster/disk-level.ts';
 import type { Observer } from '../kernel/observer.ts';
 import type { Random } from '../kernel/random.ts';
 import type { TlsHealth } from './admin/admin-service.ts';

@@ -1,7 +1,7 @@
 // A node's store, connected to the network and to the watch on its disk.
 
 import { sleep } from '../kernel/clock.ts';
-import { DEFAULT_DISK_THRESHOLDS, type DiskLevel } from '../kernel/disk-level.ts';
+import { DEFAULT_DISK_THRESHOLDS, type DiskLevel } from '../kernel/cluster/disk-level.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
 import { fork } from '../kernel/random.ts';
 import { DiskWatch } from './disk/disk-watch.ts';

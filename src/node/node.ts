@@ -5,10 +5,10 @@ import { AccessControl } from '../auth/access-control.ts';
 import type { PolicyService } from '../auth/policy-service.ts';
 import type { RestoreService } from '../backup/api/restore-service.ts';
 import type { SnapshotService } from '../backup/api/snapshot-service.ts';
-import { SUPPORTED_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../kernel/cluster/cluster-version.ts';
+import type { ClusterFacts } from '../kernel/cluster/membership.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../kernel/ids.ts';
-import type { ClusterFacts } from '../kernel/membership.ts';
 import { fork } from '../kernel/random.ts';
 import { Admin } from './admin/admin.ts';
 import type { AdminService } from './admin/admin-service.ts';
@@ -46,7 +46,7 @@ import { RequestMetrics } from './server/request-metrics.ts';
 import { shardKinds } from './shard-kinds.ts';
 import { metaKey } from './storage/keys.ts';
 import type { LocalStore } from './store/local-store.ts';
-import { Store } from './store/store.ts';
+import type { Store } from './store/store.ts';
 import type { TransportHandlers } from './transport/transport.ts';
 
 /** Checks the identity of the data directory and builds the node. Throws before any change. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { AssertionError } from '../kernel/assert.ts';
 import { utf8 } from '../kernel/bytes.ts';
-import type { Precondition } from '../kernel/kv-types.ts';
+import type { Precondition } from '../kernel/kv/kv-types.ts';
 import { PeerRequest, PeerResponse } from '../wire/gen/matrixkv/v1/peer_pb.ts';
 import { fromErrorMessage } from '../wire/protobuf/error-codec.ts';
 import type { PeerQuestion } from '../wire/protobuf/peer-messages.ts';

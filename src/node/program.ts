@@ -2,7 +2,7 @@
 // shutdown is requested. main.ts provides the process around it.
 
 import { SystemClock } from '../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../kernel/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../kernel/cluster/node-exit-codes.ts';
 import type { Metrics } from '../kernel/observer.ts';
 import { formatHostPort, formatSize } from '../kernel/quantity.ts';
 import { SystemRandom } from '../kernel/random.ts';

@@ -2,7 +2,7 @@
 // and the loop that keeps this replica in line with the membership.
 
 import type { Clock } from '../kernel/clock.ts';
-import type { ClusterFacts } from '../kernel/membership.ts';
+import type { ClusterFacts } from '../kernel/cluster/membership.ts';
 import type { Observer } from '../kernel/observer.ts';
 import { askVersions } from './disk-identity/member-history.ts';
 import type { OwnIdentity } from './disk-identity/own-identity.ts';

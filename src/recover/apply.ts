@@ -3,10 +3,10 @@
 // marks a directory as done.
 
 import { equalBytes } from '../kernel/bytes.ts';
+import { startAfterLoss } from '../kernel/cluster/incarnation.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID } from '../kernel/ids.ts';
-import { startAfterLoss } from '../kernel/incarnation.ts';
-import { versionFloorAt } from '../kernel/version-floor.ts';
+import { versionFloorAt } from '../kernel/kv/version-floor.ts';
 import { encodeIdent, type Ident, readIdent } from '../node/disk-identity/ident.ts';
 import { putRecovery } from '../node/disk-identity/recovery-record.ts';
 import { KvMachine } from '../node/kv/state/kv-machine.ts';

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { compareBytes, EMPTY, type KeyRange, utf8, view } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
-import { versionFloorAt } from '../kernel/version-floor.ts';
+import { versionFloorAt } from '../kernel/kv/version-floor.ts';
 import { decodeShard } from '../node/prophet/state/records.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { NodeReport, ReplicaReport } from './node-report.ts';

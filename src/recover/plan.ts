@@ -2,7 +2,7 @@
 // plan is validated against the reports, and the same plan is applied to every data directory (ADR
 // 0017). Pure.
 
-import { copiedClusterId, recoveredClusterId } from '../kernel/cluster-lineage.ts';
+import { copiedClusterId, recoveredClusterId } from '../kernel/cluster/cluster-lineage.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import type { RecoveryDecision } from '../node/prophet/protocol.ts';

@@ -5,7 +5,7 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { runCommandLine } from '../cli/command-line.ts';
-import { CliError, type ExitCode } from '../cli/exit-codes.ts';
+import type { CliError, ExitCode } from '../cli/exit-codes.ts';
 import { textOf } from '../cli/file-text.ts';
 import type { Output } from '../cli/output/terminal.ts';
 import { toHex } from '../kernel/bytes.ts';
@@ -31,7 +31,7 @@ export interface RecoverContext {
 }
 
 /**
- * The random suffix of a copy's cluster id. `kernel/cluster-lineage.ts` expects eight hex digits.
+ * The random suffix of a copy's cluster id. `kernel/cluster/cluster-lineage.ts` expects eight hex digits.
  */
 const MARK_BYTES = 4;
 

@@ -1,7 +1,7 @@
 // Chooses ids, epochs and versions that no node has used, including the lost nodes.
 
-import { plansBehind } from '../kernel/cluster-lineage.ts';
-import { versionFloorAt } from '../kernel/version-floor.ts';
+import { plansBehind } from '../kernel/cluster/cluster-lineage.ts';
+import { versionFloorAt } from '../kernel/kv/version-floor.ts';
 import type { Epoch, ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 

@@ -2,7 +2,7 @@
 // nothing between nodes, because pods change their addresses, and the common name is never read.
 
 import type { X509Certificate } from 'node:crypto';
-import { initialClusterId } from '../kernel/cluster-lineage.ts';
+import { initialClusterId } from '../kernel/cluster/cluster-lineage.ts';
 
 export interface NodeIdentity {
   /** The cluster's initial id, so that a recovery needs no new certificates. */

@@ -6,7 +6,7 @@ import type { PolicyChange } from '../../src/auth/policy-service.ts';
 import type { Client } from '../../src/client/client.ts';
 import type { Lock, LockOptions } from '../../src/client/connect.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { KEY_BYTES_MAX } from '../../src/kernel/kv-limits.ts';
+import { KEY_BYTES_MAX } from '../../src/kernel/kv/kv-limits.ts';
 import { freeze, heal, observedClient } from './observed-client.ts';
 import { QueueCluster } from './queue-cluster.ts';
 

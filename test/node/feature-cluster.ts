@@ -2,7 +2,7 @@
 // no replicas, so its calls cross the network.
 
 import { prefixEnd, rangeContains, utf8, view } from '../../src/kernel/bytes.ts';
-import type { Lifetime } from '../../src/kernel/kv-types.ts';
+import type { Lifetime } from '../../src/kernel/kv/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
 import type { CallContext } from '../../src/node/routing/call-context.ts';

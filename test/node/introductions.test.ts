@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sleep } from '../../src/kernel/clock.ts';
+import { NO_FACTS } from '../../src/kernel/cluster/membership.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import { NO_FACTS } from '../../src/kernel/membership.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { Introductions } from '../../src/node/disk-identity/introductions.ts';
 import { MemberDisks } from '../../src/node/disk-identity/member-disks.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { prefixEnd, rangeContains, utf8 } from '../../src/kernel/bytes.ts';
 import type { MatrixError } from '../../src/kernel/errors.ts';
-import type { BatchEntry } from '../../src/kernel/kv-types.ts';
+import type { BatchEntry } from '../../src/kernel/kv/kv-types.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const put = (key: string, bytes = 1): BatchEntry => ({

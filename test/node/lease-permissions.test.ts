@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { sleep } from '../../src/kernel/clock.ts';
-import { KEY_BYTES_MAX } from '../../src/kernel/kv-limits.ts';
-import { formatLeaseId, parseLeaseId } from '../../src/kernel/lease-id.ts';
+import { KEY_BYTES_MAX } from '../../src/kernel/kv/kv-limits.ts';
+import { formatLeaseId, parseLeaseId } from '../../src/kernel/kv/lease-id.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 const DENIED = { code: 'PERMISSION_DENIED', outcome: 'not-applied' };

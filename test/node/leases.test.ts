@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { LEASE_KEYS_MAX } from '../../src/kernel/kv-limits.ts';
-import type { LeaseId } from '../../src/kernel/lease-id.ts';
+import { LEASE_KEYS_MAX } from '../../src/kernel/kv/kv-limits.ts';
+import type { LeaseId } from '../../src/kernel/kv/lease-id.ts';
 import type { Wire } from '../../src/node/transport/wire-port.ts';
 import { startFeatures } from './feature-cluster.ts';
 import { interceptingWire } from './intercepting-wire.ts';

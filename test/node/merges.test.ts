@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { WATCH_VERSION } from '../../src/kernel/cluster-version.ts';
+import { WATCH_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import { stampOf } from '../../src/node/kv/testing/machine-harness.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
 import { isDataKey } from '../../src/node/storage/keys.ts';

@@ -4,7 +4,7 @@
 import { Client, type ClientOptions } from '../../src/client/client.ts';
 import type { ClientLimits } from '../../src/client/limits.ts';
 import type { Dial } from '../../src/client/ports.ts';
-import type { DiskLevel } from '../../src/kernel/disk-level.ts';
+import type { DiskLevel } from '../../src/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { NO_ID } from '../../src/kernel/ids.ts';
 import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';

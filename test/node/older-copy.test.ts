@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_FACTS } from '../../src/kernel/membership.ts';
+import { NO_FACTS } from '../../src/kernel/cluster/membership.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { decodeIdent } from '../../src/node/disk-identity/ident.ts';
 import { OwnIdentity } from '../../src/node/disk-identity/own-identity.ts';

@@ -5,7 +5,7 @@ import { Agent } from 'node:https';
 import { after, test } from 'node:test';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { formatLeaseId } from '../../src/kernel/lease-id.ts';
+import { formatLeaseId } from '../../src/kernel/kv/lease-id.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { addKvService } from '../../src/node/server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';

@@ -9,7 +9,7 @@ import type {
   PolicyContext,
   PolicyService,
 } from '../../src/auth/policy-service.ts';
-import { MEMBERSHIP_VERSION } from '../../src/kernel/cluster-version.ts';
+import { MEMBERSHIP_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
 import type { Wire } from '../../src/node/transport/wire-port.ts';
 import type { PeerRequestInit, PeerResponseInit } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DiskFaultError } from '../../src/kernel/cluster/node-exit-codes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import { DiskFaultError } from '../../src/kernel/node-exit-codes.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import {
   claimMember,

@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { sleep } from '../../src/kernel/clock.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
+import { RangeDeletion } from '../../src/kernel/kv/range-deletion.ts';
 import { type Random, SeededRandom } from '../../src/kernel/random.ts';
-import { RangeDeletion } from '../../src/kernel/range-deletion.ts';
 import { startFeatures } from './feature-cluster.ts';
 
 type Features = Awaited<ReturnType<typeof startFeatures>>;

@@ -4,9 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Transaction } from '../../src/client/connect.ts';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { RESTORE_VERSION, SUPPORTED_CLUSTER_VERSION } from '../../src/kernel/cluster-version.ts';
+import {
+  RESTORE_VERSION,
+  SUPPORTED_CLUSTER_VERSION,
+} from '../../src/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import type { BatchEntry } from '../../src/kernel/kv-types.ts';
+import type { BatchEntry } from '../../src/kernel/kv/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { decodeShardCommand } from '../../src/node/kv/state/shard-command.ts';
 import { commitRange, locksRange } from '../../src/node/storage/keys.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyAfter, utf8 } from '../../src/kernel/bytes.ts';
+import type { WatchResult } from '../../src/kernel/kv/watch-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import type { WatchResult } from '../../src/kernel/watch-types.ts';
 import { History } from '../../src/node/kv/state/history/history.ts';
 import { PartialOutageError } from '../../src/node/kv/watch/partial-outage.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';

@@ -111,7 +111,7 @@ describe('The packed package', () => {
 
   test('contains the programs and the type declarations of the client, but no sources', () => {
     const code = installed.files.filter((path) => /\.[cm]?[jt]s$/.test(path));
-    const wanted = /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:client|kernel)\/[^/]*\.d\.ts$/;
+    const wanted = /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:client|kernel)\/.*\.d\.ts$/;
     assert.ok(code.length > 0);
     assert.deepEqual(
       code.filter((path) => !wanted.test(path) || /\.test\.|\/testing\//.test(path)),

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { NODE_EXIT_CODES } from '../../src/kernel/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../src/kernel/cluster/node-exit-codes.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { checkLinearizable } from '../../src/verify/linearizable.ts';
 import { type Damage, damageFile } from '../storage/known-database.ts';

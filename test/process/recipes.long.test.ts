@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { must } from '../../src/kernel/assert.ts';
-import { TRANSACTION_VERSION } from '../../src/kernel/cluster-version.ts';
+import { TRANSACTION_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import { call } from './http-calls.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import { until } from './until.ts';

@@ -6,7 +6,12 @@ import { type Client, connect } from '../../src/client/connect.ts';
 import { EMPTY, toMapKey } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import type { GetResult, KeyWrite, ScanRequest, WriteResult } from '../../src/kernel/kv-types.ts';
+import type {
+  GetResult,
+  KeyWrite,
+  ScanRequest,
+  WriteResult,
+} from '../../src/kernel/kv/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { KvService } from '../../src/node/kv/kv-service.ts';
 import { Admission } from '../../src/node/server/admission.ts';

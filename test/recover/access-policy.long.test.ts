@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { EMPTY_POLICY, type Policy } from '../../src/auth/policy.ts';
 import { SAMPLE_CHANGES, SAMPLE_POLICY } from '../../src/auth/testing/sample-policy.ts';
 import { must } from '../../src/kernel/assert.ts';
-import { SUPPORTED_CLUSTER_VERSION } from '../../src/kernel/cluster-version.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import { encodeIdent, readIdent } from '../../src/node/disk-identity/ident.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
 import { identKey } from '../../src/node/storage/keys.ts';

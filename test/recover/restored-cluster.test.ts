@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
-import { versionFloorAt } from '../../src/kernel/version-floor.ts';
+import { versionFloorAt } from '../../src/kernel/kv/version-floor.ts';
 import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
 import { engineReader } from '../../src/node/kv/testing/machine-harness.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';

@@ -1,7 +1,7 @@
 // One run of a cluster of real nodes. The tests, the command line and the seed search share it, so
 // that a seed means the same run everywhere.
 
-import { RESTORE_VERSION } from '../../src/kernel/cluster-version.ts';
+import { RESTORE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import { AccessAdministrator } from './auth/access-administrator.ts';
 import { foreignPeer } from './auth/foreign-peer.ts';

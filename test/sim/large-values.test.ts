@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '../../src/kernel/assert.ts';
-import type { WriteResult } from '../../src/kernel/kv-types.ts';
+import type { WriteResult } from '../../src/kernel/kv/kv-types.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { dataKey } from '../../src/node/storage/keys.ts';
 import { CALM_NETWORK, NOTHING_LOST } from './faults/fault-plan.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import type { BatchResult, KeyWrite } from '../../src/kernel/kv-types.ts';
+import type { BatchResult, KeyWrite } from '../../src/kernel/kv/kv-types.ts';
 import type { BatchCommand } from '../../src/node/kv/state/commands.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';

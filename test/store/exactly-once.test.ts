@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import type { WriteResult } from '../../src/kernel/kv-types.ts';
+import type { WriteResult } from '../../src/kernel/kv/kv-types.ts';
 import type { WriteCommand } from '../../src/node/kv/state/commands.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';

@@ -1,7 +1,7 @@
 // A store that serves keys without routing, as the tests of one or a few stores need it.
 
 import assert from 'node:assert/strict';
-import { FIRST_CLUSTER_VERSION } from '../../src/kernel/cluster-version.ts';
+import { FIRST_CLUSTER_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import { KvLeader } from '../../src/node/kv/kv-leader.ts';
 import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
 import type { ShardKind } from '../../src/node/shard/model/state-machine.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import type { CountResult, ScanResult } from '../../src/kernel/kv-types.ts';
+import type { CountResult, ScanResult } from '../../src/kernel/kv/kv-types.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 

@@ -1,10 +1,10 @@
 // Several stores in simulated time, connected by a simple message bus. It is the fixture for tests
 // of shards, splits, membership and snapshots without a router, transport or Prophet.
 
-import type { SpaceAccount } from '../../src/kernel/disk-level.ts';
+import type { SpaceAccount } from '../../src/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { NO_ID } from '../../src/kernel/ids.ts';
-import type { WriteResult } from '../../src/kernel/kv-types.ts';
+import type { WriteResult } from '../../src/kernel/kv/kv-types.ts';
 import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
 import type { KvLeader } from '../../src/node/kv/kv-leader.ts';
@@ -17,7 +17,7 @@ import { logRange, stagingsRange } from '../../src/node/storage/keys.ts';
 import { lossRecord } from '../../src/node/storage/loss-record.ts';
 import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
 import type { LocalShard } from '../../src/node/store/local-store.ts';
-import { Store } from '../../src/node/store/store.ts';
+import type { Store } from '../../src/node/store/store.ts';
 import type { Envelope } from '../../src/node/transport/transport.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';

@@ -11,9 +11,9 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../../src/kernel/kv-types.ts';
-import type { LeaseId } from '../../src/kernel/lease-id.ts';
-import type { WatchRequest, WatchResult } from '../../src/kernel/watch-types.ts';
+} from '../../src/kernel/kv/kv-types.ts';
+import type { LeaseId } from '../../src/kernel/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../src/kernel/kv/watch-types.ts';
 import type {
   DeleteRequest,
   GrantRequest,

@@ -3,7 +3,7 @@
 // bit of the key's length is set, eight bytes with the remaining TTL follow the key.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
-import { TTL_MS_MAX } from '../../kernel/kv-limits.ts';
+import { TTL_MS_MAX } from '../../kernel/kv/kv-limits.ts';
 
 export interface Entry {
   readonly key: Uint8Array;

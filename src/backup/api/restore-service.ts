@@ -3,7 +3,7 @@
 
 import type { Policy } from '../../auth/policy.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
-import type { CountResult } from '../../kernel/kv-types.ts';
+import type { CountResult } from '../../kernel/kv/kv-types.ts';
 import type { CallOptions } from './call-options.ts';
 
 export interface RestoreService {

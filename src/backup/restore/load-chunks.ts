@@ -2,9 +2,9 @@
 // state of its own: only this backup's entries can be in the cluster, so a range with the right
 // number of keys is complete.
 
-import { describeKey } from '../../kernel/batches.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { describeKey } from '../../kernel/kv/batches.ts';
 import { LOAD_BYTES_MAX, type RestoreService } from '../api/restore-service.ts';
 import { type BackupContext, startProgress } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Policy } from '../../auth/policy.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { versionFloorAt } from '../../kernel/version-floor.ts';
+import { versionFloorAt } from '../../kernel/kv/version-floor.ts';
 import { type BackupWorld, HOUR_MS, inWorld, keyAt } from '../testing/backup-world.ts';
 import type { MemoryCluster } from '../testing/memory-cluster.ts';
 

@@ -3,7 +3,7 @@
 
 import { formatTime } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { versionFloorAt } from '../../kernel/version-floor.ts';
+import { versionFloorAt } from '../../kernel/kv/version-floor.ts';
 import type { Manifest } from '../format/manifest.ts';
 
 export function chooseVersionFloor(

@@ -9,7 +9,7 @@ import { toHex, view } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { type JsonObject, numberIn, parseObject, stringIn } from '../../kernel/json-reader.ts';
-import type { CountResult } from '../../kernel/kv-types.ts';
+import type { CountResult } from '../../kernel/kv/kv-types.ts';
 import type { Target } from '../http/endpoints.ts';
 import type { ApiRequest } from '../http/http-attempt.ts';
 import { HttpCaller } from '../http/http-caller.ts';

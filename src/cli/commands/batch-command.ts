@@ -3,12 +3,12 @@
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import type { Check, Write } from '../../client/connect.ts';
-import { describeRejection } from '../../kernel/batches.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { VALUE_BYTES_CEILING } from '../../kernel/kv-limits.ts';
-import type { BatchEntry } from '../../kernel/kv-types.ts';
-import { formatLeaseId } from '../../kernel/lease-id.ts';
-import { parseBatch } from '../../node/server/routes/batch-json.ts';
+import { describeRejection } from '../../kernel/kv/batches.ts';
+import { VALUE_BYTES_CEILING } from '../../kernel/kv/kv-limits.ts';
+import type { BatchEntry } from '../../kernel/kv/kv-types.ts';
+import { formatLeaseId } from '../../kernel/kv/lease-id.ts';
+import { parseBatch } from '../../node/server/routes/input/batch-json.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { withClient } from '../key-client.ts';

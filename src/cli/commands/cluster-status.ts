@@ -1,7 +1,7 @@
 // Summarizes the cluster for `mkv status` and lists every reason why it is not healthy.
 
-import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
-import { describeUsed } from '../../kernel/disk-level.ts';
+import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster/cluster-version.ts';
+import { describeUsed } from '../../kernel/cluster/disk-level.ts';
 import {
   booleanIn,
   type JsonObject,

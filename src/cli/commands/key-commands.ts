@@ -3,8 +3,8 @@
 import { type Command, Option } from 'commander';
 import type { Precondition, WriteResult } from '../../client/connect.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { VALUE_BYTES_CEILING } from '../../kernel/kv-limits.ts';
-import { describeVersion } from '../../kernel/kv-types.ts';
+import { VALUE_BYTES_CEILING } from '../../kernel/kv/kv-limits.ts';
+import { describeVersion } from '../../kernel/kv/kv-types.ts';
 import {
   type CommandContext,
   type GlobalOptions,

@@ -7,11 +7,11 @@
 
 import type { Entry } from '../../backup/api/entries.ts';
 import type { Client, Write } from '../../client/connect.ts';
-import { BATCH_WRITES_MAX } from '../../kernel/batches.ts';
 import { compareBytes, equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { VALUE_BYTES_DEFAULT } from '../../kernel/kv-limits.ts';
-import { sendSplitting } from '../../kernel/split-batch.ts';
+import { BATCH_WRITES_MAX } from '../../kernel/kv/batches.ts';
+import { VALUE_BYTES_DEFAULT } from '../../kernel/kv/kv-limits.ts';
+import { sendSplitting } from '../../kernel/kv/split-batch.ts';
 
 export interface BulkWriterOptions<Item extends Entry> {
   /** Keeps the keys that exist, including those that an earlier entry has written. */

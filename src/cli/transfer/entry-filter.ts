@@ -1,7 +1,11 @@
 // Chooses the entries to import, checks their sizes, and counts what deserves a warning.
 
 import { type KeyRange, prefixEnd, rangeContains, utf8 } from '../../kernel/bytes.ts';
-import { KEY_BYTES_MAX, VALUE_BYTES_CEILING, VALUE_BYTES_DEFAULT } from '../../kernel/kv-limits.ts';
+import {
+  KEY_BYTES_MAX,
+  VALUE_BYTES_CEILING,
+  VALUE_BYTES_DEFAULT,
+} from '../../kernel/kv/kv-limits.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
 import type { SourceEntry } from './entry-json.ts';
 import { InputError } from './input-error.ts';

@@ -1,8 +1,8 @@
 // A lock after it was acquired. The watch of its key was established before the put, so it reports
 // every later change.
 
-import { describeKey } from '../../kernel/batches.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { describeKey } from '../../kernel/kv/batches.ts';
 import { type CallOptions, type Check, ownCopy } from '../item.ts';
 import type { Lease } from '../lease.ts';
 import type { Lock } from '../lock.ts';

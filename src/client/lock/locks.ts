@@ -2,7 +2,7 @@
 
 import { toMapKey } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../../kernel/kv-limits.ts';
+import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../../kernel/kv/kv-limits.ts';
 import { type Bytes, toBytes, toNumber, toTtl } from '../item.ts';
 import { TIMER_MS_MAX } from '../limits.ts';
 import type { Lock, LockOptions } from '../lock.ts';

@@ -1,7 +1,7 @@
 // The parts of a client that its locks use.
 
 import type { Clock } from '../../kernel/clock.ts';
-import type { Precondition, WriteResult } from '../../kernel/kv-types.ts';
+import type { Precondition, WriteResult } from '../../kernel/kv/kv-types.ts';
 import type { Bytes, CallOptions, Item, LifetimeOptions, Range } from '../item.ts';
 import type { GrantOptions, Lease } from '../lease.ts';
 import type { Task } from '../task.ts';

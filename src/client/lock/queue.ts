@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { concatBytes, keyAfter, prefixEnd, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { KEY_BYTES_MAX } from '../../kernel/kv-limits.ts';
+import { KEY_BYTES_MAX } from '../../kernel/kv/kv-limits.ts';
 import type { Item } from '../item.ts';
 import type { LockPorts } from './ports.ts';
 

@@ -2,10 +2,10 @@
 // is none, so a release wakes one waiter. Each round reads the queue again, because the waiter
 // ahead may have left without ever holding the lock.
 
-import { describeKey } from '../../kernel/batches.ts';
 import { EMPTY, equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { WriteResult } from '../../kernel/kv-types.ts';
+import { describeKey } from '../../kernel/kv/batches.ts';
+import type { WriteResult } from '../../kernel/kv/kv-types.ts';
 import { unlessAborted } from '../../kernel/promised.ts';
 import type { CallOptions } from '../item.ts';
 import type { Lease } from '../lease.ts';

@@ -1,7 +1,7 @@
 // The list of nodes, and the page of one node.
 
 import { useMemo } from 'preact/hooks';
-import { describeUsed, usedPercent } from '../../kernel/disk-level.ts';
+import { describeUsed, usedPercent } from '../../kernel/cluster/disk-level.ts';
 import { formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { safetyOf } from '../api/cluster-api.ts';
 import { countOf, formatCount } from '../model/format.ts';

@@ -4,9 +4,9 @@
 
 import { compareBytes, EMPTY, endsAfter } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
+import { isClaimed, type Member, resolveMembers } from '../../kernel/cluster/membership.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../kernel/ids.ts';
-import { isClaimed, type Member, resolveMembers } from '../../kernel/membership.ts';
 import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
 import type { KvRouter } from '../kv/kv-router.ts';
 import type { SplitOutcome } from '../kv/resizing/split-operation.ts';

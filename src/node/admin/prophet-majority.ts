@@ -3,8 +3,8 @@
 // those that are unreachable.
 
 import { sleep } from '../../kernel/clock.ts';
+import { isClaimed } from '../../kernel/cluster/membership.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { isClaimed } from '../../kernel/membership.ts';
 import { askHistory, type ProbeContext } from '../disk-identity/member-history.ts';
 import type { AddressBook } from '../prophet-client/address-book.ts';
 

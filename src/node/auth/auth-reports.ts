@@ -3,9 +3,9 @@
 
 import type { AuthStatus, NodeAuthStatus } from '../../auth/policy-service.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
-import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
+import { AUTH_VERSION } from '../../kernel/cluster/cluster-version.ts';
+import type { MemberAddress } from '../../kernel/cluster/membership.ts';
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
-import type { MemberAddress } from '../../kernel/membership.ts';
 import type { PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type { TlsHealth } from '../admin/admin-service.ts';
 import { collect, type FanOutOptions } from '../routing/fan-out.ts';

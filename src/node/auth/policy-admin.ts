@@ -13,7 +13,7 @@ import type {
   TokenRequest,
 } from '../../auth/policy-service.ts';
 import { createTokenSecret, hashToken } from '../../auth/token-secret.ts';
-import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
+import { AUTH_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { failWithoutQuorum, type MajorityWatch } from '../admin/prophet-majority.ts';
 import type { ProphetService } from '../prophet-client/prophet-calls.ts';

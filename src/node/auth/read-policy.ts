@@ -1,7 +1,7 @@
 // Reads the policy from Prophet's leader, which may run a release that has no policy.
 
 import { EMPTY_POLICY, type Policy } from '../../auth/policy.ts';
-import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
+import { AUTH_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ReadPolicyRequest, ReadPolicyResponse } from '../prophet/protocol.ts';
 import type { ProphetService } from '../prophet-client/prophet-calls.ts';

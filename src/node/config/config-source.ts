@@ -2,8 +2,8 @@
 // values. config.ts assembles the Config.
 
 import { parseArgs } from 'node:util';
+import { readHostPort } from '../../kernel/cluster/node-names.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { readHostPort } from '../../kernel/node-names.ts';
 import { formatSize, type HostPort, parseDuration, parseSize } from '../../kernel/quantity.ts';
 import { OPTIONS, type Option, type OptionName } from './config-options.ts';
 

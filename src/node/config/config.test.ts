@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 import { type Config, parseConfig } from './config.ts';
 import { helpText, OPTIONS } from './config-options.ts';
 

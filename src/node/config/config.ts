@@ -2,8 +2,8 @@
 // names the invalid value and the remedy. Flags override MATRIXKV_<NAME> variables, which override
 // defaults.
 
-import type { DiskThresholds } from '../../kernel/disk-level.ts';
-import { NODE_NAME, readHostPort } from '../../kernel/node-names.ts';
+import type { DiskThresholds } from '../../kernel/cluster/disk-level.ts';
+import { NODE_NAME, readHostPort } from '../../kernel/cluster/node-names.ts';
 import type { HostPort } from '../../kernel/quantity.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
 import type { OptionName } from './config-options.ts';
@@ -69,7 +69,7 @@ export interface Config extends SecurityConfig {
   readonly exitWithParent: boolean;
 }
 
-/** A name, optionally followed by the number of recoveries (kernel/cluster-lineage.ts). */
+/** A name, optionally followed by the number of recoveries (kernel/cluster/cluster-lineage.ts). */
 const CLUSTER_ID = /^[a-z0-9][a-z0-9._-]{0,63}(?:-recovered-\d{1,6})?$/i;
 
 const HOST_NAME = /^[a-z0-9](?:[a-z0-9._-]{0,251}[a-z0-9])?$/;

@@ -1,7 +1,7 @@
 // Reads the options for TLS and authentication, and checks how they depend on each other.
 
 import { BlockList, isIP } from 'node:net';
-import { initialClusterId } from '../../kernel/cluster-lineage.ts';
+import { initialClusterId } from '../../kernel/cluster/cluster-lineage.ts';
 import type { HostPort } from '../../kernel/quantity.ts';
 import { type OptionSource, reject } from './config-source.ts';
 

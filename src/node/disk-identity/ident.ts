@@ -2,13 +2,21 @@
 // anything else. It contains no address (lesson 12).
 
 import { type ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
-import { descendsFrom } from '../../kernel/cluster-lineage.ts';
-import { FIRST_CLUSTER_VERSION, SUPPORTED_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
+import { descendsFrom } from '../../kernel/cluster/cluster-lineage.ts';
+import {
+  FIRST_CLUSTER_VERSION,
+  SUPPORTED_CLUSTER_VERSION,
+} from '../../kernel/cluster/cluster-version.ts';
+import {
+  NEVER_STARTED,
+  nextStart,
+  type Start,
+  startAfterLoss,
+} from '../../kernel/cluster/incarnation.ts';
+import { type ClusterFacts, NO_FACTS } from '../../kernel/cluster/membership.ts';
+import { DiskFaultError } from '../../kernel/cluster/node-exit-codes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type StoreId } from '../../kernel/ids.ts';
-import { NEVER_STARTED, nextStart, type Start, startAfterLoss } from '../../kernel/incarnation.ts';
-import { type ClusterFacts, NO_FACTS } from '../../kernel/membership.ts';
-import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 import { generateBytes, type Random } from '../../kernel/random.ts';
 import { readList, readMembership, writeMembership } from '../prophet/state/records.ts';
 import { checksummedRecord, openRecord, readRecord } from '../storage/checksum.ts';

@@ -4,7 +4,7 @@
 // a VM snapshot, even if Prophet has no leader (ADR 0008).
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
-import { copiedStore, type Start } from '../../kernel/incarnation.ts';
+import { copiedStore, type Start } from '../../kernel/cluster/incarnation.ts';
 import type { AddressBook } from '../prophet-client/address-book.ts';
 import type { Transport } from '../transport/transport.ts';
 import { introduce } from './member-history.ts';

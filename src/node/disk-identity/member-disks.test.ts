@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../kernel/bytes.ts';
-import type { Start } from '../../kernel/incarnation.ts';
+import type { Start } from '../../kernel/cluster/incarnation.ts';
 import { memberDiskKey } from '../storage/keys.ts';
 import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { MemberDisks } from './member-disks.ts';

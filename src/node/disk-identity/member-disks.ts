@@ -7,10 +7,10 @@
 
 import { ByteWriter } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
+import { continuesFrom } from '../../kernel/cluster/incarnation.ts';
 import { reasonOf } from '../../kernel/error-text.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
-import { continuesFrom } from '../../kernel/incarnation.ts';
 import type {
   PeerRequest,
   PeerResponseInit,

@@ -3,10 +3,10 @@
 // then learns whether the member has recorded a different one.
 
 import type { Clock } from '../../kernel/clock.ts';
-import { reportedVersion } from '../../kernel/cluster-version.ts';
+import { reportedVersion } from '../../kernel/cluster/cluster-version.ts';
+import type { Start } from '../../kernel/cluster/incarnation.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../kernel/ids.ts';
-import type { Start } from '../../kernel/incarnation.ts';
 import type { ProbeReplicaResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type { VersionReport } from '../prophet/members/local-member.ts';
 import { readShard } from '../prophet-client/prophet-codec.ts';

@@ -6,9 +6,9 @@
 // and the node announces it to Prophet's members (introductions.ts).
 
 import { type Clock, every, sleep, type Timer } from '../../kernel/clock.ts';
+import { nextStart, type Start } from '../../kernel/cluster/incarnation.ts';
+import { type ClusterFacts, mergeFacts } from '../../kernel/cluster/membership.ts';
 import type { StoreId } from '../../kernel/ids.ts';
-import { nextStart, type Start } from '../../kernel/incarnation.ts';
-import { type ClusterFacts, mergeFacts } from '../../kernel/membership.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { WriteOperation } from '../storage/engine.ts';
 import { identKey, probeKey } from '../storage/keys.ts';

@@ -4,8 +4,7 @@
 
 import { equalBytes } from '../../kernel/bytes.ts';
 import { sleep } from '../../kernel/clock.ts';
-import { NO_ID } from '../../kernel/ids.ts';
-import { copiedStore } from '../../kernel/incarnation.ts';
+import { copiedStore } from '../../kernel/cluster/incarnation.ts';
 import {
   type ClusterFacts,
   isClaimed,
@@ -13,7 +12,8 @@ import {
   type Membership,
   ownsReplica,
   stayingMember,
-} from '../../kernel/membership.ts';
+} from '../../kernel/cluster/membership.ts';
+import { NO_ID } from '../../kernel/ids.ts';
 import type { ProphetGroup } from '../store/prophet-group.ts';
 import { askRemoval, introduce } from './member-history.ts';
 import type { OwnIdentity } from './own-identity.ts';

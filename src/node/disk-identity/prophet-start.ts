@@ -11,9 +11,9 @@
 
 import { EMPTY } from '../../kernel/bytes.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
+import type { Member } from '../../kernel/cluster/membership.ts';
+import { DiskFaultError } from '../../kernel/cluster/node-exit-codes.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../../kernel/ids.ts';
-import type { Member } from '../../kernel/membership.ts';
-import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { AddressBook } from '../prophet-client/address-book.ts';
 import type { ProphetService } from '../prophet-client/prophet-calls.ts';

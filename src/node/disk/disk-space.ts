@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { statfs } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import type { DiskSpace } from '../../kernel/disk-level.ts';
+import type { DiskSpace } from '../../kernel/cluster/disk-level.ts';
 
 const run = promisify(execFile);
 

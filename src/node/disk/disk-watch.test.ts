@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Scheduler } from '../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
-import { DEFAULT_DISK_THRESHOLDS as thresholds } from '../../kernel/disk-level.ts';
+import { DEFAULT_DISK_THRESHOLDS as thresholds } from '../../kernel/cluster/disk-level.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { type Ballast, DiskWatch, freeSpaceToOpen } from './disk-watch.ts';
 

@@ -12,7 +12,7 @@ import {
   isOutOfSpace,
   rankOf,
   type SpaceAccount,
-} from '../../kernel/disk-level.ts';
+} from '../../kernel/cluster/disk-level.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { SpaceLedger } from './space-ledger.ts';
 

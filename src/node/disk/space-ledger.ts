@@ -9,7 +9,7 @@ import {
   type SpaceUse,
   type SpaceVerdict,
   usedPercent,
-} from '../../kernel/disk-level.ts';
+} from '../../kernel/cluster/disk-level.ts';
 
 export interface SpaceLedgerOptions {
   readonly thresholds: DiskThresholds;

@@ -1,10 +1,10 @@
 // Implements `KvService` on the node that a client has called, by sending operations to leaders.
 
-import { bytesOf, hasLifetime, onlyResult } from '../../kernel/batches.ts';
 import { isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import { MERGE_VERSION, TRANSACTION_VERSION } from '../../kernel/cluster-version.ts';
+import { MERGE_VERSION, TRANSACTION_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { bytesOf, hasLifetime, onlyResult } from '../../kernel/kv/batches.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -13,11 +13,11 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../../kernel/kv-types.ts';
-import type { LeaseId } from '../../kernel/lease-id.ts';
+} from '../../kernel/kv/kv-types.ts';
+import type { LeaseId } from '../../kernel/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../kernel/kv/watch-types.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
-import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import type { Attempts, SessionStamp } from '../../kernel/write-session.ts';
 import type { CallContext } from '../routing/call-context.ts';
 import type { Router } from '../routing/router.ts';

@@ -14,9 +14,9 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../../kernel/kv-types.ts';
-import type { LeaseId } from '../../kernel/lease-id.ts';
-import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
+} from '../../kernel/kv/kv-types.ts';
+import type { LeaseId } from '../../kernel/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../kernel/kv/watch-types.ts';
 import type { CallContext } from '../routing/call-context.ts';
 
 export interface KvContext extends CallContext {

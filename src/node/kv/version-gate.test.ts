@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SystemClock } from '../../kernel/clock.ts';
-import { FIRST_CLUSTER_VERSION, WATCH_VERSION } from '../../kernel/cluster-version.ts';
+import { FIRST_CLUSTER_VERSION, WATCH_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { VersionGate } from './version-gate.ts';
 

@@ -1,7 +1,7 @@
 // Holds back the calls that need a higher cluster version than this node has learned (ADR 0040).
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
-import { TRANSACTION_VERSION, WATCH_VERSION } from '../../kernel/cluster-version.ts';
+import { TRANSACTION_VERSION, WATCH_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { CallContext } from '../routing/call-context.ts';
 

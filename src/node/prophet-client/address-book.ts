@@ -4,8 +4,6 @@
 // checks which node responds (lesson 12).
 
 import { EMPTY } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { NO_ID, type ReplicaId, type StoreId } from '../../kernel/ids.ts';
 import {
   foundersOf,
   type Member,
@@ -14,7 +12,9 @@ import {
   newerMembership,
   ownsReplica,
   resolveMembers,
-} from '../../kernel/membership.ts';
+} from '../../kernel/cluster/membership.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { NO_ID, type ReplicaId, type StoreId } from '../../kernel/ids.ts';
 import type { StoreDescriptor } from '../prophet/protocol.ts';
 
 /** The maximum number of stores that Prophet can register. */

@@ -1,8 +1,8 @@
 // Converts Prophet's requests and responses between protobuf messages and internal types. Identical
 // fields pass through unchanged, so only the fields that differ appear here.
 
-import { reportedVersion } from '../../kernel/cluster-version.ts';
-import type { DiskLevel } from '../../kernel/disk-level.ts';
+import { reportedVersion } from '../../kernel/cluster/cluster-version.ts';
+import type { DiskLevel } from '../../kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
   ClusterResponseInit,

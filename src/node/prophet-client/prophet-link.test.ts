@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { utf8 } from '../../kernel/bytes.ts';
+import type { Start } from '../../kernel/cluster/incarnation.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { Start } from '../../kernel/incarnation.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import type * as protocol from '../prophet/protocol.ts';
 import { descriptorOf, TestCluster } from '../routing/testing/test-cluster.ts';

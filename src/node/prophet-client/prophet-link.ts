@@ -8,10 +8,10 @@
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { type Clock, every, sleep, type Timer } from '../../kernel/clock.ts';
-import type { DiskLevel } from '../../kernel/disk-level.ts';
+import type { DiskLevel } from '../../kernel/cluster/disk-level.ts';
+import type { Start } from '../../kernel/cluster/incarnation.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../kernel/ids.ts';
-import type { Start } from '../../kernel/incarnation.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
 import { nextBackoffMs } from '../../retry/backoff.ts';

@@ -4,7 +4,7 @@
 // proposal needs no retry logic.
 
 import type { Clock } from '../../kernel/clock.ts';
-import { MERGE_VERSION } from '../../kernel/cluster-version.ts';
+import { MERGE_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Leadership } from './leadership.ts';

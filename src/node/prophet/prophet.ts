@@ -9,12 +9,16 @@
 import { checkChange } from '../../auth/policy-limits.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
-import { descendsFrom } from '../../kernel/cluster-lineage.ts';
-import { AUTH_VERSION, RESTORE_VERSION, reportedVersion } from '../../kernel/cluster-version.ts';
+import { descendsFrom } from '../../kernel/cluster/cluster-lineage.ts';
+import {
+  AUTH_VERSION,
+  RESTORE_VERSION,
+  reportedVersion,
+} from '../../kernel/cluster/cluster-version.ts';
+import { resolveMembers } from '../../kernel/cluster/membership.ts';
 import { invalid, MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
-import { resolveMembers } from '../../kernel/membership.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { checkSplit } from './cluster-limits.ts';
 import { EventLog } from './events/event-log.ts';

@@ -4,9 +4,9 @@
 
 import type { Policy } from '../../auth/policy.ts';
 import type { PolicyChange } from '../../auth/policy-service.ts';
-import type { DiskLevel } from '../../kernel/disk-level.ts';
+import type { DiskLevel } from '../../kernel/cluster/disk-level.ts';
+import type { MemberAddress, Membership } from '../../kernel/cluster/membership.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
-import type { MemberAddress, Membership } from '../../kernel/membership.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
 /** An empty request or response. */
@@ -35,7 +35,7 @@ export interface RegisterStoreRequest {
   readonly incarnation: number;
   /** The disk's identity: random bytes generated when the data directory is created. */
   readonly nonce: Uint8Array;
-  /** The incarnations of earlier starts (kernel/incarnation.ts). Not replicated. */
+  /** The incarnations of earlier starts (kernel/cluster/incarnation.ts). Not replicated. */
   readonly earlierIncarnations?: readonly number[];
 }
 

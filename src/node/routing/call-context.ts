@@ -1,7 +1,7 @@
 // What accompanies a request on its way to the leader. Every call has one absolute deadline.
 
 import type { ReadBudget } from '../../kernel/budget.ts';
-import type { Place } from '../../kernel/kv-types.ts';
+import type { Place } from '../../kernel/kv/kv-types.ts';
 import type { SessionStamp } from '../../kernel/write-session.ts';
 
 export interface CallContext {

@@ -1,8 +1,8 @@
 // Sends one request to many nodes in parallel, without retries, and names the unreachable ones.
 
+import type { MemberAddress } from '../../kernel/cluster/membership.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
-import type { MemberAddress } from '../../kernel/membership.ts';
 import type { PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type { PeerQuestion } from '../../wire/protobuf/peer-messages.ts';
 import type { Transport } from '../transport/transport.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { KeyWrite, Place } from '../../kernel/kv-types.ts';
+import type { KeyWrite, Place } from '../../kernel/kv/kv-types.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { AddressBook } from '../prophet-client/address-book.ts';
 import { Admission } from '../server/admission.ts';

@@ -6,7 +6,7 @@ import type { KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
-import type { Place } from '../../kernel/kv-types.ts';
+import type { Place } from '../../kernel/kv/kv-types.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { promised } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';

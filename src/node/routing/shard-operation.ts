@@ -4,11 +4,11 @@
 import { must } from '../../kernel/assert.ts';
 import type { ReadBudget } from '../../kernel/budget.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import {
+import type {
   ShardRequest,
-  type ShardRequestInit,
+  ShardRequestInit,
   ShardResponse,
-  type ShardResponseInit,
+  ShardResponseInit,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { KEY_BYTES_CEILING } from '../../wire/protobuf/shard-codec.ts';
 import type { ShardAddress } from '../store/shard-access.ts';

@@ -2,15 +2,15 @@
 // keys, values and page sizes here, so they accept the same requests.
 
 import { assert } from '../../kernel/assert.ts';
+import { isEmptyRange } from '../../kernel/bytes.ts';
+import { invalid, MatrixError } from '../../kernel/errors.ts';
 import {
   BATCH_WRITES_MAX,
   bytesOf,
   describeKey,
   leaseOf,
   repeatedKey,
-} from '../../kernel/batches.ts';
-import { isEmptyRange } from '../../kernel/bytes.ts';
-import { invalid, MatrixError } from '../../kernel/errors.ts';
+} from '../../kernel/kv/batches.ts';
 import {
   KEY_BYTES_MAX,
   LEASE_TTL_MS_MAX,
@@ -19,10 +19,10 @@ import {
   VALUE_BYTES_CEILING,
   VALUE_BYTES_DEFAULT,
   WATCH_TOKEN_LENGTH_MAX,
-} from '../../kernel/kv-limits.ts';
-import type { BatchEntry, Lifetime } from '../../kernel/kv-types.ts';
-import { isSameLease } from '../../kernel/lease-id.ts';
-import type { WatchRequest } from '../../kernel/watch-types.ts';
+} from '../../kernel/kv/kv-limits.ts';
+import type { BatchEntry, Lifetime } from '../../kernel/kv/kv-types.ts';
+import { isSameLease } from '../../kernel/kv/lease-id.ts';
+import type { WatchRequest } from '../../kernel/kv/watch-types.ts';
 import type { GrantRequest } from '../kv/kv-service.ts';
 
 const MIB = 1024 * 1024;

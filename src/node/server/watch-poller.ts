@@ -1,8 +1,8 @@
 // Runs one poll of a watch for any protocol, and counts its events.
 
 import { MatrixError } from '../../kernel/errors.ts';
+import type { WatchRequest, WatchResult } from '../../kernel/kv/watch-types.ts';
 import type { Metrics, Series } from '../../kernel/observer.ts';
-import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import type { KvContext, KvService } from '../kv/kv-service.ts';
 
 export class WatchPoller {

@@ -5,8 +5,8 @@
 import { must } from '../../kernel/assert.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
+import type { WatchRequest, WatchResult } from '../../kernel/kv/watch-types.ts';
 import type { Observer } from '../../kernel/observer.ts';
-import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import type { KvContext } from '../kv/kv-service.ts';
 import { PartialOutageError } from '../kv/watch/partial-outage.ts';
 import type { Account, Ticket } from './admission.ts';

@@ -3,10 +3,10 @@
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
+import { DiskFaultError } from '../../kernel/cluster/node-exit-codes.ts';
 import { CorruptionError } from '../../kernel/corruption.ts';
 import { reasonOf } from '../../kernel/error-text.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 
 /** The error for a database that cannot be opened. */
 export function openFailure(directory: string, cause: unknown): MatrixError {

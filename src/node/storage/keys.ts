@@ -46,7 +46,7 @@ import {
   view,
 } from '../../kernel/bytes.ts';
 import type { LogIndex, ShardId } from '../../kernel/ids.ts';
-import type { LeaseId } from '../../kernel/lease-id.ts';
+import type { LeaseId } from '../../kernel/kv/lease-id.ts';
 import { CLIENT_ID_BYTES } from '../../kernel/write-session.ts';
 
 const NODE = 0x01;

@@ -2,7 +2,7 @@
 
 import { every, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { Replica } from '../shard/replica.ts';
+import type { Replica } from '../shard/replica.ts';
 import { CorruptRecordError } from '../storage/checksum.ts';
 import type { StoreContext } from './store-context.ts';
 

@@ -7,7 +7,11 @@
 // After each turn, `#perform` executes its effects, such as opening a new shard.
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
-import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../kernel/disk-level.ts';
+import {
+  type DiskLevel,
+  rejectsWrites,
+  type SpaceAccount,
+} from '../../kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { utf8 } from '../../kernel/bytes.ts';
-import { NEVER_STARTED } from '../../kernel/incarnation.ts';
-import { type ClusterFacts, NO_FACTS } from '../../kernel/membership.ts';
+import { NEVER_STARTED } from '../../kernel/cluster/incarnation.ts';
+import { type ClusterFacts, NO_FACTS } from '../../kernel/cluster/membership.ts';
 import { Hello } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import { Handshake } from './handshake.ts';
 

@@ -12,18 +12,26 @@
 
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
-import { isRecoveryOf } from '../../kernel/cluster-lineage.ts';
-import { reportedVersion, SUPPORTED_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import type { StoreId } from '../../kernel/ids.ts';
-import { NO_ID } from '../../kernel/ids.ts';
-import { continuesFrom, copiedStore, NEVER_STARTED, type Start } from '../../kernel/incarnation.ts';
+import { isRecoveryOf } from '../../kernel/cluster/cluster-lineage.ts';
+import {
+  reportedVersion,
+  SUPPORTED_CLUSTER_VERSION,
+} from '../../kernel/cluster/cluster-version.ts';
+import {
+  continuesFrom,
+  copiedStore,
+  NEVER_STARTED,
+  type Start,
+} from '../../kernel/cluster/incarnation.ts';
 import {
   type ClusterFacts,
   type MemberAddress,
   mergeFacts,
   NO_FACTS,
-} from '../../kernel/membership.ts';
+} from '../../kernel/cluster/membership.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { StoreId } from '../../kernel/ids.ts';
+import { NO_ID } from '../../kernel/ids.ts';
 import type { Hello, HelloInit } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import { fromMembership } from '../../wire/protobuf/membership-codec.ts';
 import { formatMembers, isSameCluster } from './same-cluster.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Scheduler } from '../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
-import { NEVER_STARTED } from '../../kernel/incarnation.ts';
+import { NEVER_STARTED } from '../../kernel/cluster/incarnation.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { NodeTransport } from './node-transport.ts';

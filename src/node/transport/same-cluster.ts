@@ -1,7 +1,7 @@
 // Decides whether two nodes belong to the same cluster, or one belongs to a copy of it (ADR 0008).
 // Copies have the same cluster id and data, but their Prophet members listen at other addresses.
 
-import type { MemberAddress, Membership } from '../../kernel/membership.ts';
+import type { MemberAddress, Membership } from '../../kernel/cluster/membership.ts';
 
 /** Far above any real number of members. */
 const LISTED_MAX = 64;

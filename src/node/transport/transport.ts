@@ -7,8 +7,8 @@
 // incarnation (lesson 12).
 
 import type { ConnectionBudget, ReadBudget } from '../../kernel/budget.ts';
+import type { ClusterFacts } from '../../kernel/cluster/membership.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
-import type { ClusterFacts } from '../../kernel/membership.ts';
 import type { Attempt } from '../../retry/attempt.ts';
 import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {

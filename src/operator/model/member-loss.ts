@@ -2,7 +2,7 @@
 // because Prophet's own observations reset with each new leader.
 
 import { parseTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
 import type { MemberStatus } from '../cluster/custom-resource.ts';
 import type { MemberView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';

@@ -2,7 +2,7 @@
 // not imply that the node is down, because the failing container may be a sidecar.
 
 import { parseTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
 import type { ContainerState, ContainerStatus, Pod } from '../kube/objects.ts';
 import { CONTAINER } from '../objects/pod-template.ts';
 import { isOverdue, nodeContainerOf } from './pod-state.ts';

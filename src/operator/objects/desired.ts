@@ -1,9 +1,9 @@
 // Builds the desired state of all objects of a cluster. The functions are pure: the same input
 // yields the same objects. `plan.ts` decides which of them to apply, and when.
 
+import { MEMBERS_MAX } from '../../kernel/cluster/membership.ts';
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { isObject } from '../../kernel/json-reader.ts';
-import { MEMBERS_MAX } from '../../kernel/membership.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import {
   CLAIM_TEMPLATE,

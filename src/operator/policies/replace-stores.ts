@@ -7,7 +7,7 @@
 // Prophet again immediately before the deletion.
 
 import { formatTime, parseTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
 import { ordinalOf } from '../cluster/names.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';

@@ -3,7 +3,7 @@
 // a stable cluster causes no writes.
 
 import { formatTime } from '../../kernel/clock.ts';
-import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
+import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import type {
   ClusterStatus,
   Component,

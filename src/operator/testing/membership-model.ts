@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
 import { type ClusterStatus, type MemberState, readSpec } from '../cluster/custom-resource.ts';
 import { claimName, MEMBERS_ANNOTATION, ordinalOf } from '../cluster/names.ts';
 import type { ConfigMap, KubeObject, Pod, VolumeClaim } from '../kube/objects.ts';

@@ -1,6 +1,6 @@
 // The part of the client library that the invariant workloads call. Failures throw a MatrixError.
 
-import type { BatchResult, Precondition, WriteResult } from '../../kernel/kv-types.ts';
+import type { BatchResult, Precondition, WriteResult } from '../../kernel/kv/kv-types.ts';
 
 export interface Call {
   readonly timeoutMs: number;

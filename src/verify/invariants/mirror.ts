@@ -3,7 +3,7 @@
 
 import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { BatchResult } from '../../kernel/kv-types.ts';
+import type { BatchResult } from '../../kernel/kv/kv-types.ts';
 import { chance, type Random } from '../../kernel/random.ts';
 import type {
   Call,

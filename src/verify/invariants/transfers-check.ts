@@ -2,7 +2,7 @@
 // wrote it, so every read identifies one batch. A batch overwrites only values that were read, so
 // the reads show which batches with an unknown outcome took effect.
 
-import type { BatchResult } from '../../kernel/kv-types.ts';
+import type { BatchResult } from '../../kernel/kv/kv-types.ts';
 import type { Entry, Stored } from './checked-store.ts';
 import { type Ended, effectOf } from './round.ts';
 

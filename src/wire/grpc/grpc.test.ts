@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type handleUnaryCall, makeClientConstructor, type ServiceError } from '@grpc/grpc-js';
-import { credentials, Server, ServerCredentials, status } from '@grpc/grpc-js';
+import {
+  credentials,
+  type handleUnaryCall,
+  makeClientConstructor,
+  Server,
+  ServerCredentials,
+  type ServiceError,
+  status,
+} from '@grpc/grpc-js';
 import { ScanItem, type ScanItemInit } from '../gen/matrixkv/v1/kv_pb.ts';
 import type { Service } from '../protobuf/service.ts';
 import { toServiceDefinition, toServiceOfBytes } from './grpc.ts';

@@ -2,8 +2,8 @@
 // messages are validated here, and invalid ones are rejected with INVALID_ARGUMENT. Messages with
 // the same shape on both sides need no conversion.
 
-import { BATCH_WRITES_MAX, hasLifetime } from '../../kernel/batches.ts';
 import { invalid } from '../../kernel/errors.ts';
+import { BATCH_WRITES_MAX, hasLifetime } from '../../kernel/kv/batches.ts';
 import type {
   BatchEntry,
   CountResult,
@@ -14,8 +14,8 @@ import type {
   ScanItem,
   ScanRequest,
   ScanResult,
-} from '../../kernel/kv-types.ts';
-import { formatLeaseId, parseLeaseId } from '../../kernel/lease-id.ts';
+} from '../../kernel/kv/kv-types.ts';
+import { formatLeaseId, parseLeaseId } from '../../kernel/kv/lease-id.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../kernel/write-session.ts';
 import type {
   BatchRequest,

@@ -1,7 +1,7 @@
 // Decodes and validates Prophet's membership. It is copied because it outlives its frame.
 
+import { MEMBERS_MAX, type Membership } from '../../kernel/cluster/membership.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { MEMBERS_MAX, type Membership } from '../../kernel/membership.ts';
 import type { Membership as WireMembership } from '../gen/matrixkv/v1/peer_pb.ts';
 import { checkedId } from './shard-codec.ts';
 

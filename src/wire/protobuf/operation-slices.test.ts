@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BATCH_WRITES_MAX } from '../../kernel/batches.ts';
+import { BATCH_WRITES_MAX } from '../../kernel/kv/batches.ts';
 import { BatchRequest, type BatchWriteInit, GetRequest } from '../gen/matrixkv/v1/kv_pb.ts';
 import { OperateRequest, Operation } from '../gen/matrixkv/v1/operations_pb.ts';
 import { decodeOperationSlice, type OperationSlice } from './operation-slices.ts';

@@ -1,6 +1,6 @@
 // Converts the requests and results of a watch between protobuf and the types of `kernel`.
 
-import type { WatchEvent, WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
+import type { WatchEvent, WatchRequest, WatchResult } from '../../kernel/kv/watch-types.ts';
 import type {
   WatchEventInit,
   WatchResponse,

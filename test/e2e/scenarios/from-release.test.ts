@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SUPPORTED_CLUSTER_VERSION } from '../../../src/kernel/cluster-version.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../../../src/kernel/cluster/cluster-version.ts';
 import { installChart, purgeChart } from '../chart.ts';
 import {
   allClaims,

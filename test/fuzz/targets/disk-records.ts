@@ -5,7 +5,7 @@
 import { SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
 import { must } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
-import { type ClusterFacts, NO_FACTS } from '../../../src/kernel/membership.ts';
+import { type ClusterFacts, NO_FACTS } from '../../../src/kernel/cluster/membership.ts';
 import { decodeIdent, encodeIdent } from '../../../src/node/disk-identity/ident.ts';
 import {
   decodeMemberDisk,

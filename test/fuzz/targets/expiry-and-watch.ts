@@ -1,7 +1,7 @@
 // Fuzzes the commands of expiry, leases and histories, and the ids and tokens that clients send.
 
 import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import { formatLeaseId, parseLeaseId } from '../../../src/kernel/lease-id.ts';
+import { formatLeaseId, parseLeaseId } from '../../../src/kernel/kv/lease-id.ts';
 import {
   decodeExpiryCommand,
   type ExpiryCommand,

@@ -2,7 +2,7 @@
 
 import { SAMPLE_CHANGES, SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
 import { toMapKey, utf8 } from '../../../src/kernel/bytes.ts';
-import type { Membership } from '../../../src/kernel/membership.ts';
+import type { Membership } from '../../../src/kernel/cluster/membership.ts';
 import type { ChangePolicyRequest, StoreDescriptor } from '../../../src/node/prophet/protocol.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../src/node/shard/model/state-machine.ts';

@@ -16,15 +16,15 @@ import {
   parseSize,
 } from '../../../src/kernel/quantity.ts';
 import { parseConfig } from '../../../src/node/config/config.ts';
-import { parseBatch } from '../../../src/node/server/routes/batch-json.ts';
-import { parseJsonObject, stringField } from '../../../src/node/server/routes/json-body.ts';
-import * as policyJson from '../../../src/node/server/routes/policy-json.ts';
+import { parseBatch } from '../../../src/node/server/routes/input/batch-json.ts';
+import { parseJsonObject, stringField } from '../../../src/node/server/routes/input/json-body.ts';
+import * as policyJson from '../../../src/node/server/routes/input/policy-json.ts';
 import {
   isNotModified,
   readMismatch,
   writePrecondition,
-} from '../../../src/node/server/routes/preconditions.ts';
-import { decodePercent, parseInteger, Query } from '../../../src/node/server/routes/query.ts';
+} from '../../../src/node/server/routes/input/preconditions.ts';
+import { decodePercent, parseInteger, Query } from '../../../src/node/server/routes/input/query.ts';
 import { decodeScanToken, encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
 import { parseClaimName } from '../../../src/operator/cluster/names.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';

@@ -11,7 +11,7 @@ import { hashToken } from '../../../src/auth/token-secret.ts';
 import { must } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
-import { AUTH_VERSION } from '../../../src/kernel/cluster-version.ts';
+import { AUTH_VERSION } from '../../../src/kernel/cluster/cluster-version.ts';
 import { between } from '../../../src/kernel/random.ts';
 import type { AdminService } from '../../../src/node/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';

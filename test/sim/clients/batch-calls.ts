@@ -7,7 +7,7 @@ import type {
   BatchResult,
   KeyWrite,
   Precondition,
-} from '../../../src/kernel/kv-types.ts';
+} from '../../../src/kernel/kv/kv-types.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { Action, Ending } from '../../../src/verify/history.ts';
 import { type ActionInput, randomPrecondition } from '../../../src/verify/random-actions.ts';

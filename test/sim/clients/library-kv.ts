@@ -10,7 +10,7 @@ import type {
   ScanItem,
   ScanRequest,
   ScanResult,
-} from '../../../src/kernel/kv-types.ts';
+} from '../../../src/kernel/kv/kv-types.ts';
 import type { CallContext } from '../../../src/node/routing/call-context.ts';
 import type { KeyService } from '../world/targets.ts';
 

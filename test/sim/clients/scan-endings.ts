@@ -2,7 +2,7 @@
 // key, each at its own point between the start and the end of the call.
 
 import { compareBytes, EMPTY, utf8, view } from '../../../src/kernel/bytes.ts';
-import type { ScanRequest, ScanResult } from '../../../src/kernel/kv-types.ts';
+import type { ScanRequest, ScanResult } from '../../../src/kernel/kv/kv-types.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { Ending } from '../../../src/verify/history.ts';
 

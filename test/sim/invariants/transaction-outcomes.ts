@@ -6,9 +6,9 @@
 // were applied, and so were on some disk. The rules therefore hold for the order in which commands
 // first reach any disk, whatever the replicas lose later.
 
-import { describeKey } from '../../../src/kernel/batches.ts';
 import { EMPTY, type KeyRange, rangeContains, toMapKey } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
+import { describeKey } from '../../../src/kernel/kv/batches.ts';
 import { readTimestamped } from '../../../src/node/kv/state/expiry/shard-clock.ts';
 import { NOT_COMMITTED, nameOf } from '../../../src/node/kv/state/transactions/transaction.ts';
 import {

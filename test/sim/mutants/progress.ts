@@ -3,7 +3,7 @@
 
 import { prefixEnd, rangeContains, utf8 } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
-import type { BatchEntry } from '../../../src/kernel/kv-types.ts';
+import type { BatchEntry } from '../../../src/kernel/kv/kv-types.ts';
 import { between } from '../../../src/kernel/random.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext, CreateActor } from '../simulation.ts';

@@ -102,7 +102,7 @@ export const STORES: readonly Mutant[] = [
     text: 'A node continues with an older copy of its disk',
     edits: [
       {
-        file: 'kernel/incarnation.ts',
+        file: 'kernel/cluster/incarnation.ts',
         replace: 'if (incarnation <= known) return incarnation === known;',
         by: 'return true;',
       },

@@ -4,7 +4,7 @@
 
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
-import type { Lifetime } from '../../../src/kernel/kv-types.ts';
+import type { Lifetime } from '../../../src/kernel/kv/kv-types.ts';
 import type { PutRequest } from '../../../src/node/kv/kv-service.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';

@@ -7,8 +7,8 @@ import {
   KEY_BYTES_MAX,
   LEASE_KEY_BYTES_MAX,
   LEASE_TTL_MS_MIN,
-} from '../../../src/kernel/kv-limits.ts';
-import type { LeaseId } from '../../../src/kernel/lease-id.ts';
+} from '../../../src/kernel/kv/kv-limits.ts';
+import type { LeaseId } from '../../../src/kernel/kv/lease-id.ts';
 import { between, chance } from '../../../src/kernel/random.ts';
 import type { ActorContext } from '../simulation.ts';
 import type { LifetimeKeys } from './lifetime-keys.ts';

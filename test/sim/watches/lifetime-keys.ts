@@ -1,7 +1,7 @@
 // Reads and writes the keys with lifetimes, and records the calls in a history of their own.
 
 import { utf8, view } from '../../../src/kernel/bytes.ts';
-import type { GetResult, KeyWrite, Lifetime } from '../../../src/kernel/kv-types.ts';
+import type { GetResult, KeyWrite, Lifetime } from '../../../src/kernel/kv/kv-types.ts';
 import { type Action, History, type Result } from '../../../src/verify/history.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';

@@ -1,7 +1,7 @@
 // Checks the keys with a TTL or a lease. They have no unconditional deletes, so a value may vanish
 // only when its own lifetime permits it.
 
-import { formatLeaseId, type LeaseId } from '../../../src/kernel/lease-id.ts';
+import { formatLeaseId, type LeaseId } from '../../../src/kernel/kv/lease-id.ts';
 import type { Operation } from '../../../src/verify/history.ts';
 import { DRIFT_PPM_MAX } from '../faults/fault-plan.ts';
 import { violated } from '../invariants/violation.ts';

@@ -4,7 +4,7 @@
 import type { Client } from '../../../src/client/client.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
-import { LEASE_TTL_MS_MIN } from '../../../src/kernel/kv-limits.ts';
+import { LEASE_TTL_MS_MIN } from '../../../src/kernel/kv/kv-limits.ts';
 import { between } from '../../../src/kernel/random.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { violated } from '../invariants/violation.ts';

@@ -6,7 +6,7 @@ import { sleep } from '../../../src/kernel/clock.ts';
 import {
   FIRST_CLUSTER_VERSION,
   SUPPORTED_CLUSTER_VERSION,
-} from '../../../src/kernel/cluster-version.ts';
+} from '../../../src/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { chance, fork, type Random } from '../../../src/kernel/random.ts';
 import type { AdminService } from '../../../src/node/admin/admin-service.ts';

@@ -6,7 +6,7 @@ import { must } from '../../../src/kernel/assert.ts';
 import { utf8, view } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
-import type { GetResult, Precondition, WriteResult } from '../../../src/kernel/kv-types.ts';
+import type { GetResult, Precondition, WriteResult } from '../../../src/kernel/kv/kv-types.ts';
 import { chance } from '../../../src/kernel/random.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import type { NodePorts, SimulatedNode } from './machine.ts';

@@ -2,10 +2,10 @@
 
 import { type Entry, readEntry } from '../../../backup/api/entries.ts';
 import { LOAD_BYTES_MAX, SPLIT_KEYS_MAX } from '../../../backup/api/restore-service.ts';
-import { describeKey } from '../../../kernel/batches.ts';
 import { ByteReader, DecodeError } from '../../../kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import { describeKey } from '../../../kernel/kv/batches.ts';
 import { decodeLoad } from '../../kv/state/restore/loaded-entries.ts';
 import { checkKey } from '../../server/limits.ts';
 

@@ -14,7 +14,7 @@ import type {
 } from '../../../backup/api/restore-service.ts';
 import { EMPTY, endsAfter, type KeyRange } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { CountResult } from '../../../kernel/kv-types.ts';
+import type { CountResult } from '../../../kernel/kv/kv-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { RangeRequests } from '../../kv/keys/range-requests.ts';
 import { entriesBefore, firstKeyOf } from '../../kv/state/restore/loaded-entries.ts';

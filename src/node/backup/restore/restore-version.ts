@@ -2,7 +2,7 @@
 // last node has started (ADR 0040).
 
 import { type Clock, sleep } from '../../../kernel/clock.ts';
-import { RESTORE_VERSION, WATCH_VERSION } from '../../../kernel/cluster-version.ts';
+import { RESTORE_VERSION, WATCH_VERSION } from '../../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ProphetService } from '../../prophet-client/prophet-calls.ts';
 

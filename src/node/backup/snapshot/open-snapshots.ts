@@ -6,7 +6,7 @@ import { toHex } from '../../../kernel/bytes.ts';
 import type { Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import type { BatchEntry } from '../../../kernel/kv-types.ts';
+import type { BatchEntry } from '../../../kernel/kv/kv-types.ts';
 import { type Locks, nameOf } from '../../kv/state/transactions/transaction.ts';
 import type { EngineSnapshot } from '../../storage/engine.ts';
 import { dataRange } from '../../storage/keys.ts';

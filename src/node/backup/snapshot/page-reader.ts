@@ -13,8 +13,8 @@ import {
 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import { TTL_MS_MAX } from '../../../kernel/kv-limits.ts';
-import type { BatchEntry } from '../../../kernel/kv-types.ts';
+import { TTL_MS_MAX } from '../../../kernel/kv/kv-limits.ts';
+import type { BatchEntry } from '../../../kernel/kv/kv-types.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
 import { decodeValue } from '../../kv/state/record.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';

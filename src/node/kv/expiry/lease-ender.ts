@@ -2,7 +2,7 @@
 // because the keys may be in shards that are unavailable.
 
 import { MatrixError } from '../../../kernel/errors.ts';
-import { formatLeaseId, type LeaseId } from '../../../kernel/lease-id.ts';
+import { formatLeaseId, type LeaseId } from '../../../kernel/kv/lease-id.ts';
 import type { ShardAddress } from '../../store/shard-access.ts';
 import type { StoreContext } from '../../store/store-context.ts';
 import type { WriteRequests } from '../keys/write-requests.ts';

@@ -4,7 +4,7 @@
 
 import { tryDecode } from '../../../kernel/byte-codec.ts';
 import { equalBytes, view } from '../../../kernel/bytes.ts';
-import { isSameLease, type LeaseId } from '../../../kernel/lease-id.ts';
+import { isSameLease, type LeaseId } from '../../../kernel/kv/lease-id.ts';
 import { commandsOf } from '../../shard/entry-batch.ts';
 import type { RecordReader } from '../../storage/write-buffer.ts';
 import type { KvReplica } from '../kv-shards.ts';

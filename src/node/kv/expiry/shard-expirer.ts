@@ -6,7 +6,7 @@ import { EMPTY, keyAfter } from '../../../kernel/bytes.ts';
 import type { Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Term } from '../../../kernel/ids.ts';
-import type { LeaseId } from '../../../kernel/lease-id.ts';
+import type { LeaseId } from '../../../kernel/kv/lease-id.ts';
 import type { Semaphore } from '../../../kernel/semaphore.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import { leaseIdOf, leaseRange, timerRange } from '../../storage/keys.ts';

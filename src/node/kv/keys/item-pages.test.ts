@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, EMPTY, type KeyRange, rangeContains, utf8 } from '../../../kernel/bytes.ts';
-import type { ScanItem } from '../../../kernel/kv-types.ts';
+import type { ScanItem } from '../../../kernel/kv/kv-types.ts';
 import { between, type Random, SeededRandom } from '../../../kernel/random.ts';
 import type { Engine, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataKey } from '../../storage/keys.ts';

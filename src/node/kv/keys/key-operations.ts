@@ -1,11 +1,16 @@
 // The shard operations on plain keys.
 
-import { hasLifetime } from '../../../kernel/batches.ts';
 import { claimPage, claimValue } from '../../../kernel/budget.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { BatchResult, CountResult, GetResult, WriteResult } from '../../../kernel/kv-types.ts';
-import { ShardRequest } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
+import { hasLifetime } from '../../../kernel/kv/batches.ts';
+import type {
+  BatchResult,
+  CountResult,
+  GetResult,
+  WriteResult,
+} from '../../../kernel/kv/kv-types.ts';
+import type { ShardRequest } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
 import {
   checkedScan,
   fromBatchRequest,

@@ -1,6 +1,6 @@
 // Converts the stored deadline of a key into the remaining TTL that a read reports.
 
-import type { RemainingLifetime, ScanItem } from '../../../kernel/kv-types.ts';
+import type { RemainingLifetime, ScanItem } from '../../../kernel/kv/kv-types.ts';
 import type { ShardClock } from '../state/expiry/shard-clock.ts';
 import type { StoredValue } from '../state/record.ts';
 

@@ -2,7 +2,7 @@
 
 import { EMPTY, type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
-import type { CountResult } from '../../../kernel/kv-types.ts';
+import type { CountResult } from '../../../kernel/kv/kv-types.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
 import type { ShardAddress } from '../../store/shard-access.ts';

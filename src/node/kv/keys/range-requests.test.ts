@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { EMPTY, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { CountResult, ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
+import type { CountResult, ScanRequest, ScanResult } from '../../../kernel/kv/kv-types.ts';
 import { TestCluster } from '../../routing/testing/test-cluster.ts';
 import type { KvRouter } from '../kv-router.ts';
 

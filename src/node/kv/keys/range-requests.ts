@@ -11,7 +11,12 @@ import {
 } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { CountResult, ScanItem, ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
+import type {
+  CountResult,
+  ScanItem,
+  ScanRequest,
+  ScanResult,
+} from '../../../kernel/kv/kv-types.ts';
 import type { CallContext } from '../../routing/call-context.ts';
 import type { Router } from '../../routing/router.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';

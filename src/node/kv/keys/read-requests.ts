@@ -11,7 +11,12 @@ import {
   rangeCovers,
 } from '../../../kernel/bytes.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import type { CountResult, GetResult, ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
+import type {
+  CountResult,
+  GetResult,
+  ScanRequest,
+  ScanResult,
+} from '../../../kernel/kv/kv-types.ts';
 import type { ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataKey, dataRange } from '../../storage/keys.ts';
 import { pointRange, type ShardAddress } from '../../store/shard-access.ts';

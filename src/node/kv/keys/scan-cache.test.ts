@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, keyAfter, utf8 } from '../../../kernel/bytes.ts';
-import type { ScanItem } from '../../../kernel/kv-types.ts';
+import type { ScanItem } from '../../../kernel/kv/kv-types.ts';
 import type { WriteOperation } from '../../storage/engine.ts';
 import { dataKey } from '../../storage/keys.ts';
 import { encodeValue } from '../state/record.ts';

@@ -1,8 +1,8 @@
 // Decides whether a leader accepts a write. A full disk rejects new data, and a shard that is far
 // oversized delays it.
 
-import { bytesOf } from '../../../kernel/batches.ts';
-import type { BatchEntry } from '../../../kernel/kv-types.ts';
+import { bytesOf } from '../../../kernel/kv/batches.ts';
+import type { BatchEntry } from '../../../kernel/kv/kv-types.ts';
 import type { DiskAdmission } from '../../store/space/disk-admission.ts';
 import type { KvReplica } from '../kv-shards.ts';
 

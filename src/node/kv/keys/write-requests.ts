@@ -1,16 +1,16 @@
 // Proposes writes and all other routed commands on the shard's leader. A command that meets a
 // lock reserves its keys and waits here, outside the log, and is proposed again.
 
-import { bytesOf, describeKey } from '../../../kernel/batches.ts';
 import { EMPTY, rangeContains, toMapKey } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import { bytesOf, describeKey } from '../../../kernel/kv/batches.ts';
 import type {
   BatchEntry,
   BatchResult,
   CountResult,
   WriteResult,
-} from '../../../kernel/kv-types.ts';
+} from '../../../kernel/kv/kv-types.ts';
 import type { Series } from '../../../kernel/observer.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';

@@ -3,7 +3,7 @@
 
 import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
 import { every, type Timer } from '../../../kernel/clock.ts';
-import { MERGE_VERSION } from '../../../kernel/cluster-version.ts';
+import { MERGE_VERSION } from '../../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { Observer } from '../../../kernel/observer.ts';

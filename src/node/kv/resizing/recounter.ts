@@ -2,7 +2,7 @@
 // scans one shard at a time. Writes continue, because they do not change the counters' error.
 
 import type { Timer } from '../../../kernel/clock.ts';
-import { MERGE_VERSION } from '../../../kernel/cluster-version.ts';
+import { MERGE_VERSION } from '../../../kernel/cluster/cluster-version.ts';
 import { startLeaderJob } from '../../store/leader-job.ts';
 import { addressOf } from '../../store/shard-access.ts';
 import type { StoreContext } from '../../store/store-context.ts';

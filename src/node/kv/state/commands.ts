@@ -10,11 +10,11 @@
 // session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.
 
 import { checkEncodedTtl } from '../../../backup/api/entries.ts';
-import { bytesOf, describeKey, haveOneLease, repeatedKey } from '../../../kernel/batches.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { ReplicaId } from '../../../kernel/ids.ts';
-import type { BatchEntry, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
-import type { LeaseId } from '../../../kernel/lease-id.ts';
+import { bytesOf, describeKey, haveOneLease, repeatedKey } from '../../../kernel/kv/batches.ts';
+import type { BatchEntry, KeyWrite, Precondition } from '../../../kernel/kv/kv-types.ts';
+import type { LeaseId } from '../../../kernel/kv/lease-id.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
 import type { SplitPart, SplitPlan } from '../../shard/model/state-machine.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import type { BatchEntry } from '../../../kernel/kv-types.ts';
+import type { BatchEntry } from '../../../kernel/kv/kv-types.ts';
 import { stampOf } from '../testing/machine-harness.ts';
 import { withTimestamp } from './expiry/shard-clock.ts';
 import { kvKind } from './kv-kind.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BATCH_WRITES_MAX } from '../../../kernel/batches.ts';
 import { utf8 } from '../../../kernel/bytes.ts';
-import type { BatchedResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
+import { BATCH_WRITES_MAX } from '../../../kernel/kv/batches.ts';
+import type { BatchedResult, KeyWrite, Precondition } from '../../../kernel/kv/kv-types.ts';
 import { dataKey } from '../../storage/keys.ts';
 import { batchOf, MachineRig, putOf, stampOf, WHOLE_SHARD } from '../testing/machine-harness.ts';
 import { decodeValue } from './record.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { must } from '../../../kernel/assert.ts';
 import { rangeContains, toMapKey } from '../../../kernel/bytes.ts';
-import type { Precondition } from '../../../kernel/kv-types.ts';
+import type { Precondition } from '../../../kernel/kv/kv-types.ts';
 import { dataRange, userKeyOf } from '../../storage/keys.ts';
 import {
   contentOf,

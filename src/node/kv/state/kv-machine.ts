@@ -7,13 +7,13 @@
 // the retry of an applied batch still gets its result after a split has separated its keys.
 
 import type { Entry } from '../../../backup/api/entries.ts';
-import { onlyResult } from '../../../kernel/batches.ts';
 import { tryDecode } from '../../../kernel/byte-codec.ts';
 import { EMPTY, equalBytes, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import type { EntryId, ShardId, Term } from '../../../kernel/ids.ts';
-import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
-import type { LeaseId } from '../../../kernel/lease-id.ts';
+import { onlyResult } from '../../../kernel/kv/batches.ts';
+import type { BatchEntry, BatchResult } from '../../../kernel/kv/kv-types.ts';
+import type { LeaseId } from '../../../kernel/kv/lease-id.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type {

@@ -4,7 +4,7 @@
 import { assert } from '../../../kernel/assert.ts';
 import { ByteReader, ByteWriter, DecodeError, writeU64 } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
-import type { BatchedResult, BatchResult, WriteResult } from '../../../kernel/kv-types.ts';
+import type { BatchedResult, BatchResult, WriteResult } from '../../../kernel/kv/kv-types.ts';
 import { type Binding, readBindings, writeBindings } from './expiry/expiry-commands.ts';
 
 export type CommandResult =

@@ -1,9 +1,9 @@
 // All commands that are routed by a key: writes, transactions, expiry, leases, history and merges.
 
-import { leaseOf } from '../../../kernel/batches.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
-import type { BatchEntry } from '../../../kernel/kv-types.ts';
-import type { LeaseId } from '../../../kernel/lease-id.ts';
+import { leaseOf } from '../../../kernel/kv/batches.ts';
+import type { BatchEntry } from '../../../kernel/kv/kv-types.ts';
+import type { LeaseId } from '../../../kernel/kv/lease-id.ts';
 import {
   type BatchCommand,
   decodeCommand,

@@ -6,7 +6,7 @@ import type {
   BatchedResult,
   Lifetime,
   Precondition,
-} from '../../../kernel/kv-types.ts';
+} from '../../../kernel/kv/kv-types.ts';
 import type { ApplyBatch } from '../../shard/model/state-machine.ts';
 import { dataKey, timerKey } from '../../storage/keys.ts';
 import type { WriteBuffer } from '../../storage/write-buffer.ts';

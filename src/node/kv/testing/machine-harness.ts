@@ -2,7 +2,7 @@
 // store loop, and provides builders for commands.
 
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import type { BatchEntry, Precondition } from '../../../kernel/kv-types.ts';
+import type { BatchEntry, Precondition } from '../../../kernel/kv/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { ApplyBatch, StateReader } from '../../shard/model/state-machine.ts';

@@ -6,12 +6,12 @@
 // may have committed the same call.
 
 import { must } from '../../../kernel/assert.ts';
-import { leaseOf } from '../../../kernel/batches.ts';
 import { compareBytes } from '../../../kernel/bytes.ts';
 import { sleep } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
-import type { LeaseId } from '../../../kernel/lease-id.ts';
+import { leaseOf } from '../../../kernel/kv/batches.ts';
+import type { BatchEntry, BatchResult } from '../../../kernel/kv/kv-types.ts';
+import type { LeaseId } from '../../../kernel/kv/lease-id.ts';
 import type { Attempts, SessionStamp } from '../../../kernel/write-session.ts';
 import { nextBackoffMs } from '../../../retry/backoff.ts';
 import type { CallContext } from '../../routing/call-context.ts';

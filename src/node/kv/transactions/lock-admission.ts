@@ -2,10 +2,10 @@
 // stuck, so those in progress may take only half of the capacity that stuck ones have left. A
 // primary that already has a stuck lock gets no further ones.
 
-import { bytesOf } from '../../../kernel/batches.ts';
 import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import { bytesOf } from '../../../kernel/kv/batches.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import type { Locks } from '../state/transactions/transaction.ts';
 import {

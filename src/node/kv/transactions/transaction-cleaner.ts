@@ -3,10 +3,10 @@
 // All work follows from replicated state, so the next leader continues it. Time decides only when
 // the primary is asked, and never the outcome.
 
-import { bytesOf } from '../../../kernel/batches.ts';
 import type { Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import { bytesOf } from '../../../kernel/kv/batches.ts';
 import type { StoreContext } from '../../store/store-context.ts';
 import type { KvShards } from '../kv-shards.ts';
 import {

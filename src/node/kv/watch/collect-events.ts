@@ -5,8 +5,8 @@
 import { earlierEnd, type KeyRange } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { isFinal, MatrixError } from '../../../kernel/errors.ts';
+import type { WatchEvent } from '../../../kernel/kv/watch-types.ts';
 import type { Random } from '../../../kernel/random.ts';
-import type { WatchEvent } from '../../../kernel/watch-types.ts';
 import type { CallContext } from '../../routing/call-context.ts';
 import { visitAll } from '../../routing/visit-all.ts';
 import type { Changes } from '../state/history/history.ts';

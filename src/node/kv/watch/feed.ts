@@ -2,7 +2,7 @@
 // state for a watcher, except while that watcher waits.
 
 import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../../../kernel/bytes.ts';
-import type { WatchEvent } from '../../../kernel/watch-types.ts';
+import type { WatchEvent } from '../../../kernel/kv/watch-types.ts';
 import type { Changes } from '../state/history/history.ts';
 import { type HistoryRecord, sizeOfEvent } from '../state/history/history-records.ts';
 import type { HistoryPage } from './history-requests.ts';

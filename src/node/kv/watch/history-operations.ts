@@ -2,7 +2,7 @@
 
 import type { ReadBudget } from '../../../kernel/budget.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { ScanRequest } from '../../../kernel/kv-types.ts';
+import type { ScanRequest } from '../../../kernel/kv/kv-types.ts';
 import type {
   HistoryResponse,
   HistoryResponseInit,

@@ -12,7 +12,7 @@ import {
   rangeCovers,
 } from '../../../kernel/bytes.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
-import type { ScanResult } from '../../../kernel/kv-types.ts';
+import type { ScanResult } from '../../../kernel/kv/kv-types.ts';
 import { type Address, pointRange, type ShardAddress } from '../../store/shard-access.ts';
 import type { StoreContext } from '../../store/store-context.ts';
 import type { ReadRequests, ShardPage, ShardScan } from '../keys/read-requests.ts';

@@ -5,7 +5,7 @@ import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { compareBytes, endsAfter, equalBytes, type KeyRange, view } from '../../../kernel/bytes.ts';
 import { CorruptionError } from '../../../kernel/corruption.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { WATCH_SHARDS_MAX, WATCH_TOKEN_LENGTH_MAX } from '../../../kernel/kv-limits.ts';
+import { WATCH_SHARDS_MAX, WATCH_TOKEN_LENGTH_MAX } from '../../../kernel/kv/kv-limits.ts';
 import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 
 /** The watcher has seen the changes of these keys up to this position of their shard's history. */

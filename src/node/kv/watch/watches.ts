@@ -4,9 +4,9 @@
 import { earlierEnd, intersectRanges, isEmptyRange, type KeyRange } from '../../../kernel/bytes.ts';
 import { sleep } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { WATCH_SHARDS_MAX } from '../../../kernel/kv-limits.ts';
+import { WATCH_SHARDS_MAX } from '../../../kernel/kv/kv-limits.ts';
+import type { WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
 import type { CallContext } from '../../routing/call-context.ts';
 import { visitAll } from '../../routing/visit-all.ts';
 import {

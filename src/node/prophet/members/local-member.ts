@@ -1,6 +1,6 @@
 // The interfaces that Prophet needs from its node to manage its own Raft group.
 
-import type { Member, MemberAddress } from '../../../kernel/membership.ts';
+import type { Member, MemberAddress } from '../../../kernel/cluster/membership.ts';
 import type { ReplicatedGroup } from '../../shard/model/state-machine.ts';
 import type { MemberHealth, MemberStep } from '../protocol.ts';
 

@@ -3,15 +3,15 @@
 // membership.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { ReplicaId } from '../../../kernel/ids.ts';
 import {
   isClaimed,
   MEMBERS_MAX,
   type Member,
   type MemberAddress,
   stayingMember,
-} from '../../../kernel/membership.ts';
+} from '../../../kernel/cluster/membership.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { ReplicaId } from '../../../kernel/ids.ts';
 import type { ChangeMemberRequest, MemberHealth, MemberStep } from '../protocol.ts';
 
 export interface GroupView {

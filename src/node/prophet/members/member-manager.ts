@@ -4,16 +4,16 @@
 
 import { AssertionError } from '../../../kernel/assert.ts';
 import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
-import { MEMBERSHIP_VERSION } from '../../../kernel/cluster-version.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { ReplicaId } from '../../../kernel/ids.ts';
+import { MEMBERSHIP_VERSION } from '../../../kernel/cluster/cluster-version.ts';
 import {
   foundersOf,
   isClaimed,
   type Member,
   resolveMembers,
   stayingMember,
-} from '../../../kernel/membership.ts';
+} from '../../../kernel/cluster/membership.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { ReplicaId } from '../../../kernel/ids.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ChangeMemberRequest, MemberHealth, ProbeMemberRequest } from '../protocol.ts';

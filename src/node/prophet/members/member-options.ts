@@ -3,7 +3,7 @@
 // drop replicas. The leader's own value of the other options applies.
 
 import { type Clock, sleep } from '../../../kernel/clock.ts';
-import { isClaimed, resolveMembers } from '../../../kernel/membership.ts';
+import { isClaimed, resolveMembers } from '../../../kernel/cluster/membership.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { ProphetConfig } from '../prophet-config.ts';
 import type { ProphetMachine } from '../state/prophet-machine.ts';

@@ -6,9 +6,9 @@
 // 3. The group commits the version. No member can misread that command, or any that follows.
 
 import type { Clock } from '../../../kernel/clock.ts';
+import { isClaimed, type Member, resolveMembers } from '../../../kernel/cluster/membership.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
-import { isClaimed, type Member, resolveMembers } from '../../../kernel/membership.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { Command } from '../state/commands.ts';
 import type { ProphetMachine } from '../state/prophet-machine.ts';

@@ -3,10 +3,10 @@
 
 import type { Policy } from '../../../auth/policy.ts';
 import { compareBytes, equalBytes, isEmptyRange } from '../../../kernel/bytes.ts';
+import type { ClusterFacts } from '../../../kernel/cluster/membership.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
-import type { ClusterFacts } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { Command } from './commands.ts';

@@ -3,10 +3,10 @@
 
 import { unreachable } from '../../../kernel/assert.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import type { Membership } from '../../../kernel/cluster/membership.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import { isErrorCode, MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
-import type { Membership } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
 import type { ChangePolicyRequest, RecoveryDecision, RegisterStoreRequest } from '../protocol.ts';

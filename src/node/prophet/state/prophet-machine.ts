@@ -8,10 +8,10 @@
 import { unreachable } from '../../../kernel/assert.ts';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { equalBytes, view } from '../../../kernel/bytes.ts';
-import { descendsFrom } from '../../../kernel/cluster-lineage.ts';
-import { FIRST_CLUSTER_VERSION } from '../../../kernel/cluster-version.ts';
+import { descendsFrom } from '../../../kernel/cluster/cluster-lineage.ts';
+import { FIRST_CLUSTER_VERSION } from '../../../kernel/cluster/cluster-version.ts';
+import { isClaimed, type Membership } from '../../../kernel/cluster/membership.ts';
 import type { EntryId, ShardId, StoreId } from '../../../kernel/ids.ts';
-import { isClaimed, type Membership } from '../../../kernel/membership.ts';
 import { isNewerEpoch, type ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../../shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';

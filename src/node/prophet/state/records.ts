@@ -5,7 +5,7 @@
 import { type ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { concatBytes, utf8 } from '../../../kernel/bytes.ts';
-import type { Membership } from '../../../kernel/membership.ts';
+import type { Membership } from '../../../kernel/cluster/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
 import { checksummedRecord, readRecord } from '../../storage/checksum.ts';

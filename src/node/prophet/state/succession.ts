@@ -7,9 +7,9 @@
 // members of different releases must reach the same state.
 
 import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
+import { continuesFrom, copiedStore } from '../../../kernel/cluster/incarnation.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
-import { continuesFrom, copiedStore } from '../../../kernel/incarnation.ts';
 import type { RegisterStoreRequest } from '../protocol.ts';
 import type { ProphetState } from './command-checks.ts';
 import { checkRegistration } from './command-checks.ts';

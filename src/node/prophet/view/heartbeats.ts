@@ -6,7 +6,7 @@
 // (see `Contradictions`).
 
 import { IdSets } from '../../../collections/id-set.ts';
-import { type DiskLevel, rejectsWrites } from '../../../kernel/disk-level.ts';
+import { type DiskLevel, rejectsWrites } from '../../../kernel/cluster/disk-level.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../../kernel/ids.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
 import { isNewerEpoch, replicaById, sameMeta } from '../../shard/model/shard-meta.ts';

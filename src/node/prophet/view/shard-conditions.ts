@@ -1,7 +1,7 @@
 // The conditions under which a shard needs attention. A policy has no plan for a shard outside its
 // condition, so it never has to visit the others.
 
-import { rejectsWrites } from '../../../kernel/disk-level.ts';
+import { rejectsWrites } from '../../../kernel/cluster/disk-level.ts';
 import type { ClusterInfo, ShardCondition, ShardInfo, StoreInfo } from './cluster-info.ts';
 import { isDead, isFullyReplicated } from './quorum.ts';
 

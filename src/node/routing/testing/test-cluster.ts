@@ -4,7 +4,6 @@
 
 import { Scheduler } from '../../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../../test/sim/world/simulated-clock.ts';
-import { onlyResult } from '../../../kernel/batches.ts';
 import {
   compareBytes,
   EMPTY,
@@ -13,8 +12,9 @@ import {
   rangesOverlap,
   toMapKey,
 } from '../../../kernel/bytes.ts';
-import { FIRST_CLUSTER_VERSION } from '../../../kernel/cluster-version.ts';
+import { FIRST_CLUSTER_VERSION } from '../../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import { onlyResult } from '../../../kernel/kv/batches.ts';
 import type {
   BatchResult,
   CountResult,
@@ -22,7 +22,7 @@ import type {
   KeyWrite,
   ScanResult,
   WriteResult,
-} from '../../../kernel/kv-types.ts';
+} from '../../../kernel/kv/kv-types.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import type { PeerRequestInit, PeerResponse } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';

@@ -6,7 +6,7 @@ import type { AccessControl, ClientConnection } from '../../../auth/access-contr
 import type { Credential } from '../../../auth/credential.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { Place } from '../../../kernel/kv-types.ts';
+import type { Place } from '../../../kernel/kv/kv-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { ScanItemInit } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import type {

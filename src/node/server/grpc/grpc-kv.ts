@@ -1,9 +1,9 @@
 // Maps the messages of `matrixkv.v1.KV` to calls of the KvService. It applies the same limits as
 // the HTTP API, and throws synchronously if a request exceeds them. It does not depend on grpc-js.
 
-import type { BatchResult, CountResult, WriteResult } from '../../../kernel/kv-types.ts';
-import { formatLeaseId, parseLeaseId } from '../../../kernel/lease-id.ts';
-import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
+import type { BatchResult, CountResult, WriteResult } from '../../../kernel/kv/kv-types.ts';
+import { formatLeaseId, parseLeaseId } from '../../../kernel/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
 import type {
   BatchRequest,
   CountRequest,

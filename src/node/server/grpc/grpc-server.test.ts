@@ -5,8 +5,14 @@ import type { DescFile } from '@bufbuild/protobuf';
 import { createFileRegistry, fromBinary } from '@bufbuild/protobuf';
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
-import { type CallOptions, makeClientConstructor, type ServiceError } from '@grpc/grpc-js';
-import { Client, compressionAlgorithms, credentials } from '@grpc/grpc-js';
+import {
+  type CallOptions,
+  Client,
+  compressionAlgorithms,
+  credentials,
+  makeClientConstructor,
+  type ServiceError,
+} from '@grpc/grpc-js';
 import { service as healthService } from 'grpc-health-check';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';

@@ -3,7 +3,7 @@
 
 import type { Credential } from '../../../auth/credential.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
+import type { WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
 import type { PollRequest } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
 import { fromWatchRequest } from '../../../wire/protobuf/watch-codec.ts';
 import type { KvContext } from '../../kv/kv-service.ts';

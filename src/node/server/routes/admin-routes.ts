@@ -1,15 +1,15 @@
 // The admin API, for people and the Kubernetes operator: the status of the cluster, its stores and
 // shards, draining a store, splitting a shard, and transferring leadership.
 
-import { describeKey } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
+import { describeKey } from '../../../kernel/kv/batches.ts';
 import type { AdminService, ShardView } from '../../admin/admin-service.ts';
 import { checkBound, checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
-import { bytesFromJson, bytesToJson } from './byte-text.ts';
-import { checkAdminBody } from './ignored-restrictions.ts';
-import { allowFields, idField, parseJsonObject } from './json-body.ts';
-import { parseInteger, type Query } from './query.ts';
+import { bytesFromJson, bytesToJson } from './input/byte-text.ts';
+import { checkAdminBody } from './input/ignored-restrictions.ts';
+import { allowFields, idField, parseJsonObject } from './input/json-body.ts';
+import { parseInteger, type Query } from './input/query.ts';
 import {
   DELETE,
   GET,

@@ -1,14 +1,13 @@
 // `/v1/batch`: several writes and checks, applied atomically. `batch-json.ts` reads the body.
 
-import { describeRejection } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { BatchResult } from '../../../kernel/kv-types.ts';
+import { describeRejection } from '../../../kernel/kv/batches.ts';
+import type { BatchResult } from '../../../kernel/kv/kv-types.ts';
 import type { KvService } from '../../kv/kv-service.ts';
 import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
-import { parseBatch } from './batch-json.ts';
 import { errorResponse } from './http-errors.ts';
-import { POST, type Route } from './route.ts';
-import { jsonResponse, type RouteResponse } from './route.ts';
+import { parseBatch } from './input/batch-json.ts';
+import { jsonResponse, POST, type Route, type RouteResponse } from './route.ts';
 
 export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
   return [

@@ -5,8 +5,8 @@
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
-import { describeVersion, type WriteResult } from '../../../kernel/kv-types.ts';
-import { rejectIgnoredRestrictions } from '../../../kernel/restrictions.ts';
+import { describeVersion, type WriteResult } from '../../../kernel/kv/kv-types.ts';
+import { rejectIgnoredRestrictions } from '../../../kernel/kv/restrictions.ts';
 import type { AdminService, ShardView } from '../../admin/admin-service.ts';
 import type { KvService } from '../../kv/kv-service.ts';
 import {
@@ -16,10 +16,10 @@ import {
   type ServerLimits,
   setBodyBytesMax,
 } from '../limits.ts';
-import { bytesToJson } from './byte-text.ts';
-import { LEGACY_WRITE } from './ignored-restrictions.ts';
-import { parseJsonObject, stringField } from './json-body.ts';
-import { preconditionIn } from './preconditions.ts';
+import { bytesToJson } from './input/byte-text.ts';
+import { LEGACY_WRITE } from './input/ignored-restrictions.ts';
+import { parseJsonObject, stringField } from './input/json-body.ts';
+import { preconditionIn } from './input/preconditions.ts';
 import {
   GET,
   jsonResponse,

@@ -8,8 +8,16 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { reasonOf } from '../../../kernel/error-text.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { type Headers, PROBE, type Route, type RouteResponse } from './route.ts';
-import { emptyResponse, headerOf, rawResponse, textResponse } from './route.ts';
+import {
+  emptyResponse,
+  type Headers,
+  headerOf,
+  PROBE,
+  type Route,
+  type RouteResponse,
+  rawResponse,
+  textResponse,
+} from './route.ts';
 
 /** The same path from `src` in the repository, and from `dist` in the package and the image. */
 const BUILD_DIRECTORY = new URL('../../../../dist/console/', import.meta.url);

@@ -6,16 +6,25 @@ import {
   describeVersion,
   type Lifetime,
   type RemainingLifetime,
-} from '../../../kernel/kv-types.ts';
-import { parseLeaseId } from '../../../kernel/lease-id.ts';
+} from '../../../kernel/kv/kv-types.ts';
+import { parseLeaseId } from '../../../kernel/kv/lease-id.ts';
 import type { KvService } from '../../kv/kv-service.ts';
 import type { ServerLimits } from '../limits.ts';
 import { checkKey, checkLifetime, checkValue } from '../limits.ts';
 import { errorResponse } from './http-errors.ts';
-import { entityTag, isNotModified, preconditionIn, readMismatch } from './preconditions.ts';
-import { decodePercent, type Query } from './query.ts';
-import { DELETE, GET, PUT, type Route, type RouteRequest, type RouteResponse } from './route.ts';
-import { emptyResponse, jsonResponse, rawResponse } from './route.ts';
+import { entityTag, isNotModified, preconditionIn, readMismatch } from './input/preconditions.ts';
+import { decodePercent, type Query } from './input/query.ts';
+import {
+  DELETE,
+  emptyResponse,
+  GET,
+  jsonResponse,
+  PUT,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+  rawResponse,
+} from './route.ts';
 
 export const KV_PREFIX = '/v1/kv/';
 export const KEY_PATH = `${KV_PREFIX}{key}`;

@@ -17,7 +17,7 @@ import {
   parseTokenRequest,
   permissionToJson,
   tokenToJson,
-} from './policy-json.ts';
+} from './input/policy-json.ts';
 import {
   DELETE,
   GET,

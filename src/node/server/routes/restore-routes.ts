@@ -7,8 +7,8 @@ import { type RestoreService, SPLIT_KEYS_MAX } from '../../../backup/api/restore
 import { MatrixError } from '../../../kernel/errors.ts';
 import { numberIn } from '../../../kernel/json-reader.ts';
 import { ENTRY_BYTES_CEILING, KEY_BODY_BYTES_MAX } from '../limits.ts';
-import { bytesFromJson, bytesToJson } from './byte-text.ts';
-import { allowFields, flagField, objectsField, parseJsonObject } from './json-body.ts';
+import { bytesFromJson, bytesToJson } from './input/byte-text.ts';
+import { allowFields, flagField, objectsField, parseJsonObject } from './input/json-body.ts';
 import { emptyResponse, GET, jsonResponse, POST, type Route, type RouteRequest } from './route.ts';
 import { boundOf } from './scan-routes.ts';
 

@@ -14,9 +14,9 @@ import { toFailure, withinDeadline } from '../failure.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
 import type { RequestMeter, RequestMetrics } from '../request-metrics.ts';
 import { errorResponse } from './http-errors.ts';
-import { checkWriteHeaders } from './ignored-restrictions.ts';
-import { type OwnNames, originRejection } from './origin-check.ts';
-import { parseInteger, Query } from './query.ts';
+import { checkWriteHeaders } from './input/ignored-restrictions.ts';
+import { type OwnNames, originRejection } from './input/origin-check.ts';
+import { parseInteger, Query } from './input/query.ts';
 import {
   type Headers,
   headerOf,

@@ -6,7 +6,7 @@ import type { ErrorCode } from '../../../kernel/errors.ts';
 import type { KvContext } from '../../kv/kv-service.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { KvOperation } from '../request-metrics.ts';
-import type { Query } from './query.ts';
+import type { Query } from './input/query.ts';
 
 /**
  * A `probe` is served from memory and bypasses the memory budget, so it works on an overloaded

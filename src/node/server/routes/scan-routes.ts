@@ -6,14 +6,14 @@ import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { EMPTY, intersectRanges, isEmptyRange, prefixEnd, view } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
-import { invalid, MatrixError } from '../../../kernel/errors.ts';
-import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv-types.ts';
-import { RangeDeletion } from '../../../kernel/range-deletion.ts';
+import { invalid, type MatrixError } from '../../../kernel/errors.ts';
+import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv/kv-types.ts';
+import { RangeDeletion } from '../../../kernel/kv/range-deletion.ts';
 import type { KvContext, KvService } from '../../kv/kv-service.ts';
 import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '../limits.ts';
-import type { Encoding } from './byte-text.ts';
-import { bytesToJson, encodingIn } from './byte-text.ts';
-import type { Query } from './query.ts';
+import type { Encoding } from './input/byte-text.ts';
+import { bytesToJson, encodingIn } from './input/byte-text.ts';
+import type { Query } from './input/query.ts';
 import {
   DELETE,
   GET,

@@ -17,8 +17,8 @@ import { invalid } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { checkBound } from '../limits.ts';
-import { allowFields, flagField, idField, parseJsonObject } from './json-body.ts';
-import { parseInteger } from './query.ts';
+import { allowFields, flagField, idField, parseJsonObject } from './input/json-body.ts';
+import { parseInteger } from './input/query.ts';
 import {
   DELETE,
   emptyResponse,

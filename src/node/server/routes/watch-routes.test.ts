@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { WATCH_TOKEN_LENGTH_MAX } from '../../../kernel/kv-limits.ts';
+import { WATCH_TOKEN_LENGTH_MAX } from '../../../kernel/kv/kv-limits.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { PartialOutageError } from '../../kv/watch/partial-outage.ts';
 import { Admission } from '../admission.ts';

@@ -11,22 +11,22 @@ import {
 } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import type { WatchResult } from '../../../kernel/kv/watch-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import type { WatchResult } from '../../../kernel/watch-types.ts';
 import type { KvService } from '../../kv/kv-service.ts';
 import { checkBound, checkKey, checkWatch, WATCH_BODY_BYTES_MAX } from '../limits.ts';
 import { WatchPoller } from '../watch-poller.ts';
 import { WatchStream, type WatchStreamPorts } from '../watch-stream.ts';
+import { errorToJson } from './http-errors.ts';
 import {
   bytesFromJson,
   bytesToJson,
   type Encoding,
   encodingField,
   encodingIn,
-} from './byte-text.ts';
-import { errorToJson } from './http-errors.ts';
-import { allowFields, flagField, parseJsonObject, stringField } from './json-body.ts';
-import type { Query } from './query.ts';
+} from './input/byte-text.ts';
+import { allowFields, flagField, parseJsonObject, stringField } from './input/json-body.ts';
+import type { Query } from './input/query.ts';
 import {
   type BodyStream,
   type Headers,

@@ -3,7 +3,7 @@
 import { rangeContains } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { WatchEvent, WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
+import type { WatchEvent, WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
 import type { KvContext } from '../../kv/kv-service.ts';
 
 const RESULT_BYTES = 2 ** 20;

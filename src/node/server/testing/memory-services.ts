@@ -2,7 +2,6 @@
 // manual clock, and a real HTTP server on a free port.
 
 import { after } from 'node:test';
-import { leaseOf, onlyResult } from '../../../kernel/batches.ts';
 import {
   compareBytes,
   EMPTY,
@@ -12,6 +11,7 @@ import {
 } from '../../../kernel/bytes.ts';
 import { type Clock, SystemClock, type Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import { leaseOf, onlyResult } from '../../../kernel/kv/batches.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -23,10 +23,10 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../../../kernel/kv-types.ts';
-import { formatLeaseId, isSameLease, type LeaseId } from '../../../kernel/lease-id.ts';
+} from '../../../kernel/kv/kv-types.ts';
+import { formatLeaseId, isSameLease, type LeaseId } from '../../../kernel/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
 import type {
   AdminService,
   ClusterStats,

@@ -5,7 +5,7 @@
 // A follower that rejects new data also ignores that leader for a while. If a majority does so, it
 // elects a leader without the rejected entries, which would otherwise block all deletes.
 
-import type { SpaceAccount, SpaceUse } from '../../../kernel/disk-level.ts';
+import type { SpaceAccount, SpaceUse } from '../../../kernel/cluster/disk-level.ts';
 import { type LogIndex, PROPHET_SHARD, type ShardId, type Term } from '../../../kernel/ids.ts';
 import type { AppendRequest } from '../../raft/messages.ts';
 import { commandsOf } from '../../shard/entry-batch.ts';

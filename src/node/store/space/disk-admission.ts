@@ -2,7 +2,11 @@
 // to keep space for the operations that free it: deletes, compactions and replica moves (lesson
 // 16). A rejected write has no effect.
 
-import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../../kernel/disk-level.ts';
+import {
+  type DiskLevel,
+  rejectsWrites,
+  type SpaceAccount,
+} from '../../../kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
 import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';

@@ -3,7 +3,7 @@
 // to receive deletes. The size in the header is an estimate, so the received bytes decide what
 // fits.
 
-import type { SpaceAccount } from '../../../kernel/disk-level.ts';
+import type { SpaceAccount } from '../../../kernel/cluster/disk-level.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { SnapshotHeader } from '../../shard/snapshot-codec.ts';
 import type { StoreContext } from '../store-context.ts';

@@ -6,7 +6,7 @@
 
 import { EMPTY, type KeyRange, toHex } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
-import type { SpaceAccount } from '../../../kernel/disk-level.ts';
+import type { SpaceAccount } from '../../../kernel/cluster/disk-level.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { Engine } from '../../storage/engine.ts';
 import { DeadRanges } from './dead-ranges.ts';

@@ -2,7 +2,7 @@
 // session: a duplicate has no effect, or only extends a lease or leaves an empty one to expire.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
-import type { LeaseId } from '../../../../kernel/lease-id.ts';
+import type { LeaseId } from '../../../../kernel/kv/lease-id.ts';
 import { COMMAND_VERSION, readLeaseId, readTtl, writeLeaseId } from '../commands.ts';
 
 /** The end of a lease deletes the key if it still has this version. */

@@ -5,8 +5,8 @@
 // Renewals, bindings and the end are all in the log of this shard, which orders them.
 
 import { toMapKey } from '../../../../kernel/bytes.ts';
-import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../../kernel/kv-limits.ts';
-import type { LeaseId } from '../../../../kernel/lease-id.ts';
+import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../../kernel/kv/kv-limits.ts';
+import type { LeaseId } from '../../../../kernel/kv/lease-id.ts';
 import { readRecord } from '../../../storage/checksum.ts';
 import { leaseKey } from '../../../storage/keys.ts';
 import type { RecordReader, WriteBuffer } from '../../../storage/write-buffer.ts';

@@ -3,7 +3,7 @@
 
 import { type ByteReader, ByteWriter } from '../../../../kernel/byte-codec.ts';
 import { EMPTY, type KeyRange } from '../../../../kernel/bytes.ts';
-import type { WatchEvent } from '../../../../kernel/watch-types.ts';
+import type { WatchEvent } from '../../../../kernel/kv/watch-types.ts';
 import {
   checksummedRecord,
   finishRecord,

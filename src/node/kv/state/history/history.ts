@@ -2,11 +2,11 @@
 // the same. A position is a value of the shard's version counter. A split copies the counter, so a
 // position stays valid for its keys.
 
-import { describeKeyRange } from '../../../../kernel/batches.ts';
 import { type KeyRange, rangeContains, rangesOverlap } from '../../../../kernel/bytes.ts';
 import { MatrixError } from '../../../../kernel/errors.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
-import type { WatchEvent } from '../../../../kernel/watch-types.ts';
+import { describeKeyRange } from '../../../../kernel/kv/batches.ts';
+import type { WatchEvent } from '../../../../kernel/kv/watch-types.ts';
 import type { ShardMeta } from '../../../shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../../storage/checksum.ts';

@@ -1,9 +1,9 @@
 // Validates the entries of a restore's load, and divides them between shards.
 
 import { decodeEntries, type Entry, readEntry } from '../../../../backup/api/entries.ts';
-import { describeKey } from '../../../../kernel/batches.ts';
 import { ByteReader, DecodeError } from '../../../../kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../../kernel/bytes.ts';
+import { describeKey } from '../../../../kernel/kv/batches.ts';
 
 /** Throws DecodeError unless there is an entry, no key is empty, and the keys ascend strictly. */
 export function decodeLoad(bytes: Uint8Array): readonly Entry[] {

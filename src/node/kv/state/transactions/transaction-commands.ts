@@ -1,11 +1,11 @@
 // The commands of the two-phase commit, which need cluster version 5. `two-phase-commit.ts` applies
 // them.
 
-import { BATCH_WRITES_MAX, bytesOf, haveOneLease, leaseOf } from '../../../../kernel/batches.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
 import { equalBytes } from '../../../../kernel/bytes.ts';
-import type { BatchEntry, BatchedResult } from '../../../../kernel/kv-types.ts';
-import type { LeaseId } from '../../../../kernel/lease-id.ts';
+import { BATCH_WRITES_MAX, bytesOf, haveOneLease, leaseOf } from '../../../../kernel/kv/batches.ts';
+import type { BatchEntry, BatchedResult } from '../../../../kernel/kv/kv-types.ts';
+import type { LeaseId } from '../../../../kernel/kv/lease-id.ts';
 import {
   COMMAND_VERSION,
   encodeHeader,

@@ -10,7 +10,7 @@ import {
 } from '../../../../kernel/bytes.ts';
 import { BytesMap } from '../../../../kernel/bytes-map.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
-import type { BatchEntry } from '../../../../kernel/kv-types.ts';
+import type { BatchEntry } from '../../../../kernel/kv/kv-types.ts';
 import type { ShardMeta } from '../../../shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import type { EngineEntry } from '../../../storage/engine.ts';

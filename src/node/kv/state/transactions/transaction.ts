@@ -3,7 +3,7 @@
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
 import { compareBytes, toHex } from '../../../../kernel/bytes.ts';
-import type { BatchEntry } from '../../../../kernel/kv-types.ts';
+import type { BatchEntry } from '../../../../kernel/kv/kv-types.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../../kernel/write-session.ts';
 
 export interface Transaction {

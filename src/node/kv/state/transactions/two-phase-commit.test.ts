@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../../kernel/bytes.ts';
-import type { BatchEntry } from '../../../../kernel/kv-types.ts';
+import type { BatchEntry } from '../../../../kernel/kv/kv-types.ts';
 import { contentOf, MachineRig, putOf, stampOf } from '../../testing/machine-harness.ts';
 import { SESSIONS_MAX } from '../sessions/session-records.ts';
 import { transactionIdOf } from './transaction.ts';

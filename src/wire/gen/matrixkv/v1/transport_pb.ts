@@ -43,7 +43,7 @@ export interface Hello {
    * 0 if the process does not renew its incarnation.
    */
   newestIncarnation: number;
-  /** The incarnations before the newest one, newest first (kernel/incarnation.ts). */
+  /** The incarnations before the newest one, newest first (kernel/cluster/incarnation.ts). */
   earlierIncarnations: number[];
   /**
    * The sender's configured Prophet members, as comma-separated `name=host:port`. The nodes of one

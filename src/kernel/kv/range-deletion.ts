@@ -1,7 +1,7 @@
 // Deletes a range step by step, for the client library and the HTTP API.
 
-import { isEmptyRange, type KeyRange } from './bytes.ts';
-import { inPart, MatrixError } from './errors.ts';
+import { isEmptyRange, type KeyRange } from '../bytes.ts';
+import { inPart, MatrixError } from '../errors.ts';
 import type { BatchResult, CountResult, KeyWrite, ScanRequest, ScanResult } from './kv-types.ts';
 import { sendSplitting } from './split-batch.ts';
 

@@ -4,7 +4,7 @@
 // that a page can neither set nor remove.
 
 import { isIPv4 } from 'node:net';
-import { type Headers, headerOf, type Route } from './route.ts';
+import { type Headers, headerOf, type Route } from '../route.ts';
 
 /** The configured names under which clients reach the node. */
 export interface GivenNames {

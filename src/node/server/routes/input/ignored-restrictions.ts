@@ -2,15 +2,15 @@
 // ignore. Most routes accept only the parameters and fields that they know, so this is for headers,
 // and for the routes that have always accepted anything.
 
-import { view } from '../../../kernel/bytes.ts';
-import { invalid, MatrixError } from '../../../kernel/errors.ts';
+import { view } from '../../../../kernel/bytes.ts';
+import { invalid, type MatrixError } from '../../../../kernel/errors.ts';
 import {
   conditionAdvice,
   rejectIgnoredRestrictions,
   type WriteCall,
-} from '../../../kernel/restrictions.ts';
+} from '../../../../kernel/kv/restrictions.ts';
+import type { Headers, Route } from '../route.ts';
 import { parseJsonObject } from './json-body.ts';
-import type { Headers, Route } from './route.ts';
 
 const TAG_HEADERS = ['if-match', 'if-none-match'];
 /** A fixed list, because proxies add headers with all kinds of names, such as X-Version. */

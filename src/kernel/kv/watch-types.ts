@@ -1,6 +1,6 @@
 // Request and result types of a watch. A watch is a series of polls, linked by their tokens.
 
-import type { KeyRange } from './bytes.ts';
+import type { KeyRange } from '../bytes.ts';
 
 export interface WatchRequest extends KeyRange {
   /** Continues after the result that had this token. The range must be the same. */

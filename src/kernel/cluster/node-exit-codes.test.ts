@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MatrixError } from './errors.ts';
+import { MatrixError } from '../errors.ts';
 import { DiskFaultError, nodeExitCodeOf } from './node-exit-codes.ts';
 
 test('a drained store and one that a recovery left behind have exit codes of their own', () => {

@@ -2,9 +2,9 @@
 // `--initial-prophet` lists. After that Prophet replicates a `Membership`, and nodes exchange the
 // newest one in their handshakes.
 
-import { EMPTY, equalBytes } from './bytes.ts';
+import { EMPTY, equalBytes } from '../bytes.ts';
+import type { ReplicaId } from '../ids.ts';
 import { FIRST_CLUSTER_VERSION } from './cluster-version.ts';
-import type { ReplicaId } from './ids.ts';
 
 export interface MemberAddress {
   readonly name: string;

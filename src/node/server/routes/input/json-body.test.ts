@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { startTestServer } from '../testing/memory-services.ts';
+import { MatrixError } from '../../../../kernel/errors.ts';
+import { startTestServer } from '../../testing/memory-services.ts';
 import { parseJsonObject } from './json-body.ts';
 
 const TEXT = '{"key":"käse","value":"🧀"}';

@@ -2,7 +2,7 @@
 // does not apply, because it would otherwise change more than the caller asked for. Rejecting every
 // unknown field is not possible, because applications pass their own objects.
 
-import { MatrixError } from './errors.ts';
+import { MatrixError } from '../errors.ts';
 
 /** Named after the option of the client library, where it has one. */
 export type Restriction = keyof typeof RESTRICTIONS;

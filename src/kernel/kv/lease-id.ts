@@ -1,9 +1,9 @@
 // The identity of a lease, and the text by which clients refer to it.
 
-import { concatBytes, equalBytes, view } from './bytes.ts';
-import { MatrixError } from './errors.ts';
+import { concatBytes, equalBytes, view } from '../bytes.ts';
+import { MatrixError } from '../errors.ts';
+import { generateBytes, type Random } from '../random.ts';
 import { KEY_BYTES_MAX } from './kv-limits.ts';
-import { generateBytes, type Random } from './random.ts';
 
 export interface LeaseId {
   /** Selects the lease's shard and the permission that it needs, like a key. It is not a key. */

@@ -1,6 +1,6 @@
 // Request and result types of the key-value operations.
 
-import type { KeyRange } from './bytes.ts';
+import type { KeyRange } from '../bytes.ts';
 import type { LeaseId } from './lease-id.ts';
 
 /** The condition of a compare-and-set: the key must be absent, present, or at this version. */

@@ -1,7 +1,7 @@
 // Parses node names and peer addresses. Both are compared as strings, so a node's command line and
 // a request to add that node must normalize them in the same way.
 
-import { type HostPort, parseHostPort } from './quantity.ts';
+import { type HostPort, parseHostPort } from '../quantity.ts';
 
 export const NODE_NAME: RegExp = /^[a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?$/i;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startTestServer } from '../testing/memory-services.ts';
+import { startTestServer } from '../../testing/memory-services.ts';
 
 const SET = '{"key":"k","value":"v"}';
 

@@ -3,12 +3,12 @@
 // "present" or the version that the key must have. A put may have `ttlMs` or `lease`. Bytes are
 // encoded as in `byte-text.ts`.
 
-import { BATCH_WRITES_MAX } from '../../../kernel/batches.ts';
-import { invalid, MatrixError } from '../../../kernel/errors.ts';
-import type { JsonObject } from '../../../kernel/json-reader.ts';
-import type { BatchEntry, Lifetime, Precondition } from '../../../kernel/kv-types.ts';
-import { parseLeaseId } from '../../../kernel/lease-id.ts';
-import { checkLifetime } from '../limits.ts';
+import { invalid, MatrixError } from '../../../../kernel/errors.ts';
+import type { JsonObject } from '../../../../kernel/json-reader.ts';
+import { BATCH_WRITES_MAX } from '../../../../kernel/kv/batches.ts';
+import type { BatchEntry, Lifetime, Precondition } from '../../../../kernel/kv/kv-types.ts';
+import { parseLeaseId } from '../../../../kernel/kv/lease-id.ts';
+import { checkLifetime } from '../../limits.ts';
 import { bytesFromJson } from './byte-text.ts';
 import { allowFields, idField, objectsField, parseJsonObject, stringField } from './json-body.ts';
 

@@ -1,7 +1,7 @@
 // The exit codes of a node. The exit message is for people; supervisors use these codes and never
 // have to parse text.
 
-import { type ErrorCode, MatrixError, type MatrixErrorOptions } from './errors.ts';
+import { type ErrorCode, MatrixError, type MatrixErrorOptions } from '../errors.ts';
 
 export const NODE_EXIT_CODES = {
   stopped: 0,

@@ -2,10 +2,10 @@
 // HTTP: `If-Match: "17"` overwrites only that version, `If-Match: *` requires that the key exists,
 // and `If-None-Match: *` requires that it does not (RFC 9110, 13.1).
 
-import { invalid } from '../../../kernel/errors.ts';
-import type { Precondition } from '../../../kernel/kv-types.ts';
-import type { Headers } from './route.ts';
-import { headerOf } from './route.ts';
+import { invalid } from '../../../../kernel/errors.ts';
+import type { Precondition } from '../../../../kernel/kv/kv-types.ts';
+import type { Headers } from '../route.ts';
+import { headerOf } from '../route.ts';
 
 const STRONG_TAG = /^"([1-9]\d{0,15})"$/;
 const TAG_LIST = /^[\s,]*(?:(?:W\/)?"[^"]*"[\s,]*)*$/;

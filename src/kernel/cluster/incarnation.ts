@@ -3,8 +3,8 @@
 // Together with the numbers of earlier starts, it shows whether a process is the successor of a
 // known process or runs on a copy.
 
-import { MatrixError } from './errors.ts';
-import { between, type Random } from './random.ts';
+import { MatrixError } from '../errors.ts';
+import { between, type Random } from '../random.ts';
 
 /** The range of the random low bits. The counter above them allows 500 million starts. */
 const RANDOM_RANGE = 2 ** 24;

@@ -1,9 +1,9 @@
 // A batch is a bounded number of writes to distinct keys. The APIs reject any other batch with an
 // error for the user, and `kv/state/commands.ts` treats such a command as invalid.
 
-import { must } from './assert.ts';
-import { describeBytes, type KeyRange } from './bytes.ts';
-import { BytesMap } from './bytes-map.ts';
+import { must } from '../assert.ts';
+import { describeBytes, type KeyRange } from '../bytes.ts';
+import { BytesMap } from '../bytes-map.ts';
 import {
   type BatchEntry,
   type BatchResult,

@@ -2,7 +2,7 @@
 // too large, or span shards below cluster version 5, so a rejected batch is split in half and
 // retried. That finds the limit in a few steps, and the rejection of a single write is final.
 
-import { MatrixError } from './errors.ts';
+import { MatrixError } from '../errors.ts';
 
 /** `writes` should be in key order. They are sent in that order, one batch at a time. */
 export async function sendSplitting<Write>(

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SeededRandom } from '../random.ts';
 import {
   continuesFrom,
   NEVER_STARTED,
@@ -7,7 +8,6 @@ import {
   type Start,
   startAfterLoss,
 } from './incarnation.ts';
-import { SeededRandom } from './random.ts';
 
 const random = new SeededRandom(1);
 
