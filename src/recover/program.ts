@@ -31,7 +31,7 @@ export interface RecoverContext {
 }
 
 /**
- * The random suffix of a copy's cluster id. `kernel/cluster/cluster-lineage.ts` expects eight hex digits.
+ * The random suffix of a copy's cluster id. `cluster-lineage.ts` expects eight hex digits.
  */
 const MARK_BYTES = 4;
 

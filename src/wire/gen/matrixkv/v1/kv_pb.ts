@@ -1,6 +1,6 @@
 // Generated from proto/matrixkv/v1/kv.proto by `npm run gen`: do not edit.
 
-import { BATCH_WRITES_MAX } from '../../../../kernel/kv/batches.ts';
+import { BATCH_WRITES_MAX } from '../../../../kernel/batches.ts';
 import { EMPTY } from '../../../../kernel/bytes.ts';
 import { type MessageCodec, messageCodec } from '../../../protobuf/message-codec.ts';
 import type { MessageReader } from '../../../protobuf/message-reader.ts';

@@ -2587,6 +2587,7 @@ export interface ShardStep {
     | { case: 'promote'; value: Promote }
     | { case: 'remove'; value: Remove }
     | { case: 'transferLeader'; value: TransferLeader }
+    /** Unused: a leader decides on its splits. */
     | { case: 'split'; value: Split }
     | { case: undefined; value?: undefined };
 }
