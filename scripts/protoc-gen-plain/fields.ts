@@ -48,7 +48,10 @@ const LISTS: Partial<Record<ScalarType, Omit<Scalar, 'zero'>>> = {
  * validation rejects the list, and skips the rest of the message.
  */
 const LIST_LIMITS: Readonly<Record<string, { readonly name: string; readonly path: string }>> = {
-  'matrixkv.v1.BatchRequest.writes': { name: 'BATCH_WRITES_MAX', path: '../../kernel/kv/batches.ts' },
+  'matrixkv.v1.BatchRequest.writes': {
+    name: 'BATCH_WRITES_MAX',
+    path: '../../kernel/kv/batches.ts',
+  },
 };
 
 export function fieldCode(field: DescField, imports: Imports): FieldCode {
