@@ -95,6 +95,8 @@ export class Node {
   constructor(ports: NodePorts, config: NodeConfig, ident: Ident) {
     this.#ports = ports;
     this.#config = config;
+    // Features must read through the store, whose engine makes a read error fatal.
+    const { engine, ...shared } = ports;
     const { clock, observer, transport } = ports;
     const { name: nodeName, clusterId } = config;
     // Ids and secrets must never repeat, so their makers get `ports.random` instead of this fork.
@@ -121,7 +123,7 @@ export class Node {
       name: nodeName,
       isMember: () =>
         addressBook.memberNamed(nodeName) !== undefined &&
-        ports.engine.get(metaKey(PROPHET_SHARD)) !== undefined,
+        engine.get(metaKey(PROPHET_SHARD)) !== undefined,
       onLeftBehind: onFatal,
     });
 
@@ -167,7 +169,7 @@ export class Node {
       addressBook,
       ...(local && { local }),
     });
-    const cluster = { ...ports, nodeName, clusterId, addressBook, prophet, localStore };
+    const cluster = { ...shared, nodeName, clusterId, addressBook, prophet, localStore };
     this.#client = prophet;
     this.#addresses = new AddressRefresh(cluster);
     this.#data = new DataRole({

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { EMPTY } from '../../src/kernel/bytes.ts';
 import { dataKey } from '../../src/node/storage/keys.ts';
 import { NodeCluster, type TestMember } from './node-cluster.ts';
 
@@ -68,3 +69,17 @@ for (const nodes of [3, 4]) {
     }
   });
 }
+
+test('lesson 23: a disk read error in a scan stops the node', async () => {
+  const cluster = await NodeCluster.start(1);
+  await cluster.write('n1', 'a', NEW);
+  await cluster.run(10_000);
+  const { node, clock } = cluster.member('n1');
+  const scan = { start: EMPTY, end: EMPTY, limit: 10, reverse: false, keysOnly: false };
+  cluster.readFailure = () => {
+    cluster.readFailure = () => undefined;
+    return new Error('IO error: Input/output error');
+  };
+  await cluster.settle(Promise.allSettled([node.kv.scan(scan, { deadline: clock.now() + 1000 })]));
+  assert.match(String(cluster.failures), /Input\/output error/);
+});

@@ -62,6 +62,8 @@ export class NodeCluster {
   readonly failures: unknown[] = [];
   /** Decides the outcome of a node's n-th write since it started. */
   fate: (write: { readonly name: string; readonly number: number }) => WriteFate = () => 'done';
+  /** Returns the error with which a read of a node's disk fails, if any. */
+  readFailure: (name: string) => Error | undefined = () => undefined;
   /** Selects the paths on which traffic silently stalls. */
   isCut: (path: { readonly from: string; readonly to: string }) => boolean = () => false;
   /** The shards whose Raft messages are lost, so that they have no quorum. */
@@ -248,7 +250,7 @@ export class NodeCluster {
       state,
       clock,
       fate: (number) => this.fate({ name, number }),
-      readFailure: () => undefined,
+      readFailure: () => this.readFailure(name),
       onCrash: () => {},
     });
     const space = { usedPercent: this.#options.usedPercent ?? 10, ballastPercent: 0 };

@@ -62,8 +62,8 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
 
   constructor({ store, routing, ...options }: KvLeaderOptions) {
     const limits = { ...store.limits, ...LEADER_LIMITS, ...options.limits };
-    const shards = new KvShards(options.kind, { ...store.context, ...options });
-    const context = { ...store.context, ...options, limits, shards };
+    const shards = new KvShards(options.kind, { ...options, ...store.context });
+    const context = { ...options, ...store.context, limits, shards };
     this.kind = options.kind;
     this.limits = limits;
     this.shards = shards;
