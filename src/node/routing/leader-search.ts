@@ -38,7 +38,7 @@ export interface RoutingContext {
   readonly operations: OperationTable;
 }
 
-export interface ShardCall<Request, Result> {
+interface ShardCall<Request, Result> {
   readonly operation: Operation<Request, Result>;
   readonly request: Request;
 }

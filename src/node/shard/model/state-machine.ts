@@ -9,7 +9,10 @@ import type { Epoch, ShardMeta } from './shard-meta.ts';
 export interface ShardKind<Machine extends StateMachine = StateMachine> {
   /** `meta` returns the shard as of the entry being applied. */
   create(shardId: ShardId, meta: () => ShardMeta): Machine;
-  /** The engine key ranges that hold the entire state. A snapshot copies and replaces them. */
+  /**
+   * The engine key ranges that hold the entire state, in records of `storage/checksum.ts`. A
+   * snapshot copies and replaces them.
+   */
   stateRanges(meta: ShardMeta): readonly KeyRange[];
   /** A follower whose disk is full rejects such a command. */
   addsData(command: Uint8Array): boolean;
