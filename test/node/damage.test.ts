@@ -80,6 +80,7 @@ test('lesson 23: a disk read error in a scan stops the node', async () => {
     cluster.readFailure = () => undefined;
     return new Error('IO error: Input/output error');
   };
-  await cluster.settle(Promise.allSettled([node.kv.scan(scan, { deadline: clock.now() + 1000 })]));
+  void node.kv.scan(scan, { deadline: clock.now() + 1000 }).catch(() => {});
+  await cluster.run(1000);
   assert.match(String(cluster.failures), /Input\/output error/);
 });
