@@ -10,7 +10,7 @@ import type { WriteOperation } from '../storage/engine.ts';
 import type { ShardService } from '../store/shard-service.ts';
 import type { Store } from '../store/store.ts';
 import { Expirer } from './expiry/expirer.ts';
-import { denyRevocation } from './expiry/lease-keys.ts';
+import { denyRevocation } from './expiry/revocation-check.ts';
 import { RangeDeletes } from './keys/range-deletes.ts';
 import { ReadRequests } from './keys/read-requests.ts';
 import { WriteAdmission } from './keys/write-admission.ts';
@@ -96,7 +96,7 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     this.rangeDeletes = new RangeDeletes(requests);
 
     // Expiry, watches and merges.
-    this.#expirer = new Expirer({ ...requests, sweeper: routing?.leases });
+    this.#expirer = new Expirer({ ...requests, leases: routing?.leases });
     this.#keeper = new HistoryKeeper({
       ...requests,
       hasWaitingReads: (shardId) => this.histories.hasWaitingReads(shardId),

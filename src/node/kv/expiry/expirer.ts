@@ -11,8 +11,8 @@ import { ShardExpirer, type ShardExpirerOptions } from './shard-expirer.ts';
 
 export interface ExpirerOptions
   extends Pick<StoreContext, 'nextTurn'>,
-    Pick<LeaseEnderOptions, 'sweeper'>,
-    Omit<ShardExpirerOptions, 'leases' | 'scans' | 'capacity'> {
+    Pick<LeaseEnderOptions, 'leases'>,
+    Omit<ShardExpirerOptions, 'leaseEnder' | 'scans' | 'capacity'> {
   readonly limits: Pick<LeaderLimits, 'heldTimersMax'>;
 }
 
@@ -35,7 +35,7 @@ export class Expirer {
     this.#options = options;
     this.#shared = {
       ...options,
-      leases: new LeaseEnder(options),
+      leaseEnder: new LeaseEnder(options),
       scans: new Semaphore({ clock, callsMax: SCANS_MAX }),
       capacity: () => Math.min(limits.heldTimersMax, share()),
     };

@@ -11,7 +11,7 @@ import type { Leases } from './leases.ts';
 export interface LeaseEnderOptions extends Pick<StoreContext, 'clock' | 'observer' | 'failed'> {
   readonly writes: WriteRequests;
   /** Absent in tests of a store without routing. */
-  readonly sweeper?: Pick<Leases, 'sweep'> | undefined;
+  readonly leases?: Pick<Leases, 'sweep'> | undefined;
 }
 
 /** Each has a few deletes in flight, which share the node's session with the writes of clients. */
@@ -46,12 +46,12 @@ export class LeaseEnder {
   }
 
   async #run({ shardId, generation }: ShardAddress, lease: LeaseId): Promise<void> {
-    const { writes, sweeper, clock, observer } = this.#options;
+    const { writes, leases, clock, observer } = this.#options;
     // Not routed, because a new leader must have its own grace period.
     const command = { type: 'expire-lease', generation, lease } as const;
     const result = await writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
     if (result.type !== 'lease-ended') return;
-    await sweeper?.sweep(lease, result.bindings);
+    await leases?.sweep(lease, result.bindings);
     observer.metrics.count('matrixkv_leases_expired_total');
   }
 }

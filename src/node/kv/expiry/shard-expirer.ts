@@ -25,7 +25,7 @@ export interface ShardExpirerOptions
   > {
   readonly shards: KvShards;
   readonly writes: WriteRequests;
-  readonly leases: LeaseEnder;
+  readonly leaseEnder: LeaseEnder;
   /** Shared by all shards, so that their scans leave threads for the WAL. */
   readonly scans: Semaphore;
   /** The number of timers to hold in memory. */
@@ -227,7 +227,7 @@ export class ShardExpirer {
       return;
     }
     const address = { shardId: this.#replica.shardId, generation: this.#generation };
-    this.#options.leases.end(address, lease, (delayMs) => {
+    this.#options.leaseEnder.end(address, lease, (delayMs) => {
       if (this.isCurrent) retryAt(this.#now() + delayMs);
     });
   }

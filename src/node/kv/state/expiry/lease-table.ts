@@ -1,6 +1,6 @@
 // The leases of one shard (ADR 0051). A lease lists the keys to delete when it ends, in any shards.
 //
-//   grant ─► live ─end─► ended ─(another node deletes the keys)─► drop
+//   grant ─► live ─end─► ended ─(`leases.ts` deletes the keys)─► drop
 //
 // Renewals, bindings and the end are all in the log of this shard, which orders them.
 
