@@ -65,11 +65,11 @@ describe('a run of a correct store', () => {
 
 describe('a run detects', () => {
   const cases: readonly (readonly [ToyFault, string])[] = [
-    ['answers-before-the-disk', 'not-linearizable'],
-    ['reads-the-past', 'not-linearizable'],
-    ['calls-a-write-failed', 'not-linearizable'],
+    ['acknowledges-before-fsync', 'not-linearizable'],
+    ['stale-reads', 'not-linearizable'],
+    ['reports-applied-write-failed', 'not-linearizable'],
     ['ignores-conditions', 'not-linearizable'],
-    ['silent-after-restart', 'not-live'],
+    ['unresponsive-after-restart', 'not-live'],
     ['breaks', 'crashed'],
   ];
   for (const [fault, kind] of cases) {

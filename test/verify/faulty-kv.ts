@@ -29,7 +29,7 @@ export const BUGS = [
   'a lost write',
   'a doubled write',
   'two swaps from one version',
-  'a refused write that happens',
+  'a rejected write that is applied',
 ] as const;
 
 /** The bug that each invariant workload must detect. */
@@ -78,7 +78,7 @@ export class FaultyKv implements KvService {
     }
     const result = await this.#kv.put(request, context);
     if (result.applied && this.#happens('a doubled write')) await this.#kv.put(request, context);
-    if (result.applied && this.#happens('a refused write that happens')) {
+    if (result.applied && this.#happens('a rejected write that is applied')) {
       throw new MatrixError('UNAVAILABLE', 'Nothing was written');
     }
     return result;

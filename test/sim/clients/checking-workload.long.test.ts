@@ -147,8 +147,8 @@ describe('the workload detects a store with', () => {
     'lost write',
     'doubled write',
     'two swaps from one version',
-    'a write that was said to have failed',
-    'a scan that passes a key over',
+    'an applied write reported as failed',
+    'a scan that skips a key',
   ];
   for (const bug of bugs) {
     test(bug, async () => {

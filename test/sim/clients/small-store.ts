@@ -20,8 +20,8 @@ export type Bug =
   | 'lost write'
   | 'doubled write'
   | 'two swaps from one version'
-  | 'a write that was said to have failed'
-  | 'a scan that passes a key over';
+  | 'an applied write reported as failed'
+  | 'a scan that skips a key';
 
 interface Stored {
   readonly value: string;
@@ -69,7 +69,7 @@ export class SmallStore {
     await sleep(this.clock, between(this.#random, 1, 30));
     if (this.isDown) throw new MatrixError('UNAVAILABLE', 'Nobody leads');
     if (isWrite && chance(this.#random, 1, 50)) return await this.#loseAnswer(effect);
-    if (isWrite && this.#happens('a write that was said to have failed')) {
+    if (isWrite && this.#happens('an applied write reported as failed')) {
       effect();
       throw new MatrixError('UNAVAILABLE', 'It did not happen');
     }
@@ -116,7 +116,7 @@ export class SmallStore {
 
   #scan({ prefix, isReverse, limit, next }: CheckedScan): CheckedPage {
     const keys = this.#happens('stale scan') ? this.#past : this.#keys;
-    const isOmitting = this.#happens('a scan that passes a key over');
+    const isOmitting = this.#happens('a scan that skips a key');
     const all = [...keys]
       .filter(([key]) => key.startsWith(prefix))
       .map(([key, stored]) => ({ key, ...stored }));

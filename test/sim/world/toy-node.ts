@@ -14,11 +14,11 @@ import type { KeyService } from './targets.ts';
 
 export type ToyFault =
   | 'none'
-  | 'answers-before-the-disk'
-  | 'reads-the-past'
-  | 'calls-a-write-failed'
+  | 'acknowledges-before-fsync'
+  | 'stale-reads'
+  | 'reports-applied-write-failed'
   | 'ignores-conditions'
-  | 'silent-after-restart'
+  | 'unresponsive-after-restart'
   | 'breaks';
 
 interface Stored {
@@ -64,7 +64,7 @@ class Toy {
     const engine = await this.#ports.openEngine(this.#ports.ended);
     this.#engine = engine;
     const isRestart = engine.get(STARTED_KEY) !== undefined;
-    this.#isSilent = isRestart && this.#fault === 'silent-after-restart';
+    this.#isSilent = isRestart && this.#fault === 'unresponsive-after-restart';
     await this.#inLine(async () => {
       const written = engine.write([{ type: 'put', key: STARTED_KEY, value: utf8('1') }]);
       return { answer: undefined, written };
@@ -94,7 +94,7 @@ class Toy {
     const name = view(key).toString();
     const past = this.#past.get(name) ?? newest;
     this.#past.set(name, newest);
-    const isPast = this.#fault === 'reads-the-past' && chance(this.#ports.random, 1, 10);
+    const isPast = this.#fault === 'stale-reads' && chance(this.#ports.random, 1, 10);
     return isPast ? past : newest;
   }
 
@@ -104,7 +104,7 @@ class Toy {
     if (this.#fault === 'breaks' && chance(random, 1, 50)) throw new TypeError('The toy broke');
     const result = await this.#inLine(() => this.#execute(write));
     await this.#think();
-    if (this.#fault === 'calls-a-write-failed' && chance(random, 1, 20)) {
+    if (this.#fault === 'reports-applied-write-failed' && chance(random, 1, 20)) {
       throw new MatrixError('UNAVAILABLE', 'Not applied, says the toy');
     }
     return result;
@@ -122,7 +122,7 @@ class Toy {
     const stored: Stored = value === undefined ? { version } : { value, version };
     const bytes = utf8(JSON.stringify(stored));
     const written = this.#disk.write([{ type: 'put', key, value: bytes }]);
-    if (this.#fault !== 'answers-before-the-disk') await written;
+    if (this.#fault !== 'acknowledges-before-fsync') await written;
     return { answer: { applied: true, existed, version }, written };
   }
 

@@ -1,5 +1,4 @@
-// What cannot work is refused: one clear sentence, an exit code that is not 0, and what was there
-// before is as it was.
+// A command that cannot work fails with one clear sentence and an exit code, and changes nothing.
 
 import assert from 'node:assert/strict';
 import { chmod, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
