@@ -31,7 +31,8 @@ export function App() {
     // The fragment can name a key.
     history.replaceState(null, '', location.pathname);
   };
-  if (form === undefined) return <SignedIn {...{ themeSwitch, edit, setEdit, signOut }} />;
+  if (form === undefined)
+    return <SignedIn themeSwitch={themeSwitch} edit={edit} setEdit={setEdit} signOut={signOut} />;
   return (
     <>
       <TopBar themeSwitch={themeSwitch} />
@@ -82,7 +83,9 @@ function SignedIn({ themeSwitch, edit, setEdit, signOut }: SignedInProps) {
     <Pages
       // Discards the cluster's data when the user loses the permission to see it.
       key={access.canMonitor}
-      {...{ access, themeSwitch, signOut }}
+      access={access}
+      themeSwitch={themeSwitch}
+      signOut={signOut}
       edit={isForeign ? undefined : edit}
       setEdit={(next) => setEdit(next && { ...next, owner })}
     />
