@@ -6,6 +6,8 @@ lint:
     - STANDARD
   except:
     - SERVICE_SUFFIX # The service is named KV, not KVService
+  ignore:
+    - proto/etcd # The names are etcd's
 breaking:
   use:
     - WIRE_JSON

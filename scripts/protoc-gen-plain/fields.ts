@@ -4,7 +4,7 @@
 // reader and these tables together.
 
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
-import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt';
+import { FeatureSet_FieldPresence, FieldOptions_JSType } from '@bufbuild/protobuf/wkt';
 import { type Imports, nameOf } from './names.ts';
 
 export interface FieldCode {
@@ -31,15 +31,29 @@ interface Scalar {
 const SCALARS: Partial<Record<ScalarType, Scalar>> = {
   [ScalarType.BOOL]: { type: 'boolean', zero: 'false', method: 'bool' },
   [ScalarType.BYTES]: { type: 'Uint8Array', zero: 'EMPTY', method: 'bytes' },
+  [ScalarType.INT64]: { type: 'number', zero: '0', method: 'int64' },
   [ScalarType.STRING]: { type: 'string', zero: "''", method: 'string' },
   [ScalarType.UINT32]: { type: 'number', zero: '0', method: 'uint32' },
   [ScalarType.UINT64]: { type: 'number', zero: '0', method: 'uint64' },
 };
 
+/** For the fields with `jstype = JS_STRING`, which need all 64 bits. */
+const BIGINTS: Partial<Record<ScalarType, Scalar>> = {
+  [ScalarType.INT64]: { type: 'bigint', zero: '0n', method: 'bigInt64' },
+  [ScalarType.UINT64]: { type: 'bigint', zero: '0n', method: 'bigUint64' },
+};
+
+/** Recursive fields stay encoded, so that the code that decodes them can bound their depth. */
+const ENCODED_FIELDS: readonly string[] = [
+  'etcdserverpb.RequestOp.request_txn',
+  'etcdserverpb.ResponseOp.response_txn',
+];
+
 const LISTS: Partial<Record<ScalarType, Omit<Scalar, 'zero'>>> = {
   [ScalarType.BOOL]: { type: 'boolean', method: 'bools' },
   [ScalarType.BYTES]: { type: 'Uint8Array', method: 'bytesList' },
   [ScalarType.DOUBLE]: { type: 'number', method: 'doubles' },
+  [ScalarType.STRING]: { type: 'string', method: 'stringList' },
   [ScalarType.UINT64]: { type: 'number', method: 'uint64s' },
 };
 
@@ -54,10 +68,15 @@ const LIST_LIMITS: Readonly<Record<string, { readonly name: string; readonly pat
   },
 };
 
+export function staysEncoded({ parent, name }: DescField): boolean {
+  return ENCODED_FIELDS.includes(`${parent.typeName}.${name}`);
+}
+
 export function fieldCode(field: DescField, imports: Imports): FieldCode {
   switch (field.fieldKind) {
     case 'scalar': {
-      const scalar = known(field, SCALARS[field.scalar]);
+      const isBig = field.proto.options?.jstype === FieldOptions_JSType.JS_STRING;
+      const scalar = known(field, (isBig ? BIGINTS : SCALARS)[field.scalar]);
       if (scalar.zero === 'EMPTY') imports.add('../../kernel/bytes.ts', 'EMPTY', 'value');
       return scalarCode(field, scalar);
     }
@@ -69,12 +88,16 @@ export function fieldCode(field: DescField, imports: Imports): FieldCode {
       return { ...code, readValue, read: (place) => `${place} = ${readValue()};` };
     }
     case 'message':
+      if (staysEncoded(field)) return scalarCode(field, known(field, SCALARS[ScalarType.BYTES]));
       return messageCode(field, messageNames(field.message, imports));
     case 'list': {
       if (field.listKind === 'message') {
         return limited(field, messagesCode(field, messageNames(field.message, imports)), imports);
       }
-      const list = known(field, field.listKind === 'scalar' ? LISTS[field.scalar] : undefined);
+      const list = known(
+        field,
+        LISTS[field.listKind === 'enum' ? ScalarType.UINT64 : field.scalar],
+      );
       const types = { type: `${list.type}[]`, initType: `readonly ${list.type}[]`, zero: '[]' };
       return collectionCode(field, { ...types, method: list.method });
     }

@@ -3,7 +3,7 @@
 
 import type { DescField, DescMessage, DescOneof } from '@bufbuild/protobuf';
 import { commentOf, commentOfField } from './comments.ts';
-import { type FieldCode, fieldCode } from './fields.ts';
+import { type FieldCode, fieldCode, staysEncoded } from './fields.ts';
 import { type Imports, nameOf } from './names.ts';
 
 type Member = DescField | DescOneof;
@@ -111,6 +111,7 @@ function numberOf(member: Member): number {
 function assertFinite(message: DescMessage, around: readonly DescMessage[]): void {
   if (around.includes(message)) throw new Error(`${message} is recursive: give it a fixed depth`);
   for (const field of message.fields) {
-    if (field.message !== undefined) assertFinite(field.message, [...around, message]);
+    if (field.message !== undefined && !staysEncoded(field))
+      assertFinite(field.message, [...around, message]);
   }
 }

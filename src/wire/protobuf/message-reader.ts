@@ -7,6 +7,8 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { WIRE_TYPES } from './message-writer.ts';
 
 const VARINT_BYTES_MAX = 10;
+/** A varint of this length has at most 49 bits. */
+const SAFE_VARINT_BYTES = 7;
 const UINT32_MAX = 2 ** 32 - 1;
 const DOUBLE_BYTES = 8;
 
@@ -85,6 +87,33 @@ export class MessageReader {
     throw new DecodeError(`Field ${this.#field} is ${value}, which exceeds 32 bits`);
   }
 
+  /** Saturates at ±(2^53-1), because clients use the largest value for "no limit". */
+  int64(): number {
+    const at = this.#at;
+    this.#expect(WIRE_TYPES.varint);
+    this.#skipVarint();
+    const isShort = this.#at - at <= SAFE_VARINT_BYTES;
+    this.#at = at;
+    if (isShort) return this.#varint();
+    const value = Number(this.bigInt64());
+    return Math.max(Number.MIN_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));
+  }
+
+  bigInt64(): bigint {
+    return BigInt.asIntN(64, this.bigUint64());
+  }
+
+  bigUint64(): bigint {
+    const start = this.#at;
+    this.#expect(WIRE_TYPES.varint);
+    this.#skipVarint();
+    let value = 0n;
+    for (let at = this.#at - 1; at >= start; at -= 1) {
+      value = (value << 7n) | BigInt((this.#bytes[at] ?? 0) & 0x7f);
+    }
+    return BigInt.asUintN(64, value);
+  }
+
   bool(): boolean {
     this.#expect(WIRE_TYPES.varint);
     return this.#varint() !== 0;
@@ -108,6 +137,10 @@ export class MessageReader {
     } catch (cause) {
       throw new DecodeError(`Field ${this.#field} is not valid UTF-8`, { cause });
     }
+  }
+
+  stringList(into: string[]): void {
+    into.push(this.string());
   }
 
   bytesList(into: Uint8Array[]): void {

@@ -94,6 +94,34 @@ export class MessageWriter {
     this.#tag(field, WIRE_TYPES.varint);
   }
 
+  int64(field: number, value: number | undefined): void {
+    if (value !== undefined && value !== 0) this.presentInt64(field, value);
+  }
+
+  presentInt64(field: number, value: number): void {
+    if (value >= 0) this.presentUint64(field, value);
+    else this.presentBigInt64(field, BigInt(value));
+  }
+
+  bigInt64(field: number, value: bigint | undefined): void {
+    if (value !== undefined && value !== 0n) this.presentBigInt64(field, value);
+  }
+
+  bigUint64(field: number, value: bigint | undefined): void {
+    this.bigInt64(field, value);
+  }
+
+  presentBigInt64(field: number, value: bigint): void {
+    const bytes: number[] = [];
+    let rest = BigInt.asUintN(64, value);
+    for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
+    bytes.push(Number(rest));
+    this.#reserve(bytes.length);
+    this.#start -= bytes.length;
+    this.#buffer.set(bytes, this.#start);
+    this.#tag(field, WIRE_TYPES.varint);
+  }
+
   /** Also used for enums. */
   uint32(field: number, value: number | undefined): void {
     if (value !== undefined && value !== 0) this.presentUint32(field, value);
@@ -158,6 +186,10 @@ export class MessageWriter {
   ): void {
     if (list === undefined) return;
     for (let at = list.length - 1; at >= 0; at -= 1) this.message(field, list[at], write);
+  }
+
+  stringList(field: number, list: readonly string[] | undefined): void {
+    this.bytesList(field, list?.map(utf8));
   }
 
   bytesList(field: number, list: readonly Uint8Array[] | undefined): void {
