@@ -16,6 +16,8 @@ export interface NodeConfig {
   readonly isJoining?: boolean;
   /** Clients are rejected until a restore has filled the cluster. */
   readonly awaitsRestore?: boolean;
+  /** The first etcd call to the keyspace `default` creates it. */
+  readonly createsDefaultKeyspace?: boolean | undefined;
   readonly maxReplicas: number;
   /** The node was started without `--max-replicas`. */
   readonly isMaxReplicasDefault?: boolean;

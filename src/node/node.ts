@@ -23,6 +23,7 @@ import { Introductions } from './disk-identity/introductions.ts';
 import { MemberDisks, probeOwnGroup } from './disk-identity/member-disks.ts';
 import { OwnIdentity } from './disk-identity/own-identity.ts';
 import { checkProphetMembers } from './disk-identity/recovery-record.ts';
+import { type InstalledEtcd, installEtcd } from './etcd/install-etcd.ts';
 import { installKv } from './kv/install-kv.ts';
 import type { KvRouter } from './kv/kv-router.ts';
 import type { NodeConfig } from './node-config.ts';
@@ -65,6 +66,7 @@ export class Node {
   /** The services for clients and administrators. Every node provides them. */
   readonly kv: KvRouter;
   readonly router: Router;
+  readonly etcd: InstalledEtcd;
   readonly admin: AdminService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
@@ -203,6 +205,8 @@ export class Node {
     this.router = router;
 
     // The features.
+    const committedVersion = async (deadline: number): Promise<number> =>
+      (await prophet.cluster({}, deadline)).clusterVersion;
     const kv = installKv({
       ...cluster,
       store,
@@ -214,7 +218,7 @@ export class Node {
       awaitsRestore: config.awaitsRestore === true,
       stale: this.#data.staleReplicas,
       clusterVersion,
-      committedVersion: async (deadline) => (await prophet.cluster({}, deadline)).clusterVersion,
+      committedVersion,
       isBackingUp: (): boolean => backup.participant.isActive,
       onFatal,
     });
@@ -226,6 +230,15 @@ export class Node {
       router,
       policyAdmin,
       kv: kv.leader,
+    });
+    this.etcd = installEtcd({
+      ...cluster,
+      store,
+      router,
+      kind: kinds.keyspace,
+      clusterVersion,
+      committedVersion,
+      createsDefault: config.createsDefaultKeyspace === true,
     });
     this.#data.addJob(kv.merger);
     this.kv = kv.router;
@@ -334,7 +347,7 @@ export class Node {
     if (this.#isStopped) return;
     await this.leave();
     this.#isStopped = true;
-    for (const part of [this.kv, this.#storage.disk, this.#data]) part.close();
+    for (const part of [this.kv, this.etcd, this.#storage.disk, this.#data]) part.close();
     this.#addresses.close();
     this.policyCache?.close();
     this.#introductions.close();
@@ -429,7 +442,7 @@ export class Node {
       clusterId: this.#config.clusterId,
       kv: new GrpcKv({ kv: this.kv, access: this.access, clock, limits }),
       access: this.access,
-      places: this.router,
+      places: this.kv,
       admission: this.admission,
       requests: this.requests,
     };

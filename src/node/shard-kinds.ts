@@ -3,6 +3,9 @@
 import type { KeyRange } from '../kernel/bytes.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
+import { isKeyspaceShard } from '../kernel/keyspace/keyspace-name.ts';
+import { keyspaceKind } from './etcd/state/keyspace-kind.ts';
+import type { KeyspaceMachine } from './etcd/state/keyspace-machine.ts';
 import { kvKind } from './kv/state/kv-kind.ts';
 import type { KvMachine } from './kv/state/kv-machine.ts';
 import { ProphetMachine } from './prophet/state/prophet-machine.ts';
@@ -12,6 +15,7 @@ import { prophetRange } from './storage/keys.ts';
 
 export interface ShardKinds {
   readonly kv: ShardKind<KvMachine>;
+  readonly keyspace: ShardKind<KeyspaceMachine>;
   readonly kindOf: KindOf;
 }
 
@@ -21,12 +25,17 @@ export function shardKinds(
   prophetMachine?: ProphetMachine,
 ): ShardKinds {
   const kv = kvKind(clock);
+  const keyspace = keyspaceKind(clock);
   const prophet: ShardKind = {
     create: () => prophetMachine ?? new ProphetMachine(),
     stateRanges: () => [prophetRange()],
     addsData: () => false,
   };
-  return { kv, kindOf: ({ id }) => (id === PROPHET_SHARD ? prophet : kv) };
+  const kindOf: KindOf = (meta) => {
+    if (meta.id === PROPHET_SHARD) return prophet;
+    return isKeyspaceShard(meta) ? keyspace : kv;
+  };
+  return { kv, keyspace, kindOf };
 }
 
 /** For tools that read a disk without running a node. */

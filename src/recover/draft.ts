@@ -32,6 +32,9 @@ export function draftReader({ engine, batch }: Draft): StateReader {
       }
       return [...entries.values()].sort((a, b) => compareBytes(a.key, b.key));
     },
+    async *pages(range) {
+      yield await this.list(range);
+    },
   };
 }
 

@@ -22,8 +22,11 @@ export const WATCH_VERSION = 6;
 /** Shards correct their counters and delete ranges, and empty ones merge. */
 export const MERGE_VERSION = 7;
 
+/** Shards hold keyspaces, and roles grant access to them. */
+export const KEYSPACE_VERSION = 8;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 7;
+export const SUPPORTED_CLUSTER_VERSION = 8;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

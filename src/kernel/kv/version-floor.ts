@@ -10,3 +10,8 @@ const VERSIONS_PER_SECOND = 2 ** 22;
 export function versionFloorAt(now: number): number {
   return Math.max(0, Math.floor(((now - EPOCH_MS) / 1000) * VERSIONS_PER_SECOND));
 }
+
+/** The same for the revisions of a keyspace. Lua's JSON encoder keeps only 14 digits of them. */
+export function revisionFloorAt(now: number): number {
+  return Math.floor(versionFloorAt(now) / 2 ** 5);
+}

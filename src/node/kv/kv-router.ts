@@ -10,17 +10,19 @@ import type {
   BatchResult,
   CountResult,
   GetResult,
+  Place,
   ScanRequest,
   ScanResult,
   WriteResult,
 } from '../../kernel/kv/kv-types.ts';
 import type { LeaseId } from '../../kernel/kv/lease-id.ts';
+import { NATIVE_END, nativeRange } from '../../kernel/kv/native-range.ts';
 import type { WatchRequest, WatchResult } from '../../kernel/kv/watch-types.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { Attempts, SessionStamp } from '../../kernel/write-session.ts';
 import type { CallContext } from '../routing/call-context.ts';
-import type { Router } from '../routing/router.ts';
+import type { PlaceService, Router } from '../routing/router.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { Leases } from './expiry/leases.ts';
 import { BATCH, DELETE, DELETE_RANGE, GET, PUT } from './keys/key-operations.ts';
@@ -57,7 +59,7 @@ export interface KvRouterOptions {
 
 const SMALL_REQUEST_BYTES = 1024;
 
-export class KvRouter implements KvService {
+export class KvRouter implements KvService, PlaceService {
   /** For the local leaders, which finish transactions and end leases. */
   readonly resolver: LockResolver;
   readonly leases: Leases;
@@ -98,8 +100,11 @@ export class KvRouter implements KvService {
       random,
       observer,
       clusterId,
-      known,
-      find: (key, deadline) => router.find(key, deadline),
+      known: (key) => {
+        const shard = known(key);
+        return shard && nativeRange(shard);
+      },
+      find: (key, deadline) => router.find(key, deadline).then(nativeRange),
       send: (operation, request, context, waitMs) =>
         router.attempts(operation, request, { ...context, whenStalled: 'wait' }, waitMs).run(),
     });
@@ -187,6 +192,15 @@ export class KvRouter implements KvService {
         context,
       ),
     );
+  }
+
+  async places(
+    { start, end, limit }: KeyRange & { readonly limit: number },
+    context: CallContext,
+  ): Promise<readonly Place[]> {
+    const native = { start, end: end.length === 0 ? NATIVE_END : end, limit };
+    const places = await this.#router.places(native, context);
+    return places.map((place) => ({ ...place, ...nativeRange(place) }));
   }
 
   split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {

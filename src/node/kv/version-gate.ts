@@ -1,7 +1,11 @@
 // Holds back the calls that need a higher cluster version than this node has learned (ADR 0040).
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
-import { TRANSACTION_VERSION, WATCH_VERSION } from '../../kernel/cluster/cluster-version.ts';
+import {
+  KEYSPACE_VERSION,
+  TRANSACTION_VERSION,
+  WATCH_VERSION,
+} from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { CallContext } from '../routing/call-context.ts';
 
@@ -9,6 +13,7 @@ const FEATURES = {
   check: { subject: 'A check', version: TRANSACTION_VERSION },
   lifetime: { subject: 'A TTL or lease', version: WATCH_VERSION },
   watch: { subject: 'A watch', version: WATCH_VERSION },
+  keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION },
 } as const;
 
 type Feature = keyof typeof FEATURES;

@@ -6,6 +6,7 @@ import { forgetOldest } from '../../collections/forget-oldest.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../../kernel/errors.ts';
 import { NO_ID, type ShardId, type StoreId } from '../../kernel/ids.ts';
+import { nativeEnd } from '../../kernel/kv/native-range.ts';
 import { unlessAborted } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { Attempt } from '../../retry/attempt.ts';
@@ -298,7 +299,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { onForwarded } = this.request;
     if (onForwarded === undefined) return;
     const address = this.#context.addressBook.userAddressOf(storeId);
-    if (address !== undefined) onForwarded({ start, end, address });
+    if (address !== undefined) onForwarded({ start, end: nativeEnd(end), address });
   }
 }
 

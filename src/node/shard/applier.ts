@@ -214,7 +214,8 @@ export class Applier {
     const created: ShardMeta[] = [];
     for (const [position, meta] of result.created.entries()) {
       if (!writeCreated(turn, meta, storeId)) continue;
-      state.splitOff(meta, must(plan.parts[position], 'Each new shard must have a part'));
+      const part = must(plan.parts[position], 'Each new shard must have a part');
+      if (this.#kindOf(meta) === this.#kind) state.splitOff(meta, part);
       created.push(meta);
     }
     state.shrinkTo(result.rest);

@@ -442,8 +442,10 @@ export class Store implements LocalStore {
       }
       case 'data-deleted': {
         const replica = host.get(effect.shardId);
-        if (replica !== undefined)
-          this.#reclaimer.deleted(dataRange(replica.meta), effect.bytes, replica.sizeBytes);
+        if (replica === undefined) return;
+        const { meta, sizeBytes } = replica;
+        const range = this.context.kindOf(meta).valueRange?.(meta) ?? dataRange(meta);
+        this.#reclaimer.deleted(range, effect.bytes, sizeBytes);
       }
     }
   }

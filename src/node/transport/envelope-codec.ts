@@ -7,8 +7,10 @@
 // percent to the cost of decoding. Only large entries are not copied here.
 
 import { unreachable } from '../../kernel/assert.ts';
+import { concatBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { EntryId } from '../../kernel/ids.ts';
+import { isReserved, NATIVE_END } from '../../kernel/kv/native-range.ts';
 import {
   type EntryInit,
   type EnvelopeInit,
@@ -31,7 +33,7 @@ const COPIED_BYTES_MAX = 4096;
 
 /** Estimates the encoded size, because queues are bounded in bytes. */
 export function envelopeBytes({ message, shard }: Envelope): number {
-  const fixed = ENVELOPE_BYTES + shard.start.length + shard.end.length;
+  const fixed = ENVELOPE_BYTES + toBound(shard.start).length + toBound(shard.end).length;
   if (message.type !== 'append') return fixed;
   return message.entries.reduce((sum, entry) => sum + ENTRY_BYTES + entry.data.length, fixed);
 }
@@ -43,8 +45,10 @@ export function toWireEnvelope(envelope: Envelope): EnvelopeInit {
     toStoreId,
     from: toReplica(envelope.from),
     to: toReplica(envelope.to),
-    start: shard.start,
-    end: shard.end,
+    start: toBound(shard.start),
+    end: toBound(shard.end),
+    isStartReserved: isReserved(shard.start),
+    isEndReserved: isReserved(shard.end),
     epoch: shard.epoch,
     term: message.term,
     body: toBody(message),
@@ -61,12 +65,21 @@ export function fromWireEnvelope(wire: WireEnvelope): Envelope {
     from,
     to,
     shard: {
-      start: checkedBound(wire.start).slice(),
-      end: checkedBound(wire.end).slice(),
+      start: fromBound(wire.start, wire.isStartReserved),
+      end: fromBound(wire.end, wire.isEndReserved),
       epoch: fromEpoch(wire.epoch),
     },
     message: fromBody(wire.body, sender),
   };
+}
+
+/** The common prefix of reserved keys would add kilobytes to every message. */
+function toBound(bound: Uint8Array): Uint8Array {
+  return isReserved(bound) ? bound.subarray(NATIVE_END.length) : bound;
+}
+
+function fromBound(bound: Uint8Array, isPrefixed: boolean): Uint8Array {
+  return isPrefixed ? checkedBound(concatBytes(NATIVE_END, bound)) : checkedBound(bound).slice();
 }
 
 function toBody(message: SentMessage): EnvelopeInit['body'] {

@@ -15,6 +15,7 @@ import type {
 import { EMPTY, endsAfter, type KeyRange } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult } from '../../../kernel/kv/kv-types.ts';
+import { NATIVE_END } from '../../../kernel/kv/native-range.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { RangeRequests } from '../../kv/keys/range-requests.ts';
 import { entriesBefore, firstKeyOf } from '../../kv/state/restore/loaded-entries.ts';
@@ -186,7 +187,7 @@ export class RestoreCoordinator implements RestoreService {
     if (first.end.length === 0) return [];
     const { clock, prophet } = this.#options;
     const deadline = Math.min(options.deadline, clock.now() + REPORT_TIMEOUT_MS);
-    const request = { start: first.end, end: EMPTY, limit: 0 };
+    const request = { start: first.end, end: NATIVE_END, limit: 0 };
     const known = await prophet.routes(request, deadline).catch(ignoreCallFailure);
     return await walkShards(first.end, {
       boundaries: known?.routes.map(({ shard }) => shard.start) ?? [],

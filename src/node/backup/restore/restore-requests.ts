@@ -6,6 +6,7 @@ import { containsTtl } from '../../../backup/api/entries.ts';
 import { tryDecode } from '../../../kernel/byte-codec.ts';
 import { compareBytes, endsAfter, equalBytes } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import { nativeEnd } from '../../../kernel/kv/native-range.ts';
 import type { KvLeader } from '../../kv/kv-leader.ts';
 import { type KvReplica, withTime } from '../../kv/kv-shards.ts';
 import { entriesBefore } from '../../kv/state/restore/loaded-entries.ts';
@@ -54,8 +55,8 @@ export class RestoreRequests {
     const leader = (): KvReplica => shards.leaderAt(address);
     const takesEffect = (): boolean => {
       if (call.action === 'inspect') return false;
-      const { meta } = leader();
-      if (call.action === 'finish' && !equalBytes(call.end ?? meta.end, meta.end)) return false;
+      const end = nativeEnd(leader().meta.end);
+      if (call.action === 'finish' && !equalBytes(call.end ?? end, end)) return false;
       const step = call.action === 'split' ? { ...call, action: 'load' as const } : call;
       return accepts(leader().machine.phase, step);
     };
@@ -69,7 +70,7 @@ export class RestoreRequests {
       if (call.action === 'split') end = await this.#split(replica, call.keys);
       else await this.#propose(replica, { change: call, deadline });
     }
-    return { state: replica.machine.phase, end };
+    return { state: replica.machine.phase, end: nativeEnd(end) };
   }
 
   /** Returns the key below which no split is missing. */

@@ -7,6 +7,7 @@ import { toHex } from '../../../kernel/bytes.ts';
 import { sleep } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import { isReserved, nativeRange } from '../../../kernel/kv/native-range.ts';
 import { generateBytes, type Random } from '../../../kernel/random.ts';
 import type { KvLeader } from '../../kv/kv-leader.ts';
 import type { KvReplica } from '../../kv/kv-shards.ts';
@@ -252,7 +253,9 @@ export class StoreParticipant implements SnapshotParticipant, ShardService {
   }
 
   #leaders(): KvReplica[] {
-    return this.#options.shards.all().filter(({ isLeader }) => isLeader);
+    return this.#options.shards
+      .all()
+      .filter(({ isLeader, meta }) => isLeader && !isReserved(meta.start));
   }
 
   #ownProcessId(): string {
@@ -265,11 +268,11 @@ export class StoreParticipant implements SnapshotParticipant, ShardService {
 function reportOf(replica: KvReplica): ShardReport {
   const { shardId, meta, machine, sizeBytes } = replica;
   const { lastVersion } = machine.counters;
-  const { start, end, epoch } = meta;
+  const { start, end } = nativeRange(meta);
   const table = machine.transactions;
   return {
     shardId,
-    generation: epoch.generation,
+    generation: meta.epoch.generation,
     lastVersion,
     start,
     end,

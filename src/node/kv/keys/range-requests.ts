@@ -17,6 +17,7 @@ import type {
   ScanRequest,
   ScanResult,
 } from '../../../kernel/kv/kv-types.ts';
+import { nativeRange } from '../../../kernel/kv/native-range.ts';
 import type { CallContext } from '../../routing/call-context.ts';
 import type { Router } from '../../routing/router.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
@@ -156,7 +157,7 @@ interface FirstPartOptions<Range, Result> {
   readonly send: (key: Uint8Array, part: Range) => Promise<Result>;
 }
 
-/** Longer than any key or shard boundary. */
+/** Longer than any native key or bound, and shorter than `NATIVE_END`. */
 const KEY_BYTES_CEILING = 4098;
 
 /** Reads the first shard of the range. Returns a MatrixError instead of throwing it. */
@@ -169,7 +170,7 @@ async function readFirstPart<
 ): Promise<Part<Range, Result> | MatrixError> {
   const key = wanted.reverse ? lastKeyBefore(wanted.end) : wanted.start;
   try {
-    const clipped = clip(wanted, await options.find(key));
+    const clipped = clip(wanted, nativeRange(await options.find(key)));
     const result = await options.send(key, clipped);
     return { result, rest: restOf(wanted, { clipped, next: result.next }) };
   } catch (error) {
@@ -182,7 +183,7 @@ async function readFirstPart<
  * Clips the range to the cached bounds of the shard. If the shard has split since, the shard that
  * holds the start of the range responds and reports how far it read.
  */
-function clip<Range extends DirectedRange>(range: Range, shard: ShardMeta): Range {
+function clip<Range extends DirectedRange>(range: Range, shard: KeyRange): Range {
   const start = compareBytes(range.start, shard.start) < 0 ? shard.start : range.start;
   return { ...range, start, end: isEarlierEnd(shard.end, range.end) ? shard.end : range.end };
 }
@@ -202,7 +203,7 @@ function restOf<Range extends DirectedRange>(
   return isDone ? undefined : { ...wanted, start };
 }
 
-/** The greatest possible key below `end`. An empty `end` is above all keys. */
+/** The greatest possible key below `end`. An empty `end` is above all native keys. */
 export function lastKeyBefore(end: Uint8Array): Uint8Array {
   const fill = (count: number): Uint8Array => new Uint8Array(Math.max(0, count)).fill(0xff);
   const last = end.at(-1);

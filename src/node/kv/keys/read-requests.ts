@@ -17,6 +17,7 @@ import type {
   ScanRequest,
   ScanResult,
 } from '../../../kernel/kv/kv-types.ts';
+import { NATIVE_END, nativeRange } from '../../../kernel/kv/native-range.ts';
 import type { ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataKey, dataRange } from '../../storage/keys.ts';
 import { pointRange, type ShardAddress } from '../../store/shard-access.ts';
@@ -159,7 +160,7 @@ export class ReadRequests {
   ): Promise<ShardPage> {
     const { shardId, generation, scan, budget } = request;
     const { limit, reverse } = scan;
-    const range = { start: scan.start, end: scan.end };
+    const range = { start: scan.start, end: scan.end.length === 0 ? NATIVE_END : scan.end };
     const address = { shardId, generation, range, isReverse: reverse };
     return this.#options.shards.whenOpen(
       address,
@@ -211,8 +212,9 @@ export class ReadRequests {
     const { engine, clock } = this.#options;
     // A restore verifies what is on disk.
     const count = backupId === undefined ? replica.machine.exactKeys : undefined;
-    if (count === 0 || (count !== undefined && rangeCovers(range, replica.meta))) return { count };
-    const snapshot = engine.snapshot([dataRange(replica.meta)]);
+    const shard = nativeRange(replica.meta);
+    if (count === 0 || (count !== undefined && rangeCovers(range, shard))) return { count };
+    const snapshot = engine.snapshot([dataRange(shard)]);
     return await countKeys({ engine, clock, snapshot, range }).finally(() => snapshot.close());
   }
 
@@ -225,7 +227,7 @@ export class ReadRequests {
 function unlockedPart(replica: KvReplica, scan: KeyRange & Pick<ScanRequest, 'reverse'>): Unlocked {
   // The locks are those of the applied state, so the engine must hold the same state.
   assert(replica.isFlushed, 'A reader of the engine was released before the flush');
-  const range = intersectRanges(replica.meta, scan);
+  const range = intersectRanges(nativeRange(replica.meta), scan);
   const lock = replica.machine.transactions.firstWriteLockIn(range, scan.reverse);
   if (lock === undefined) return range;
   const { key } = lock.write;

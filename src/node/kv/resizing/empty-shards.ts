@@ -3,6 +3,7 @@
 
 import { compareBytes } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
+import { isReserved } from '../../../kernel/kv/native-range.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { KvReplica } from '../kv-shards.ts';
 
@@ -32,7 +33,8 @@ export class EmptyShards {
   isDue(replica: KvReplica): boolean {
     const { clock, mergeAfterMs, historyMs } = this.#options;
     const machine = replica.machine;
-    if (mergeAfterMs === 0 || machine.exactKeys !== 0) {
+    // The last shard of native keys has no neighbour of its kind to merge into.
+    if (mergeAfterMs === 0 || machine.exactKeys !== 0 || isReserved(replica.meta.end)) {
       this.#seen.delete(replica);
       return false;
     }

@@ -249,7 +249,7 @@ test('load() discards the in-memory state, even if the disk is empty', async () 
     { type: 'delete', key: sessionKey(1, clientId(1)) },
   ] as const;
   await rig.engine.write(operations);
-  const reader = { get: () => undefined, list: async () => [] };
+  const reader = { get: () => undefined, list: async () => [], pages: async function* () {} };
   await rig.machine.load(reader);
   assert.deepEqual(rig.machine.counters, { lastVersion: 0, sizeBytes: 0, keys: 0 });
   const result = await rig.one(putOf('z', '', { session: stampOf(1, 1) }));

@@ -65,7 +65,10 @@ export function engineReader(engine: Engine): StateReader {
     const page = await engine.scan({ ...range, limit: 1e6, bytesMax: Number.MAX_SAFE_INTEGER });
     return [...page.entries];
   };
-  return { get: (key) => engine.get(key), list };
+  async function* pages(range: { start: Uint8Array; end: Uint8Array }) {
+    yield await list(range);
+  }
+  return { get: (key) => engine.get(key), list, pages };
 }
 
 /** Returns the contents of an engine as text, for comparing engines. */

@@ -2,7 +2,14 @@
 // split off lacks the changes from before the split, and names the shard that has them.
 
 import type { ReadBudget } from '../../../kernel/budget.ts';
-import { endsAfter, equalBytes, intersectRanges, type KeyRange } from '../../../kernel/bytes.ts';
+import {
+  concatBytes,
+  endsAfter,
+  equalBytes,
+  intersectRanges,
+  type KeyRange,
+} from '../../../kernel/bytes.ts';
+import { NATIVE_END, nativeEnd } from '../../../kernel/kv/native-range.ts';
 import type { CallContext } from '../../routing/call-context.ts';
 import type { Operation } from '../../routing/shard-operation.ts';
 import { lastKeyBefore } from '../keys/range-requests.ts';
@@ -18,6 +25,9 @@ export type Send = <Request, Result>(
   waitMs?: number,
 ) => Promise<Result>;
 
+/** The shard without an end keeps its history when it gives up its native keys. */
+const KEY_OF_LAST_SHARD = concatBytes(NATIVE_END, Uint8Array.of(0xff));
+
 /** The page covers the part of the range that belongs to `shard`. Throws HISTORY_GONE. */
 export async function readHistory(
   send: Send,
@@ -31,10 +41,12 @@ export async function readHistory(
   const range = intersectRanges(request.range, shard);
   while (page.originEnd !== undefined) {
     const { originEnd, position: upTo } = page;
-    const origin = { key: lastKeyBefore(originEnd), range, upTo, waitMs: 0, mayOmitValues: false };
+    const key = originEnd.length === 0 ? KEY_OF_LAST_SHARD : lastKeyBefore(originEnd);
+    const origin = { key, range, upTo, waitMs: 0, mayOmitValues: false };
     page = await send(HISTORY, { ...request, ...origin }, context);
     // The origin was merged. A later split may have created another shard with the same end.
-    if (!equalBytes(page.shard.end, originEnd) || page.position > upTo) throw historyGone(range);
+    const isOrigin = equalBytes(page.shard.end, nativeEnd(originEnd));
+    if (!isOrigin || page.position > upTo) throw historyGone(range);
   }
   return { shard, records: page.records, position: page.position, isLatest, turnover, omitsValues };
 }

@@ -13,6 +13,7 @@ import {
 } from '../../../kernel/bytes.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { ScanResult } from '../../../kernel/kv/kv-types.ts';
+import { nativeRange } from '../../../kernel/kv/native-range.ts';
 import { type Address, pointRange, type ShardAddress } from '../../store/shard-access.ts';
 import type { StoreContext } from '../../store/store-context.ts';
 import type { ReadRequests, ShardPage, ShardScan } from '../keys/read-requests.ts';
@@ -264,5 +265,5 @@ function withoutValues({ position, events }: HistoryRecord): HistoryRecord {
 }
 
 function rangeOf({ meta }: KvReplica): KeyRange {
-  return { start: meta.start, end: meta.end };
+  return nativeRange(meta);
 }

@@ -295,7 +295,7 @@ test('lesson 23: every flipped byte of a record is detected when it is loaded', 
       const bytes = Uint8Array.from(value);
       bytes[at] = (bytes[at] ?? 0) ^ 0x10;
       const list = async () => [{ key, value: bytes }];
-      const loading = new ProphetMachine().load({ get: () => undefined, list });
+      const loading = new ProphetMachine().load({ get: () => undefined, list, async *pages() {} });
       await assert.rejects(loading, CorruptRecordError);
     }
   }

@@ -22,4 +22,8 @@ export class MapDisk implements ApplyBatch, StateReader {
     const found = [...this.#entries.values()].filter((entry) => rangeContains(range, entry.key));
     return Promise.resolve(found.sort((a, b) => compareBytes(a.key, b.key)));
   }
+
+  async *pages(range: KeyRange) {
+    yield await this.list(range);
+  }
 }

@@ -14,6 +14,8 @@ export interface ShardKind<Machine extends StateMachine = StateMachine> {
    * snapshot copies and replaces them.
    */
   stateRanges(meta: ShardMeta): readonly KeyRange[];
+  /** The range in which `takeDeletedBytes` counts, if it is not that of the shard's user keys. */
+  valueRange?(meta: ShardMeta): KeyRange;
   /** A follower whose disk is full rejects such a command. */
   addsData(command: Uint8Array): boolean;
 }
@@ -26,6 +28,8 @@ export interface StateReader {
   get(key: Uint8Array): Uint8Array | undefined;
   /** All entries of a small range, in key order. For use while loading, never while applying. */
   list(range: KeyRange): Promise<readonly { key: Uint8Array; value: Uint8Array }[]>;
+  /** The same for a range of any size. */
+  pages(range: KeyRange): AsyncIterable<readonly { key: Uint8Array; value: Uint8Array }[]>;
 }
 
 /**
@@ -102,7 +106,10 @@ export interface ShardEditor {
 
 /** Divides a machine's state. Both are called before the range shrinks. */
 export interface SplitState {
-  /** Writes the state of a new shard. It is skipped if this store gets no replica of the shard. */
+  /**
+   * Writes the state of a new shard. It is skipped if this store gets no replica of the shard, and
+   * for a shard of another kind, which starts empty.
+   */
   splitOff(created: ShardMeta, part: SplitPart): void;
   shrinkTo(rest: ShardMeta): void;
 }

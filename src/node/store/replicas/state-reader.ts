@@ -9,15 +9,15 @@ const PAGE_ENTRIES = 1000;
 const PAGE_BYTES = 4 * 1024 * 1024;
 
 export function stateReader(engine: Engine): StateReader {
+  const pages = (range: KeyRange): AsyncIterable<readonly EngineEntry[]> =>
+    readPages(engine, { ...range, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES });
   return {
     get: (key) => engine.get(key),
-    list: (range) => listRange(engine, range),
+    list: async (range) => {
+      const entries: EngineEntry[] = [];
+      for await (const page of pages(range)) entries.push(...page);
+      return entries;
+    },
+    pages,
   };
-}
-
-async function listRange(engine: Engine, range: KeyRange): Promise<EngineEntry[]> {
-  const entries: EngineEntry[] = [];
-  const options = { ...range, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES };
-  for await (const page of readPages(engine, options)) entries.push(...page);
-  return entries;
 }

@@ -1,0 +1,97 @@
+// etcd's KV service.
+
+import { must } from '../../../kernel/assert.ts';
+import type { Clock } from '../../../kernel/clock.ts';
+import {
+  type CompactionRequest,
+  type CompactionResponseInit,
+  type DeleteRangeRequest,
+  type DeleteRangeResponseInit,
+  type PutRequest,
+  type PutResponseInit,
+  type RangeRequest,
+  type RangeResponse,
+  type RangeStreamResponseInit,
+  type RequestOp,
+  type TxnRequest,
+  type TxnResponse,
+} from '../../../wire/gen/etcd/rpc_pb.ts';
+import { budgeted, type KeyspaceContext, type KeyspaceRouter } from '../client/keyspace-router.ts';
+import { RangeCollector, RangeCursor } from '../client/ranges.ts';
+import { runTransaction } from '../client/transactions.ts';
+import { type EtcdCall, type ResponseSink, stepOf } from '../etcd-call.ts';
+import { CODE, EtcdError } from '../etcd-error.ts';
+import { isFiltered, isInKeyOrder } from '../leader/range-page.ts';
+import { checkRange } from '../state/transaction.ts';
+
+export class KvCalls {
+  readonly #router: KeyspaceRouter;
+  readonly #clock: Clock;
+
+  constructor(router: KeyspaceRouter, clock: Clock) {
+    this.#router = router;
+    this.#clock = clock;
+  }
+
+  /** Linearizable, even if the request would accept a stale result. */
+  async range(request: RangeRequest, context: KeyspaceContext): Promise<RangeResponse> {
+    checkRange(request);
+    return await budgeted(context, () => new RangeCollector(this.#router, context).read(request));
+  }
+
+  /** Only the last response has the header, the count and `more`. */
+  async rangeStream(
+    request: RangeRequest,
+    sink: ResponseSink<RangeStreamResponseInit>,
+    call: EtcdCall,
+  ): Promise<void> {
+    checkRange(request);
+    if (!isInKeyOrder(request)) throw unsupported('custom sort orders');
+    if (isFiltered(request)) throw unsupported('revision filters');
+    const cursor = new RangeCursor(this.#router, request);
+    let summary: Omit<RangeResponse, 'kvs'> | undefined;
+    while (!cursor.isDone) {
+      await sink.ready();
+      call.authorize();
+      const { header, value } = await cursor.next(stepOf(call, this.#clock));
+      summary ??= { header, count: value.count, more: value.more };
+      sink.send({ rangeResponse: { kvs: value.kvs, ...(value.isLast && summary) } });
+    }
+  }
+
+  put(value: PutRequest, context: KeyspaceContext): Promise<PutResponseInit> {
+    return this.#only({ case: 'requestPut', value }, context);
+  }
+
+  deleteRange(
+    value: DeleteRangeRequest,
+    context: KeyspaceContext,
+  ): Promise<DeleteRangeResponseInit> {
+    return this.#only({ case: 'requestDeleteRange', value }, context);
+  }
+
+  txn(request: TxnRequest, context: KeyspaceContext): Promise<TxnResponse> {
+    return runTransaction(this.#router, request, context);
+  }
+
+  async compact(
+    request: CompactionRequest,
+    context: KeyspaceContext,
+  ): Promise<CompactionResponseInit> {
+    const { header } = await this.#router.command(
+      { case: 'compact', value: request.revision },
+      context,
+    );
+    return { header };
+  }
+
+  async #only(request: RequestOp['request'], context: KeyspaceContext): Promise<object> {
+    const transaction = { compare: [], success: [{ request }], failure: [] };
+    const { header, responses } = await this.txn(transaction, context);
+    return { ...must(responses[0], 'An operation must have a response').response.value, header };
+  }
+}
+
+function unsupported(what: string): EtcdError {
+  return new EtcdError(CODE.unimplemented, `RangeStream does not support ${what}`);
+}

@@ -1,0 +1,36 @@
+// The limits of a keyspace. The state machine applies some of them, so changing those needs a new
+// cluster version.
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+/** These four are etcd's defaults. */
+export const REQUEST_BYTES_MAX = 1.5 * MIB;
+export const TXN_OPERATIONS_MAX = 128;
+export const TTL_SECONDS_MIN = 2;
+export const TTL_SECONDS_MAX = 9_000_000_000;
+
+/** Every replica holds all keys in memory. */
+export const KEY_BYTES_MAX = 4 * KIB;
+/** In a transaction and all its nested ones, including the comparisons. */
+export const TOTAL_OPERATIONS_MAX = 4096;
+/** Comparing, deleting and sorting do not yield. Each KiB of a compared value counts as a key. */
+export const VISITED_KEYS_MAX = 100_000;
+/** One response lists them all. */
+export const LEASES_MAX = 200_000;
+
+/** A leader reads this much without yielding. */
+export const PAGE_BYTES = MIB;
+export const PAGE_KEYS = 1000;
+/** For a response, and for the events of one revision. */
+export const RESPONSE_BYTES_MAX = 64 * MIB;
+/** The memory of a key in a response, in addition to its key and value. */
+export const ITEM_BYTES = 64;
+
+/** The memory of a change or a lease in the index, in addition to the key. */
+export const INDEX_ENTRY_BYTES = 160;
+
+/** The memory that a keyspace may take on each replica. */
+export function indexBytesMax(quotaBytes: number): number {
+  return Math.max(16 * MIB, quotaBytes / 8);
+}

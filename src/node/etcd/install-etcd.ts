@@ -1,0 +1,92 @@
+// Adds the etcd API to a node: keyspaces on the store, their operations on the router, and the
+// methods that the servers offer (ADR 0060).
+
+import type { Clock } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { DEFAULT_KEYSPACE } from '../../kernel/keyspace/keyspace-name.ts';
+import type { KeyspaceService } from '../../kernel/keyspace/keyspace-service.ts';
+import type { Random } from '../../kernel/random.ts';
+import { type CommittedVersion, VersionGate } from '../kv/version-gate.ts';
+import type { AddressBook } from '../prophet-client/address-book.ts';
+import type { Router } from '../routing/router.ts';
+import type { ShardKind } from '../shard/model/state-machine.ts';
+import type { Store } from '../store/store.ts';
+import { etcdMethods } from './api/methods.ts';
+import { KeyspaceAdmin } from './client/keyspace-admin.ts';
+import { KeyspaceRouter } from './client/keyspace-router.ts';
+import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
+import { KeyspaceLeader } from './leader/keyspace-leader.ts';
+import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
+import type { KeyspaceMachine } from './state/keyspace-machine.ts';
+import { Feeds } from './watch/feeds.ts';
+
+export interface EtcdOptions {
+  readonly clock: Clock;
+  /** Real randomness, for ids. */
+  readonly random: Random;
+  readonly store: Store;
+  readonly router: Router;
+  readonly kind: ShardKind<KeyspaceMachine>;
+  readonly addressBook: AddressBook;
+  readonly nodeName: string;
+  readonly clusterVersion: () => number;
+  readonly committedVersion: CommittedVersion;
+  /** The first call to the keyspace `default` creates it. */
+  readonly createsDefault: boolean;
+}
+
+export interface InstalledEtcd {
+  readonly methods: readonly EtcdMethod[];
+  readonly keyspaces: KeyspaceService;
+  /** Ends all watches. */
+  close(): void;
+}
+
+export function installEtcd(options: EtcdOptions): InstalledEtcd {
+  const { clock, random, store, kind } = options;
+  const leader = new KeyspaceLeader({ ...store.context, kind, disk: store.admission });
+  store.addService(leader);
+  options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
+
+  // A node without a store still needs an id that is not 0.
+  const router = new KeyspaceRouter(options.router, () => BigInt(store.storeId) || 1n << 62n);
+  const gate = new VersionGate(clock, options.clusterVersion, options.committedVersion);
+  const keyspaces = new KeyspaceAdmin({ clock, random, router, gate });
+  const feeds = new Feeds({ clock, router });
+  const methods = etcdMethods({ ...options, router, feeds });
+  return {
+    methods: options.createsDefault ? creatingDefault(methods, { clock, keyspaces }) : methods,
+    keyspaces,
+    close: () => feeds.close(),
+  };
+}
+
+/** A process does it once, so a deleted `default` stays deleted until the nodes restart. */
+function creatingDefault(
+  methods: readonly EtcdMethod[],
+  { clock, keyspaces }: { readonly clock: Clock; readonly keyspaces: KeyspaceService },
+): readonly EtcdMethod[] {
+  let exists = false;
+  const prepare = async (call: EtcdCall): Promise<void> => {
+    if (exists || call.keyspace !== DEFAULT_KEYSPACE) return;
+    await keyspaces
+      .create({ name: DEFAULT_KEYSPACE }, stepOf(call, clock))
+      .catch((error: unknown) => {
+        if (!(error instanceof MatrixError) || error.code !== 'PRECONDITION_FAILED') throw error;
+      });
+    exists = true;
+  };
+  return methods.map((one): EtcdMethod => {
+    if (one.isPublic === true) return one;
+    return one.kind === 'stream'
+      ? {
+          ...one,
+          run: (requests, sink, call) => prepare(call).then(() => one.run(requests, sink, call)),
+        }
+      : {
+          ...one,
+          run: (request: never, call: UnaryEtcdCall) =>
+            prepare(call).then(() => one.run(request, call)),
+        };
+  });
+}

@@ -1,0 +1,47 @@
+// The commands of a keyspace in the log, and their results.
+
+import { concatBytes } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import {
+  KeyspaceCommand,
+  type KeyspaceCommandInit,
+  type KeyspaceOutcome,
+} from '../../../wire/gen/matrixkv/v1/keyspace_pb.ts';
+
+export type Action = KeyspaceCommand['action'];
+
+/** The commands of the core and of native shards start with 1. */
+const MARK = Uint8Array.of(2);
+
+/** The results of a command that its session does not admit. They are not stored. */
+export const SESSION_FAILURES = {
+  expired: 'writeSessionExpired',
+  full: 'writeSessionFull',
+  stale: 'writeSessionStale',
+} as const;
+
+export function encodeKeyspaceCommand(command: KeyspaceCommandInit): Uint8Array {
+  return concatBytes(MARK, KeyspaceCommand.encode(command));
+}
+
+/** Undefined for any other command, and for malformed input. */
+export function decodeKeyspaceCommand(bytes: Uint8Array): KeyspaceCommand | undefined {
+  try {
+    return bytes[0] === MARK[0] ? KeyspaceCommand.decode(bytes.subarray(1)) : undefined;
+  } catch (error) {
+    if (error instanceof MatrixError) return undefined;
+    throw error;
+  }
+}
+
+export function needsTime({ case: type }: Action): boolean {
+  return type === 'grant' || type === 'renew' || type === 'expire' || type === 'open';
+}
+
+/** The revision after the first `operations` of the command, or after all of them. */
+export function revisionAfter(
+  { revision, changes }: KeyspaceOutcome,
+  operations = changes.length,
+): number {
+  return revision + Math.sign(changes[operations - 1] ?? 0);
+}

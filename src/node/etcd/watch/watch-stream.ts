@@ -1,0 +1,264 @@
+// The watches of one stream. Each has a cursor that only grows, and one loop sends their events and
+// their progress. So a watch never goes back in time (etcd#15271), and progress never overtakes an
+// event (etcd#15220).
+
+import { type Clock, every, sleep } from '../../../kernel/clock.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { Event } from '../../../wire/gen/etcd/mvcc_pb.ts';
+import type {
+  ResponseHeader,
+  WatchCreateRequest,
+  WatchRequest,
+  WatchResponseInit,
+} from '../../../wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceRouter } from '../client/keyspace-router.ts';
+import { type EtcdCall, type ResponseSink, stepOf } from '../etcd-call.ts';
+import { etcdError, failureOf } from '../etcd-error.ts';
+import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import { type EventFilter, filterOf, sizeOfEvent } from '../events.ts';
+import { rangeOf } from '../state/key-index.ts';
+import type { Feed } from './feed.ts';
+import type { Batch, Feeds } from './feeds.ts';
+
+export interface WatchStreamOptions {
+  readonly clock: Clock;
+  readonly router: KeyspaceRouter;
+  readonly feeds: Feeds;
+  readonly call: EtcdCall;
+  readonly sink: ResponseSink<WatchResponseInit>;
+}
+
+interface Watch {
+  readonly id: bigint;
+  readonly request: WatchCreateRequest;
+  readonly isWanted: EventFilter;
+  /** The first revision that it has not been sent. */
+  next: number;
+  /** It has had no event since the last periodic progress. */
+  isQuiet: boolean;
+}
+
+/** The id in a response that concerns all watches of the stream, or none. */
+const NO_WATCH = -1n;
+const PROGRESS_MS = 5000;
+const RETRY_MS = 100;
+
+export class WatchStream {
+  readonly #options: WatchStreamOptions;
+  readonly #watches = new Map<bigint, Watch>();
+  #feed: Feed | undefined;
+  #nextId = 0n;
+  /** The revision that the response to a progress request must reach. */
+  #requestedProgress: number | undefined;
+  #isProgressDue = false;
+  #woken = Promise.withResolvers<void>();
+  readonly #wake = (): void => this.#woken.resolve();
+  #failure: unknown;
+  #isOver = false;
+
+  constructor(options: WatchStreamOptions) {
+    this.#options = options;
+  }
+
+  /** Runs until the call is aborted or fails. The end of the requests does not end the watches. */
+  async run(requests: AsyncIterable<WatchRequest> | Iterable<WatchRequest>): Promise<void> {
+    const { clock, call, feeds } = this.#options;
+    const timer = every(clock, PROGRESS_MS, () => {
+      this.#isProgressDue = true;
+      this.#wake();
+    });
+    call.signal.addEventListener('abort', this.#wake);
+    this.#receive(requests).catch((error: unknown) => {
+      this.#failure = error;
+      this.#wake();
+    });
+    try {
+      while (!call.signal.aborted) {
+        this.#woken = Promise.withResolvers();
+        if (this.#failure !== undefined) throw this.#failure;
+        call.authorize();
+        if (this.#feed !== undefined) await this.#sendEvents(this.#feed);
+        await this.#woken.promise;
+      }
+    } finally {
+      this.#isOver = true;
+      timer.cancel();
+      call.signal.removeEventListener('abort', this.#wake);
+      for (const watch of this.#watches.values()) this.#remove(watch);
+      if (this.#feed !== undefined) feeds.leave(call.keyspace, this.#feed, this.#wake);
+    }
+  }
+
+  // ---- requests --------------------------------------------------------------------------------
+
+  async #receive(requests: AsyncIterable<WatchRequest> | Iterable<WatchRequest>): Promise<void> {
+    const { clock, router, call, sink } = this.#options;
+    for await (const { requestUnion: request } of requests) {
+      // The read makes a watch start, and a progress arrive, after all acknowledged writes.
+      const isRead = request.case === 'createRequest' || request.case === 'progressRequest';
+      const status = isRead ? await router.status(stepOf(call, clock)) : undefined;
+      await sink.ready();
+      if (this.#isOver) return;
+      call.authorize();
+      if (request.case === 'cancelRequest') this.#cancel(request.value.watchId, {});
+      if (status === undefined) continue;
+      if (request.case !== 'createRequest') this.#requestedProgress = status.header.revision;
+      else this.#create(request.value, status.header, status.value.state?.compacted ?? 0);
+      this.#wake();
+    }
+  }
+
+  #create(wanted: WatchCreateRequest, header: ResponseHeader, compacted: number): void {
+    const { feeds, call, sink } = this.#options;
+    // The keys are copied, because they outlive the frame that they arrived in.
+    const key = wanted.key.length === 0 ? Uint8Array.of(0) : Uint8Array.from(wanted.key);
+    const filters = [...new Set(wanted.filters.filter((filter) => filter <= 1))];
+    const request = { ...wanted, key, rangeEnd: Uint8Array.from(wanted.rangeEnd), filters };
+    const cancelReason = this.#rejectionOf(request);
+    if (cancelReason !== undefined) {
+      sink.send({ header, watchId: NO_WATCH, created: true, canceled: true, cancelReason });
+      return;
+    }
+    const id = request.watchId || this.#freeId();
+    const next = request.startRevision || header.revision + 1;
+    this.#watches.set(id, { id, request, isWanted: filterOf(request), next, isQuiet: true });
+    this.#feed ??= feeds.join(call.keyspace, header, this.#wake);
+    sink.send({ header, watchId: id, created: true });
+    if (next < compacted) this.#cancel(id, { compactRevision: compacted });
+  }
+
+  /** The texts are etcd's. It takes the memory of a watch that it accepts. */
+  #rejectionOf(request: WatchCreateRequest): string | undefined {
+    const { start, end } = rangeOf(request);
+    if (request.startRevision < 0) return etcdError('compacted').message;
+    if (start >= end) return 'mvcc: watcher range is empty';
+    if (request.watchId !== 0n && this.#watches.has(request.watchId))
+      return 'mvcc: duplicate watch ID provided on the WatchStream';
+    return this.#options.feeds.admit(request) ? undefined : etcdError('tooManyRequests').message;
+  }
+
+  #freeId(): bigint {
+    while (this.#watches.has(this.#nextId)) this.#nextId += 1n;
+    this.#nextId += 1n;
+    return this.#nextId - 1n;
+  }
+
+  #cancel(
+    watchId: bigint,
+    reason: Pick<WatchResponseInit, 'compactRevision' | 'cancelReason'>,
+  ): void {
+    const watch = this.#watches.get(watchId);
+    if (watch === undefined) return;
+    this.#remove(watch);
+    this.#options.sink.send({ header: this.#feed?.header, watchId, canceled: true, ...reason });
+    this.#wake();
+  }
+
+  #remove({ id, request }: Watch): void {
+    this.#watches.delete(id);
+    this.#options.feeds.release(request);
+  }
+
+  // ---- events and progress ---------------------------------------------------------------------
+
+  /** Gives each watch that is behind one batch. */
+  async #sendEvents(feed: Feed): Promise<void> {
+    const { call, sink } = this.#options;
+    if (feed.failure !== undefined) throw feed.failure;
+    if (feed.isLeaderless && call.requiresLeader) throw etcdError('noLeader');
+    for (const watch of this.#watches.values()) {
+      if (watch.next > feed.header.revision) continue;
+      const waiting = sink.ready();
+      if (waiting !== undefined) await waiting;
+      if (call.signal.aborted) return;
+      const isInFeed = watch.next >= feed.firstRevision;
+      const batch = isInFeed ? readFeed(feed, watch) : await this.#readBacklog(feed, watch);
+      if (batch !== undefined && this.#watches.get(watch.id) === watch)
+        this.#send(feed, watch, batch);
+      if (watch.next <= feed.header.revision) this.#wake();
+    }
+    // A client that does not read must not collect progress without bound.
+    if (sink.ready() === undefined) this.#sendProgress(feed.header);
+    else void sink.ready()?.then(this.#wake);
+  }
+
+  async #readBacklog(feed: Feed, watch: Watch): Promise<Batch | undefined> {
+    const { clock, feeds, call } = this.#options;
+    const lastRevision = feed.header.revision;
+    const backlog = { watch: watch.request, firstRevision: watch.next, lastRevision };
+    try {
+      return await feeds.readBacklog(backlog, stepOf(call, clock));
+    } catch (error) {
+      if (error instanceof MatrixError) await sleep(clock, RETRY_MS, call.signal);
+      else if (failureOf(error) !== 'responseTooLarge') throw error;
+      else if (this.#watches.get(watch.id) === watch)
+        this.#cancel(watch.id, { cancelReason: 'The events of one revision exceed 64 MiB' });
+      return undefined;
+    }
+  }
+
+  #send(feed: Feed, watch: Watch, { events, lastRevision, compacted }: Batch): void {
+    const { id: watchId, request } = watch;
+    if (compacted !== undefined) {
+      this.#cancel(watchId, { compactRevision: compacted });
+      return;
+    }
+    watch.next = lastRevision + 1;
+    if (events.length === 0) return;
+    watch.isQuiet = false;
+    // Some clients resume after the revision of the header, so it must not be ahead of the events.
+    const header = { ...feed.header, revision: lastRevision };
+    const parts = request.fragment ? fragmentsOf(events) : [events];
+    for (const part of parts) {
+      this.#options.sink.send({ header, watchId, events: part, fragment: part !== parts.at(-1) });
+    }
+  }
+
+  #sendProgress(header: ResponseHeader): void {
+    const { sink } = this.#options;
+    const { revision } = header;
+    // A client would resume a watch that starts in the future too early (etcd#20221).
+    const isCurrent = ({ next, request }: Watch): boolean =>
+      next === revision + 1 && request.startRevision <= revision;
+    const isRequested = revision >= (this.#requestedProgress ?? Number.POSITIVE_INFINITY);
+    if (isRequested && [...this.#watches.values()].every(isCurrent)) {
+      this.#requestedProgress = undefined;
+      if (this.#watches.size > 0) sink.send({ header, watchId: NO_WATCH });
+    }
+    if (!this.#isProgressDue) return;
+    this.#isProgressDue = false;
+    for (const watch of this.#watches.values()) {
+      const isWanted = watch.request.progressNotify && watch.isQuiet;
+      if (isWanted && isCurrent(watch)) sink.send({ header, watchId: watch.id });
+      watch.isQuiet = true;
+    }
+  }
+}
+
+function readFeed(feed: Feed, { next, request, isWanted }: Watch): Batch {
+  const events: Event[] = [];
+  let [bytes, lastRevision] = [0, 0];
+  for (const { key, revision, event } of feed.eventsFrom(next)) {
+    if (bytes >= PAGE_BYTES && revision > lastRevision) return { events, lastRevision };
+    if (!isWanted(key, event.type)) continue;
+    const sent = request.prevKv ? event : { ...event, prevKv: undefined };
+    events.push(sent);
+    bytes += sizeOfEvent(sent);
+    lastRevision = revision;
+  }
+  return { events, lastRevision: feed.header.revision };
+}
+
+function fragmentsOf(events: readonly Event[]): readonly (readonly Event[])[] {
+  const parts: Event[][] = [];
+  let bytes = Number.POSITIVE_INFINITY;
+  for (const event of events) {
+    bytes += sizeOfEvent(event);
+    if (bytes > REQUEST_BYTES_MAX) {
+      parts.push([]);
+      bytes = sizeOfEvent(event);
+    }
+    parts.at(-1)?.push(event);
+  }
+  return parts;
+}
