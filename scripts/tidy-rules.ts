@@ -116,6 +116,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/store',
     'node/routing',
     'node/prophet-client',
+    'node/server',
     'node/kv/version-gate.ts',
     'node/kv/state/commands.ts',
     'node/kv/state/sessions/sessions.ts',
