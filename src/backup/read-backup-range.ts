@@ -1,9 +1,9 @@
-// Reads a key range of a backup, from only the chunks that overlap it.
+// Reads a range of the native keys of a backup, from only the chunks that overlap it.
 
 import { type KeyRange, rangeContains, rangesOverlap } from '../kernel/bytes.ts';
 import { decodeEntries, type Entry } from './api/entries.ts';
 import type { Chunk } from './format/chunk.ts';
-import { type BackupSummary, chunksOf } from './format/manifest.ts';
+import { type BackupSummary, nativeChunksOf } from './format/manifest.ts';
 import { readChunk, sizeOf, verifyChunks } from './location/chunks.ts';
 import { type BackupChoice, openBackup } from './location/manifests.ts';
 import { cancellable } from './tasks/cancellation.ts';
@@ -25,7 +25,7 @@ export interface BackupRange {
 export function readBackupRange(options: ReadRangeOptions): Promise<BackupRange> {
   return cancellable(options.signal, async () => {
     const manifest = await openBackup(options);
-    const chunks = chunksOf(manifest).filter((chunk) => rangesOverlap(chunk, options.range));
+    const chunks = nativeChunksOf(manifest).filter((chunk) => rangesOverlap(chunk, options.range));
     if (options.verifyFirst === true) await verifyChunks(options, chunks);
     const entries = entriesIn(chunks, options);
     return { backup: manifest.summary, sizeBytesMax: sizeOf(chunks), entries };

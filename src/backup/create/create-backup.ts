@@ -190,7 +190,7 @@ async function commit(
   const takenAt = Math.floor(snapshot.takenAt);
   const name = newBackupName(takenAt, random);
   const origin = { name, clusterId, instanceId, takenAt, isPerShard };
-  const bytes = encodeManifest({ ...origin, shards, policy }, { key, random });
+  const bytes = encodeManifest({ ...origin, shards, keyspaces: [], policy }, { key, random });
   // A manifest that a restore would reject must fail now.
   const manifest = decodeManifest(bytes, { name, key });
   const checkChunks = async (): Promise<void> => {

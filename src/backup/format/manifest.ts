@@ -22,17 +22,19 @@ import { base64In, toBase64 } from '../api/base64.ts';
 import { BackupError, corruptObject } from '../backup-error.ts';
 import type { BackupKey } from './backup-key.ts';
 import type { Chunk } from './chunk.ts';
-import { bodyToJson, type ManifestBody, readBody } from './manifest-body.ts';
+import { type BackupKeyspace, bodyToJson, type ManifestBody, readBody } from './manifest-body.ts';
 import { manifestObject } from './object-names.ts';
 
 const FIRST_FORMAT = 1;
-/** Only a backup that needs it has this format, so that older releases can read the others. */
+/** Only a backup that needs it has a later format, so that older releases can read the others. */
 const TTL_FORMAT = 2;
+const KEYSPACE_FORMAT = 3;
 export const MANIFEST_BYTES_MAX = 256 * 2 ** 20;
 const ID_LINE_BYTES = idLine('0'.repeat(64)).length;
 const HEADER_LINE_BYTES_MAX = 64 * 1024;
 /** The end of the year 9999. */
 const TAKEN_AT_MAX = 253_402_300_799_999;
+const TOTALS = ['shards', 'keyspaces', 'chunks', 'keys', 'sizeBytes', 'storedBytes'] as const;
 
 export interface BackupSummary extends Origin, Totals {
   /** The hash of the manifest. */
@@ -53,9 +55,12 @@ interface Origin {
 
 interface Totals {
   readonly shards: number;
+  /** Absent if there are none. */
+  readonly keyspaces?: number;
   readonly chunks: number;
+  /** Those of the keyspaces count too. */
   readonly keys: number;
-  /** Keys and values, plus eight bytes per entry and eight per TTL. */
+  /** The size of the encoded entries: keys, values and a few bytes for each. */
   readonly sizeBytes: number;
   /** The size of all its chunks in the storage, including those that other backups share. */
   readonly storedBytes: number;
@@ -65,8 +70,26 @@ export interface Manifest extends ManifestBody {
   readonly summary: BackupSummary;
 }
 
-export function chunksOf({ shards }: ManifestBody): Chunk[] {
+/** Every chunk that the backup needs. */
+export function chunksOf(body: ManifestBody): Chunk[] {
+  return [...nativeChunksOf(body), ...body.keyspaces.flatMap(chunksOfKeyspace)];
+}
+
+export function nativeChunksOf({ shards }: ManifestBody): Chunk[] {
   return shards.flatMap(({ chunks }) => chunks);
+}
+
+export function chunksOfKeyspace({ leaseChunks, chunks }: BackupKeyspace): Chunk[] {
+  return [...leaseChunks, ...chunks];
+}
+
+export function entriesOf(chunks: readonly Chunk[]): number {
+  return chunks.reduce((sum, { keys }) => sum + keys, 0);
+}
+
+/** Whether only a release with keyspaces can read the backup, and restore it. */
+export function usesKeyspaces({ keyspaces }: ManifestBody): boolean {
+  return keyspaces.length > 0;
 }
 
 export function hasTtls(body: ManifestBody): boolean {
@@ -79,8 +102,7 @@ export function encodeManifest(
 ): Uint8Array {
   const { name, clusterId, instanceId, takenAt, isPerShard } = backup;
   const origin = { name, clusterId, instanceId, takenAt, isPerShard };
-  const format = hasTtls(backup) ? TTL_FORMAT : FIRST_FORMAT;
-  const header = { format, ...origin, keyId: key?.id, ...totalsOf(backup) };
+  const header = { format: formatOf(backup), ...origin, keyId: key?.id, ...totalsOf(backup) };
   const headerLine = utf8(`"header":${JSON.stringify(header)},\n`);
   const json = JSON.stringify(bodyToJson(backup));
   const encrypted = key?.manifests.encrypt(utf8(json), { associatedData: headerLine, random });
@@ -103,8 +125,8 @@ export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
     const headerLine = linesOf(bytes).headerLine.toString('utf8');
     const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
     const format = numberIn(header, 'format');
-    if (format > TTL_FORMAT) {
-      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${TTL_FORMAT}: use a newer mkv`;
+    if (format > KEYSPACE_FORMAT) {
+      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${KEYSPACE_FORMAT}: use a newer mkv`;
       throw new BackupError(text, { reason: 'newer-format', object });
     }
     if (format < FIRST_FORMAT) throw new Error(`format ${format} does not exist`);
@@ -131,9 +153,11 @@ export function decodeManifest(
         : decryptBody(text, { key, headerLine }),
     );
     const totals = totalsOf(body);
-    for (const field of ['shards', 'chunks', 'keys', 'sizeBytes', 'storedBytes'] as const) {
+    for (const field of TOTALS) {
       if (summary[field] === totals[field]) continue;
-      throw new Error(`"${field}" is ${summary[field]}, but the body has ${totals[field]}`);
+      throw new Error(
+        `"${field}" is ${summary[field] ?? 0}, but the body has ${totals[field] ?? 0}`,
+      );
     }
     return { summary, ...body };
   });
@@ -157,6 +181,11 @@ export function keyMismatch(
   }
   const text = `Backup ${name} is encrypted with another key: it needs the key with id ${keyId}, not ${key.id}`;
   return new BackupError(text, { reason: 'wrong-key', object });
+}
+
+function formatOf(body: ManifestBody): number {
+  if (usesKeyspaces(body)) return KEYSPACE_FORMAT;
+  return hasTtls(body) ? TTL_FORMAT : FIRST_FORMAT;
 }
 
 function idLine(id: string): string {
@@ -187,6 +216,7 @@ function readHeader(header: JsonObject): Omit<BackupSummary, 'name' | 'backupId'
     isPerShard: booleanIn(header, 'isPerShard'),
     keyId,
     shards: numberIn(header, 'shards'),
+    ...('keyspaces' in header && { keyspaces: numberIn(header, 'keyspaces') }),
     chunks: numberIn(header, 'chunks'),
     keys: numberIn(header, 'keys'),
     sizeBytes: numberIn(header, 'sizeBytes'),
@@ -208,12 +238,14 @@ function decryptBody(
 
 function totalsOf(body: ManifestBody): Totals {
   const chunks = chunksOf(body);
-  const sum = (field: 'keys' | 'sizeBytes' | 'storedBytes'): number =>
+  const { shards, keyspaces } = body;
+  const sum = (field: 'sizeBytes' | 'storedBytes'): number =>
     chunks.reduce((total, chunk) => total + chunk[field], 0);
   return {
-    shards: body.shards.length,
+    shards: shards.length,
+    ...(keyspaces.length > 0 && { keyspaces: keyspaces.length }),
     chunks: chunks.length,
-    keys: sum('keys'),
+    keys: entriesOf([...shards, ...keyspaces].flatMap((part) => part.chunks)),
     sizeBytes: sum('sizeBytes'),
     storedBytes: sum('storedBytes'),
   };

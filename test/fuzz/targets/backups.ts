@@ -93,5 +93,8 @@ function manifestWith(key: BackupKey | undefined): Uint8Array {
     tokens: [{ hash: 'ab'.repeat(32), user: 'app', description: '', createdAt: 1, expiresAt: 2 }],
   };
   const origin = { name: NAME, clusterId: 'demo', takenAt: 1, isPerShard: false };
-  return encodeManifest({ ...origin, shards, policy }, { key, random });
+  const chunks = [{ ...CHUNK, end: EMPTY }];
+  const settings = { quotaBytes: 2 ** 31, retentionMs: 0 };
+  const keyspaces = [{ name: 'k', ...settings, revision: 7, chunks, leaseChunks: chunks }];
+  return encodeManifest({ ...origin, shards, keyspaces, policy }, { key, random });
 }
