@@ -51,6 +51,8 @@ tags:
     description: Roles, users and API tokens. They can be managed while the nodes run without --auth.
   - name: restore
     description: The calls of `mkv restore`. Any node serves them, and each may be repeated.
+  - name: keyspaces
+    description: The administration of the keyspaces that serve the etcd API, and the calls that back up, restore and copy them.
   - name: health
   - name: console
   - name: ancestor
@@ -1156,6 +1158,202 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: listKeyspaces
+      x-permission: monitor
+      summary: Lists the keyspaces by name
+      description: It needs a quorum of each keyspace.
+      responses:
+        '200':
+          description: The keyspaces.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [keyspaces]
+                unevaluatedProperties: false
+                properties:
+                  keyspaces: { type: array, items: { $ref: '#/components/schemas/Keyspace' } }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+    post:
+      tags: [keyspaces]
+      operationId: createKeyspace
+      x-permission: admin
+      summary: Creates a keyspace
+      description: Responds with 412 if the keyspace exists, unless it has the source in `from`. Only a request with `from` is idempotent.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/KeyspaceSettings'
+              unevaluatedProperties: false
+              required: [name]
+              properties:
+                name: { $ref: '#/components/schemas/KeyspaceName' }
+                from:
+                  type: object
+                  description: Keeps the keyspace closed until it has been loaded and opened.
+                  required: [source, revision]
+                  unevaluatedProperties: false
+                  properties:
+                    source: { type: string, pattern: '^[ -~]{1,256}$', description: 'Identifies the content, so that only the same import can resume.' }
+                    revision: { type: integer, minimum: 0, description: The revision of the content. The keyspace starts above it. }
+      responses:
+        '201':
+          description: The new keyspace.
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Keyspace' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: getKeyspace
+      x-permission: monitor
+      summary: The settings, size and revision of a keyspace
+      responses:
+        '200':
+          description: The keyspace.
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Keyspace' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [keyspaces]
+      operationId: deleteKeyspace
+      x-permission: admin
+      summary: Deletes a keyspace with all its keys
+      description: Not idempotent. The name is free once the keyspace is no longer listed.
+      responses:
+        '204': { description: The keyspace is closed. The deletion of its data may continue. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/configure:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [keyspaces]
+      operationId: configureKeyspace
+      x-permission: admin
+      summary: Changes the given settings of a keyspace
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/KeyspaceSettings'
+              unevaluatedProperties: false
+      responses:
+        '200':
+          description: The changed keyspace.
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Keyspace' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/keys:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - { name: revision, in: query, description: The revision of the first page., schema: { type: integer, minimum: 0 } }
+      - { name: after, in: query, description: The last key of the previous page., schema: { type: string } }
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: readKeyspace
+      x-permission: admin
+      summary: Reads one page of keys, of about 1 MiB
+      description: |
+        The first page has neither `revision` nor `after`, and is read at the newest revision. The leader keeps that revision for a
+        minute after each page. Responds with 410 if it is lost nevertheless.
+      responses:
+        '200':
+          description: |
+            The revision, one byte that is 1 on the last page, the number of keys, and the keys in order. Each has its key and its
+            value, each after its size, then its create revision, mod revision, version and signed lease id. Counts and sizes have
+            four big-endian bytes, and the other numbers eight.
+          content:
+            application/octet-stream: {}
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/leases:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: readKeyspaceLeases
+      x-permission: admin
+      summary: Reads the current leases
+      responses:
+        '200':
+          description: The number of leases, and the signed id and the TTL in seconds of each. Numbers are encoded as in a page of keys.
+          content:
+            application/octet-stream: {}
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/load:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/keyspaceSource'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [keyspaces]
+      operationId: loadKeyspace
+      x-permission: admin
+      summary: Stores leases and keys in a loading keyspace
+      description: |
+        The body is a list of leases and a list of keys, encoded as they are read: at most 2,000 in all, with 3 MiB of keys and values.
+        A key is skipped if it exists, or if its lease was not loaded. The request is idempotent, and exempt from the quota.
+      requestBody:
+        required: true
+        content:
+          application/octet-stream: {}
+      responses:
+        '204': { description: The content is stored. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/open:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/keyspaceSource'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [keyspaces]
+      operationId: openKeyspace
+      x-permission: admin
+      summary: Opens a loaded keyspace to clients, and starts the TTLs of its leases
+      responses:
+        '204': { description: The keyspace is open. The request is idempotent. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/auth/whoami:
     parameters:
       - $ref: '#/components/parameters/timeout'
@@ -1768,6 +1966,8 @@ components:
       schema: { $ref: '#/components/schemas/Id' }
     leaseId: { name: id, in: path, required: true, schema: { $ref: '#/components/schemas/LeaseId' } }
     snapshotId: { name: id, in: path, required: true, schema: { type: string, pattern: '^[0-9a-f]{32}$' } }
+    keyspaceName: { name: name, in: path, required: true, schema: { $ref: '#/components/schemas/KeyspaceName' } }
+    keyspaceSource: { name: source, in: query, required: true, description: The source with which the keyspace was created., schema: { type: string } }
     policyName:
       name: name
       in: path
@@ -2181,6 +2381,34 @@ components:
       properties:
         generation: { $ref: '#/components/schemas/Count' }
         confVersion: { $ref: '#/components/schemas/Count' }
+    KeyspaceName: { type: string, maxLength: 58, pattern: '^[a-z0-9]([a-z0-9-]*[a-z0-9])?$' }
+    KeyspaceSettings:
+      type: object
+      properties:
+        quotaBytes:
+          type: integer
+          minimum: 65536
+          maximum: 8589934592
+          description: The limit on the keys and values of all stored revisions. A new keyspace has 2 GiB by default.
+        retentionMs:
+          type: integer
+          minimum: 0
+          description: Older revisions are compacted. At least 1000, or 0 for no automatic compaction. A new keyspace has one hour by default.
+    Keyspace:
+      $ref: '#/components/schemas/KeyspaceSettings'
+      required: [name, phase, source, quotaBytes, retentionMs, revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId]
+      unevaluatedProperties: false
+      properties:
+        name: { $ref: '#/components/schemas/KeyspaceName' }
+        phase: { type: string, enum: [loading, open, deleting], description: Only an open keyspace serves clients. }
+        source: { type: string, description: 'What it was restored or copied from, or empty.' }
+        revision: { type: integer }
+        compactedRevision: { type: integer }
+        sizeBytes: { type: integer, description: What counts against the quota. }
+        liveBytes: { type: integer, description: The part of the size that no compaction frees. }
+        keys: { type: integer }
+        leases: { type: integer }
+        shardId: { $ref: '#/components/schemas/Id' }
     Shard:
       type: object
       required: [id, start, end, epoch, replicas, leaderStoreId, sizeBytes, keys]

@@ -115,6 +115,7 @@ export async function runNode(
     httpAdvertise: config.httpAdvertise,
     httpNames: config.httpNames ?? [],
     ...node,
+    keyspaces: node.etcd.keyspaces,
     clock,
     observer,
     limits,

@@ -10,6 +10,7 @@ import { FRAMES_OF_STRANGERS } from './targets/frames.ts';
 import { GRPC } from './targets/grpc.ts';
 import { HTTP } from './targets/http.ts';
 import { IMPORTS } from './targets/imports.ts';
+import { KEYSPACE_BODIES } from './targets/keyspace-bodies.ts';
 import { LOG_ENTRIES } from './targets/log-entries.ts';
 import { LOG_FILES } from './targets/log-files.ts';
 import { MAINTENANCE } from './targets/maintenance.ts';
@@ -26,6 +27,7 @@ export const TARGETS: readonly Target[] = [
   ...LOG_FILES,
   ...DISK_RECORDS,
   ...SNAPSHOTS,
+  ...KEYSPACE_BODIES,
   ...TEXTS,
   ...IMPORTS,
   ...FILES,

@@ -126,9 +126,10 @@ const MEMBERS = '/v1/prophet/members';
 const ROLE = '/v1/auth/roles/{name}';
 const USER = '/v1/auth/users/{name}';
 const TOKENS = '/v1/auth/tokens';
+const KEYSPACE = '/v1/keyspaces/{name}';
 const PERMISSIONS = '{"permissions":[{"type":"read","prefix":"a"},{"type":"admin"}]}';
 
-/** A request about the role or user `a`. */
+/** A request about the role, user or keyspace `a`. */
 function aboutA(method: string, path: string, body?: string): Call {
   return {
     method,
@@ -249,6 +250,19 @@ const CALLS: readonly Call[] = [
   restoreStep('load'),
   restoreStep('policy', '{"revision":0,"roles":[],"users":[],"tokens":[]}'),
   restoreStep('finish'),
+  { method: 'GET', path: '/v1/keyspaces', status: 200 },
+  { method: 'POST', path: '/v1/keyspaces', init: { body: '{"name":"a"}' }, status: 201 },
+  aboutA('GET', KEYSPACE),
+  aboutA('POST', `${KEYSPACE}/configure`, '{"retentionMs":0}'),
+  aboutA('GET', `${KEYSPACE}/keys`),
+  aboutA('GET', `${KEYSPACE}/leases`),
+  {
+    ...aboutA('POST', `${KEYSPACE}/load`, '\0'.repeat(8)),
+    url: '/v1/keyspaces/a/load?source=s',
+    status: 204,
+  },
+  { method: 'POST', path: `${KEYSPACE}/open`, url: '/v1/keyspaces/a/open?source=s', status: 204 },
+  { ...aboutA('DELETE', KEYSPACE), status: 204 },
   { method: 'GET', path: '/v1/health', status: 200 },
   { method: 'GET', path: '/livez', status: 200 },
   { method: 'POST', path: '/v1/snapshots', init: { body: '{"perShard":true}' }, status: 201 },

@@ -7,6 +7,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
+import { EMPTY_KEYSPACES } from '../testing/empty-keyspaces.ts';
 import { EMPTY_RESTORE } from '../testing/empty-restore.ts';
 import { MemoryPolicy } from '../testing/memory-policy.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
@@ -301,6 +302,7 @@ test('a port that is in use is reported in one clear sentence', async () => {
     host: '127.0.0.1',
     port: server.port,
     restore: EMPTY_RESTORE,
+    keyspaces: EMPTY_KEYSPACES,
     access: openAccess(),
     kv,
     admin,

@@ -6,6 +6,7 @@ import type { RestoreService } from '../../../backup/api/restore-service.ts';
 import type { SnapshotService } from '../../../backup/api/snapshot-service.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import type { KeyspaceService } from '../../../kernel/keyspace/keyspace-service.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { AdminService } from '../../admin/admin-service.ts';
 import type { KvService } from '../../kv/kv-service.ts';
@@ -17,6 +18,7 @@ import { compatRoutes } from './compat-routes.ts';
 import { consoleRoutes, isBrowserNavigation, redirectToConsole } from './console-routes.ts';
 import { healthRoutes, type MetricsText } from './health-routes.ts';
 import type { GivenNames } from './input/origin-check.ts';
+import { keyspaceRoutes } from './keyspace-routes.ts';
 import { kvRoutes } from './kv-routes.ts';
 import { leaseRoutes } from './lease-routes.ts';
 import { memberRoutes } from './member-routes.ts';
@@ -36,6 +38,7 @@ export interface RouteOptions extends GivenNames {
   readonly snapshots: SnapshotService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
+  readonly keyspaces: KeyspaceService;
   readonly limits: ServerLimits;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -60,6 +63,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     WHOAMI_ROUTE,
     ...policyRoutes(options.policyAdmin),
     ...restoreRoutes(options.restore),
+    ...keyspaceRoutes(options.keyspaces),
     ...healthRoutes(options),
     ...consoleRoutes(options.consoleDirectory),
   ];

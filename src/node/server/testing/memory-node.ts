@@ -6,6 +6,7 @@ import type { SnapshotService } from '../../../backup/api/snapshot-service.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
+import type { KeyspaceService } from '../../../kernel/keyspace/keyspace-service.ts';
 import { type Metrics, NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../wire/streams/link.ts';
 import {
@@ -24,6 +25,7 @@ import { addKvService } from '../grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
+import { EMPTY_KEYSPACES } from './empty-keyspaces.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
 import { MemoryPolicy } from './memory-policy.ts';
 import { MemoryAdmin, MemoryKv } from './memory-services.ts';
@@ -53,6 +55,7 @@ export interface MemoryNodeOptions {
   readonly anonymousLimits?: AnonymousLimits;
   readonly policy?: MemoryPolicy;
   readonly snapshots?: SnapshotService;
+  readonly keyspaces?: KeyspaceService;
   /** Wraps the key-value service that the APIs call. */
   readonly before?: (kv: MemoryKv) => KvService;
   readonly tls?: PeerSecurity & { readonly detectOnClientPort: ProtocolDetector };
@@ -122,6 +125,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     policyAdmin: changes.policy ?? new MemoryPolicy(),
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
     restore: EMPTY_RESTORE,
+    keyspaces: changes.keyspaces ?? EMPTY_KEYSPACES,
     snapshots: changes.snapshots ?? new MemorySnapshots(),
     detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),

@@ -1,0 +1,107 @@
+// `KeyspaceService` over the HTTP API. A delete, and a create without a source, are not retried
+// once they may have taken effect, because the retry would fail or delete a successor.
+
+import type { WaitLimit } from '../../kernel/budget.ts';
+import { toHex, view } from '../../kernel/bytes.ts';
+import { type Clock, SystemClock } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { type JsonObject, objectsIn, parseObject } from '../../kernel/json-reader.ts';
+import {
+  decodeKeyspaceLeases,
+  decodeKeyspacePage,
+  encodeKeyspaceContent,
+  readKeyspaceStatus,
+} from '../../kernel/keyspace/keyspace-codec.ts';
+import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
+import type { KeyspaceService, KeyspaceStatus } from '../../kernel/keyspace/keyspace-service.ts';
+import { decode } from '../http/api.ts';
+import type { Target } from '../http/endpoints.ts';
+import type { ApiRequest } from '../http/http-attempt.ts';
+import { HttpCaller } from '../http/http-caller.ts';
+
+const PATH = '/v1/keyspaces';
+const IDEMPOTENT_POST = { method: 'POST', isIdempotent: true } as const;
+const OLDER_RELEASE =
+  'The cluster is too old for keyspaces: a node runs an older release; upgrade all nodes first';
+
+/** Deadlines are times on `clock`. */
+export function httpKeyspaceService(
+  target: Target,
+  clock: Pick<Clock, 'now'> = new SystemClock(),
+): KeyspaceService {
+  let endpoints = target.endpoints;
+  const call = async (request: ApiRequest, limit: WaitLimit): Promise<Uint8Array> => {
+    const timeoutMs = Math.ceil(limit.deadline - clock.now());
+    const caller = new HttpCaller({ ...target, endpoints, timeoutMs });
+    const { body } = await caller
+      .call({ ...request, signal: limit.signal })
+      .catch(explainMissingRoute);
+    // The next call starts where this one succeeded, so that a hanging node delays only one.
+    endpoints = [...new Set([caller.lastResponder ?? [], endpoints].flat())];
+    return body;
+  };
+  return {
+    list: async (limit) => {
+      try {
+        const body = await call({ method: 'GET', path: PATH }, limit);
+        return decode(() => objectsIn(jsonOf(body), 'keyspaces').map(readKeyspaceStatus));
+      } catch (error) {
+        // A cluster cannot have keyspaces while one of its nodes lacks them.
+        if (error instanceof MatrixError && error.text === OLDER_RELEASE) return [];
+        throw error;
+      }
+    },
+    status: async (name, limit) =>
+      statusOf(await call({ method: 'GET', path: pathOf(name) }, limit)),
+    create: async ({ name, quotaBytes, retentionMs, from }, limit) => {
+      const source = from && { source: from.source, revision: from.revision };
+      const body = JSON.stringify({ name, quotaBytes, retentionMs, from: source });
+      const isIdempotent = from !== undefined;
+      return statusOf(await call({ method: 'POST', path: PATH, body, isIdempotent }, limit));
+    },
+    configure: async ({ name, quotaBytes, retentionMs }, limit) => {
+      const body = JSON.stringify({ quotaBytes, retentionMs });
+      const path = `${pathOf(name)}/configure`;
+      return statusOf(await call({ ...IDEMPOTENT_POST, path, body }, limit));
+    },
+    delete: async (name, limit) => {
+      await call({ method: 'DELETE', path: pathOf(name) }, limit);
+    },
+    read: async ({ name, after }, limit) => {
+      const query =
+        after && `?revision=${after.revision}&after=${toHex(after.lastKey).replace(/../g, '%$&')}`;
+      const body = await call({ method: 'GET', path: `${pathOf(name)}/keys${query ?? ''}` }, limit);
+      return decode(() => decodeKeyspacePage(body));
+    },
+    leases: async (name, limit) => {
+      const body = await call({ method: 'GET', path: `${pathOf(name)}/leases` }, limit);
+      return decode(() => decodeKeyspaceLeases(body));
+    },
+    load: async ({ name, source, ...content }, limit) => {
+      const path = `${pathOf(name)}/load?source=${encodeURIComponent(source)}`;
+      await call({ ...IDEMPOTENT_POST, path, body: encodeKeyspaceContent(content) }, limit);
+    },
+    open: async ({ name, source }, limit) => {
+      const path = `${pathOf(name)}/open?source=${encodeURIComponent(source)}`;
+      await call({ ...IDEMPOTENT_POST, path }, limit);
+    },
+  };
+}
+
+/** A name such as `..` would otherwise select another route. */
+function pathOf(name: string): string {
+  return `${PATH}/${checkKeyspaceName(name)}`;
+}
+
+function jsonOf(body: Uint8Array): JsonObject {
+  return parseObject(view(body).toString('utf8'));
+}
+
+function statusOf(body: Uint8Array): KeyspaceStatus {
+  return decode(() => readKeyspaceStatus(jsonOf(body)));
+}
+
+function explainMissingRoute(error: unknown): never {
+  if (!(error instanceof MatrixError) || !error.text.startsWith('No such path')) throw error;
+  throw new MatrixError('UNSUPPORTED', OLDER_RELEASE, { cause: error });
+}

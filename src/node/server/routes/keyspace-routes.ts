@@ -1,0 +1,216 @@
+// `/v1/keyspaces` administers the keyspaces of the etcd API, and carries their backups and copies.
+
+import { DecodeError } from '../../../kernel/byte-codec.ts';
+import { invalid, MatrixError } from '../../../kernel/errors.ts';
+import { isObject, type JsonObject } from '../../../kernel/json-reader.ts';
+import {
+  CONTENT_BYTES_MAX,
+  decodeKeyspaceContent,
+  encodeKeyspaceLeases,
+  encodeKeyspacePage,
+} from '../../../kernel/keyspace/keyspace-codec.ts';
+import type {
+  KeyspaceContent,
+  KeyspaceCursor,
+  KeyspaceImport,
+  KeyspaceService,
+  KeyspaceSettings,
+} from '../../../kernel/keyspace/keyspace-service.ts';
+import { checkBound } from '../limits.ts';
+import { allowFields, parseJsonObject, stringField } from './input/json-body.ts';
+import {
+  DELETE,
+  emptyResponse,
+  GET,
+  jsonResponse,
+  POST,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+  rawResponse,
+} from './route.ts';
+
+const SETTINGS = ['quotaBytes', 'retentionMs'];
+const JSON_BYTES_MAX = 4096;
+
+export function keyspaceRoutes(keyspaces: KeyspaceService): Route[] {
+  return [...administrationRoutes(keyspaces), ...contentRoutes(keyspaces)];
+}
+
+function administrationRoutes(keyspaces: KeyspaceService): Route[] {
+  return [
+    {
+      ...GET,
+      path: '/v1/keyspaces',
+      permission: 'monitor',
+      summary: 'Lists the keyspaces of the etcd API',
+      handle: async ({ context }) => jsonResponse({ keyspaces: await keyspaces.list(context) }),
+    },
+    {
+      ...POST,
+      path: '/v1/keyspaces',
+      permission: 'admin',
+      summary: 'Creates a keyspace: {"name", "quotaBytes"?, "retentionMs"?, "from"?}',
+      bodyBytesMax: JSON_BYTES_MAX,
+      handle: async ({ body, context, audit }) => {
+        const json = parseJsonObject(body);
+        allowFields(json, ['name', 'from', ...SETTINGS]);
+        const from = 'from' in json && { from: readImport(json['from']) };
+        const request = { name: stringField(json, 'name'), ...readSettings(json), ...from };
+        const { name, ...details } = request;
+        audit({ keyspace: name, ...details });
+        return jsonResponse(await keyspaces.create(request, context), 201);
+      },
+    },
+    {
+      ...GET,
+      path: '/v1/keyspaces/{name}',
+      permission: 'monitor',
+      summary: 'The settings, size and revision of a keyspace',
+      handle: async (request) =>
+        jsonResponse(await keyspaces.status(nameOf(request), request.context)),
+    },
+    {
+      ...POST,
+      path: '/v1/keyspaces/{name}/configure',
+      permission: 'admin',
+      summary: 'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?}',
+      bodyBytesMax: JSON_BYTES_MAX,
+      handle: async (request) => {
+        const json = parseJsonObject(request.body);
+        allowFields(json, SETTINGS);
+        const settings = readSettings(json);
+        request.audit(settings);
+        const name = nameOf(request);
+        return jsonResponse(await keyspaces.configure({ name, ...settings }, request.context));
+      },
+    },
+    {
+      ...DELETE,
+      path: '/v1/keyspaces/{name}',
+      permission: 'admin',
+      summary: 'Deletes a keyspace with all its keys',
+      handle: async (request) => {
+        await keyspaces.delete(nameOf(request), request.context);
+        return emptyResponse(204);
+      },
+    },
+  ];
+}
+
+function contentRoutes(keyspaces: KeyspaceService): Route[] {
+  return [
+    {
+      ...GET,
+      path: '/v1/keyspaces/{name}/keys',
+      permission: 'admin',
+      summary: 'Reads one binary page of a keyspace: ?revision=&after=',
+      query: ['revision', 'after'],
+      isRaw: true,
+      handle: (request) => {
+        const query = { name: nameOf(request), after: cursorOf(request) };
+        return binaryResponse(request, async () =>
+          encodeKeyspacePage(await keyspaces.read(query, request.context)),
+        );
+      },
+    },
+    {
+      ...GET,
+      path: '/v1/keyspaces/{name}/leases',
+      permission: 'admin',
+      summary: 'Reads the leases of a keyspace, in binary',
+      isRaw: true,
+      handle: (request) =>
+        binaryResponse(request, async () =>
+          encodeKeyspaceLeases(await keyspaces.leases(nameOf(request), request.context)),
+        ),
+    },
+    {
+      ...POST,
+      path: '/v1/keyspaces/{name}/load',
+      permission: 'admin',
+      summary: 'Stores the leases and keys in the body in a loading keyspace: ?source=',
+      query: ['source'],
+      bodyBytesMax: CONTENT_BYTES_MAX,
+      handle: async (request) => {
+        await keyspaces.load({ ...loadOf(request), ...readContent(request.body) }, request.context);
+        return emptyResponse(204);
+      },
+    },
+    {
+      ...POST,
+      path: '/v1/keyspaces/{name}/open',
+      permission: 'admin',
+      summary: 'Opens a loaded keyspace to clients: ?source=',
+      query: ['source'],
+      handle: async (request) => {
+        await keyspaces.open(loadOf(request), request.context);
+        return emptyResponse(204);
+      },
+    },
+  ];
+}
+
+/** Calls `read` again once there is memory for a body that did not fit (ADR 0037). */
+async function binaryResponse(
+  { context }: RouteRequest,
+  read: () => Promise<Uint8Array>,
+): Promise<RouteResponse> {
+  const { budget } = context;
+  const counted = async (): Promise<Uint8Array> => {
+    const body = await read();
+    budget?.claim(body.length);
+    return body;
+  };
+  const body = await (budget?.run(counted, context) ?? counted());
+  return rawResponse(body, { 'content-type': 'application/octet-stream' });
+}
+
+function nameOf({ params }: RouteRequest): string {
+  return params['name'] ?? '';
+}
+
+function loadOf(request: RouteRequest): { readonly name: string; readonly source: string } {
+  const source = request.query.text('source');
+  if (source === undefined) throw invalid('Parameter source is missing');
+  return { name: nameOf(request), source };
+}
+
+function cursorOf({ query }: RouteRequest): KeyspaceCursor | undefined {
+  const [revision, lastKey] = [query.integer('revision'), query.bytes('after')];
+  if (revision === undefined && lastKey === undefined) return undefined;
+  if (revision === undefined || lastKey === undefined)
+    throw invalid('Parameters revision and after must be given together');
+  checkBound(lastKey);
+  return { revision, lastKey };
+}
+
+function readSettings(json: JsonObject): Partial<KeyspaceSettings> {
+  return {
+    ...('quotaBytes' in json && { quotaBytes: integerField(json, 'quotaBytes') }),
+    ...('retentionMs' in json && { retentionMs: integerField(json, 'retentionMs') }),
+  };
+}
+
+function readImport(json: unknown): KeyspaceImport {
+  if (!isObject(json)) throw invalid('Field "from" is not an object');
+  allowFields(json, ['source', 'revision']);
+  return { source: stringField(json, 'source'), revision: integerField(json, 'revision') };
+}
+
+function integerField(json: JsonObject, name: string): number {
+  const value = json[name];
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
+  throw invalid(`Field "${name}" is not a non-negative integer`);
+}
+
+function readContent(body: Uint8Array): KeyspaceContent {
+  try {
+    return decodeKeyspaceContent(body);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new MatrixError('INVALID_ARGUMENT', `Body is invalid: ${error.message}`, {
+      cause: error,
+    });
+  }
+}

@@ -1,0 +1,27 @@
+// A keyspace service that lists none and accepts every call, for tests of the HTTP layer.
+
+import {
+  DEFAULT_KEYSPACE_SETTINGS,
+  type KeyspaceService,
+  type KeyspaceStatus,
+} from '../../../kernel/keyspace/keyspace-service.ts';
+
+const accept = async (): Promise<void> => {};
+
+export const EMPTY_KEYSPACES: KeyspaceService = {
+  list: async () => [],
+  status: async (name) => emptyKeyspace(name),
+  create: async ({ name }) => emptyKeyspace(name),
+  configure: async ({ name }) => emptyKeyspace(name),
+  delete: accept,
+  read: async () => ({ revision: 1, keys: [], isLast: true }),
+  leases: async () => [],
+  load: accept,
+  open: accept,
+};
+
+function emptyKeyspace(name: string): KeyspaceStatus {
+  const usage = { sizeBytes: 0, liveBytes: 0, keys: 0, leases: 0 };
+  const state = { phase: 'open', source: '', revision: 1, compactedRevision: 0 } as const;
+  return { name, ...DEFAULT_KEYSPACE_SETTINGS, ...state, ...usage, shardId: 3 };
+}

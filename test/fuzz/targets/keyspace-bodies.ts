@@ -1,0 +1,39 @@
+// Fuzzes the binary bodies under /v1/keyspaces.
+
+import { utf8 } from '../../../src/kernel/bytes.ts';
+import {
+  decodeKeyspaceContent,
+  decodeKeyspaceLeases,
+  decodeKeyspacePage,
+  encodeKeyspaceContent,
+  encodeKeyspaceLeases,
+  encodeKeyspacePage,
+} from '../../../src/kernel/keyspace/keyspace-codec.ts';
+import { bytesDecoder, isDecodeError } from '../decoder.ts';
+import type { Target } from '../target.ts';
+
+const leases = [{ id: -7n, ttlSeconds: 60 }];
+const keys = [
+  { key: utf8('a'), value: utf8('v'), createRevision: 2, modRevision: 5, version: 3, lease: -7n },
+];
+
+export const KEYSPACE_BODIES: readonly Target[] = [
+  bytesDecoder('keyspace-page', {
+    samples: [encodeKeyspacePage({ revision: 5, isLast: true, keys })],
+    decode: decodeKeyspacePage,
+    encode: encodeKeyspacePage,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('keyspace-leases', {
+    samples: [encodeKeyspaceLeases(leases)],
+    decode: decodeKeyspaceLeases,
+    encode: encodeKeyspaceLeases,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('keyspace-content', {
+    samples: [encodeKeyspaceContent({ leases, keys })],
+    decode: decodeKeyspaceContent,
+    encode: encodeKeyspaceContent,
+    isRejection: isDecodeError,
+  }),
+];
