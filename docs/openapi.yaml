@@ -2100,7 +2100,8 @@ components:
     PolicyChange:
       description: |
         The change is committed, and every node except the pending ones uses it. A change is rejected with 412 before
-        cluster version 3, and if it would exceed a limit: 256 permissions per role, 64 roles per user, 4 MiB in total.
+        cluster version 3 (8 if it has a `keyspace` permission), and if it would exceed a limit: 256 permissions per role,
+        64 roles per user, 4 MiB in total.
       content:
         application/json:
           schema:
@@ -2297,6 +2298,16 @@ components:
             type: { enum: [read, write] }
             prefix: { type: string, description: At most 4096 bytes. An empty prefix covers all keys. }
             encoding: { enum: [text, base64], default: text }
+        - type: object
+          required: [type, name]
+          unevaluatedProperties: false
+          properties:
+            type: { enum: [keyspace] }
+            name:
+              type: string
+              maxLength: 58
+              pattern: '^[a-z0-9]([a-z0-9-]*[a-z0-9])?$'
+              description: The keyspace that the holder may use through the etcd API. It need not exist.
         - type: object
           required: [type]
           unevaluatedProperties: false

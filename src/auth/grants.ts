@@ -17,15 +17,19 @@ export type KeyAccess = 'read' | 'write';
 
 export class Grants {
   readonly permissions: readonly Permission[];
-  readonly #types: ReadonlySet<Requirement>;
+  readonly #types: ReadonlySet<Requirement | Permission['type']>;
+  readonly #keyspaces: ReadonlySet<string>;
   readonly #ranges: Readonly<Record<KeyAccess | 'any', RangeList<KeyRange>>>;
 
   constructor(permissions: readonly Permission[]) {
-    const types = new Set<Requirement>(permissions.map(({ type }) => type));
+    const types = new Set<Requirement | Permission['type']>(permissions.map(({ type }) => type));
     if (types.has('admin')) types.add('monitor');
     if (types.has('read') || types.has('write')) types.add('read-or-write');
     this.permissions = permissions;
     this.#types = types.add('none').add('authenticated');
+    this.#keyspaces = new Set(
+      permissions.flatMap((one) => (one.type === 'keyspace' ? [one.name] : [])),
+    );
     this.#ranges = {
       read: rangesOf(permissions.filter(({ type }) => type === 'read')),
       write: rangesOf(permissions.filter(({ type }) => type === 'write')),
@@ -35,6 +39,10 @@ export class Grants {
 
   satisfies(requirement: Requirement): boolean {
     return this.#types.has(requirement);
+  }
+
+  coversKeyspace(name: string): boolean {
+    return this.#keyspaces.has(name);
   }
 
   coversKey(access: KeyAccess, key: Uint8Array): boolean {

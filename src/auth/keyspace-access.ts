@@ -10,7 +10,7 @@ const ACTION = 'etcd';
  */
 export function authorizeKeyspace(credential: Credential, name: string): void {
   const caller = credential.authenticate(ACTION);
-  if (caller === undefined || caller.isSuperuser) return;
+  if (caller === undefined || caller.isSuperuser || caller.grants.coversKeyspace(name)) return;
   throw credential.forbid(ACTION, {
     lack: `lacks the permission for keyspace ${name}`,
     flags: `--keyspace ${name}`,

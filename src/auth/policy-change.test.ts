@@ -21,6 +21,14 @@ function grant(name: string, ...prefixes: readonly string[]): PolicyChange {
   return { type: 'grant-permissions', role: { name, permissions } };
 }
 
+function onKeyspaces(
+  type: 'grant-permissions' | 'revoke-permissions',
+  ...names: readonly string[]
+): PolicyChange {
+  const permissions = names.map((name) => ({ type: 'keyspace', name }) as const);
+  return { type, role: { name: 'shop', permissions } };
+}
+
 function numbered(count: number): readonly string[] {
   return Array.from({ length: count }, (_, at) => `r${at}`);
 }
@@ -31,7 +39,10 @@ test('deleting a role revokes it from its users, and deleting a user deletes its
     revision: 15,
     roles: [
       { name: 'ops', permissions: [{ type: 'monitor' }] },
-      { name: 'shop', permissions: [onPrefix('read', ''), write] },
+      {
+        name: 'shop',
+        permissions: [onPrefix('read', ''), write, { type: 'keyspace', name: 'shop' }],
+      },
     ],
     users: [
       { name: 'app', roles: ['shop'] },
@@ -50,11 +61,19 @@ test('a repeated grant keeps the revision, and a repeated item is stored once', 
   ]);
 });
 
+test('the permissions of different keyspaces are granted, merged and revoked separately', () => {
+  const both = apply(EMPTY_POLICY, onKeyspaces('grant-permissions', 'a', 'b', 'a'));
+  const one = apply(both, onKeyspaces('revoke-permissions', 'b'));
+  assert.deepEqual(one.roles[0]?.permissions, [{ type: 'keyspace', name: 'a' }]);
+  assert.deepEqual(apply(one, { type: 'merge', ...both }).roles, both.roles);
+});
+
 test('a change that names something missing is rejected entirely', () => {
   const permissions = [onPrefix('read', ''), onPrefix('write', '')];
   const cases: readonly (readonly [PolicyChange, RegExp])[] = [
     [{ type: 'revoke-permissions', role: { name: 'shop', permissions } }, /permission write ""/],
     [{ type: 'revoke-permissions', role: { name: 'shopp', permissions } }, /Role shopp does not/],
+    [onKeyspaces('revoke-permissions', 'other'), /permission keyspace other/],
     [{ type: 'delete-role', name: 'Shop' }, /Role Shop does not exist: see `mkv role list`/],
     [{ type: 'grant-roles', user: { name: 'new', roles: ['ops', 'x'] } }, /Role x does not/],
     [{ type: 'revoke-roles', user: { name: 'app', roles: ['shop', 'ops'] } }, /the role ops/],
@@ -77,6 +96,8 @@ test('a malformed change is rejected with its cause', () => {
     [grant('a b'), /Role name must start/],
     [grant('a'.repeat(341)), /more than 340 characters/],
     [grant('a', 'x'.repeat(4097)), /Prefix has 4097 bytes/],
+    [onKeyspaces('grant-permissions', ''), /A keyspace name must/],
+    [onKeyspaces('grant-permissions', '*'), /A keyspace name must/],
     [grant('a', ...numbered(257)), /at most 256 permissions/],
     [{ type: 'grant-roles', user: { name: 'a', roles: numbered(65) } }, /at most 64 roles/],
     [{ type: 'grant-roles', user: { name: 'a', roles: ['ä'] } }, /Role name/],

@@ -157,6 +157,9 @@ function replaced<Item extends Role | User>(items: readonly Item[], item: Item):
 }
 
 function includes(permissions: readonly Permission[], wanted: Permission): boolean {
+  if (wanted.type === 'keyspace') {
+    return permissions.some((other) => other.type === 'keyspace' && other.name === wanted.name);
+  }
   return permissions.some(
     (other) =>
       other.type === wanted.type &&
@@ -165,6 +168,7 @@ function includes(permissions: readonly Permission[], wanted: Permission): boole
 }
 
 function describePermission(permission: Permission): string {
+  if (permission.type === 'keyspace') return `keyspace ${permission.name}`;
   if (!('prefix' in permission)) return permission.type;
   return `${permission.type} ${describeBytes(permission.prefix)}`;
 }

@@ -1,8 +1,7 @@
 // Looks up tokens and users in one revision of the policy.
 
-import { toMapKey } from '../kernel/bytes.ts';
 import { Grants } from './grants.ts';
-import type { Permission, Policy, Role, TokenRecord, User } from './policy.ts';
+import { type Policy, permissionKey, type Role, type TokenRecord, type User } from './policy.ts';
 
 export interface UserAccess {
   readonly roles: readonly string[];
@@ -37,13 +36,9 @@ export class PolicyIndex {
     const roles = this.#users.get(name)?.roles;
     if (roles === undefined) return NO_ACCESS;
     const permissions = roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []);
-    const distinct = new Map(permissions.map((permission) => [keyOf(permission), permission]));
+    const distinct = new Map(permissions.map((one) => [permissionKey(one), one]));
     const access = { roles, grants: new Grants([...distinct.values()]) };
     this.#access.set(name, access);
     return access;
   }
-}
-
-function keyOf(permission: Permission): string {
-  return `${permission.type} ${'prefix' in permission ? toMapKey(permission.prefix) : ''}`;
 }

@@ -3,6 +3,7 @@
 
 import { unreachable } from '../kernel/assert.ts';
 import { MatrixError } from '../kernel/errors.ts';
+import { checkKeyspaceName } from '../kernel/keyspace/keyspace-name.ts';
 import { nameProblem, type Policy, type Role, type TokenRecord, type User } from './policy.ts';
 import type { PolicyChange } from './policy-service.ts';
 
@@ -80,8 +81,10 @@ export function fitsSizeLimit({ roles, users, tokens }: Omit<Policy, 'revision'>
   let bytes = RECORD_BYTES * (roles.length + users.length + tokens.length);
   for (const { name, permissions } of roles) {
     bytes += name.length + ITEM_BYTES * permissions.length;
-    for (const permission of permissions)
+    for (const permission of permissions) {
       if ('prefix' in permission) bytes += permission.prefix.length;
+      if (permission.type === 'keyspace') bytes += permission.name.length;
+    }
   }
   for (const user of users) {
     bytes += user.name.length;
@@ -104,6 +107,7 @@ function checkRole({ name, permissions }: Role): void {
     throw invalid(`A request can name at most ${permissionsPerRoleMax} permissions`);
   }
   for (const permission of permissions) {
+    if (permission.type === 'keyspace') checkKeyspaceName(permission.name);
     const length = 'prefix' in permission ? permission.prefix.length : 0;
     if (length <= prefixBytesMax) continue;
     throw invalid(`Prefix has ${length} bytes, but a key has at most ${prefixBytesMax}`);

@@ -1,11 +1,10 @@
 // Adds the policy of a backup to that of a cluster. Nothing is removed or narrowed, so whoever
 // runs the restore keeps access. It takes one pass, because a policy may have 40,000 items.
 
-import { toMapKey } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import {
-  type Permission,
   type Policy,
+  permissionKey,
   type Role,
   type TokenRecord,
   tokenId,
@@ -53,7 +52,7 @@ function mergeItems<Item>(
 
 function joinRoles({ name, permissions: granted }: Role, known: Role | undefined): Role {
   const all = [...(known?.permissions ?? []), ...granted];
-  const permissions = [...new Map(all.map((one) => [keyOf(one), one])).values()];
+  const permissions = [...new Map(all.map((one) => [permissionKey(one), one])).values()];
   if (permissions.length === known?.permissions.length) return known;
   checkCounts({ name, permissions });
   return { name, permissions };
@@ -78,8 +77,4 @@ function requireAll(
 
 function nameOf({ name }: Role | User): string {
   return name;
-}
-
-function keyOf(permission: Permission): string {
-  return `${permission.type} ${'prefix' in permission ? toMapKey(permission.prefix) : ''}`;
 }

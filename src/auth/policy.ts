@@ -1,9 +1,15 @@
 // The access policy: users, their roles, and their API tokens. Prophet stores it, and every node
 // checks requests against its own copy. Whatever no role grants is denied.
 
-/** `read` and `write` cover the keys that start with the prefix. An empty one covers all keys. */
+import { toMapKey } from '../kernel/bytes.ts';
+
+/**
+ * `read` and `write` cover the native keys that start with the prefix, and an empty prefix covers
+ * all of them. `keyspace` allows every call of the etcd API in one keyspace.
+ */
 export type Permission =
   | { readonly type: 'read' | 'write'; readonly prefix: Uint8Array }
+  | { readonly type: 'keyspace'; readonly name: string }
   | { readonly type: 'monitor' | 'admin' };
 
 /**
@@ -11,7 +17,11 @@ export type Permission =
  * `read` and `write`, because the keys are checked later, when they are known.
  * `read-or-write` is for a request whose content decides which one it needs.
  */
-export type Requirement = 'none' | 'authenticated' | 'read-or-write' | Permission['type'];
+export type Requirement =
+  | 'none'
+  | 'authenticated'
+  | 'read-or-write'
+  | Exclude<Permission['type'], 'keyspace'>;
 
 export interface Role {
   readonly name: string;
@@ -43,6 +53,17 @@ export interface Policy {
 }
 
 export const EMPTY_POLICY: Policy = { revision: 0, roles: [], users: [], tokens: [] };
+
+/** Two permissions have the same key if and only if they are equal. */
+export function permissionKey(permission: Permission): string {
+  if (permission.type === 'keyspace') return `keyspace ${permission.name}`;
+  return `${permission.type} ${'prefix' in permission ? toMapKey(permission.prefix) : ''}`;
+}
+
+/** Releases without keyspaces cannot read such roles. */
+export function hasKeyspacePermission(roles: readonly Role[]): boolean {
+  return roles.some(({ permissions }) => permissions.some(({ type }) => type === 'keyspace'));
+}
 
 /** The start of every API token, by which secret scanners and nodes recognize one. */
 export const TOKEN_PREFIX = 'mkv_';

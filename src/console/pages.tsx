@@ -104,14 +104,15 @@ function mayOpen({ canMonitor, readable, writable }: Access, section: string): b
 }
 
 function Denied({ section }: { section: string }) {
-  const { access } = useSession();
-  const hasAny = mayOpen(access, '') || mayOpen(access, 'keys');
+  const { hasPermissions } = useSession().access;
   const needed = section === 'keys' ? 'read or write' : 'monitor';
   return (
     <>
       <PageHeader title="No access" />
       <Empty
-        title={hasAny ? `This page needs the permission ${needed}` : 'You have no permissions'}
+        title={
+          hasPermissions ? `This page needs the permission ${needed}` : 'You have no permissions'
+        }
       >
         An administrator can grant permissions with <code>mkv user add</code> or{' '}
         <code>mkv user grant</code>. They take effect without a reload.

@@ -7,8 +7,10 @@ import type { PolicyChange } from '../../src/auth/policy-service.ts';
 import { DAY_MS, SAMPLE_CHANGES, SAMPLE_POLICY } from '../../src/auth/testing/sample-policy.ts';
 import { hashToken } from '../../src/auth/token-secret.ts';
 import { must } from '../../src/kernel/assert.ts';
+import { KEYSPACE_VERSION, MERGE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
 import { USER_RECORD } from '../../src/node/prophet/state/policy-records.ts';
+import { toChangeRequest } from '../../src/node/prophet-client/policy-codec.ts';
 import { decodeApplyState } from '../../src/node/shard/shard-records.ts';
 import { applyStateKey } from '../../src/node/storage/keys.ts';
 import type { PeerRequestInit } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
@@ -201,4 +203,36 @@ test('a change does not raise the cluster version past a store that is down', as
     code: 'PRECONDITION_FAILED',
     message: /n4 has not reported its version/,
   });
+});
+
+test('a keyspace permission is rejected until every node supports it', async () => {
+  let supportedVersion = MERGE_VERSION;
+  const cluster = await PolicyCluster.start({ configOf: () => ({ supportedVersion }) });
+  const upgrade = async (...names: readonly string[]): Promise<void> => {
+    supportedVersion = KEYSPACE_VERSION;
+    for (const name of names) await cluster.nodes.restart(name);
+    await cluster.nodes.run(8000);
+  };
+  const role = { name: 'a', permissions: [{ type: 'keyspace', name: 'a' }] } as const;
+  const grant = { type: 'grant-permissions', role } as const;
+  const merge = { type: 'merge', roles: [role], users: [], tokens: [] } as const;
+  await cluster.change('n4', addUser('app'));
+  await upgrade('n1', 'n2', 'n3');
+  for (const change of [grant, merge]) {
+    await assert.rejects(cluster.change('n1', change), {
+      code: 'PRECONDITION_FAILED',
+      text: /^A keyspace permission needs cluster version 8, .*: n4 runs an older release$/,
+    });
+  }
+  // Prophet does not rely on the check of the node that sends the change.
+  const request = { changeId: new Uint8Array(16), baseRevision: 1, wallMs: 0, change: grant };
+  cluster.interference.request = (sent) =>
+    sent.request?.case === 'changePolicy'
+      ? { ...sent, request: { case: 'changePolicy', value: toChangeRequest(request) } }
+      : sent;
+  await assert.rejects(cluster.change('n4', addUser('bob')), /version 8 is not available yet/);
+  cluster.interference.request = (sent) => sent;
+  await upgrade('n4');
+  await cluster.change('n4', grant);
+  assert.deepEqual((await cluster.read('n1')).roles, [role]);
 });

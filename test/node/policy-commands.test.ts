@@ -67,6 +67,25 @@ test('an administrator revokes their own permission together with a role', async
   }
 });
 
+test('--keyspace grants and revokes keyspaces by name, and whoami shows them', async () => {
+  const { mkv } = await start();
+  const { out } = await mkv('role grant etcd --keyspace a --keyspace b');
+  assert.equal(out, 'OK, created role etcd with keyspace a, keyspace b\n');
+  await mkv('role revoke etcd --keyspace a');
+  await mkv('user grant alice --role etcd --keyspace c');
+  assert.match((await mkv('whoami')).out, /admin, keyspace c, keyspace b\n/);
+  assert.match((await mkv('user revoke alice --keyspace b')).notes, /was not granted keyspace b/);
+  assert.equal((await mkv('user revoke alice --keyspace c')).notes, '');
+  const listed = JSON.parse((await mkv('role list --output json')).out);
+  assert.deepEqual(listed, [
+    { name: 'alice', permissions: [ADMIN] },
+    { name: 'etcd', permissions: [{ type: 'keyspace', name: 'b' }] },
+  ]);
+  const invalid = await mkv('role grant etcd --keyspace *');
+  assert.equal(invalid.code, 2);
+  assert.match(invalid.notes, /A keyspace name must have/);
+});
+
 test('a repeated command finishes what an interrupted one began', async () => {
   const { mkv, state, beforeChange } = await start();
   for (const step of [0, 1]) {

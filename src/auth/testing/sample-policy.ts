@@ -19,12 +19,16 @@ export function sampleToken(secret: string, changes: Partial<TokenRecord> = {}):
 }
 
 const BINARY: Permission = { type: 'write', prefix: Uint8Array.of(0xff, 0) };
+const KEYSPACE: Permission = { type: 'keyspace', name: 'shop' };
 
 /** Every type of change, in an order in which each one succeeds. */
 export const SAMPLE_CHANGES: readonly PolicyChange[] = [
   {
     type: 'grant-permissions',
-    role: { name: 'shop', permissions: [onPrefix('read', ''), BINARY, { type: 'admin' }] },
+    role: {
+      name: 'shop',
+      permissions: [onPrefix('read', ''), BINARY, KEYSPACE, { type: 'admin' }],
+    },
   },
   { type: 'grant-permissions', role: { name: 'ops', permissions: [{ type: 'monitor' }] } },
   { type: 'grant-permissions', role: { name: 'Old', permissions: [] } },

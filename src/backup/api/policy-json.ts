@@ -43,12 +43,14 @@ export function readPolicyJson(json: JsonObject): Policy {
 
 function permissionToJson(permission: Permission): JsonObject {
   const { type } = permission;
+  if (type === 'keyspace') return { type, name: permission.name };
   return 'prefix' in permission ? { type, prefix: toBase64(permission.prefix) } : { type };
 }
 
 function readPermission(json: JsonObject): Permission {
   const type = stringIn(json, 'type');
   if (type === 'monitor' || type === 'admin') return { type };
+  if (type === 'keyspace') return { type, name: stringIn(json, 'name') };
   if (type !== 'read' && type !== 'write') throw new Error('"type" is not a known permission');
   return { type, prefix: base64In(json, 'prefix') };
 }

@@ -3,30 +3,47 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { nameProblem, type Permission } from '../../auth/policy.ts';
 import { compareBytes, describeBytes, utf8 } from '../../kernel/bytes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
 import { type JsonObject, objectsIn, stringIn } from '../../kernel/json-reader.ts';
+import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
 import { bytesFromJson, bytesToJson } from '../output/byte-json.ts';
 
 export interface PermissionOptions {
   readonly read?: readonly string[];
   readonly write?: readonly string[];
+  readonly keyspace?: readonly string[];
   readonly monitor?: boolean;
   readonly admin?: boolean;
 }
 
 export const PERMISSION_HELP = `
 A prefix is UTF-8 text without escapes or wildcards, and '' covers all keys. For a binary prefix, use
-the HTTP API. write does not imply read. admin implies monitor, but neither read nor write.`;
+the HTTP API. write does not imply read. admin implies monitor, but neither read nor write.
+Only --keyspace gives access to a keyspace, which need not exist yet.`;
 
 export function addPermissionOptions(command: Command): Command {
   return command
     .option('--read <prefix>', 'get, scan and count the keys with this prefix (repeatable)', append)
     .option('--write <prefix>', 'set and delete the keys with this prefix (repeatable)', append)
+    .option(
+      '--keyspace <name>',
+      'use this keyspace through the etcd API (repeatable)',
+      appendKeyspace,
+    )
     .option('--monitor', 'see the status, stores, shards, events and metrics')
     .option('--admin', 'manage stores, shards, Prophet, users, roles and tokens');
 }
 
 export function append(text: string, known: readonly string[] = []): readonly string[] {
   return [...new Set([...known, text])];
+}
+
+function appendKeyspace(text: string, known?: readonly string[]): readonly string[] {
+  try {
+    return append(checkKeyspaceName(text), known);
+  } catch (error) {
+    throw new InvalidArgumentError(`${MatrixError.from(error).text}.`);
+  }
 }
 
 /** Parses the name of a user or a role. */
@@ -43,6 +60,7 @@ export function permissionsOf(options: PermissionOptions): readonly Permission[]
     ...(['read', 'write'] as const).flatMap((type) =>
       (options[type] ?? []).map((prefix) => ({ type, prefix: utf8(prefix) })),
     ),
+    ...(options.keyspace ?? []).map((name) => ({ type: 'keyspace', name }) as const),
     ...(['monitor', 'admin'] as const).filter((type) => options[type]).map((type) => ({ type })),
   ];
 }
@@ -57,6 +75,7 @@ export function permissionsIn(owner: JsonObject): readonly Permission[] {
   return objectsIn(owner, 'permissions').flatMap((json): Permission[] => {
     const type = stringIn(json, 'type');
     if (type === 'monitor' || type === 'admin') return [{ type }];
+    if (type === 'keyspace') return [{ type, name: stringIn(json, 'name') }];
     if (type !== 'read' && type !== 'write') return [];
     return [{ type, prefix: bytesFromJson(stringIn(json, 'prefix'), json['encoding']) }];
   });
@@ -65,6 +84,7 @@ export function permissionsIn(owner: JsonObject): readonly Permission[] {
 /** Whether `granted` allows everything that `wanted` does. */
 export function covers(granted: Permission, wanted: Permission): boolean {
   if (granted.type !== wanted.type) return granted.type === 'admin' && wanted.type === 'monitor';
+  if ('name' in granted && 'name' in wanted) return granted.name === wanted.name;
   if (!('prefix' in granted && 'prefix' in wanted)) return true;
   return compareBytes(wanted.prefix.subarray(0, granted.prefix.length), granted.prefix) === 0;
 }
@@ -75,6 +95,7 @@ export function describePermissions(permissions: readonly Permission[]): string 
 }
 
 function describePermission(permission: Permission): string {
+  if (permission.type === 'keyspace') return `keyspace ${permission.name}`;
   if (!('prefix' in permission)) return permission.type;
   const { type, prefix } = permission;
   return `${type} ${prefix.length === 0 ? '(all keys)' : describeBytes(prefix)}`;

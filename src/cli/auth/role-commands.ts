@@ -23,6 +23,7 @@ revoke takes a permission exactly as it was granted.
 
 Examples:
   mkv role grant auditors --read '' --monitor
+  mkv role grant patroni --keyspace postgres
   mkv user grant alice --role auditors
   mkv role revoke auditors --monitor
   mkv role delete auditors`;
@@ -84,7 +85,7 @@ async function runChange(
   const { terminal } = context;
   const permissions = permissionsOf(options);
   if (permissions.length === 0) {
-    throw new CliError('usage', 'Specify --read, --write, --monitor or --admin');
+    throw new CliError('usage', 'Specify --read, --write, --keyspace, --monitor or --admin');
   }
   const api = await authApiOf(options, context);
   const named = describePermissions(permissions);

@@ -62,7 +62,10 @@ export function addUserCommands(program: Command, context: CommandContext): void
       const roles = options.role ?? [];
       const change = { name: userOf(name, options), roles, permissions: permissionsOf(options) };
       if (verb !== 'add' && describeChange(change) === '') {
-        throw new CliError('usage', 'Specify --role, --read, --write, --monitor or --admin');
+        throw new CliError(
+          'usage',
+          'Specify --role, --read, --write, --keyspace, --monitor or --admin',
+        );
       }
       return run(change, options, context);
     });

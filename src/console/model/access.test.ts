@@ -24,6 +24,12 @@ test('accessOf() lets admin imply monitor, but no access to keys', () => {
   assert.deepEqual([canMonitor, canAdminister, readable, writable], [true, true, [], []]);
 });
 
+test('accessOf() counts a keyspace as a permission that gives no access to keys', () => {
+  const { hasPermissions, canMonitor, readable, writable } = accessWith({ type: 'keyspace' });
+  assert.deepEqual([hasPermissions, canMonitor, readable, writable], [true, false, [], []]);
+  assert.equal(accessWith().hasPermissions, false);
+});
+
 test('covers() accepts only keys that start with a complete prefix', () => {
   const keys = ['shop/', 'shop/a', 'shop', 'shop0', ''];
   const covered = keys.filter((key) => covers([utf8('shop/')], utf8(key)));

@@ -6,6 +6,8 @@ import type { Identity } from './responses.ts';
 export interface Access {
   /** Absent if authentication is off. */
   readonly user?: { readonly name: string; readonly hasToken: boolean };
+  /** Also true if they are only for keyspaces, which no page shows. */
+  readonly hasPermissions: boolean;
   readonly canMonitor: boolean;
   readonly canAdminister: boolean;
   /** In key order. No prefix starts with another one. */
@@ -16,7 +18,13 @@ export interface Access {
 export function accessOf(identity: Identity): Access {
   if (!identity.authEnabled) {
     const all = [new Uint8Array()];
-    return { canMonitor: true, canAdminister: true, readable: all, writable: all };
+    return {
+      hasPermissions: true,
+      canMonitor: true,
+      canAdminister: true,
+      readable: all,
+      writable: all,
+    };
   }
   const { user, method, permissions } = identity;
   const has = (wanted: string): boolean => permissions.some(({ type }) => type === wanted);
@@ -28,6 +36,7 @@ export function accessOf(identity: Identity): Access {
       .filter((prefix, at, sorted) => !covers(sorted.slice(0, at), prefix));
   return {
     user: { name: user, hasToken: method !== 'certificate' },
+    hasPermissions: permissions.length > 0,
     canMonitor: has('monitor') || has('admin'),
     canAdminister: has('admin'),
     readable: prefixes('read'),

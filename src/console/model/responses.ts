@@ -111,7 +111,7 @@ export type Identity =
     };
 
 export interface Permission {
-  readonly type: 'read' | 'write' | 'monitor' | 'admin';
+  readonly type: 'read' | 'write' | 'keyspace' | 'monitor' | 'admin';
   readonly prefix?: string;
   readonly encoding?: 'base64';
 }

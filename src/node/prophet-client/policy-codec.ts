@@ -85,9 +85,10 @@ function fromRole({ name, permissions }: wire.Role): Role {
   return { name, permissions: permissions.map(fromPermission) };
 }
 
-function fromPermission({ type, prefix }: wire.Permission): Permission {
+function fromPermission({ type, prefix, name }: wire.Permission): Permission {
   // A view of the prefix would keep the whole frame in memory.
   if (type === 'read' || type === 'write') return { type, prefix: Uint8Array.from(prefix) };
+  if (type === 'keyspace') return { type, name };
   if (type === 'monitor' || type === 'admin') return { type };
   throw new MatrixError('INVALID_ARGUMENT', `Unknown permission ${type.slice(0, 64)}`);
 }

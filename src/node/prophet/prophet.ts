@@ -6,15 +6,12 @@
 // reads wait for a read barrier, and the steps in a heartbeat response are invalid once the shard's
 // epoch has changed.
 
+import { versionOfChange } from '../../auth/change-version.ts';
 import { checkChange } from '../../auth/policy-limits.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
 import { descendsFrom } from '../../kernel/cluster/cluster-lineage.ts';
-import {
-  AUTH_VERSION,
-  RESTORE_VERSION,
-  reportedVersion,
-} from '../../kernel/cluster/cluster-version.ts';
+import { AUTH_VERSION, reportedVersion } from '../../kernel/cluster/cluster-version.ts';
 import { resolveMembers } from '../../kernel/cluster/membership.ts';
 import { invalid, MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
@@ -341,8 +338,7 @@ export class Prophet {
     const { machine, local } = this.#options;
     // Keeps an oversized change out of the log.
     checkChange(request.change);
-    const version = request.change.type === 'merge' ? RESTORE_VERSION : AUTH_VERSION;
-    await this.#requireVersion(version, deadline);
+    await this.#requireVersion(versionOfChange(request.change), deadline);
     const revision = await this.#propose({ type: 'change-policy', ...request }, deadline);
     const members = resolveMembers(machine.state.membership, local.configured);
     const nodes = [...members, ...addressedStores(machine.state)];

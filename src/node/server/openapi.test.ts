@@ -127,7 +127,8 @@ const ROLE = '/v1/auth/roles/{name}';
 const USER = '/v1/auth/users/{name}';
 const TOKENS = '/v1/auth/tokens';
 const KEYSPACE = '/v1/keyspaces/{name}';
-const PERMISSIONS = '{"permissions":[{"type":"read","prefix":"a"},{"type":"admin"}]}';
+const PERMISSIONS =
+  '{"permissions":[{"type":"read","prefix":"a"},{"type":"keyspace","name":"a"},{"type":"admin"}]}';
 
 /** A request about the role, user or keyspace `a`. */
 function aboutA(method: string, path: string, body?: string): Call {

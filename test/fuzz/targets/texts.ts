@@ -178,6 +178,7 @@ export const TEXTS: readonly Target[] = [
   textDecoder('permissions-body', {
     samples: [
       '{"permissions":[{"type":"read","prefix":"shop/"},{"type":"monitor"}]}',
+      '{"permissions":[{"type":"keyspace","name":"shop"}]}',
       '{"permissions":[{"type":"write","prefix":"/wA=","encoding":"base64"}]}',
     ],
     decode: (text) => policyJson.parsePermissions(Buffer.from(text, 'utf8')),

@@ -47,7 +47,13 @@ export const TOKEN_RECORD: RecordCodec<TokenRecord> = recordCodec({
 });
 
 // The position in these lists is stored, so new entries go at the end.
-const PERMISSION_TYPES: readonly Permission['type'][] = ['read', 'write', 'monitor', 'admin'];
+const PERMISSION_TYPES: readonly Permission['type'][] = [
+  'read',
+  'write',
+  'monitor',
+  'admin',
+  'keyspace',
+];
 const CHANGE_TYPES: readonly PolicyChange['type'][] = [
   'grant-permissions',
   'revoke-permissions',
@@ -148,6 +154,7 @@ function writeRole(writer: ByteWriter, { name, permissions }: Role): ByteWriter 
   for (const permission of permissions) {
     writer.u8(PERMISSION_TYPES.indexOf(permission.type));
     if ('prefix' in permission) writer.bytes(permission.prefix);
+    if (permission.type === 'keyspace') writer.text(permission.name);
   }
   return writer;
 }
@@ -158,6 +165,7 @@ function readRole(reader: ByteReader): Role {
 
 function readPermission(reader: ByteReader): Permission {
   const type = readType(reader, PERMISSION_TYPES);
+  if (type === 'keyspace') return { type, name: reader.text() };
   return type === 'read' || type === 'write' ? { type, prefix: copyOf(reader.bytes()) } : { type };
 }
 

@@ -6,6 +6,7 @@ import { ManualClock, startTestServer } from '../testing/memory-services.ts';
 
 const READ = { type: 'read', prefix: 'shop/' };
 const BINARY = { type: 'write', prefix: '/wA=', encoding: 'base64' };
+const KEYSPACE = { type: 'keyspace', name: 'shop' };
 
 async function startServer() {
   const service = new MemoryPolicy(new ManualClock());
@@ -26,7 +27,7 @@ test('roles and users are granted, listed, revoked and deleted', async () => {
   const { service, send } = await startServer();
   const longest = `system:serviceaccount:${'n'.repeat(63)}:${'a'.repeat(253)}`;
   service.pendingNodes = ['n3'];
-  const permissions = [READ, BINARY, { type: 'monitor' }];
+  const permissions = [READ, BINARY, KEYSPACE, { type: 'monitor' }];
   const granted = await send('POST roles/shop/grant', { permissions });
   assert.deepEqual([granted.status, granted.json], [200, { revision: 1, pendingNodes: ['n3'] }]);
   await send(`POST users/${encodeURIComponent(longest)}/grant`, { roles: ['shop'] });
@@ -34,7 +35,7 @@ test('roles and users are granted, listed, revoked and deleted', async () => {
   await send('POST roles/shop/revoke', { permissions: [{ type: 'monitor' }] });
   await send('POST users/app/revoke', { roles: ['shop'] });
   assert.deepEqual((await send('GET roles')).json.roles, [
-    { name: 'shop', permissions: [READ, BINARY] },
+    { name: 'shop', permissions: [READ, BINARY, KEYSPACE] },
   ]);
   assert.deepEqual((await send('GET users')).json.users, [
     { name: 'app', roles: [] },
@@ -79,7 +80,10 @@ test('a malformed request is rejected with its cause, and changes nothing', asyn
     grant('admin', /Item 1 of "permissions" is not an object/),
     grant({ type: 'read' }, /"prefix" is missing/),
     grant({ type: 'admin', prefix: 'shop/' }, /Unknown field "prefix"/),
-    grant({ type: 'Read', prefix: '' }, /expected read, write, monitor or admin/),
+    grant({ type: 'Read', prefix: '' }, /expected read, write, keyspace, monitor or admin/),
+    grant({ type: 'keyspace' }, /"name" is missing/),
+    grant({ ...KEYSPACE, prefix: 'a/' }, /Unknown field "prefix"/),
+    grant({ ...KEYSPACE, name: 'Shop' }, /A keyspace name must/),
     grant({ ...BINARY, prefix: '/w' }, /not base64/),
     ['POST users/a/grant', { roles: 'shop' }, /"roles" is not a list/],
     ['POST users/a/grant', { roles: [1] }, /Item 1 of "roles" is not a string/],

@@ -22,6 +22,7 @@ const TTL_DAYS_MAX = 3650;
 
 export function permissionToJson(permission: Permission): JsonObject {
   const { type } = permission;
+  if (type === 'keyspace') return { type, name: permission.name };
   return 'prefix' in permission
     ? { type, ...bytesToJson({ prefix: permission.prefix }) }
     : { type };
@@ -74,9 +75,13 @@ function readPermission(object: JsonObject): Permission {
     allowFields(object, ['type', 'prefix', 'encoding']);
     return { type, ...bytesFromJson(object, ['prefix']) };
   }
+  if (type === 'keyspace') {
+    allowFields(object, ['type', 'name']);
+    return { type, name: stringField(object, 'name') };
+  }
   if (type !== 'monitor' && type !== 'admin') {
     const given = JSON.stringify(type.slice(0, 64));
-    throw invalid(`Field "type" is ${given}, expected read, write, monitor or admin`);
+    throw invalid(`Field "type" is ${given}, expected read, write, keyspace, monitor or admin`);
   }
   allowFields(object, ['type']);
   return { type };
