@@ -6,6 +6,7 @@
 //   "body":<an object, or the base64 of its encryption>}
 
 import { createHash } from 'node:crypto';
+import { hasKeyspacePermission } from '../../auth/policy.ts';
 import { concatBytes, utf8, view } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import {
@@ -88,8 +89,8 @@ export function entriesOf(chunks: readonly Chunk[]): number {
 }
 
 /** Whether only a release with keyspaces can read the backup, and restore it. */
-export function usesKeyspaces({ keyspaces }: ManifestBody): boolean {
-  return keyspaces.length > 0;
+export function usesKeyspaces({ keyspaces, policy }: ManifestBody): boolean {
+  return keyspaces.length > 0 || hasKeyspacePermission(policy.roles);
 }
 
 export function hasTtls(body: ManifestBody): boolean {

@@ -2,6 +2,7 @@
 // checksum, so most targets do that after the mutation, and reach the checks behind it.
 
 import { createHash } from 'node:crypto';
+import { SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
 import { decodeEntries, encodeEntries } from '../../../src/backup/api/entries.ts';
 import { BackupError } from '../../../src/backup/backup-error.ts';
 import { type BackupKey, parseBackupKey } from '../../../src/backup/format/backup-key.ts';
@@ -88,8 +89,8 @@ function manifestWith(key: BackupKey | undefined): Uint8Array {
   ];
   const policy = {
     revision: 2,
-    roles: [{ name: 'app', permissions: [{ type: 'read' as const, prefix: utf8('a') }] }],
-    users: [{ name: 'app', roles: ['app'] }],
+    roles: SAMPLE_POLICY.roles,
+    users: [{ name: 'app', roles: ['shop'] }],
     tokens: [{ hash: 'ab'.repeat(32), user: 'app', description: '', createdAt: 1, expiresAt: 2 }],
   };
   const origin = { name: NAME, clusterId: 'demo', takenAt: 1, isPerShard: false };
