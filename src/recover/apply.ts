@@ -6,6 +6,7 @@ import { equalBytes } from '../kernel/bytes.ts';
 import { startAfterLoss } from '../kernel/cluster/incarnation.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID } from '../kernel/ids.ts';
+import { isKeyspaceShard } from '../kernel/keyspace/keyspace-name.ts';
 import { versionFloorAt } from '../kernel/kv/version-floor.ts';
 import { encodeIdent, type Ident, readIdent } from '../node/disk-identity/ident.ts';
 import { putRecovery } from '../node/disk-identity/recovery-record.ts';
@@ -22,6 +23,7 @@ import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 import { recreateProphet } from './recreate-prophet.ts';
 import { restartGroup } from './restart-group.ts';
+import { beginVacant } from './restart-keyspace.ts';
 import { type EmptyShard, firstReplicaOf, type Restart } from './shard-plan.ts';
 
 /**
@@ -43,10 +45,10 @@ export async function applyPlan(
   // A merge comes last, because it deletes what the others leave in its range.
   const rank = (restart: Restart): number => (restart.hasMerge ? 2 : Number(!isOnDisk(restart)));
   for (const restart of plan.restarts.toSorted((a, b) => rank(a) - rank(b)))
-    await applyRestart(draft, { restart, plan, owner });
+    await applyRestart(draft, { restart, plan, owner, now });
   await recreateProphet(draft, plan, owner.name);
   for (const empty of plan.empties) {
-    if (empty.node === owner.name) await beginEmpty(draft, { empty, plan, owner });
+    if (empty.node === owner.name) await beginEmpty(draft, { empty, plan, owner, now });
   }
   const operations = [
     // Clear `inLog` to keep the batch atomic: the engine makes such operations durable first.
@@ -86,13 +88,14 @@ function checkOwner({ before, survivors }: Plan, ident: Ident | undefined): Iden
 interface Work {
   readonly plan: Plan;
   readonly owner: Ident;
+  readonly now: number;
 }
 
 async function applyRestart(
   draft: Draft,
   work: Work & { readonly restart: Restart },
 ): Promise<void> {
-  const { restart, plan, owner } = work;
+  const { restart, plan, owner, now } = work;
   if (restart.isLocal && restart.node !== owner.name) return;
   const isUnknown = storedReplica(draft.batch, restart.shardId, '').replicaId === NO_ID;
   // A tombstone needs the range, so a replica without metadata stays in quarantine.
@@ -100,7 +103,7 @@ async function applyRestart(
   const record = readMeta(draft.batch, restart.shardId);
   if (record === undefined || record.state !== 'normal') return;
   if (restart.node === owner.name) {
-    await restartGroup(draft, record, { ...plan, ...restart });
+    await restartGroup(draft, record, { ...plan, ...restart, now });
   } else if (
     !plan.restarts.some((own) => own.shardId === restart.shardId && own.node === owner.name)
   ) {
@@ -113,13 +116,17 @@ async function beginEmpty(
   work: Work & { readonly empty: EmptyShard },
 ): Promise<void> {
   const { batch } = draft;
-  const { empty, plan, owner } = work;
+  const { empty, plan, owner, now } = work;
   const { shardId: id, start, end } = empty;
   const replicaId = firstReplicaOf(empty);
   const replicas = [{ replicaId, storeId: owner.storeId, role: 'voter' }] as const;
   const meta: ShardMeta = { id, start, end, epoch: plan.epoch, replicas };
   await clearFor(draft, meta);
   writeFirstState(batch, meta, replicaId);
+  if (isKeyspaceShard(meta)) {
+    beginVacant(draft, { ...plan, ...empty, now });
+    return;
+  }
   const counters = { lastVersion: plan.firstVersion, sizeBytes: 0, keys: 0 };
   new KvMachine(id, () => meta).splitOff(meta, counters, batch);
 }

@@ -59,7 +59,7 @@ test('files are exchanged with versions that know only the first checksum', () =
   assert.throws(() => decodeFile('report', { name: 'a', text: reverseKeys(text) }), /their order/);
 });
 
-test('only a plan with a local restart has a format that older releases reject', () => {
+test('a plan with a local restart has a format that older releases reject', () => {
   const formats = [{}, { isLocal: true }].map((restart) => {
     const plan = { restarts: [restart] };
     const text = encodeFile('plan', plan as never);

@@ -15,6 +15,7 @@ import {
   parseObject,
   stringIn,
 } from '../kernel/json-reader.ts';
+import { keyspaceBounds } from './keyspace-bounds.ts';
 import type { NodeReport } from './node-report.ts';
 import type { Plan } from './plan.ts';
 
@@ -26,6 +27,8 @@ interface Contents {
 const FORMAT = 1;
 /** Older releases must reject such a plan, because they would delete those shards. */
 const FORMAT_WITH_LOCAL_RESTARTS = 2;
+/** Older releases must reject such a file, because they would take keyspaces for native shards. */
+const FORMAT_WITH_KEYSPACES = 3;
 /** Bytes are encoded as an object with this single field. */
 const BYTES = 'hex';
 
@@ -47,9 +50,9 @@ export function decodeFile<Kind extends keyof Contents>(
     const json = parseObject(file.text);
     if (stringIn(json, 'matrixkv') !== kind) throw new Error(`it is not a ${kind}`);
     const format = numberIn(json, 'format');
-    if (format !== FORMAT && format !== FORMAT_WITH_LOCAL_RESTARTS)
+    if (![FORMAT, FORMAT_WITH_LOCAL_RESTARTS, FORMAT_WITH_KEYSPACES].includes(format))
       throw new Error(
-        `its format is ${format}, but this release supports ${FORMAT} and ${FORMAT_WITH_LOCAL_RESTARTS}`,
+        `its format is ${format}, but this release supports ${FORMAT} to ${FORMAT_WITH_KEYSPACES}`,
       );
     verifyChecksum(json);
     // The cast is safe because the checksum shows that `encodeFile` wrote this content.
@@ -63,8 +66,10 @@ export function decodeFile<Kind extends keyof Contents>(
 }
 
 function formatOf(content: NodeReport | Plan): number {
-  const hasLocal = 'restarts' in content && content.restarts.some(({ isLocal }) => isLocal);
-  return hasLocal ? FORMAT_WITH_LOCAL_RESTARTS : FORMAT;
+  if (!('restarts' in content))
+    return keyspaceBounds([content]).length > 0 ? FORMAT_WITH_KEYSPACES : FORMAT;
+  if (content.keyspaces !== undefined) return FORMAT_WITH_KEYSPACES;
+  return content.restarts.some(({ isLocal }) => isLocal) ? FORMAT_WITH_LOCAL_RESTARTS : FORMAT;
 }
 
 function verifyChecksum(json: JsonObject): void {

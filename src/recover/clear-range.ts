@@ -1,7 +1,7 @@
 // Empties a range that the recovery gives to another shard on this disk. Keys have no shard prefix,
 // so that shard would serve what others have left, and their cleanup would later delete its keys.
 
-import { type KeyRange, rangesOverlap } from '../kernel/bytes.ts';
+import { type KeyRange, rangeContains, rangesOverlap } from '../kernel/bytes.ts';
 import { CorruptionError } from '../kernel/corruption.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { type ShardMeta, supersedes } from '../node/shard/model/shard-meta.ts';
@@ -97,8 +97,11 @@ function markedShard(reader: StateReader, id: ShardId): ShardMeta | undefined {
   }
 }
 
-async function deleteRanges(draft: Draft, ranges: readonly KeyRange[]): Promise<void> {
+/** It reads no values, because a keyspace may have gigabytes of them. */
+async function deleteRanges({ engine, batch }: Draft, ranges: readonly KeyRange[]): Promise<void> {
   for (const range of ranges) {
-    for (const { key } of await draftReader(draft).list(range)) draft.batch.delete(key);
+    const written = batch.operations().filter(({ key }) => rangeContains(range, key));
+    for (const { key } of written) batch.delete(key);
+    for (const key of await keysIn(engine, range, (one) => one)) batch.delete(key);
   }
 }

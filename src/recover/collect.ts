@@ -5,6 +5,7 @@ import { CorruptionError } from '../kernel/corruption.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { checkClusterVersion, readIdent } from '../node/disk-identity/ident.ts';
+import { KeyspaceMachine } from '../node/etcd/state/keyspace-machine.ts';
 import { KvMachine } from '../node/kv/state/kv-machine.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
 import type { StateMachine } from '../node/shard/model/state-machine.ts';
@@ -112,7 +113,11 @@ function mergesOf({
 
 function dataOf(
   machine: StateMachine,
-): Pick<ReplicaReport, 'lastVersion' | 'restoredFrom' | 'awaiting'> {
+): Pick<ReplicaReport, 'lastVersion' | 'restoredFrom' | 'awaiting' | 'keyspace'> {
+  if (machine instanceof KeyspaceMachine) {
+    if (machine.isBulkLoading) return { lastVersion: 0, keyspace: 'loading' };
+    return { lastVersion: 0, keyspace: machine.isOpen ? 'open' : 'absent' };
+  }
   if (!(machine instanceof KvMachine)) return { lastVersion: 0 };
   const { counters, phase: state } = machine;
   const { lastVersion } = counters;

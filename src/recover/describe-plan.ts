@@ -1,6 +1,9 @@
 // Formats a plan as text. The administrator confirms this text, and every data directory stores it.
 
 import { formatTable } from '../cli/output/table.ts';
+import type { KeyRange } from '../kernel/bytes.ts';
+import { keyspaceOf } from '../kernel/keyspace/keyspace-name.ts';
+import { isReserved } from '../kernel/kv/native-range.ts';
 import { PolicyState } from '../node/prophet/state/policy-state.ts';
 import { describeStore } from './inventory.ts';
 import type { OpenedShard } from './opened-shards.ts';
@@ -25,9 +28,10 @@ export function describePlan(plan: Plan): string {
     ...describePolicy(prophet),
     `Shards unchanged because they have a quorum: ${untouched}`,
   ];
-  const rows = [...plan.restarts.map(restartRow), ...plan.empties.map(emptyRow)];
+  const restarts = plan.restarts.map((restart) => restartRow(restart, plan));
+  const rows = [...restarts, ...plan.empties.map(emptyRow)];
   if (rows.length > 0) lines.push('', formatTable(HEADS, rows).trimEnd());
-  lines.push(...describeAcrossShards(plan), ...describeOpened(plan));
+  lines.push(...describeAcrossShards(plan), ...describeOpened(plan), ...describeKeyspaces(plan));
   return `${lines.join('\n')}\n`;
 }
 
@@ -55,8 +59,9 @@ function describePolicy(prophet: ProphetPlan | undefined): readonly string[] {
 }
 
 function describeAcrossShards({ restarts, empties }: Plan): readonly string[] {
-  if (empties.length === 0 && restarts.every((restart) => lostWrites(restart) === undefined))
-    return [];
+  const affected = restarts.filter((restart) => lostWrites(restart) !== undefined);
+  const ranges = [...affected.flatMap(({ parts }) => parts), ...empties];
+  if (ranges.every(({ start }) => isReserved(start))) return [];
   return [
     '',
     'Where writes are lost, a batch across shards may remain APPLIED IN PART',
@@ -76,17 +81,35 @@ function describeOpened({ opened = [] }: Plan): readonly string[] {
   ];
 }
 
+function describeKeyspaces({ keyspaces, prophet }: Plan): readonly string[] {
+  if (keyspaces === undefined) return [];
+  const line = (text: string, names: readonly string[]): readonly string[] =>
+    names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
+  const isListComplete = prophet === undefined || prophet.votersLeft * 2 > prophet.voters;
+  const lines = [
+    ...line('Keyspaces that are LOST WITH ALL THEIR KEYS', keyspaces.lost),
+    ...line('Keyspaces that stay closed; delete them and load them again', keyspaces.loading),
+    ...line('Keyspaces that were deleted, or whose creation is lost', keyspaces.absent),
+    ...(isListComplete ? [] : ['A keyspace that no survivor knows is lost, but not listed']),
+  ];
+  return lines.length === 0 ? [] : ['', ...lines];
+}
+
 function lostWrites({ voters, votersLeft, isBlocked }: Restart): string | undefined {
   if (isBlocked) return 'ALL AFTER A MERGE that a newer shard on this node blocks';
   return votersLeft * 2 > voters ? undefined : 'possible: the latest may exist only on lost disks';
 }
 
-function restartRow(restart: Restart): readonly string[] {
+function restartRow(restart: Restart, { keyspaces }: Plan): readonly string[] {
   const { shardId, node, parts, voters, votersLeft } = restart;
   const kept = parts.filter(({ isKept }) => isKept);
+  const describe = (part: KeyRange): string => {
+    const isLost = keyspaces?.lost.includes(keyspaceOf(part) ?? '') === true;
+    return isLost ? `${describeRange(part)} (LOST)` : describeRange(part);
+  };
   return [
     String(shardId),
-    kept.map(describeRange).join(', ') || 'none: newer elsewhere',
+    kept.map(describe).join(', ') || 'none: newer elsewhere',
     kept.length === 0 ? 'none' : node,
     `${votersLeft} of ${voters}`,
     lostWrites(restart) ?? 'none',

@@ -1,7 +1,6 @@
 // The changes of a recovery to one disk, before they are written.
 
 import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../kernel/bytes.ts';
-import type { ShardId } from '../kernel/ids.ts';
 import type { StateReader } from '../node/shard/model/state-machine.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import type { OverlayBatch } from '../node/storage/overlay-batch.ts';
@@ -32,18 +31,19 @@ export function draftReader({ engine, batch }: Draft): StateReader {
       }
       return [...entries.values()].sort((a, b) => compareBytes(a.key, b.key));
     },
+    // Only a shard that the batch creates is loaded from here, and its state is small.
     async *pages(range) {
       yield await this.list(range);
     },
   };
 }
 
-export async function keysIn(
+export async function keysIn<Id>(
   engine: Engine,
   range: KeyRange,
-  idOf: (key: Uint8Array) => ShardId,
-): Promise<ShardId[]> {
-  const ids: ShardId[] = [];
+  idOf: (key: Uint8Array) => Id,
+): Promise<Id[]> {
+  const ids: Id[] = [];
   for await (const page of readPages(engine, { ...range, ...PAGE })) {
     ids.push(...page.map(({ key }) => idOf(key)));
   }

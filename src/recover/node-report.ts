@@ -43,6 +43,8 @@ export interface ReplicaReport {
   readonly absorbed?: readonly AbsorbedRange[];
   /** A newer shard on the disk blocks a merge, so the log is applied only up to that merge. */
   readonly isBlocked?: true;
+  /** Set for the shard of a keyspace. It is `absent` unless it was created and not deleted. */
+  readonly keyspace?: 'open' | 'loading' | 'absent';
 }
 
 /** The range and the last generation of a merged shard. */

@@ -3,6 +3,7 @@
 
 import type { KeyRange } from '../kernel/bytes.ts';
 import type { ShardId } from '../kernel/ids.ts';
+import { isReserved } from '../kernel/kv/native-range.ts';
 import type { Group } from './groups.ts';
 import type { ReplicaReport } from './node-report.ts';
 import type { ShardPlan } from './shard-plan.ts';
@@ -23,12 +24,18 @@ export function openedShards(
   const restarted = restarts.flatMap(({ shardId, parts }) => {
     const cause = groups.get(shardId)?.newest.replica.awaiting;
     if (cause === undefined || (cause === 'finish' && restoredFrom === undefined)) return [];
-    const kept = parts.filter(({ isKept }) => isKept);
+    const kept = parts.filter((part) => part.isKept && isNative(part));
     return kept.map(({ shardId, start, end }) => ({ shardId, start, end, cause }));
   });
-  const mayBeClosed = [...groups.values()].some(({ newest }) => 'awaiting' in newest.replica);
-  const recreated = (mayBeClosed ? empties : []).map(
+  const mayBeClosed = [...groups.values()].some(
+    ({ newest: { replica } }) => 'awaiting' in replica && isNative(replica.settled),
+  );
+  const recreated = (mayBeClosed ? empties.filter(isNative) : []).map(
     ({ shardId, start, end }) => ({ shardId, start, end, cause: 'empty' }) as const,
   );
   return [...restarted, ...recreated];
+}
+
+function isNative({ start }: KeyRange): boolean {
+  return !isReserved(start);
 }

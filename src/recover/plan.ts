@@ -5,10 +5,14 @@
 import { copiedClusterId, recoveredClusterId } from '../kernel/cluster/cluster-lineage.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
+import { isKeyspaceShard } from '../kernel/keyspace/keyspace-name.ts';
+import { isReserved } from '../kernel/kv/native-range.ts';
 import type { RecoveryDecision } from '../node/prophet/protocol.ts';
 import type { Epoch } from '../node/shard/model/shard-meta.ts';
 import { assessGroups, type Group } from './groups.ts';
 import { checkReports, type LostStore } from './inventory.ts';
+import { keyspaceBounds } from './keyspace-bounds.ts';
+import { type KeyspacePlan, planKeyspaces } from './keyspace-plan.ts';
 import type { NodeReport } from './node-report.ts';
 import { type OpenedShard, openedShards } from './opened-shards.ts';
 import { NO_PROPHET, type ProphetPlan, planProphet } from './prophet-plan.ts';
@@ -33,6 +37,8 @@ export interface Plan extends ShardPlan {
   readonly restoredFrom?: string;
   /** The plan of an older release does not list them. */
   readonly opened?: readonly OpenedShard[];
+  /** Absent for a cluster without keyspaces. */
+  readonly keyspaces?: KeyspacePlan;
 }
 
 export interface PlanRequest {
@@ -40,7 +46,7 @@ export interface PlanRequest {
   readonly now: number;
   /** Node names or store ids. */
   readonly lost: readonly string[];
-  /** Allows key ranges without a surviving replica to be recreated empty. */
+  /** Accepts the loss of key ranges and keyspaces that have no surviving replica. */
   readonly acceptsEmpty: boolean;
   /** The node names of Prophet's new members. Chosen automatically if omitted. */
   readonly prophets?: readonly string[];
@@ -58,10 +64,12 @@ export function makePlan(reports: readonly NodeReport[], request: PlanRequest): 
   const known = group?.newest.report.prophet ?? NO_PROPHET;
   const { clusterId: before, lost } = checkReports(reports, { prophet: known, lost: request.lost });
   const unused = new UnusedNumbers(reports, known);
-  const shards = planShards(groups.values(), { reports, unused });
+  const bounds = keyspaceBounds(reports);
+  const shards = planShards(groups.values(), { reports, unused, bounds });
+  const keyspaces = bounds.length > 0 && { keyspaces: planKeyspaces(shards.plan, groups) };
   const { living } = shards;
   const prophet = planProphet(reports, { group, living, wanted: request.prophets ?? [] });
-  checkNeeded({ ...shards.plan, prophet }, request);
+  checkNeeded({ ...shards.plan, ...keyspaces, prophet }, request);
   const { copyMark } = request;
   const clusterId =
     copyMark === undefined ? recoveredClusterId(before) : copiedClusterId(before, copyMark);
@@ -90,6 +98,7 @@ export function makePlan(reports: readonly NodeReport[], request: PlanRequest): 
     firstVersion: firstVersionOf(reports, request.now),
     ...(restoredFrom !== undefined && { restoredFrom }),
     opened: openedShards(shards.plan, { groups, restoredFrom }),
+    ...keyspaces,
   };
 }
 
@@ -109,15 +118,21 @@ function groupsOf(
 }
 
 function checkNeeded(
-  { restarts, empties, prophet }: Pick<Plan, 'restarts' | 'empties' | 'prophet'>,
+  { restarts, empties, prophet, keyspaces }: ShardPlan & Pick<Plan, 'prophet' | 'keyspaces'>,
   { acceptsEmpty }: PlanRequest,
 ): void {
   if (restarts.length + empties.length === 0 && prophet === undefined) {
     const text = 'Nothing needs to be recovered: every shard and Prophet can elect a leader';
     throw new MatrixError('PRECONDITION_FAILED', `${text}; start the surviving nodes`);
   }
-  if (empties.length === 0 || acceptsEmpty) return;
-  const ranges = empties.map(describeRange).join(', ');
-  const text = `No replica survived for the keys ${ranges}: look for more readable disks, or pass --accept-empty to recreate these ranges empty`;
+  const native = empties.filter(({ start }) => !isReserved(start)).map(describeRange);
+  const last = empties.filter((empty) => isReserved(empty.start) && !isKeyspaceShard(empty));
+  const lost = [
+    ...(native.length > 0 ? [`the keys ${native.join(', ')}`] : []),
+    ...(keyspaces?.lost ?? []).map((name) => `keyspace ${name}`),
+    ...last.map(describeRange),
+  ];
+  if (lost.length === 0 || acceptsEmpty) return;
+  const text = `No replica survived for ${lost.join(', ')}: look for more readable disks, or pass --accept-empty to recreate these ranges empty`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }

@@ -4,6 +4,8 @@
 import { must } from '../kernel/assert.ts';
 import { EMPTY } from '../kernel/bytes.ts';
 import type { ReplicaId } from '../kernel/ids.ts';
+import { isKeyspaceShard } from '../kernel/keyspace/keyspace-name.ts';
+import { KeyspaceMachine } from '../node/etcd/state/keyspace-machine.ts';
 import { measureKeys } from '../node/kv/resizing/key-sizes.ts';
 import { KeyPlanner } from '../node/kv/resizing/split-planners.ts';
 import { encodeCommand } from '../node/kv/state/commands.ts';
@@ -22,9 +24,14 @@ import {
 import type { Engine } from '../node/storage/engine.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
+import { beginVacant, type KeyspaceRestart, restartKeyspace } from './restart-keyspace.ts';
 import { type SettledReplica, settle } from './settle.ts';
 import { firstReplicaOf, type Part, type Restart } from './shard-plan.ts';
 import { aboveLostWrites } from './unused-numbers.ts';
+
+type GroupRestart = KeyspaceRestart &
+  Pick<Restart, 'parts' | 'isLocal'> &
+  Pick<Plan, 'epoch' | 'firstVersion' | 'restoredFrom'>;
 
 /**
  * Restarts the replica that `record` describes. Writes only to the batch. Throws CorruptionError.
@@ -32,14 +39,9 @@ import { aboveLostWrites } from './unused-numbers.ts';
 export async function restartGroup(
   draft: Draft,
   record: MetaRecord,
-  {
-    parts,
-    isLocal,
-    epoch,
-    firstVersion,
-    restoredFrom,
-  }: Pick<Restart, 'parts' | 'isLocal'> & Pick<Plan, 'epoch' | 'firstVersion' | 'restoredFrom'>,
+  restart: GroupRestart,
 ): Promise<void> {
+  const { parts, isLocal, epoch, firstVersion, restoredFrom } = restart;
   const settled = await settle(draft, record);
   const { applier, last } = settled;
   const { replicaId } = record;
@@ -64,7 +66,12 @@ export async function restartGroup(
       } as const;
       machine.apply(last, encodeRestoreCommand(finish), draft.batch);
     }
-    await cutOff(draft, settled, parts);
+  } else if (machine instanceof KeyspaceMachine) {
+    restartKeyspace(machine, { ...restart, end: applier.meta.end });
+  }
+  await cutOff(draft, settled, parts);
+  for (const part of parts.slice(0, -1)) {
+    if (part.isKept && isKeyspaceShard(part)) beginVacant(draft, { ...restart, ...part });
   }
   machine.flush(draft.batch);
   elect(draft, settled, { replicaId, meta: applier.meta });

@@ -10,8 +10,11 @@ import {
 } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../kernel/ids.ts';
+import { keyspaceOf } from '../kernel/keyspace/keyspace-name.ts';
+import { isReserved, nativeEnd } from '../kernel/kv/native-range.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
 import { type Group, pendingChildrenOf } from './groups.ts';
+import { cutAt } from './keyspace-bounds.ts';
 import type { NodeReport } from './node-report.ts';
 import { shareOut } from './shares.ts';
 import type { UnusedNumbers } from './unused-numbers.ts';
@@ -65,6 +68,8 @@ interface Kept {
 interface PlanContext {
   readonly reports: readonly NodeReport[];
   readonly unused: UnusedNumbers;
+  /** See `keyspaceBounds`. */
+  readonly bounds: readonly Uint8Array[];
 }
 
 /**
@@ -97,7 +102,8 @@ export function planShards(
       if (part.isKept) living.push(loneShard(part, { report, replicaId, context }));
     }
   }
-  const empties = holes.map((hole): EmptyShard => {
+  const lost = holes.flatMap((hole) => cutAt(hole, context.bounds));
+  const empties = lost.map((hole): EmptyShard => {
     const report = freeStore(hole, context);
     const empty = { ...hole, shardId: context.unused.takeIds(2), node: report.node };
     living.push(loneShard(empty, { report, replicaId: firstReplicaOf(empty), context }));
@@ -160,8 +166,15 @@ export function firstReplicaOf({ shardId }: Pick<Part, 'shardId'>): ReplicaId {
 }
 
 export function describeRange({ start, end }: KeyRange): string {
+  const name = keyspaceOf({ end });
+  if (name !== undefined) return `keyspace ${name}`;
+  if (isReserved(start)) {
+    // The last shard is empty, but keyspaces that no survivor knows may have been split off it.
+    const last = keyspaceOf({ end: start });
+    return last === undefined ? 'any keyspace' : `any keyspace after ${last}`;
+  }
   const from = start.length === 0 ? '(first key)' : describeBytes(start);
-  return `${from} to ${end.length === 0 ? '(no end)' : describeBytes(end)}`;
+  return `${from} to ${nativeEnd(end).length === 0 ? '(no end)' : describeBytes(end)}`;
 }
 
 function startOf({ parts }: Restart): Uint8Array {
@@ -184,7 +197,7 @@ function restartOf(
   { shardId, newest, voters, votersLeft }: Group,
   { share, context }: { readonly share: readonly KeyRange[]; readonly context: PlanContext },
 ): Restart {
-  const cuts = cutOut(newest.replica.settled, share);
+  const cuts = cutOut(newest.replica.settled, share).flatMap((cut) => cutAt(cut, context.bounds));
   const parts = cuts.map((cut, position) => {
     const isLast = position === cuts.length - 1;
     return { ...cut, shardId: isLast ? shardId : context.unused.takeIds(2) };
@@ -220,7 +233,8 @@ function freeStore(hole: KeyRange, { reports }: PlanContext): NodeReport {
       !replicas.some(({ meta }) => meta.id !== PROPHET_SHARD && rangesOverlap(meta, hole)),
   );
   if (free !== undefined) return free;
-  const text = `No surviving store can recreate the lost keys ${describeRange(hole)}`;
+  const what = isReserved(hole.start) ? 'the shard of' : 'the lost keys';
+  const text = `No surviving store can recreate ${what} ${describeRange(hole)}`;
   throw new MatrixError(
     'PRECONDITION_FAILED',
     `${text}: a store without corrupt replicas is required`,

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { describeBytes, type KeyRange, rangeContains } from '../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
+import { isKeyspaceShard } from '../../src/kernel/keyspace/keyspace-name.ts';
 import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
 import { decodeValue } from '../../src/node/kv/state/record.ts';
 import { readMeta } from '../../src/node/shard/shard-records.ts';
@@ -49,7 +50,7 @@ export class AppliedKeys {
       const engine = disks.get(node);
       assert.ok(engine);
       for (const { meta } of replicas) {
-        if (meta.id === PROPHET_SHARD) continue;
+        if (meta.id === PROPHET_SHARD || isKeyspaceShard(meta)) continue;
         const where = `${node}, shard ${meta.id}`;
         seen.push(...(await versionsIn(engine, meta)).map((found) => ({ ...found, where })));
         outcomes.push(await outcomeOf(engine, meta.id));

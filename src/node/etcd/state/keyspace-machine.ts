@@ -102,6 +102,10 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return this.state.phase === KeyspacePhase.LOADING;
   }
 
+  get isOpen(): boolean {
+    return this.state.phase === KeyspacePhase.OPEN;
+  }
+
   get sessionFloor(): Uint8Array {
     return this.#sessions.floor;
   }
@@ -196,6 +200,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     const { state } = this;
     state.revision = Math.max(state.revision, revision) + 2;
     state.compacted = state.revision;
+    // Loaded keys are not changes, and a restart must not take them for such.
+    if (this.isBulkLoading) state.trimmed = state.compacted;
     state.id = id;
     this.#isDirty = true;
   }

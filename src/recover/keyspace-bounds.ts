@@ -1,0 +1,31 @@
+// Where a plan must end a shard because of keyspaces. A shard's end decides its kind (ADR 0060), so
+// one that spanned `NATIVE_END` could hide native keys. A lost keyspace gets a shard too, which
+// keeps a new one of its name from repeating its revisions. Pure.
+
+import { compareBytes, endsAfter, type KeyRange, toMapKey } from '../kernel/bytes.ts';
+import { isReserved, NATIVE_END } from '../kernel/kv/native-range.ts';
+import type { NodeReport } from './node-report.ts';
+
+/** In key order. Empty for a cluster without keyspaces. */
+export function keyspaceBounds(reports: readonly NodeReport[]): readonly Uint8Array[] {
+  const replicas = reports.flatMap((report) => report.replicas);
+  const known = reports.flatMap(({ prophet }) => prophet?.shards ?? []);
+  // An unapplied split may be uncommitted, so it does not prove that its keyspace existed.
+  const bounds = [...replicas.map(({ meta }) => meta), ...known]
+    .flatMap(({ start, end }) => [start, end])
+    .filter(isReserved);
+  if (bounds.length === 0 && !replicas.some(({ settled }) => isReserved(settled.start))) return [];
+  const distinct = new Map([NATIVE_END, ...bounds].map((bound) => [toMapKey(bound), bound]));
+  return [...distinct.values()].sort(compareBytes);
+}
+
+export function cutAt<Range extends KeyRange>(
+  range: Range,
+  bounds: readonly Uint8Array[],
+): readonly Range[] {
+  const inside = bounds.filter(
+    (bound) => compareBytes(bound, range.start) > 0 && endsAfter(range.end, bound),
+  );
+  const starts = [range.start, ...inside];
+  return starts.map((start, at) => ({ ...range, start, end: starts[at + 1] ?? range.end }));
+}

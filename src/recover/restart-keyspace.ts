@@ -1,0 +1,36 @@
+// Moves a recovered keyspace past the revisions of its lost writes, and gives it a new id. Only one
+// replica of it remains, so all later ones copy these values.
+
+import { createHash } from 'node:crypto';
+import type { KeyRange } from '../kernel/bytes.ts';
+import type { ShardId } from '../kernel/ids.ts';
+import { revisionFloorAt } from '../kernel/kv/version-floor.ts';
+import { KeyspaceMachine } from '../node/etcd/state/keyspace-machine.ts';
+import type { Draft } from './draft.ts';
+import type { Plan } from './plan.ts';
+import { aboveLostRevisions } from './unused-numbers.ts';
+
+export interface KeyspaceRestart extends Pick<Plan, 'decision'> {
+  /** Milliseconds since 1970. */
+  readonly now: number;
+}
+
+export function restartKeyspace(
+  machine: KeyspaceMachine,
+  { end, decision, now }: KeyspaceRestart & Pick<KeyRange, 'end'>,
+): void {
+  const floor = revisionFloorAt(now);
+  const revision = aboveLostRevisions({ revision: machine.state.revision, floor });
+  const hash = createHash('sha256').update(`${decision.clusterId}/${revision}`).update(end);
+  machine.restartAbove({ revision, id: hash.digest().readBigUInt64BE() });
+}
+
+/** Writes the state of a shard whose keyspace is lost. */
+export function beginVacant(
+  { batch }: Draft,
+  shard: KeyspaceRestart & Pick<KeyRange, 'end'> & { readonly shardId: ShardId },
+): void {
+  const machine = new KeyspaceMachine(shard.shardId, { now: () => 0 });
+  restartKeyspace(machine, shard);
+  machine.flush(batch);
+}
