@@ -15,9 +15,14 @@ import {
   ScalarType,
   toBinary,
 } from '@bufbuild/protobuf';
-import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
+import {
+  FieldOptions_JSType,
+  FileDescriptorProtoSchema,
+  FileDescriptorSetSchema,
+} from '@bufbuild/protobuf/wkt';
 import fc from 'fast-check';
 import { MatrixError } from '../../kernel/errors.ts';
+import { CompactionRequest } from '../gen/etcd/rpc_pb.ts';
 import { ScanRequest, ScanResponse } from '../gen/matrixkv/v1/kv_pb.ts';
 import { StoreDescriptor, StoreHeartbeatResponse } from '../gen/matrixkv/v1/peer_pb.ts';
 import { Epoch, Replica, Shard } from '../gen/matrixkv/v1/shard_pb.ts';
@@ -67,15 +72,17 @@ function messagesOf(schema: DescMessage): fc.Arbitrary<Message> {
 function valuesOf(field: DescField): fc.Arbitrary<unknown> {
   switch (field.fieldKind) {
     case 'scalar':
-      return scalars(field.scalar);
+      return isBig(field) ? bigints(field.scalar) : scalars(field.scalar);
     case 'enum':
       return fc.constantFrom(...field.enum.values.map(({ number }) => number), UNKNOWN_ENUM_VALUE);
     case 'message':
-      return messagesOf(field.message);
+      // The second of two encoded ones replaces the first, so only empty ones merge alike.
+      return isEncoded(field) ? fc.constant(create(field.message)) : messagesOf(field.message);
     case 'list': {
       const items = field.listKind === 'message' ? messagesOf(field.message) : undefined;
-      const scalar = field.listKind === 'scalar' ? field.scalar : ScalarType.INT32;
-      return fc.array(items ?? scalars(scalar), { maxLength: 2 });
+      const scalar = field.listKind === 'scalar' ? field.scalar : ScalarType.UINT32;
+      const enums = field.listKind === 'enum' ? fc.nat(UNKNOWN_ENUM_VALUE) : undefined;
+      return fc.array(items ?? enums ?? scalars(scalar), { maxLength: 2 });
     }
     case 'map':
       // The other implementation does not take the key `__proto__`.
@@ -91,6 +98,8 @@ function scalars(type: ScalarType): fc.Arbitrary<unknown> {
       return fc.uint8Array({ maxLength: 200 });
     case ScalarType.DOUBLE:
       return fc.double();
+    case ScalarType.INT64:
+      return fc.maxSafeInteger().map(BigInt);
     case ScalarType.STRING:
       return fc.string({ unit: 'binary' });
     case ScalarType.UINT32:
@@ -100,6 +109,20 @@ function scalars(type: ScalarType): fc.Arbitrary<unknown> {
     default:
       throw new Error(`No values for the type ${ScalarType[type]}`);
   }
+}
+
+function isBig(field: DescField): boolean {
+  return field.proto.options?.jstype === FieldOptions_JSType.JS_STRING;
+}
+
+/** The other implementation holds them as strings. */
+function bigints(type: ScalarType): fc.Arbitrary<string> {
+  const min = type === ScalarType.INT64 ? -(2n ** 63n) : 0n;
+  return fc.bigInt({ min, max: min + 2n ** 64n - 1n }).map(String);
+}
+
+function isEncoded({ name }: DescField): boolean {
+  return name === 'request_txn' || name === 'response_txn';
 }
 
 /** The same message as our codecs give it. */
@@ -116,6 +139,8 @@ function plain(schema: DescMessage, message: Message): object {
 }
 
 function plainValue(field: DescField, value: unknown): unknown {
+  if (isBig(field)) return BigInt(value as string);
+  if (isEncoded(field)) return new Uint8Array();
   if (typeof value === 'bigint') return Number(value);
   if (field.fieldKind === 'map') return { ...(value as object) };
   if (Array.isArray(value)) return value.map((item) => plainValue(field, item));
@@ -168,6 +193,12 @@ function refuses(codec: AnyCodec, text: string, reason: RegExp): void {
 }
 
 describe('reading a message', () => {
+  test('a signed number saturates at the largest safe integer', () => {
+    const read = (text: string) => CompactionRequest.decode(hex(text)).revision;
+    assert.equal(read('08 ffffffffffffffff7f'), Number.MAX_SAFE_INTEGER);
+    assert.equal(read('08 80808080808080808001'), Number.MIN_SAFE_INTEGER);
+  });
+
   test('unknown fields of any wire type are skipped', () => {
     const known = { generation: 3, confVersion: 4 };
     const unknown = [

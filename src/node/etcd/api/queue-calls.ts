@@ -1,5 +1,5 @@
 // etcd's Lock and Election services. Both are a queue of keys `NAME/LEASE`, in the order of their
-// creation. etcd's client libraries build the same keys, so they and these calls exclude each other.
+// creation. etcd's client libraries build the same keys, so they share a lock with these calls.
 
 import { concatBytes, EMPTY, equalBytes, prefixEnd, utf8 } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
