@@ -11,6 +11,7 @@ import { GRPC } from './targets/grpc.ts';
 import { HTTP } from './targets/http.ts';
 import { IMPORTS } from './targets/imports.ts';
 import { KEYSPACE_BODIES } from './targets/keyspace-bodies.ts';
+import { KEYSPACES } from './targets/keyspaces.ts';
 import { LOG_ENTRIES } from './targets/log-entries.ts';
 import { LOG_FILES } from './targets/log-files.ts';
 import { MAINTENANCE } from './targets/maintenance.ts';
@@ -24,6 +25,7 @@ export const TARGETS: readonly Target[] = [
   ...LOG_ENTRIES,
   ...EXPIRY_AND_WATCH,
   ...MAINTENANCE,
+  ...KEYSPACES,
   ...LOG_FILES,
   ...DISK_RECORDS,
   ...SNAPSHOTS,

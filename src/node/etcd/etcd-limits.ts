@@ -19,6 +19,9 @@ export const VISITED_KEYS_MAX = 100_000;
 /** One response lists them all. */
 export const LEASES_MAX = 200_000;
 
+/** The highest first value of a counter, which leaves it room below the largest safe integer. */
+export const START_MAX = 2 ** 52;
+
 /** A leader reads this much without yielding. */
 export const PAGE_BYTES = MIB;
 export const PAGE_KEYS = 1000;

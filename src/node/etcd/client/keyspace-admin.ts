@@ -27,7 +27,7 @@ import {
 } from '../../../wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { VersionGate } from '../../kv/version-gate.ts';
 import { EtcdError, etcdError, type Failure } from '../etcd-error.ts';
-import { KEY_BYTES_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
+import { KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/key-index.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
@@ -55,8 +55,6 @@ const CODES: Partial<Record<Failure, ErrorCode>> = {
 };
 const ZERO = Uint8Array.of(0);
 const RETENTION_MS_MIN = 1000;
-/** Leaves a keyspace 2^52 revisions below the largest safe integer. */
-const FIRST_REVISION_MAX = 2 ** 52;
 const DELETION_POLL_MS = 50;
 
 export class KeyspaceAdmin implements KeyspaceService {
@@ -98,7 +96,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     const { quotaBytes = DEFAULT_KEYSPACE_SETTINGS.quotaBytes } = checkSettings(request);
     const { retentionMs = DEFAULT_KEYSPACE_SETTINGS.retentionMs } = request;
     if (request.from !== undefined) checkSource(source);
-    if (!isWithin(revision, 0, FIRST_REVISION_MAX)) throw invalid('The revision is out of range');
+    if (!isWithin(revision, 0, START_MAX)) throw invalid('The revision is out of range');
     const id = view(generateBytes(random, 8)).readBigUInt64BE();
     const value = { ...KeyspaceState.decode(EMPTY), id, source, revision, quotaBytes, retentionMs };
     await this.#run(name, limit, async (context) => {

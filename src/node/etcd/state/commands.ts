@@ -2,11 +2,13 @@
 
 import { concatBytes } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import { CLIENT_ID_BYTES } from '../../../kernel/write-session.ts';
 import {
   KeyspaceCommand,
   type KeyspaceCommandInit,
   type KeyspaceOutcome,
 } from '../../../wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 
 export type Action = KeyspaceCommand['action'];
 
@@ -27,7 +29,8 @@ export function encodeKeyspaceCommand(command: KeyspaceCommandInit): Uint8Array 
 /** Undefined for any other command, and for malformed input. */
 export function decodeKeyspaceCommand(bytes: Uint8Array): KeyspaceCommand | undefined {
   try {
-    return bytes[0] === MARK[0] ? KeyspaceCommand.decode(bytes.subarray(1)) : undefined;
+    const command = bytes[0] === MARK[0] ? KeyspaceCommand.decode(bytes.subarray(1)) : undefined;
+    return command && isWithinLimits(command) ? command : undefined;
   } catch (error) {
     if (error instanceof MatrixError) return undefined;
     throw error;
@@ -44,4 +47,21 @@ export function revisionAfter(
   operations = changes.length,
 ): number {
   return revision + Math.sign(changes[operations - 1] ?? 0);
+}
+
+/** Only a faulty peer exceeds them, and it must not crash every replica with an overflow. */
+function isWithinLimits({ session, timestamp = 0, action }: KeyspaceCommand): boolean {
+  if (session !== undefined && session.clientId.length !== CLIENT_ID_BYTES) return false;
+  if (timestamp > START_MAX) return false;
+  if (action.case === 'create') return action.value.revision <= START_MAX;
+  if (action.case === 'grant') return action.value.ttlSeconds <= TTL_SECONDS_MAX;
+  if (action.case !== 'load') return true;
+  const { leases, kvs } = action.value;
+  return (
+    leases.every(({ ttlSeconds }) => ttlSeconds <= TTL_SECONDS_MAX) &&
+    kvs.every(({ key, createRevision, modRevision, version }) => {
+      const isPositive = Math.min(key.length, createRevision, modRevision, version) > 0;
+      return isPositive && version <= START_MAX;
+    })
+  );
 }

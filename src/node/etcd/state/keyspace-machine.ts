@@ -142,9 +142,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
 
   apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
     const command = decodeKeyspaceCommand(bytes);
-    const { session, timestamp } = command ?? {};
-    if (command === undefined || (session && session.clientId.length !== CLIENT_ID_BYTES))
-      return KeyspaceOutcome.encode({ failure: 'badCommand' });
+    if (command === undefined) return KeyspaceOutcome.encode({ failure: 'badCommand' });
+    const { session, timestamp } = command;
     const check = session && this.#sessions.check(session, batch);
     if (check?.type === 'duplicate') return check.result;
     if (check !== undefined && check.type !== 'new')
@@ -369,10 +368,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   #load({ source, leases, kvs }: KeyspaceLoad): Result {
     const { state, revisions } = this;
     if (!this.isBulkLoading || source !== state.source) throw etcdError('keyspaceNotLoading');
-    if (kvs.some(({ modRevision, version }) => modRevision >= state.revision || version < 1))
-      throw etcdError('badCommand');
-    if (kvs.some(({ modRevision, createRevision }) => Math.min(modRevision, createRevision) < 1))
-      throw etcdError('badCommand');
+    if (kvs.some(({ modRevision }) => modRevision >= state.revision)) throw etcdError('badCommand');
     for (const lease of leases) this.leases.start(lease, 0);
     for (const { modRevision, createRevision, version, lease, value, ...kv } of kvs) {
       const key = toMapKey(kv.key);
