@@ -50,6 +50,7 @@ export function ruleFile(): object {
     ...quorumAlerts(),
     ...resourceAlerts(),
     shardLimitAlert(),
+    keyspaceAlert(),
     ...integrityAlerts(),
   ];
   const rules = [...alerts, ...securityAlerts(), backupAlert(), operatorAlert()].map(toRule);
@@ -207,6 +208,18 @@ function resourceAlerts(): readonly Alert[] {
 }
 
 /** These fire at once and outlast the automatic repair, which may finish between two scrapes. */
+function keyspaceAlert(): Alert {
+  return {
+    name: 'MatrixKVKeyspaceFilling',
+    severity: 'warning',
+    // By cluster, because the leader of the keyspace may change.
+    when: [`max ${BY_CLUSTER} (matrixkv_keyspace_quota_ratio) >= 0.9`],
+    for: '5m',
+    summary: 'A MatrixKV keyspace is approaching its quota.',
+    description: `A keyspace of ${CLUSTER_NAME} uses {{ $value | humanizePercentage }} of its quota.`,
+  };
+}
+
 function shardLimitAlert(): Alert {
   const shards = prophetGauge('matrixkv_prophet_shards', EVERY_CLUSTER);
   return {

@@ -6,6 +6,7 @@ import type { MetricTable } from '../telemetry/metric-table.ts';
 import { AUTH_METRICS } from './metrics/auth.ts';
 import { BACKUP_METRICS } from './metrics/backup.ts';
 import { EXPIRY_METRICS } from './metrics/expiry.ts';
+import { KEYSPACE_METRICS } from './metrics/keyspaces.ts';
 import { POLICY_METRICS } from './metrics/policy.ts';
 import { PROCESS_METRICS } from './metrics/process.ts';
 import { PROPHET_METRICS } from './metrics/prophet.ts';
@@ -24,6 +25,7 @@ export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
   Transactions: TRANSACTION_METRICS,
   Expiry: EXPIRY_METRICS,
   Watches: WATCH_METRICS,
+  Keyspaces: KEYSPACE_METRICS,
   Store: STORE_METRICS,
   Storage: STORAGE_METRICS,
   Prophet: PROPHET_METRICS,

@@ -194,6 +194,7 @@ async function metricsOf(
   tls?.publishGauges();
   observed.observer.metrics.gauge('matrixkv_node_ready', Number(admin.health().isReady));
   admission.publishGauges();
+  node.etcd.publishGauges();
   node.policyCache?.publishGauges();
   return { contentType: observed.metricsContentType, body: await observed.metricsText() };
 }

@@ -415,6 +415,23 @@ tests:
         eval_time: 11m
         exp_samples: []
 
+  - name: MatrixKVKeyspaceFilling fires although the leader changes
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95x2 0x37}
+      - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n1"}', values: 0x2 0.95x37}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVKeyspaceFilling",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVKeyspaceFilling is silent when a compaction frees the space
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95 0.95 0.5x37}
+    promql_expr_test: *silent
+
   - name: MatrixKVCorruptReplica fires while a replica awaits its repair
     interval: 1m
     input_series:

@@ -31,6 +31,7 @@ export function raftAndShards(): Dashboard {
       'Leaders and followers': leadership(),
       'Snapshots and shards': shards(),
       'Transactions, watches and expiry': [transactions(), watchesAndExpiry()],
+      'Keyspaces of the etcd API': [keyspaces()],
     },
   });
 }
@@ -226,6 +227,25 @@ function watchesAndExpiry(): readonly Panel[] {
       query: quantile('matrixkv_expiry_delay_seconds', P99),
       unit: 's',
       noValue: 'Nothing expired',
+    }),
+  ];
+}
+
+function keyspaces(): readonly Panel[] {
+  return [
+    nodeGraph('Keyspace leaders', {
+      description: 'The open keyspaces that each node leads.',
+      query: byDataNode('matrixkv_keyspace_leaders'),
+    }),
+    nodeGraph('Fullest keyspace', {
+      description: 'The share of its quota, by leader. `mkv keyspace list` names the keyspace.',
+      query: byDataNode('matrixkv_keyspace_quota_ratio'),
+      unit: 'percentunit',
+    }),
+    nodeGraph('Keyspace index memory', {
+      description: 'Every replica holds the keys of all stored revisions in memory.',
+      query: byDataNode('matrixkv_keyspace_index_bytes'),
+      unit: 'bytes',
     }),
   ];
 }

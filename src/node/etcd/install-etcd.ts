@@ -38,6 +38,7 @@ export interface EtcdOptions {
 export interface InstalledEtcd {
   readonly methods: readonly EtcdMethod[];
   readonly keyspaces: KeyspaceService;
+  publishGauges(): void;
   /** Ends all watches. */
   close(): void;
 }
@@ -57,6 +58,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   return {
     methods: options.createsDefault ? creatingDefault(methods, { clock, keyspaces }) : methods,
     keyspaces,
+    publishGauges: () => leader.publishGauges(),
     close: () => feeds.close(),
   };
 }

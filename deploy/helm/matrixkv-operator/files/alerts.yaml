@@ -135,6 +135,15 @@ groups:
           summary: A MatrixKV cluster is approaching its limit of shards.
           description: There are {{ $value }} shards in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}. Splits stop at 100000.
           runbook: docs/operate/runbook.md#matrixkvshardlimitnear
+      - alert: MatrixKVKeyspaceFilling
+        expr: max by (namespace, matrixkv_cluster) (matrixkv_keyspace_quota_ratio) >= 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A MatrixKV keyspace is approaching its quota.
+          description: A keyspace of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} uses {{ $value | humanizePercentage }} of its quota.
+          runbook: docs/operate/runbook.md#matrixkvkeyspacefilling
       - alert: MatrixKVCorruptReplica
         expr: |-
           max by (namespace, matrixkv_cluster, instance) (matrixkv_store_quarantined) > 0

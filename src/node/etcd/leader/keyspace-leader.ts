@@ -12,6 +12,7 @@ import {
   type KeyspaceCommand,
   type KeyspaceHistory,
   KeyspaceOutcome,
+  KeyspacePhase,
   type KeyspaceRange,
   type KeyspaceRequest,
   type KeyspaceResponse,
@@ -85,6 +86,20 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       if (failure === undefined) throw error;
       return { header: undefined, sizeBytes: 0, result: { case: 'failure', value: failure } };
     }
+  }
+
+  publishGauges(): void {
+    const { metrics } = this.#options.observer;
+    let [leaders, fullest, indexBytes] = [0, 0, 0];
+    for (const { machine, isLeader } of this.#shards.all()) {
+      indexBytes += machine.revisions.stored.indexBytes;
+      if (!isLeader || machine.state.phase !== KeyspacePhase.OPEN) continue;
+      leaders += 1;
+      fullest = Math.max(fullest, machine.shareOf(machine.revisions.stored));
+    }
+    metrics.gauge('matrixkv_keyspace_leaders', leaders);
+    metrics.gauge('matrixkv_keyspace_quota_ratio', fullest);
+    metrics.gauge('matrixkv_keyspace_index_bytes', indexBytes);
   }
 
   onTick(replica: Leader): void {
