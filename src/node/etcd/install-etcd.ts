@@ -68,15 +68,17 @@ function creatingDefault(
   methods: readonly EtcdMethod[],
   { clock, keyspaces }: { readonly clock: Clock; readonly keyspaces: KeyspaceService },
 ): readonly EtcdMethod[] {
-  let exists = false;
+  let creation: Promise<unknown> | undefined;
   const prepare = async (call: EtcdCall): Promise<void> => {
-    if (exists || call.keyspace !== DEFAULT_KEYSPACE) return;
-    await keyspaces
-      .create({ name: DEFAULT_KEYSPACE }, stepOf(call, clock))
-      .catch((error: unknown) => {
-        if (!(error instanceof MatrixError) || error.code !== 'PRECONDITION_FAILED') throw error;
-      });
-    exists = true;
+    if (call.keyspace !== DEFAULT_KEYSPACE) return;
+    // Without the call's signal, because other calls wait for it too.
+    const { deadline } = stepOf(call, clock);
+    creation ??= keyspaces.create({ name: DEFAULT_KEYSPACE }, { deadline }).catch((error) => {
+      if (error instanceof MatrixError && error.code === 'PRECONDITION_FAILED') return;
+      creation = undefined;
+      throw error;
+    });
+    await creation;
   };
   return methods.map((one): EtcdMethod => {
     if (one.isPublic === true) return one;

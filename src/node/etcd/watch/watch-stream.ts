@@ -178,8 +178,8 @@ export class WatchStream {
       if (watch.next <= feed.header.revision) this.#wake();
     }
     // A client that does not read must not collect progress without bound.
-    if (sink.ready() === undefined) this.#sendProgress(feed.header);
-    else void sink.ready()?.then(this.#wake);
+    await sink.ready();
+    this.#sendProgress(feed.header);
   }
 
   async #readBacklog(feed: Feed, watch: Watch): Promise<Batch | undefined> {
