@@ -67,8 +67,9 @@ export class StoreParticipant implements SnapshotParticipant, ShardService {
     return this.#snapshots.size > 0;
   }
 
+  /** Shards of other kinds are not part of the snapshot. */
   isPaused(shardId: ShardId): boolean {
-    return this.#pause.isPaused(shardId);
+    return this.#pause.isPaused(shardId) && this.#options.shards.get(shardId) !== undefined;
   }
 
   async prepare(id: string): Promise<ShardReports> {
@@ -127,7 +128,10 @@ export class StoreParticipant implements SnapshotParticipant, ShardService {
 
   async confirm(id: string, states: readonly ShardState[]): Promise<Confirmation> {
     const reported = new Map(states.map((state) => [state.shardId, state]));
-    const leaders = this.#leaders().filter(({ shardId }) => reported.has(shardId));
+    // The first keyspace moves a reported shard above the native keys, which is a change too.
+    const leaders = this.#options.shards
+      .all()
+      .filter(({ isLeader, shardId }) => isLeader && reported.has(shardId));
     const unchangedShardIds: ShardId[] = [];
     const changedShardIds: ShardId[] = [];
     await this.#readEach(leaders, (leader) => {
