@@ -1,32 +1,23 @@
 // Copies the shards of one snapshot into chunks. Memory is bounded by the chunks in flight: each
-// of SHARDS_MAX readers fills one, and uploads UPLOADS_PER_SHARD_MAX others.
+// of SHARDS_MAX readers fills one, and uploads a few others.
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { SnapshotShard } from '../api/snapshot-service.ts';
-import { type Advance, startProgress } from '../context.ts';
-import type { Chunk } from '../format/chunk.ts';
 import { type ChunkContent, Chunker } from '../format/chunker.ts';
-import { type BackupShard, withEnds } from '../format/manifest-body.ts';
-import { sizeOf } from '../location/chunks.ts';
-import { forEachConcurrently, runTasks } from '../tasks/task-group.ts';
-import type { ChunkUploader } from './chunk-uploader.ts';
-import type { RateLimiter } from './rate-limiter.ts';
+import type { BackupShard } from '../format/manifest-body.ts';
+import { forEachConcurrently } from '../tasks/task-group.ts';
 import { ShardReader } from './shard-reader.ts';
 import type { SnapshotContext, SnapshotLease } from './snapshot-lease.ts';
+import { storeChunks, type Transfer } from './store-chunks.ts';
 
 const SHARDS_MAX = 4;
-const UPLOADS_PER_SHARD_MAX = 2;
 
-export interface Copy extends SnapshotContext {
+export interface Copy extends SnapshotContext, Transfer {
   readonly lease: SnapshotLease;
   /** The shards of the cluster's newest backup. */
   readonly previous: readonly BackupShard[];
-  readonly uploader: ChunkUploader;
-  readonly limiter: RateLimiter;
-  readonly chunkBytes: number;
-  readonly onRead: (bytes: number) => void;
 }
 
 export interface CopiedShards {
@@ -35,12 +26,11 @@ export interface CopiedShards {
 }
 
 export async function copySnapshot(copy: Copy): Promise<CopiedShards> {
-  const { lease, uploader } = copy;
+  const { lease, uploader, advance } = copy;
   const { snapshot } = lease;
   const previousByTag = new Map(
     copy.previous.flatMap((shard) => shard.tags.map((tag) => [tag, shard] as const)),
   );
-  const advance = startProgress(copy, sizeOf(snapshot.shards));
   const shards: BackupShard[] = [];
   let skippedShards = 0;
   const tasks = { items: snapshot.shards.entries(), tasksMax: SHARDS_MAX, signal: copy.signal };
@@ -50,7 +40,10 @@ export async function copySnapshot(copy: Copy): Promise<CopiedShards> {
       skippedShards += 1;
       for (const chunk of chunks) advance(chunk);
     } else {
-      chunks = await copyShard({ ...copy, signal }, { shard, advance });
+      chunks = await storeChunks(
+        { ...copy, signal },
+        { range: shard, read: (inner) => readChunks({ ...copy, signal: inner }, shard) },
+      );
     }
     lease.markDone(shard.shardId);
     const { start, end, lastVersion, tags } = shard;
@@ -69,28 +62,6 @@ function unchangedShard(
   const isSameRange =
     equalBytes(previous.start, shard.start) && equalBytes(previous.end, shard.end);
   return isSameRange ? previous : undefined;
-}
-
-async function copyShard(
-  copy: Copy,
-  { shard, advance }: { readonly shard: SnapshotShard; readonly advance: Advance },
-): Promise<readonly Chunk[]> {
-  const chunks: Omit<Chunk, 'end'>[] = [];
-  const limits = { tasksMax: UPLOADS_PER_SHARD_MAX, signal: copy.signal };
-  await runTasks(limits, async ({ start, signal }) => {
-    const context = { ...copy, signal };
-    let count = 0;
-    for await (const content of readChunks(context, shard)) {
-      const index = count;
-      count += 1;
-      await start(async () => {
-        const chunk = await copy.uploader.store(context, content);
-        chunks[index] = chunk;
-        advance(chunk);
-      });
-    }
-  });
-  return withEnds(chunks, shard);
 }
 
 async function* readChunks(copy: Copy, shard: SnapshotShard): AsyncIterable<ChunkContent> {

@@ -1,11 +1,13 @@
-// Makes a backup: locks the location, copies one snapshot into chunks, and writes the manifest.
-// Until that last step the backup does not exist, and its chunks only spare the next attempt work.
+// Makes a backup: locks the location, copies one snapshot and the keyspaces into chunks, and writes
+// the manifest. Until that last step the backup does not exist, and its chunks only spare the next
+// attempt work.
 
 import { assert } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import type { KeyspaceService, KeyspaceStatus } from '../../kernel/keyspace/keyspace-service.ts';
 import type { ClusterSnapshot } from '../api/snapshot-service.ts';
 import { asResult, BackupError, withAdvice } from '../backup-error.ts';
-import { type BackupContext, notify } from '../context.ts';
+import { type BackupContext, notify, startProgress } from '../context.ts';
 import { CHUNK_BYTES } from '../format/chunker.ts';
 import {
   type BackupSummary,
@@ -13,19 +15,22 @@ import {
   decodeManifest,
   encodeManifest,
   keyMismatch,
+  type Manifest,
 } from '../format/manifest.ts';
-import type { BackupShard } from '../format/manifest-body.ts';
+import type { BackupKeyspace } from '../format/manifest-body.ts';
 import { manifestObject, newBackupName } from '../format/object-names.ts';
 import { requireZstd } from '../format/zstd.ts';
 import { listBackups } from '../list-backups.ts';
-import { checkPresent, listChunks } from '../location/chunks.ts';
+import { checkPresent, listChunks, sizeOf } from '../location/chunks.ts';
 import { LOCK_EXPIRY_MS, LocationLock } from '../location/lock.ts';
 import { readManifest } from '../location/manifests.ts';
 import { writeObject } from '../location/objects.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { cancellable } from '../tasks/cancellation.ts';
+import { listKeyspaces } from '../tasks/list-keyspaces.ts';
 import { backOff } from '../tasks/retried-call.ts';
 import { ChunkUploader, type UploadCounts } from './chunk-uploader.ts';
+import { copyKeyspaces } from './copy-keyspaces.ts';
 import { type CopiedShards, copySnapshot } from './copy-snapshot.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import { SnapshotLostError } from './shard-reader.ts';
@@ -37,6 +42,8 @@ const SNAPSHOTS_MAX = 4;
 const PRUNE_WAIT_MS_MAX = 3_600_000;
 
 export interface CreateOptions extends SnapshotContext {
+  /** Without it, the backup has no keyspaces. */
+  readonly keyspaces?: KeyspaceService;
   readonly isPerShard?: boolean;
   readonly pauseMaxMs?: number;
   /** Limits what is read from the cluster. Unlimited by default. */
@@ -65,6 +72,7 @@ interface LocationState {
 
 interface Copied extends CopiedShards, UploadCounts {
   readonly snapshot: ClusterSnapshot;
+  readonly keyspaces: readonly BackupKeyspace[];
   readonly readBytes: number;
 }
 
@@ -79,7 +87,7 @@ export function createBackup(options: CreateOptions): Promise<CreateResult> {
       const storageAheadMs = storageNow - options.clock.wallNow();
       const copied = await copyCluster(options, { backups, storageAheadMs });
       const backup = await commit(options, { ...copied, lock });
-      const { snapshot, shards: _, ...counts } = copied;
+      const { snapshot, shards: _, keyspaces: __, ...counts } = copied;
       return { backup, pauseMs: snapshot.pauseMs, ...counts };
     } finally {
       await lock.release();
@@ -132,7 +140,7 @@ async function copyCluster(
   const copy = { ...options, uploader, limiter, chunkBytes, onRead };
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await withSnapshot(
+      const { listed, advance, ...native } = await withSnapshot(
         { ...options, request: { isPerShard, pauseMaxMs } },
         async (lease) => {
           const { snapshot } = lease;
@@ -142,14 +150,25 @@ async function copyCluster(
             const storageNow = options.clock.wallNow() + storageAheadMs;
             checkSnapshotTime(snapshot.takenAt, { location, storageNow, newest });
           }
-          const earlier = await shardsOf(options, newest);
-          if (newest !== undefined) checkSameHistory(snapshot, { ...newest, shards: earlier });
-          const previous = options.isFull === true ? [] : earlier;
-          for (const { chunks } of previous) uploader.trust(chunks);
-          const copied = await copySnapshot({ ...copy, lease, previous });
-          return { ...copied, ...uploader.counts, snapshot, readBytes };
+          const earlier = await manifestOf(options, newest);
+          const listed = await listKeyspaces(options);
+          if (earlier !== undefined) checkSameHistory({ snapshot, listed }, earlier);
+          const previous = options.isFull === true ? undefined : earlier;
+          if (previous !== undefined) uploader.trust(chunksOf(previous));
+          const keyspaceBytes = listed.reduce((sum, { liveBytes }) => sum + liveBytes, 0);
+          const advance = startProgress(options, sizeOf(snapshot.shards) + keyspaceBytes);
+          const shards = previous?.shards ?? [];
+          const copied = await copySnapshot({ ...copy, advance, lease, previous: shards });
+          return { ...copied, snapshot, listed, advance };
         },
       );
+      // The snapshot is released by now, so the stores keep no old values for it.
+      const { keyspaces: service } = options;
+      const keyspaces =
+        service === undefined
+          ? []
+          : await copyKeyspaces({ ...copy, advance, keyspaces: service }, listed);
+      return { ...native, ...uploader.counts, keyspaces, readBytes };
     } catch (error) {
       if (!(error instanceof SnapshotLostError) || attempt === SNAPSHOTS_MAX) throw error;
       notify(options, `${error.text}. Starting over with a new snapshot`);
@@ -159,38 +178,41 @@ async function copyCluster(
 
 /** A cluster whose disks were rolled back keeps its instance id, and would displace newer data. */
 function checkSameHistory(
-  snapshot: ClusterSnapshot,
-  earlier: { readonly name: string; readonly shards: readonly BackupShard[] },
+  { snapshot, listed }: { snapshot: ClusterSnapshot; listed: readonly KeyspaceStatus[] },
+  earlier: Manifest,
 ): void {
   const highest = (shards: readonly { readonly lastVersion: number }[]): number =>
     shards.reduce((max, { lastVersion }) => Math.max(max, lastVersion), 0);
-  if (highest(snapshot.shards) >= highest(earlier.shards)) return;
-  const text = `The data of cluster ${snapshot.clusterId} is older than in backup ${earlier.name}, so the cluster was recreated or rolled back: restore that backup, or use another location`;
+  // A revision never decreases, even if its keyspace is deleted and created again.
+  const revisions = new Map(earlier.keyspaces.map(({ name, revision }) => [name, revision]));
+  const isBehind = listed.some(({ name, revision }) => revision < (revisions.get(name) ?? 0));
+  if (!isBehind && highest(snapshot.shards) >= highest(earlier.shards)) return;
+  const text = `The data of cluster ${snapshot.clusterId} is older than in backup ${earlier.summary.name}, so the cluster was recreated or rolled back: restore that backup, or use another location`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }
 
 /** The earlier backup only saves work, so a problem with it does not stop this one. */
-async function shardsOf(
+async function manifestOf(
   context: BackupContext,
   backup: BackupSummary | undefined,
-): Promise<readonly BackupShard[]> {
-  if (backup === undefined) return [];
+): Promise<Manifest | undefined> {
+  if (backup === undefined) return undefined;
   const manifest = await readManifest(context, backup.name).catch(asResult);
-  if (!(manifest instanceof BackupError)) return manifest.shards;
+  if (!(manifest instanceof BackupError)) return manifest;
   notify(context, `${manifest.text}. Reading all shards`);
-  return [];
+  return undefined;
 }
 
 async function commit(
   options: CreateOptions,
-  { snapshot, shards, lock }: Copied & { readonly lock: LocationLock },
+  { snapshot, shards, keyspaces, lock }: Copied & { readonly lock: LocationLock },
 ): Promise<BackupSummary> {
   const { store, key, random, isPerShard = false } = options;
   const { clusterId, instanceId, policy } = snapshot;
   const takenAt = Math.floor(snapshot.takenAt);
   const name = newBackupName(takenAt, random);
   const origin = { name, clusterId, instanceId, takenAt, isPerShard };
-  const bytes = encodeManifest({ ...origin, shards, keyspaces: [], policy }, { key, random });
+  const bytes = encodeManifest({ ...origin, shards, keyspaces, policy }, { key, random });
   // A manifest that a restore would reject must fail now.
   const manifest = decodeManifest(bytes, { name, key });
   const checkChunks = async (): Promise<void> => {

@@ -71,6 +71,12 @@ export interface Manifest extends ManifestBody {
   readonly summary: BackupSummary;
 }
 
+export interface KeyspaceSummary extends Pick<BackupKeyspace, 'name' | 'revision'> {
+  readonly keys: number;
+  readonly leases: number;
+  readonly sizeBytes: number;
+}
+
 /** Every chunk that the backup needs. */
 export function chunksOf(body: ManifestBody): Chunk[] {
   return [...nativeChunksOf(body), ...body.keyspaces.flatMap(chunksOfKeyspace)];
@@ -86,6 +92,12 @@ export function chunksOfKeyspace({ leaseChunks, chunks }: BackupKeyspace): Chunk
 
 export function entriesOf(chunks: readonly Chunk[]): number {
   return chunks.reduce((sum, { keys }) => sum + keys, 0);
+}
+
+export function summarizeKeyspace(keyspace: BackupKeyspace): KeyspaceSummary {
+  const { name, revision, chunks, leaseChunks } = keyspace;
+  const sizeBytes = chunksOfKeyspace(keyspace).reduce((sum, chunk) => sum + chunk.sizeBytes, 0);
+  return { name, revision, keys: entriesOf(chunks), leases: entriesOf(leaseChunks), sizeBytes };
 }
 
 /** Whether only a release with keyspaces can read the backup, and restore it. */

@@ -1,4 +1,4 @@
-// Loads the chunks of a backup into a cluster, and counts what has arrived. A restore keeps no
+// Loads the native keys of a backup into a cluster, and counts what has arrived. A restore keeps no
 // state of its own: only this backup's entries can be in the cluster, so a range with the right
 // number of keys is complete.
 
@@ -6,7 +6,7 @@ import type { KeyRange } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { describeKey } from '../../kernel/kv/batches.ts';
 import { LOAD_BYTES_MAX, type RestoreService } from '../api/restore-service.ts';
-import { type BackupContext, startProgress } from '../context.ts';
+import type { Advance, BackupContext } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';
 import { EntryCursor } from '../format/entry-cursor.ts';
 import type { Manifest } from '../format/manifest.ts';
@@ -28,12 +28,11 @@ export interface LoadCounts {
   readonly skippedChunks: number;
 }
 
+/** Returns the number of chunks that it loaded. */
 export async function loadChunks(
   load: Load,
-  { isResumed }: { readonly isResumed: boolean },
-): Promise<LoadCounts> {
-  const { summary } = load.manifest;
-  const advance = startProgress(load, summary.sizeBytes);
+  { isResumed, advance }: { readonly isResumed: boolean; readonly advance: Advance },
+): Promise<number> {
   let loadedChunks = 0;
   const tasks = { items: interleaved(load.manifest), tasksMax: TASKS_MAX, signal: load.signal };
   await forEachConcurrently(tasks, async (chunk, signal) => {
@@ -44,7 +43,7 @@ export async function loadChunks(
     }
     advance(chunk);
   });
-  return { loadedChunks, skippedChunks: summary.chunks - loadedChunks };
+  return loadedChunks;
 }
 
 /** The shards of the manifest cover all keys, so this also finds keys that should not be there. */

@@ -2,9 +2,10 @@
 // an interrupted restore again resumes it.
 
 import { MatrixError } from '../../kernel/errors.ts';
+import type { KeyspaceService } from '../../kernel/keyspace/keyspace-service.ts';
 import { type RestoreService, type RestoreStatus, SPLIT_KEYS_MAX } from '../api/restore-service.ts';
 import { withAdvice } from '../backup-error.ts';
-import type { BackupContext } from '../context.ts';
+import { type BackupContext, startProgress } from '../context.ts';
 import { defaultBackupName } from '../default-backup.ts';
 import { type BackupSummary, chunksOf, hasTtls } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
@@ -12,6 +13,7 @@ import { checkPresent } from '../location/chunks.ts';
 import { withHeldBackup } from '../location/held-backup.ts';
 import { cancellable } from '../tasks/cancellation.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
+import { checkKeyspaces, createKeyspaces, loadKeyspaces, openKeyspaces } from './all-keyspaces.ts';
 import { compareCounts, type Load, type LoadCounts, loadChunks } from './load-chunks.ts';
 import { chooseVersionFloor } from './version-floor.ts';
 
@@ -22,6 +24,8 @@ export interface RestoreOptions extends BackupContext {
   /** By default the backup that the cluster has begun to restore, or else `defaultBackupName`. */
   readonly name?: string | undefined;
   readonly restore: RestoreService;
+  /** Required if the backup has keyspaces. */
+  readonly keyspaces?: KeyspaceService;
   /** All new versions are above this number. It is required if the clock is wrong. */
   readonly versionsAbove?: number | undefined;
   /** Leaves out the backup's roles, users and tokens. */
@@ -108,7 +112,8 @@ async function nameOfBegun(
 
 function rejectionOf(job: Restore, { status, begun }: ClusterState): string | undefined {
   const { name, backupId } = job.manifest.summary;
-  const advice = 'Restore into a new cluster, or copy keys into this one with --prefix';
+  const options = job.manifest.keyspaces.length > 0 ? '--prefix or --keyspace' : '--prefix';
+  const advice = `Restore into a new cluster, or copy keys into this one with ${options}`;
   if (!('backupId' in status)) {
     return status.state === 'empty'
       ? undefined
@@ -128,6 +133,7 @@ function rejectionOf(job: Restore, { status, begun }: ClusterState): string | un
 async function prepare(job: Restore, attempt: { readonly isResumed: boolean }): Promise<number> {
   const { manifest, clock, versionsAbove } = job;
   const versionFloor = chooseVersionFloor(manifest, { now: clock.wallNow(), versionsAbove });
+  await checkKeyspaces(job, attempt);
   // A resumed restore does not need the chunks that it has already loaded.
   if (!attempt.isResumed) {
     await checkPresent(job, chunksOf(manifest)).catch(
@@ -148,9 +154,13 @@ async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Pro
     timeoutMs: ALL_SHARDS_TIMEOUT_MS,
     call: (call) => restore.begin({ backupId, versionFloor, hasTtls: hasTtls(manifest) }, call),
   });
+  // This takes their names before the long part begins.
+  await createKeyspaces(job);
   await splitShards(job);
-  const counts = await loadChunks(job, attempt).catch(withAdvice(resumeAdvice));
+  const advance = startProgress(job, manifest.summary.sizeBytes);
+  let loadedChunks = await loadChunks(job, { ...attempt, advance }).catch(withAdvice(resumeAdvice));
   await compareCounts(job);
+  loadedChunks += await loadKeyspaces(job, advance).catch(withAdvice(resumeAdvice));
   const { policy } = manifest;
   if (job.skipUsers !== true && policy.roles.length + policy.users.length > 0) {
     await callWithRetries(job, {
@@ -158,7 +168,9 @@ async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Pro
       call: (call) => restore.loadPolicy(backupId, policy, call),
     });
   }
-  return counts;
+  // Last, because the leases start to expire, but before `finish`, after which nothing resumes.
+  await openKeyspaces(job);
+  return { loadedChunks, skippedChunks: manifest.summary.chunks - loadedChunks };
 }
 
 /** Empty shards split without moving data, and then take the load in parallel. */

@@ -79,6 +79,9 @@ test('wrong options are usage errors', async () => {
     [['restore', directory, '--overwrite'], /--overwrite needs --prefix/],
     [['restore', directory, '--prefix', '', '--overwrite'], /prefix is empty/],
     [['restore', directory, '--prefix', 'a', '--skip-users'], /cannot be used with/],
+    [['restore', directory, '--prefix', 'a', '--keyspace', 'k'], /cannot be used with/],
+    [['restore', directory, '--as', 'k'], /--as needs --keyspace/],
+    [['restore', directory, '--keyspace', 'k', '--as', 'K'], /keyspace name must have/],
   ];
   for (const [args, message] of cases) {
     const { code, notes } = await mkv(...args);

@@ -12,7 +12,7 @@ import {
 
 export function addRestoreCommand(program: Command, context: CommandContext): void {
   addLocation(program.command('restore'))
-    .description('restore a backup into a new cluster, or some of its keys into a live one')
+    .description('restore a backup into a new cluster, or a part of it into a live one')
     .addOption(backupOption())
     .addOption(keyFileOption())
     .addOption(
@@ -30,6 +30,15 @@ export function addRestoreCommand(program: Command, context: CommandContext): vo
     )
     .option('--overwrite', 'with --prefix, also replace the keys that exist')
     .addOption(
+      new Option('--keyspace <name>', 'load only this keyspace into a live cluster').conflicts([
+        'prefix',
+        'overwrite',
+        'versionsAbove',
+        'skipUsers',
+      ]),
+    )
+    .option('--as <name>', 'with --keyspace, give it another name')
+    .addOption(
       new Option('--dry-run', 'show what would be restored, and change nothing').conflicts(
         'resultFile',
       ),
@@ -43,21 +52,24 @@ export function addRestoreCommand(program: Command, context: CommandContext): vo
 }
 
 const HELP = `
-Without --prefix, the cluster must never have been written to, and needs a new cluster id. Start its
-nodes with --await-restore, so that no client writes first. It serves no keys until the restore is
+For a complete restore, the cluster must never have been written to, and needs a new cluster id. Start
+its nodes with --await-restore, so that no client writes first. It serves no keys until the restore is
 complete. After an interruption, the same command resumes. It needs the permission admin.
 
 With --prefix, the cluster keeps serving. The needed data is verified first. Keys that exist are kept
 unless you pass --overwrite, and no key is deleted. It needs write on the prefix.
 
+With --keyspace, the cluster keeps serving, and must have no keyspace of that name. It needs admin.
+
 --dry-run lists the keys that --prefix would create, and those with another value that it would keep
 or overwrite. Without --prefix, it checks that the cluster can take the backup.
 
-If the location holds backups of several clusters, name one with --backup. With --prefix, the default
-is then the newest backup of the live cluster.
+If the location holds backups of several clusters, name one with --backup. With --prefix or
+--keyspace, the default is then the newest backup of the live cluster.
 
 Examples:
   mkv restore /var/backups/matrixkv -e new-node0:8080
   mkv restore s3://backups/prod --key-file backup.key -e new-node0:8080
   mkv restore /var/backups/matrixkv --prefix user: --backup NAME        undo a wrong delete
-  mkv restore /var/backups/matrixkv --prefix user: --overwrite --dry-run`;
+  mkv restore /var/backups/matrixkv --prefix user: --overwrite --dry-run
+  mkv restore /var/backups/matrixkv --keyspace default --as yesterday`;

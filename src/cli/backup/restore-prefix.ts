@@ -7,15 +7,14 @@ import { withHeldBackup } from '../../backup/location/held-backup.ts';
 import { readBackupRange } from '../../backup/read-backup-range.ts';
 import type { Client } from '../../client/connect.ts';
 import { prefixEnd, utf8 } from '../../kernel/bytes.ts';
-import { stringIn } from '../../kernel/json-reader.ts';
 import { counted } from '../../kernel/quantity.ts';
-import { apiOf, type CommandContext, printJson } from '../command-context.ts';
+import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError, EXIT_CODES } from '../exit-codes.ts';
-import { decode } from '../http/api.ts';
 import { withClient } from '../key-client.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { BulkWriter } from '../transfer/bulk-writer.ts';
+import { liveClusterId } from './live-cluster.ts';
 import { compareWithLive, describePreview, type Preview, previewToJson } from './preview-prefix.ts';
 import type { CommandResult } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
@@ -98,20 +97,6 @@ function noKeyIn(backup: BackupSummary, { prefix }: PrefixOptions): CliError {
     'notFound',
     `Backup ${backup.name} has no key that starts with ${JSON.stringify(prefix)}. If it was taken after the keys were deleted, choose an older one with --backup`,
   );
-}
-
-/** Undefined without the permission `monitor`, which the restore itself does not need. */
-async function liveClusterId(
-  options: PrefixOptions,
-  context: CommandContext,
-): Promise<string | undefined> {
-  try {
-    const cluster = await (await apiOf(options, context)).cluster();
-    return decode(() => stringIn(cluster, 'clusterId'));
-  } catch (error) {
-    if (CliError.from(error).code === 'PERMISSION_DENIED') return undefined;
-    throw error;
-  }
 }
 
 async function compareRange(

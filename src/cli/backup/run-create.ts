@@ -5,6 +5,7 @@ import { type PruneResult, pruneBackups } from '../../backup/prune-backups.ts';
 import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
+import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 import { httpSnapshotService } from './http-snapshots.ts';
 import { withResultFile } from './result-file.ts';
 import { printPruned, pruneToJson } from './run-prune.ts';
@@ -32,6 +33,7 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
       const created = await createBackup({
         ...session,
         snapshots: httpSnapshotService(target, session.clock),
+        keyspaces: httpKeyspaceService(target, session.clock),
         isPerShard: options.perShard === true,
         isFull: options.full === true,
         pauseMaxMs: options.pauseMax,

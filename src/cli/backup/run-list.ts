@@ -34,11 +34,19 @@ export async function runList(options: StorageOptions, context: CommandContext):
 /** The instance is shown only where the cluster id does not identify the cluster. */
 function toTable(backups: readonly BackupSummary[]): string {
   const ids = new Set(backups.map(({ clusterId }) => clusterId));
-  if (newestOfEachInstance(backups).length === ids.size) {
-    return formatTable(HEADS, backups.map(toRow));
-  }
-  const rows = backups.map((backup) => [...toRow(backup), backup.instanceId ?? 'unknown']);
-  return formatTable([...HEADS, 'INSTANCE'], rows);
+  const hasInstances = newestOfEachInstance(backups).length !== ids.size;
+  const hasKeyspaces = backups.some(({ keyspaces }) => keyspaces !== undefined);
+  const heads = [
+    ...HEADS,
+    ...(hasKeyspaces ? ['KEYSPACES'] : []),
+    ...(hasInstances ? ['INSTANCE'] : []),
+  ];
+  const rows = backups.map((backup) => [
+    ...toRow(backup),
+    ...(hasKeyspaces ? [backup.keyspaces ?? 0] : []),
+    ...(hasInstances ? [backup.instanceId ?? 'unknown'] : []),
+  ]);
+  return formatTable(heads, rows);
 }
 
 function toRow(backup: BackupSummary): (string | number)[] {

@@ -1,4 +1,4 @@
-// Runs `mkv restore`: into a new cluster, or with --prefix into a live one.
+// Runs `mkv restore`: into a new cluster, or with --prefix or --keyspace into a live one.
 
 import type { RestoreService } from '../../backup/api/restore-service.ts';
 import { BackupError } from '../../backup/backup-error.ts';
@@ -7,11 +7,14 @@ import { openBackup } from '../../backup/location/manifests.ts';
 import { type RestoreResult, restoreBackup } from '../../backup/restore/restore-backup.ts';
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import { stringIn } from '../../kernel/json-reader.ts';
+import type { KeyspaceService } from '../../kernel/keyspace/keyspace-service.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { Api, decode } from '../http/api.ts';
 import { HttpCaller } from '../http/http-caller.ts';
+import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 import { httpRestoreService } from './http-restore.ts';
+import { restoreOneKeyspace } from './restore-keyspace.ts';
 import { previewPrefix, restorePrefix } from './restore-prefix.ts';
 import { type CommandResult, withResultFile } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
@@ -24,14 +27,18 @@ interface RestoreOptions extends StorageOptions {
   readonly skipUsers?: boolean;
   readonly skipIfRestored?: boolean;
   readonly prefix?: string;
+  readonly keyspace?: string;
+  readonly as?: string;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
   readonly resultFile?: string;
 }
 
 export async function runRestore(options: RestoreOptions, context: CommandContext): Promise<void> {
-  const { prefix } = options;
+  const { prefix, keyspace } = options;
   await withResultFile(options.resultFile, async () => {
+    if (keyspace !== undefined) return await restoreOneKeyspace({ ...options, keyspace }, context);
+    if (options.as !== undefined) throw new CliError('usage', '--as needs --keyspace');
     if (prefix === '' && options.overwrite === true) {
       throw new CliError('usage', 'The prefix is empty, so --overwrite would replace every key');
     }
@@ -54,6 +61,7 @@ async function restoreCluster(
       options,
       api,
       service: httpRestoreService(target, session.clock),
+      keyspaces: httpKeyspaceService(target, session.clock),
       endpoints: target.endpoints,
     }),
   );
@@ -72,6 +80,7 @@ interface Destination {
   readonly options: RestoreOptions;
   readonly api: Api;
   readonly service: RestoreService;
+  readonly keyspaces: KeyspaceService;
   readonly endpoints: readonly string[];
 }
 
@@ -90,6 +99,7 @@ async function restore(session: StorageSession, destination: Destination): Promi
     return await restoreBackup({
       ...session,
       restore: { ...service, begin },
+      keyspaces: destination.keyspaces,
       // Clusters in different networks can have the same endpoints, or the same id.
       target: [clusterId, ...destination.endpoints.toSorted()].join(),
       name: options.backup,

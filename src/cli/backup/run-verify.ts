@@ -1,17 +1,16 @@
 // Runs `mkv backup verify`.
 
 import { BackupError } from '../../backup/backup-error.ts';
-import type { BackupSummary } from '../../backup/format/manifest.ts';
 import { manifestObject } from '../../backup/format/object-names.ts';
 import { listBackups } from '../../backup/list-backups.ts';
 import type { UnreadableBackup } from '../../backup/location/manifests.ts';
-import { verifyBackup } from '../../backup/verify-backup.ts';
+import { type VerifiedBackup, verifyBackup } from '../../backup/verify-backup.ts';
 import { counted } from '../../kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import type { StorageOptions } from './storage-options.ts';
 import { type StorageSession, withStorage } from './storage-session.ts';
-import { backupToJson, describeContent, unreadableToJson } from './summaries.ts';
+import { backupToJson, describeContent, describeKeyspace, unreadableToJson } from './summaries.ts';
 
 interface VerifyOptions extends StorageOptions {
   readonly backup?: string;
@@ -19,7 +18,7 @@ interface VerifyOptions extends StorageOptions {
 }
 
 interface Findings {
-  readonly intact: readonly BackupSummary[];
+  readonly intact: readonly VerifiedBackup[];
   readonly failed: readonly UnreadableBackup[];
 }
 
@@ -37,6 +36,9 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
   } else {
     for (const backup of intact) {
       terminal.out(`Backup ${backup.name} is intact: ${describeContent(backup)}\n`);
+      for (const keyspace of backup.keyspaceContents ?? []) {
+        terminal.out(`  Keyspace ${keyspace.name}: ${describeKeyspace(keyspace)}\n`);
+      }
     }
     for (const { name, error } of failed) terminal.out(`Backup ${name} FAILED: ${error.text}\n`);
   }
@@ -51,7 +53,7 @@ async function verifyAll(session: StorageSession): Promise<Findings> {
   if (backups.length + unreadable.length === 0) {
     throw new CliError('notFound', `There is no backup in ${session.store.location}`);
   }
-  const intact: BackupSummary[] = [];
+  const intact: VerifiedBackup[] = [];
   const failed: UnreadableBackup[] = [...unreadable];
   const total = backups.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   let before = 0;

@@ -1,6 +1,6 @@
 // How the commands print a backup.
 
-import type { BackupSummary } from '../../backup/format/manifest.ts';
+import type { BackupSummary, KeyspaceSummary } from '../../backup/format/manifest.ts';
 import type { UnreadableBackup } from '../../backup/location/manifests.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
@@ -20,9 +20,16 @@ export function unreadableToJson({ name, error }: UnreadableBackup): object {
 }
 
 /** `12 keys (3 KiB) of cluster demo at 2026-12-26T21:20:38Z` */
-export function describeContent({ keys, sizeBytes, clusterId, takenAt }: BackupSummary): string {
+export function describeContent(backup: BackupSummary): string {
+  const { keys, sizeBytes, keyspaces, clusterId, takenAt } = backup;
+  const included = keyspaces === undefined ? '' : `, with ${counted(keyspaces, 'keyspace')}`;
   const time = toSeconds(formatTime(takenAt));
-  return `${counted(keys, 'key')} (${formatSize(sizeBytes)}) of cluster ${clusterId} at ${time}`;
+  return `${counted(keys, 'key')} (${formatSize(sizeBytes)}${included}) of cluster ${clusterId} at ${time}`;
+}
+
+/** `12 keys and 1 lease (3 KiB) at revision 40` */
+export function describeKeyspace({ keys, leases, sizeBytes, revision }: KeyspaceSummary): string {
+  return `${counted(keys, 'key')} and ${counted(leases, 'lease')} (${formatSize(sizeBytes)}) at revision ${revision}`;
 }
 
 export function warnOfUnreadable(terminal: Terminal, backups: readonly UnreadableBackup[]): void {

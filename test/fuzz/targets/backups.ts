@@ -8,6 +8,12 @@ import { BackupError } from '../../../src/backup/backup-error.ts';
 import { type BackupKey, parseBackupKey } from '../../../src/backup/format/backup-key.ts';
 import { chunkIdFor, decodeChunk, encodeChunk } from '../../../src/backup/format/chunk.ts';
 import {
+  decodeKeyspaceKeys,
+  decodeKeyspaceLeases,
+  encodeKeyspaceKeys,
+  encodeKeyspaceLeases,
+} from '../../../src/backup/format/keyspace-entries.ts';
+import {
   decodeManifest,
   decodeSummary,
   encodeManifest,
@@ -48,6 +54,28 @@ export const BACKUPS: readonly Target[] = [
     samples: [CONTENT],
     decode: (bytes) => decodeEntries(view(bytes)),
     encode: encodeEntries,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('backup-keyspace-keys', {
+    samples: [
+      encodeKeyspaceKeys([
+        {
+          key: utf8('a'),
+          value: utf8('value'),
+          createRevision: 2,
+          modRevision: 5,
+          version: 3,
+          lease: -7n,
+        },
+      ]),
+    ],
+    decode: (bytes) => decodeKeyspaceKeys(view(bytes)),
+    encode: encodeKeyspaceKeys,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('backup-keyspace-leases', {
+    samples: [encodeKeyspaceLeases([{ id: -7n, ttlSeconds: 60 }])],
+    decode: decodeKeyspaceLeases,
     isRejection: isDecodeError,
   }),
   bytesDecoder('backup-summary', {

@@ -1,0 +1,21 @@
+// Identifies the live cluster, whose newest backup is the default of a partial restore.
+
+import { stringIn } from '../../kernel/json-reader.ts';
+import { apiOf, type CommandContext } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { decode } from '../http/api.ts';
+import type { StorageOptions } from './storage-options.ts';
+
+/** Undefined without the permission `monitor`, which the restore itself does not need. */
+export async function liveClusterId(
+  options: StorageOptions,
+  context: CommandContext,
+): Promise<string | undefined> {
+  try {
+    const cluster = await (await apiOf(options, context)).cluster();
+    return decode(() => stringIn(cluster, 'clusterId'));
+  } catch (error) {
+    if (CliError.from(error).code === 'PERMISSION_DENIED') return undefined;
+    throw error;
+  }
+}

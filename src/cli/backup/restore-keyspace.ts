@@ -1,0 +1,63 @@
+// Runs `mkv restore --keyspace`: loads one keyspace of a backup into a live cluster.
+
+import { BackupError } from '../../backup/backup-error.ts';
+import { defaultBackupName } from '../../backup/default-backup.ts';
+import { restoreKeyspace } from '../../backup/restore/restore-keyspace.ts';
+import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
+import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
+import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
+import { liveClusterId } from './live-cluster.ts';
+import type { CommandResult } from './result-file.ts';
+import type { StorageOptions } from './storage-options.ts';
+import { afterChanges, toCliError, withStorage } from './storage-session.ts';
+import { backupToJson, describeKeyspace } from './summaries.ts';
+
+interface KeyspaceOptions extends StorageOptions {
+  readonly keyspace: string;
+  readonly as?: string;
+  readonly backup?: string;
+  readonly skipIfRestored?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export async function restoreOneKeyspace(
+  options: KeyspaceOptions,
+  context: CommandContext,
+): Promise<CommandResult> {
+  const keyspace = checkKeyspaceName(options.keyspace);
+  const as = checkKeyspaceName(options.as ?? keyspace);
+  const target = await endpointsOf(options, context);
+  const result = await withStorage({ options, context, label: 'Restoring' }, (session) => {
+    let begun: string | undefined;
+    return restoreKeyspace({
+      ...session,
+      keyspaces: httpKeyspaceService(target, session.clock),
+      keyspace,
+      as,
+      name: options.backup,
+      defaultName: () => defaultBackupName(session, () => liveClusterId(options, context)),
+      target: target.endpoints.toSorted().join(),
+      skipIfRestored: options.skipIfRestored === true,
+      dryRun: options.dryRun === true,
+      onBegin: (backup) => {
+        begun = backup;
+      },
+    }).catch((error: unknown) => {
+      // The message of a BackupError already says how to go on.
+      if (begun === undefined || error instanceof BackupError) throw error;
+      const advice = `The restore is incomplete: run the command again with --backup ${begun} to resume it`;
+      throw afterChanges(toCliError(error, session.signal), advice);
+    });
+  });
+  const { backup, ...figures } = result;
+  if (options.output === 'json') {
+    printJson(context.terminal, { ...backupToJson(backup), ...figures, dryRun: options.dryRun });
+  } else {
+    const restored = options.dryRun === true ? 'Would restore' : 'Restored';
+    const verb = result.outcome === 'already-restored' ? 'Already restored' : restored;
+    const subject = `keyspace ${keyspace}${as === keyspace ? '' : ` as ${as}`}`;
+    const content = describeKeyspace(result.keyspace);
+    context.terminal.out(`${verb} ${subject} from backup ${backup.name}: ${content}\n`);
+  }
+  return result;
+}
