@@ -172,7 +172,9 @@ export class FastPathConnection {
     if (request === undefined) return undefined;
     const route = this.#service.routeOf(request);
     if (route === undefined || request.bodyBytes > route.bodyBytesMax) return undefined;
-    const credential = this.#service.runner.credentialOf(this.#socket, request.headers);
+    const credential =
+      route.credentialOf?.(this.#socket, request.headers) ??
+      this.#service.runner.credentialOf(this.#socket, request.headers);
     if (credential.verification !== undefined) return credential.verification;
     if (!credential.allows(route.permission)) return undefined;
     const isKnown = route.operation !== undefined || credential.hasPermissions;
@@ -196,6 +198,7 @@ export class FastPathConnection {
     const call = {
       rawUrl: request.url,
       params: {},
+      socket: this.#socket,
       headers: request.headers,
       credential,
       abort: this.#abort,

@@ -19,6 +19,7 @@ import { authorizedKv } from '../authorized-kv.ts';
 import { waitAtMost } from '../failure.ts';
 import { assertLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
+import type { Route } from '../routes/route.ts';
 import { RouteMatcher } from '../routes/route-matcher.ts';
 import { RouteRunner } from '../routes/route-runner.ts';
 import { allRoutes, type RouteOptions } from '../routes/route-table.ts';
@@ -43,6 +44,8 @@ export interface HttpServerOptions extends RouteOptions {
   readonly acceptHttp2?: SharedPortOptions['acceptHttp2'];
   /** Ends TLS before the protocol is detected. It applies only with `acceptHttp2`. */
   readonly detect?: SharedPortOptions['detect'];
+  /** The routes of other APIs on this port. The list of routes at `/` leaves them out. */
+  readonly extraRoutes?: readonly Route[];
   /** Counts all connections of the process. */
   readonly openConnections?: OpenConnections;
 }
@@ -86,8 +89,9 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
   const requests = options.requests ?? new RequestMetrics(observer.metrics);
+  const routes = allRoutes({ ...options, kv: authorizedKv(options) });
   const service = {
-    matcher: new RouteMatcher(allRoutes({ ...options, kv: authorizedKv(options) })),
+    matcher: new RouteMatcher([...routes, ...(options.extraRoutes ?? [])]),
     runner: new RouteRunner({ ...options, requests }),
     accountOf: socketAccounts(admission),
   };

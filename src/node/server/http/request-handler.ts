@@ -73,7 +73,9 @@ export class RequestHandler {
       return;
     }
     const { socket, headers } = exchange.request;
-    const credential = this.#options.runner.credentialOf(socket, headers);
+    const credential =
+      match.route.credentialOf?.(socket, headers) ??
+      this.#options.runner.credentialOf(socket, headers);
     const routed = { ...match, rawUrl, credential };
     if (credential.verification === undefined) this.#handleRoute(exchange, routed);
     else {
@@ -167,7 +169,8 @@ export class RequestHandler {
     }
     ticket?.retain();
     ticket?.received();
-    const call = { rawUrl, params, headers: request.headers, body, credential, abort, ticket };
+    const { socket, headers } = request;
+    const call = { rawUrl, params, socket, headers, body, credential, abort, ticket };
     const result = await this.#options.runner.run(route, call);
     const { stream } = result;
     if (stream !== undefined && request.method !== 'HEAD') {

@@ -1,5 +1,5 @@
 // Sends a response whose body is written piece by piece. It is the last of its connection, because
-// it ends only with an error.
+// most streams end only with an error.
 
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '../../../kernel/clock.ts';
@@ -20,13 +20,20 @@ export async function sendStream(
   { status, headers, stream }: Required<Pick<RouteResponse, 'status' | 'headers' | 'stream'>>,
   clock: Clock,
 ): Promise<void> {
-  response.writeHead(status, { ...headers, connection: 'close' });
+  const writeHead = (code: number): void => {
+    if (!response.headersSent) response.writeHead(code, { ...headers, connection: 'close' });
+  };
   const last = await stream({
     account,
     ticket,
-    write: (piece, onSent) => response.write(piece, onSent),
+    setStatus: writeHead,
+    write: (piece, onSent) => {
+      writeHead(status);
+      response.write(piece, onSent);
+    },
   });
   if (socket.destroyed) return;
+  writeHead(status);
   response.end(last);
   whenFirst(response, () => {
     const timer = clock.after(LAST_READ_MS, () => socket.destroy());

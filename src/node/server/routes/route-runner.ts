@@ -43,6 +43,7 @@ export interface IncomingCall {
   /** The path and query, still percent-encoded. */
   readonly rawUrl: string;
   readonly params: Readonly<Record<string, string>>;
+  readonly socket: ClientSocket;
   readonly headers: Headers;
   readonly body: Uint8Array;
   readonly credential: Credential;
@@ -121,6 +122,7 @@ export class RouteRunner {
         rawPath: pathOf(call.rawUrl),
         params: call.params,
         query,
+        socket: call.socket,
         headers: call.headers,
         body: call.body,
         context: { deadline, signal: call.abort.signal, budget, ticket, credential },
@@ -174,6 +176,7 @@ export class RouteRunner {
   #failure(route: Route, error: unknown, { request, status }: FailureDetails): RouteResponse {
     const { clock, observer } = this.#options;
     const failure = toFailure(error, { clock, observer, route: nameOf(route) });
+    if (route.errorResponse !== undefined) return route.errorResponse(failure, status);
     const fields = route.errorFields?.(request) ?? {};
     return errorResponse(failure, status === undefined ? { fields } : { fields, status });
   }

@@ -1,8 +1,10 @@
 // The types between the HTTP server and the handlers: route, request and response. A handler is a
-// function from request to response, and never sees a socket.
+// function from request to response, and never reads or writes a socket.
 
+import type { ClientSocket } from '../../../auth/caller.ts';
+import type { Credential } from '../../../auth/credential.ts';
 import type { Requirement } from '../../../auth/policy.ts';
-import type { ErrorCode } from '../../../kernel/errors.ts';
+import type { ErrorCode, MatrixError } from '../../../kernel/errors.ts';
 import type { KvContext } from '../../kv/kv-service.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { KvOperation } from '../request-metrics.ts';
@@ -49,6 +51,10 @@ export interface Route {
    * `handle`. The metrics count the original status.
    */
   adapt?(response: RouteResponse, headers: Headers): RouteResponse;
+  /** For an API whose clients send their token in another way. */
+  credentialOf?(socket: ClientSocket, headers: Headers): Credential;
+  /** For an API with its own error format. `status` is set if it overrides that of the code. */
+  errorResponse?(error: MatrixError, status: number | undefined): RouteResponse;
 }
 
 /** The defaults of each kind of route: no body and no query parameters. */
@@ -63,6 +69,7 @@ export interface RouteRequest {
   readonly rawPath: string;
   readonly params: Readonly<Record<string, string>>;
   readonly query: Query;
+  readonly socket: ClientSocket;
   readonly headers: Headers;
   readonly body: Uint8Array;
   readonly context: KvContext;
@@ -96,6 +103,8 @@ export interface RouteResponse {
 export interface BodyStream {
   readonly account: Account;
   readonly ticket: Ticket;
+  /** Replaces the status of the response, unless a piece has been written. */
+  setStatus(status: number): void;
   /** `onSent` is called when the piece has left the socket, unless the connection closes first. */
   write(piece: Uint8Array, onSent: () => void): void;
 }

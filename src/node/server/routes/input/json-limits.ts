@@ -65,7 +65,7 @@ export function limitJson(text: string, limits: JsonLimits): string {
 }
 
 /** Returns the length of the text if the string is unterminated. */
-function closingQuote(text: string, opening: number): number {
+export function closingQuote(text: string, opening: number): number {
   for (let at = text.indexOf('"', opening + 1); at !== -1; at = text.indexOf('"', at + 1)) {
     let backslashes = 0;
     while (text.charCodeAt(at - 1 - backslashes) === BACKSLASH) backslashes += 1;
