@@ -117,6 +117,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/routing',
     'node/prophet-client',
     'node/server',
+    'node/admin/admin-service.ts',
     'node/kv/version-gate.ts',
     'node/kv/state/commands.ts',
     'node/kv/state/sessions/sessions.ts',

@@ -138,6 +138,7 @@ async function measureListing({ setting }: LargeCluster): Promise<Cost> {
       rawPath: path,
       params: {},
       query: Query.EMPTY,
+      socket: {},
       headers: {},
       body: new Uint8Array(),
       context: { deadline: LATER },

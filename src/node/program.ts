@@ -11,6 +11,8 @@ import { ANONYMOUS_LIMITS, AnonymousConnections } from '../wire/tcp/anonymous-co
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
+import { gatewayRoutes } from './etcd/server/json-gateway.ts';
+import { CallOpener } from './etcd/server/open-call.ts';
 import { build, type Node } from './node.ts';
 import type { NodeConfig } from './node-config.ts';
 import { type NodeSecurity, openSecurity, type SecurityPorts } from './node-security.ts';
@@ -110,6 +112,7 @@ export async function runNode(
   );
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
+  const opener = new CallOpener({ access: node.access });
   const http = await startHttpServer({
     ...(await anyAddressOf(config.http)),
     httpAdvertise: config.httpAdvertise,
@@ -122,6 +125,7 @@ export async function runNode(
     metricsText: () => metricsOf(observed, { node, tls }),
     detect: tls?.detectOnClientPort,
     openConnections,
+    extraRoutes: gatewayRoutes({ ...node.etcd, admin: node.admin, opener, clock, observer }),
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
   const addresses = { http: config.httpAdvertise, peers: config.advertise, tls: config.tls?.mode };

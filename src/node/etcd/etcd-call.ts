@@ -32,7 +32,7 @@ export interface ResponseSink<Response> {
    * when they can, or when the call is aborted.
    */
   ready(): Promise<void> | undefined;
-  /** Encodes the response immediately. It does nothing once the call has ended. */
+  /** The response must not change afterwards. It does nothing once the call has ended. */
   send(response: Response): void;
 }
 
