@@ -82,6 +82,8 @@ const NOTES: Readonly<Record<string, string>> = {
 protocol, and \`grpc\` covers unary calls and streams. Each attempt that a client sends counts once. On every
 protocol, a missing key counts as \`NOT_FOUND\` and a failed precondition as \`PRECONDITION_FAILED\`. The
 operation is \`unknown\` if the node discarded a large request of a stream unread, or lacks its type.
+The etcd API's calls over gRPC count as \`grpc\` too: Range as \`get\`, Put as \`put\`, DeleteRange as \`delete\`,
+Txn as \`batch\`, LeaseGrant as \`grant\` and LeaseRevoke as \`revoke\`. For them, a missing key or a failed comparison is \`OK\`.
 This is the fraction of requests that the cluster failed to serve:
 
 \`\`\`promql

@@ -11,6 +11,7 @@ import { ANONYMOUS_LIMITS, AnonymousConnections } from '../wire/tcp/anonymous-co
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
+import { addEtcdServices } from './etcd/server/grpc-services.ts';
 import { gatewayRoutes } from './etcd/server/json-gateway.ts';
 import { CallOpener } from './etcd/server/open-call.ts';
 import { build, type Node } from './node.ts';
@@ -75,13 +76,20 @@ export async function runNode(
   host.hasOpened();
   const memoryBytes = config.memoryBytes ?? host.memoryBytesMax;
   const limits = serverLimits({ ...config, memoryBytes });
-  let grpc: KvServiceHandle | undefined;
+  let grpc: readonly KvServiceHandle[] = [];
+  const { etcdListen = [] } = config;
+  const boundKeyspaces = new Map(
+    etcdListen.flatMap(({ port, keyspace }) => (keyspace === undefined ? [] : [[port, keyspace]])),
+  );
   const wire = new TcpWire({
     clock,
     security: tls,
     anonymous: config.auth && new AnonymousConnections(clock, ANONYMOUS_LIMITS),
     addServices: (server) => {
-      grpc = node && addKvService(server, { ...node, clock, observer, limits });
+      if (node === undefined) return;
+      const services = { ...node, clock, observer, limits };
+      const etcd = { ...services, methods: node.etcd.methods, boundKeyspaces };
+      grpc = [addKvService(server, services), addEtcdServices(server, etcd)];
     },
   });
   const transport = new NodeTransport({
@@ -112,9 +120,10 @@ export async function runNode(
   );
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
-  const opener = new CallOpener({ access: node.access });
+  const opener = new CallOpener({ access: node.access, boundKeyspaces });
   const http = await startHttpServer({
     ...(await anyAddressOf(config.http)),
+    extraAddresses: await Promise.all(etcdListen.map((address) => anyAddressOf(address))),
     httpAdvertise: config.httpAdvertise,
     httpNames: config.httpNames ?? [],
     ...node,
@@ -167,7 +176,7 @@ function describeBudget(
 interface Serving {
   readonly node: Node;
   readonly http: HttpServer;
-  readonly grpc: KvServiceHandle | undefined;
+  readonly grpc: readonly KvServiceHandle[];
 }
 
 /**
@@ -177,7 +186,7 @@ interface Serving {
 async function stopServing({ node, http, grpc }: Serving): Promise<void> {
   await http.drain();
   await node.leave();
-  await Promise.all([http.close(), grpc?.close()]);
+  await Promise.all([http.close(), ...grpc.map((service) => service.close())]);
   await node.stop();
 }
 

@@ -13,6 +13,8 @@ export interface Option {
   readonly derivedDefault?: string;
   /** A flag without a value. */
   readonly isSwitch?: true;
+  /** The values of a repeated flag are joined with commas. */
+  readonly isRepeatable?: true;
 }
 
 export const OPTIONS = {
@@ -51,6 +53,17 @@ export const OPTIONS = {
     value: 'NAME,...',
     default: '',
     help: 'additional host names to accept in the Host and Origin headers, for proxies and web pages, such as kv.example.com',
+  },
+  'etcd-listen': {
+    value: 'HOST:PORT[=KEYSPACE],...',
+    default: '',
+    isRepeatable: true,
+    help: 'additional client ports, such as 127.0.0.1:2379; with a keyspace, all etcd calls on the port use that keyspace; can be repeated',
+  },
+  'create-default-keyspace': {
+    default: 'false',
+    isSwitch: true,
+    help: 'create the keyspace named default at the first etcd call that uses it',
   },
   tls: {
     value: 'MODE',

@@ -118,8 +118,11 @@ function asWritten(name: OptionName, value: string): string {
 
 function parseFlags(argv: readonly string[]): Readonly<Record<string, unknown>> {
   const options = Object.fromEntries(
-    optionNames().map((name) => [name, { type: option(name).isSwitch ? 'boolean' : 'string' }]),
-  ) satisfies Record<string, { type: 'boolean' | 'string' }>;
+    optionNames().map((name) => {
+      const { isSwitch, isRepeatable: multiple = false } = option(name);
+      return [name, { type: isSwitch ? 'boolean' : 'string', multiple }] as const;
+    }),
+  );
   try {
     return parseArgs({ args: [...argv], options, strict: true, allowPositionals: false }).values;
   } catch (error) {

@@ -257,3 +257,28 @@ test('a member of Prophet that is not listed needs --join', () => {
   );
   assert.equal(parse({ name: 'node7' }, { MATRIXKV_JOIN: 'true' }).isJoining, true);
 });
+
+test('--etcd-listen can be repeated, binds keyspaces, and needs ports of its own', () => {
+  const argv = Object.entries(GOOD).map(([name, value]) => `--${name}=${value}`);
+  const repeated = ['--etcd-listen=127.0.0.1:2379', '--etcd-listen=[::1]:2380=a,0.0.0.0:2381=b'];
+  const config = parseConfig([...argv, ...repeated, '--create-default-keyspace'], {});
+  assert.deepEqual(config.etcdListen, [
+    { host: '127.0.0.1', port: 2379 },
+    { host: '::1', port: 2380, keyspace: 'a' },
+    { host: '0.0.0.0', port: 2381, keyspace: 'b' },
+  ]);
+  assert.equal(config.createsDefaultKeyspace, true);
+  assert.equal(config.isUnprotected, true);
+  for (const [value, expected] of [
+    ['2379', /is not an address/],
+    ['127.0.0.1:2379=', /invalid keyspace name/],
+    ['127.0.0.1:2379=A', /invalid keyspace name/],
+    ['127.0.0.2:8080', /repeats port 8080/],
+    ['127.0.0.1:2379=a,127.0.0.2:2379=b', /repeats port 2379/],
+  ] as const) {
+    assert.match(
+      refusal(() => parse({ 'etcd-listen': value })),
+      expected,
+    );
+  }
+});

@@ -8,6 +8,7 @@ import type { HostPort } from '../../kernel/quantity.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
 import type { OptionName } from './config-options.ts';
 import { type Environment, type OptionSource, readSource, reject } from './config-source.ts';
+import { type EtcdListener, readEtcdListen } from './etcd-listen.ts';
 import { readSecurity, type SecurityConfig } from './security-config.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
@@ -34,6 +35,10 @@ export interface Config extends SecurityConfig {
   readonly httpAdvertise: string;
   /** Host names that proxies use for this node, and allowed browser origins; in lower case. */
   readonly httpNames?: readonly string[];
+  /** Additional client ports. */
+  readonly etcdListen?: readonly EtcdListener[];
+  /** The first etcd call to the keyspace `default` creates it. */
+  readonly createsDefaultKeyspace?: boolean;
   /** Sorted by name, so that every node derives the same replica ids. */
   readonly prophetMembers: readonly ProphetMember[];
   readonly isJoining: boolean;
@@ -97,6 +102,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
   }
   const maxReplicas = source.integer('max-replicas', { min: 1, max: 7 });
   const addresses = readAddresses(source, ownMember?.address);
+  const etcdListen = readEtcdListen(source, [addresses.listen, addresses.http]);
   const clusterId = source.matching('cluster-id', CLUSTER_ID, 'my-cluster');
   return deepFreeze({
     name,
@@ -105,7 +111,9 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     roles,
     ...addresses,
     ...readHttpNames(source),
-    ...readSecurity(source, { clusterId, ...addresses }),
+    ...(etcdListen.length > 0 && { etcdListen }),
+    ...(source.isSet('create-default-keyspace') && { createsDefaultKeyspace: true }),
+    ...readSecurity(source, { clusterId, ...addresses, etcdListen }),
     prophetMembers,
     isJoining,
     ...(source.isSet('await-restore') && { awaitsRestore: true }),

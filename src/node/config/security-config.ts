@@ -24,6 +24,7 @@ interface NodeFacts {
   readonly clusterId: string;
   readonly listen: HostPort;
   readonly http: HostPort;
+  readonly etcdListen: readonly HostPort[];
 }
 
 export function readSecurity(source: OptionSource, node: NodeFacts): SecurityConfig {
@@ -34,7 +35,7 @@ export function readSecurity(source: OptionSource, node: NodeFacts): SecurityCon
   };
   const isAcknowledged = source.isSet('unprotected');
   if (!source.isSet('auth')) {
-    const isLocal = isLoopback(node.listen) && isLoopback(node.http);
+    const isLocal = [node.listen, node.http, ...node.etcdListen].every(isLoopback);
     return isLocal || isAcknowledged ? tls : { ...tls, isUnprotected: true };
   }
   if (tls.tls?.mode === 'require') return { ...tls, auth };

@@ -18,6 +18,8 @@ export interface EtcdCall {
   authorize(): void;
   /** Rejects with a MatrixError unless the token is valid. Undefined without `--auth`. */
   readonly checkToken: ((token: string) => Promise<void>) | undefined;
+  /** Throws an EtcdError if this is an API token and the connection is not encrypted. */
+  readonly rejectExposed?: (token: string) => void;
 }
 
 export interface UnaryEtcdCall extends EtcdCall {

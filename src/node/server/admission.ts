@@ -14,7 +14,7 @@ import { type Clock, SystemClock, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NOOP_OBSERVER, type Observer } from '../../kernel/observer.ts';
 import { Reservation, type ReservationHost } from './budget/reservation.ts';
-import { ResponsePool, Share } from './budget/response-pool.ts';
+import { ResponsePool, Share, type Waiter } from './budget/response-pool.ts';
 import { Transfer } from './budget/transfer.ts';
 import { DEFAULT_SERVER_LIMITS } from './limits.ts';
 
@@ -211,6 +211,11 @@ export class Admission {
     if (this.#responses.isExhausted) this.#keepSampling();
   }
 
+  /** Called by an account whose streams wait. The sampler wakes a share that holds memory. */
+  noteWaitingStreams(): void {
+    this.#keepSampling();
+  }
+
   /** Called by an account when it closes. */
   forget(account: Account): void {
     this.#accounts.delete(account);
@@ -341,6 +346,13 @@ export class Account implements ConnectionBudget, ReservationHost {
   beforeWait(): void {
     if (this.#isClosed) throw overloaded('the connection is closed');
     this.#admission.admitWaiter(this.share);
+  }
+
+  /** Queues the one waiter of the connection's streams. The limit on watchers bounds those. */
+  waitForStreams(waiter: Waiter): void {
+    if (this.#isClosed) return;
+    this.#admission.noteWaitingStreams();
+    this.share.wait(waiter);
   }
 
   /** True if the client has stalled for too long. */

@@ -100,8 +100,9 @@ export class ClusterCalls {
   /** The password is an API token, which identifies its user and serves as etcd's token too. */
   async authenticate(
     { password }: AuthenticateRequest,
-    { checkToken }: UnaryEtcdCall,
+    { checkToken, rejectExposed }: UnaryEtcdCall,
   ): Promise<AuthenticateResponseInit> {
+    rejectExposed?.(password);
     if (checkToken === undefined) throw etcdError('authNotEnabled');
     await checkToken(password).catch((error: unknown) => {
       const isWrong = error instanceof MatrixError && error.code === 'UNAUTHENTICATED';

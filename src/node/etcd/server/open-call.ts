@@ -4,8 +4,10 @@ import type { AccessControl, ClientConnection } from '../../../auth/access-contr
 import type { ClientSocket } from '../../../auth/caller.ts';
 import type { Credential } from '../../../auth/credential.ts';
 import { authorizeKeyspace } from '../../../auth/keyspace-access.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
 import { type Headers, headerOf } from '../../server/routes/route.ts';
 import type { EtcdCall } from '../etcd-call.ts';
+import { CODE, EtcdError } from '../etcd-error.ts';
 import { KEYSPACE_HEADER, selectKeyspace } from './select-keyspace.ts';
 
 export interface CallOpenerOptions {
@@ -35,8 +37,10 @@ interface Connection {
   readonly address: string;
   readonly bound: string | undefined;
   readonly checkToken: EtcdCall['checkToken'];
+  readonly rejectExposed: (token: string) => void;
 }
 
+const AUTHENTICATE = 'etcd Authenticate';
 /** Older Go clients send an authority such as `#initially=[a;b]`. */
 const AUTHORITY = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
 
@@ -54,7 +58,7 @@ export class CallOpener {
 
   /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
   open({ socket, headers, credential }: IncomingRequest): OpenedCall {
-    const { scheme, address, bound, checkToken } = this.#connectionOf(socket);
+    const { scheme, address, bound, checkToken, rejectExposed } = this.#connectionOf(socket);
     const host = headerOf(headers, ':authority') ?? headerOf(headers, 'host');
     const keyspace = selectKeyspace({ bound, header: headerOf(headers, KEYSPACE_HEADER), host });
     const hasLeader = headers['hasleader'] ?? headers['grpc-metadata-hasleader'];
@@ -64,6 +68,7 @@ export class CallOpener {
       requiresLeader: hasLeader === 'true',
       authorize: () => authorizeKeyspace(credential, keyspace),
       checkToken,
+      rejectExposed,
     };
   }
 
@@ -79,6 +84,7 @@ export class CallOpener {
         address: `${localAddress.includes(':') ? `[${localAddress}]` : localAddress}:${localPort}`,
         bound: boundKeyspaces?.get(localPort),
         checkToken: access.isEnabled ? (token) => checkToken(client, token) : undefined,
+        rejectExposed: (token) => rejectExposed(client.credentialOf(`Bearer ${token}`)),
       };
       this.#connections.set(socket, connection);
     }
@@ -93,8 +99,20 @@ export function authorizationOf(headers: Headers): string | undefined {
   return token.includes(' ') ? token : `Bearer ${token}`;
 }
 
+/**
+ * The only check of a public method. It keeps its own text, because the Go client would answer
+ * `invalid auth token` with another `Authenticate`, endlessly.
+ */
+export function rejectExposed(credential: Credential): void {
+  try {
+    credential.authorize('none', AUTHENTICATE);
+  } catch (error) {
+    throw error instanceof MatrixError ? new EtcdError(CODE.unauthenticated, error.text) : error;
+  }
+}
+
 async function checkToken(client: ClientConnection, token: string): Promise<void> {
   const credential = client.credentialOf(`Bearer ${token}`);
   await credential.verification;
-  credential.authenticate('etcd Authenticate');
+  credential.authenticate(AUTHENTICATE);
 }

@@ -33,19 +33,12 @@ export class CallAuthorizer {
     const credential = this.#connectionOf(stream.session)?.credentialOf(headers.authorization);
     if (credential === undefined) return NEVER_STARTS;
     const decide = (): ServerListener | undefined => {
-      if (credential.hasPermissions) call.markAuthorized();
       const error = denialOf(call, { credential, requirement: rule.requirement });
       if (error === undefined) return rule.admit(credential);
       rule.onDenied?.(error);
-      filterRequestBytes(stream, () => {});
-      stream.resume();
-      return NEVER_STARTS;
+      return discardRequest(call);
     };
-    const { verification } = credential;
-    if (verification === undefined) return decide();
-    return listenAfter(verification, () =>
-      stream.closed || stream.destroyed ? NEVER_STARTS : decide(),
-    );
+    return whenVerified(call, { credential, decide });
   }
 
   /** A destroyed stream has no session, and a destroyed session has no socket. */
@@ -58,6 +51,29 @@ export class CallAuthorizer {
     }
     return connection;
   }
+}
+
+/** Calls `decide` as soon as the credential can be checked, unless the call has ended by then. */
+export function whenVerified(
+  { stream, markAuthorized }: NewCall,
+  { credential, decide }: { readonly credential: Credential; decide(): ServerListener | undefined },
+): ServerListener | undefined {
+  const open = (): ServerListener | undefined => {
+    if (credential.hasPermissions) markAuthorized();
+    return decide();
+  };
+  const { verification } = credential;
+  if (verification === undefined) return open();
+  return listenAfter(verification, () =>
+    stream.closed || stream.destroyed || stream.writableEnded ? NEVER_STARTS : open(),
+  );
+}
+
+/** The result of a guard that has ended its call. */
+export function discardRequest({ stream }: NewCall): ServerListener {
+  filterRequestBytes(stream, () => {});
+  stream.resume();
+  return NEVER_STARTS;
 }
 
 /** Ends the call with the denial, if there is one, and returns it. */
@@ -89,6 +105,10 @@ function listenAfter(ready: Promise<void>, open: () => ServerListener | undefine
     onReceiveMessage: (message, next) => {
       if (listener?.onReceiveMessage === undefined) next(message);
       else listener.onReceiveMessage(message, next);
+    },
+    onReceiveHalfClose: (next) => {
+      if (listener?.onReceiveHalfClose === undefined) next();
+      else listener.onReceiveHalfClose(next);
     },
     onCancel: () => listener?.onCancel?.(),
   };

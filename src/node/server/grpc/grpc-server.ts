@@ -43,6 +43,7 @@ import { WatchPoller } from '../watch-poller.ts';
 import { CallAuthorizer, denialOf } from './call-authorizer.ts';
 import { GrpcKv } from './grpc-kv.ts';
 import { OpenStreams } from './open-streams.ts';
+import { kvMessageLimit } from './request-message.ts';
 import { UnaryIntake } from './unary-intake.ts';
 import { type Rpc, UnaryRunner } from './unary-runner.ts';
 import { serveWatch } from './watch-call.ts';
@@ -199,13 +200,14 @@ function kvServiceOfBytes(): ServiceDefinition {
 function kvGuard({ authorizer, rpcs, streams, intakes, limits, meters }: Service): CallGuard {
   const service = kvServiceOfBytes();
   const names = [...OPERATIONS, 'watch'] as const;
+  const rules = { limit: kvMessageLimit(limits), statusOf: toServiceError };
   const nameByPath = new Map(names.map((name) => [service[name]?.path, name]));
   return (call) => {
     const name = must(nameByPath.get(call.path), 'A guard runs only for its own service');
     const meter = name === 'watch' ? UNMETERED : meters[name];
     const admit = (credential: Credential): ServerListener | undefined => {
       const account = streams.add(call.stream);
-      const intake = account && UnaryIntake.admit(call, { account, limits, meter });
+      const intake = account && UnaryIntake.admit(call, { account, meter, ...rules });
       if (account === undefined || intake === undefined) return undefined;
       return {
         onReceiveMetadata: (metadata, next) => {

@@ -3,6 +3,7 @@
 // decompressed.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
+import type { MatrixError } from '../../../kernel/errors.ts';
 import { compressionOf, decompress } from '../../../wire/grpc/decompress.ts';
 import type { Status } from '../../../wire/protobuf/status.ts';
 import { HEAD_BYTES, MESSAGE_BYTES_MAX } from '../../../wire/streams/frame-reader.ts';
@@ -26,9 +27,15 @@ export class ProtocolError extends Error {
   }
 }
 
+export interface MessageLimit {
+  readonly bytesMax: number;
+  /** The error for a message that has at least this many bytes. */
+  tooLarge(bytes: number): MatrixError | ProtocolError;
+}
+
 export interface RequestMessageOptions {
   readonly encoding: string;
-  readonly limits: ServerLimits;
+  readonly limit: MessageLimit;
   readonly ticket: Ticket;
 }
 
@@ -80,41 +87,59 @@ export class RequestMessage {
   }
 
   /** Takes the message without its prefix. */
-  async decompress(message: Buffer): Promise<Buffer> {
-    const { encoding, limits, ticket } = this.#options;
-    const compression = compressionOf(encoding);
-    if (compression === undefined) {
-      const text = `Received message compressed with unsupported encoding "${encoding}"`;
-      throw new ProtocolError(UNIMPLEMENTED, text);
-    }
-    try {
-      return await decompress(message, {
-        compression,
-        onOutput: ({ bytes, totalBytes }) => {
-          if (totalBytes > messageBytesMax(limits)) throw messageTooLarge(limits);
-          ticket.grow(bytes);
-        },
-      });
-    } catch (error) {
-      throw error instanceof DecodeError ? new ProtocolError(INTERNAL, error.message) : error;
-    }
+  decompress(message: Buffer): Promise<Buffer> {
+    return decompressRequest(message, this.#options);
   }
 
   #addToPrefix(chunk: Buffer): void {
-    const { limits } = this.#options;
     const first = this.#first === undefined ? chunk : Buffer.concat([this.#first, chunk]);
     this.#first = first;
     if (first.length < HEAD_BYTES) return;
-    const length = first.readUInt32BE(1);
-    if (length > MESSAGE_BYTES_MAX) {
-      const text = `Received message larger than max (${length} vs ${MESSAGE_BYTES_MAX})`;
-      throw new ProtocolError(RESOURCE_EXHAUSTED, text);
-    }
-    const growth = first[0] === 1 ? COMPRESSED_GROWTH : 1;
-    if (length > messageBytesMax(limits) * growth) throw messageTooLarge(limits);
-    this.#bytes = HEAD_BYTES + length;
+    this.#bytes = HEAD_BYTES + checkPrefix(first, this.#options.limit);
     if (first.length >= this.#bytes) return;
     this.#pieces = new Pieces();
     this.#pieces.add(first);
   }
+}
+
+/** Returns the length of the message that starts with these bytes, unless it is too large. */
+export function checkPrefix(prefix: Buffer, limit: MessageLimit): number {
+  const length = prefix.readUInt32BE(1);
+  const growth = prefix[0] === 1 ? COMPRESSED_GROWTH : 1;
+  if (length > limit.bytesMax * growth) throw limit.tooLarge(length);
+  return length;
+}
+
+/** Takes the message without its prefix. The ticket counts the output. */
+export async function decompressRequest(
+  message: Buffer,
+  { encoding, limit, ticket }: RequestMessageOptions,
+): Promise<Buffer> {
+  const compression = compressionOf(encoding);
+  if (compression === undefined) {
+    const text = `Received message compressed with unsupported encoding "${encoding}"`;
+    throw new ProtocolError(UNIMPLEMENTED, text);
+  }
+  try {
+    return await decompress(message, {
+      compression,
+      onOutput: ({ bytes, totalBytes }) => {
+        if (totalBytes > limit.bytesMax) throw limit.tooLarge(totalBytes);
+        ticket.grow(bytes);
+      },
+    });
+  } catch (error) {
+    throw error instanceof DecodeError ? new ProtocolError(INTERNAL, error.message) : error;
+  }
+}
+
+export function kvMessageLimit(limits: ServerLimits): MessageLimit {
+  return {
+    bytesMax: messageBytesMax(limits),
+    tooLarge: (bytes) => {
+      if (bytes <= MESSAGE_BYTES_MAX) return messageTooLarge(limits);
+      const text = `Received message larger than max (${bytes} vs ${MESSAGE_BYTES_MAX})`;
+      return new ProtocolError(RESOURCE_EXHAUSTED, text);
+    },
+  };
 }

@@ -4,17 +4,18 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
 import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
-import { toServiceError } from '../../../wire/grpc/grpc.ts';
 import type { NewCall } from '../../../wire/grpc/grpc-host.ts';
 import { filterRequestBytes } from '../../../wire/grpc/server-internals.ts';
+import type { Status } from '../../../wire/protobuf/status.ts';
 import type { Account, Ticket } from '../admission.ts';
-import type { ServerLimits } from '../limits.ts';
 import type { RequestMeter } from '../request-metrics.ts';
-import { ProtocolError, RequestMessage } from './request-message.ts';
+import { type MessageLimit, ProtocolError, RequestMessage } from './request-message.ts';
 
 export interface UnaryIntakeOptions {
   readonly account: Account;
-  readonly limits: ServerLimits;
+  readonly limit: MessageLimit;
+  /** The status that a rejected call ends with. */
+  readonly statusOf: (error: MatrixError) => Status;
   /** The intake counts the call if it ends before its handler takes the ticket. */
   readonly meter: Pick<RequestMeter, 'rejected'>;
 }
@@ -24,6 +25,7 @@ export class UnaryIntake {
   readonly #stream: ServerHttp2Stream;
   readonly #account: Account;
   readonly #meter: UnaryIntakeOptions['meter'];
+  readonly #statusOf: UnaryIntakeOptions['statusOf'];
   readonly #message: RequestMessage;
   readonly #pass: (bytes: Buffer) => void;
   /** Undefined once the handler has taken it, or the call has ended. */
@@ -34,23 +36,24 @@ export class UnaryIntake {
     try {
       return new UnaryIntake(call, options);
     } catch (error) {
-      reject(call.call, error);
+      call.call.sendStatus(rejectionOf(error, options.statusOf));
       options.meter.rejected(codeOf(error));
       return undefined;
     }
   }
 
   private constructor({ call, stream, headers }: NewCall, options: UnaryIntakeOptions) {
-    const { account, limits, meter } = options;
+    const { account, limit, meter, statusOf } = options;
     const ticket = account.enter(0);
     ticket.expectMore();
     this.#call = call;
     this.#stream = stream;
     this.#account = account;
     this.#meter = meter;
+    this.#statusOf = statusOf;
     this.#ticket = ticket;
     const encoding = String(headers['grpc-encoding'] ?? 'identity');
-    this.#message = new RequestMessage({ encoding, limits, ticket });
+    this.#message = new RequestMessage({ encoding, limit, ticket });
     this.#pass = filterRequestBytes(stream, (chunk) => this.#read(chunk));
     stream.on('close', () => this.release());
   }
@@ -115,7 +118,7 @@ export class UnaryIntake {
 
   #reject(error: unknown): void {
     this.release(codeOf(error));
-    reject(this.#call, error);
+    this.#call.sendStatus(rejectionOf(error, this.#statusOf));
   }
 }
 
@@ -125,8 +128,8 @@ function codeOf(error: unknown): ErrorCode {
 }
 
 /** Rethrows any other kind of error, because that is a bug. */
-function reject(call: ServerInterceptingCallInterface, error: unknown): void {
-  if (error instanceof ProtocolError) call.sendStatus(error.status);
-  else if (error instanceof MatrixError) call.sendStatus(toServiceError(error));
-  else throw error;
+function rejectionOf(error: unknown, statusOf: UnaryIntakeOptions['statusOf']): Status {
+  if (error instanceof ProtocolError) return error.status;
+  if (error instanceof MatrixError) return statusOf(error);
+  throw error;
 }

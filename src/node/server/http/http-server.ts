@@ -11,9 +11,11 @@
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { createServer as createListener, type Server as Listener } from 'node:net';
 import type { AccessControl } from '../../../auth/access-control.ts';
 import { messageOf, systemCodeOf } from '../../../kernel/error-text.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import type { HostPort } from '../../../kernel/quantity.ts';
 import { Admission } from '../admission.ts';
 import { authorizedKv } from '../authorized-kv.ts';
 import { waitAtMost } from '../failure.ts';
@@ -35,6 +37,8 @@ export interface HttpServerOptions extends RouteOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
+  /** Further addresses that serve the same, each with its own limit on connections. */
+  readonly extraAddresses?: readonly HostPort[];
   readonly access: AccessControl;
   /** The node's memory budget. Without it, the server creates its own. */
   readonly admission?: Admission;
@@ -85,7 +89,7 @@ const LISTEN_REASONS: Readonly<Record<string, string>> = {
 };
 
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
-  const { host, port, clock, observer, limits, acceptHttp2, detect } = options;
+  const { host, port, clock, observer, limits, acceptHttp2, detect, extraAddresses = [] } = options;
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
   const requests = options.requests ?? new RequestMetrics(observer.metrics);
@@ -110,22 +114,31 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const connections = manageConnections(server, clock, (exchange) => handler.handle(exchange));
   const fastPath: FastPath = new FastPath({ server, clock, ...service });
   const evictIdle = idleSearch(clock, [connections, fastPath]);
-  server.maxConnections = limits.connectionsMax;
-  // The dropped connection is lost, but the next one, which may be a liveness probe, gets a slot.
-  server.on('drop', evictIdle);
   const sharedPort = acceptHttp2 && new SharedPort({ server, clock, acceptHttp2, detect });
+  const extras: Listener[] = [];
+  const open = (listener: Listener, address: HostPort): Promise<void> => {
+    listener.maxConnections = limits.connectionsMax;
+    // The dropped connection is lost, but the next one, which may be a liveness probe, gets a slot.
+    listener.on('drop', evictIdle);
+    return listen(listener, address);
+  };
   try {
-    // `localhost` can resolve to ::1 first, which clients that use 127.0.0.1 could not reach.
-    server.listen({ host: host === 'localhost' ? '127.0.0.1' : host, port });
-    await once(server, 'listening');
+    await open(server, options);
+    for (const address of extraAddresses) {
+      // These are the socket options of Node's HTTP server.
+      const extra = createListener({ allowHalfOpen: true, noDelay: true });
+      extras.push(extra.on('connection', (socket) => server.emit('connection', socket)));
+      await open(extra, address);
+    }
   } catch (error) {
     fastPath.close();
-    server.close();
-    throw listenError(options, error);
+    for (const listener of [server, ...extras]) listener.close();
+    throw error;
   }
   const address = server.address();
   const actualPort = typeof address === 'object' && address !== null ? address.port : port;
-  options.openConnections?.setClientPort({ port: actualPort, evictIdle });
+  const ports = [actualPort, ...extraAddresses.map((extra) => extra.port)];
+  options.openConnections?.setClientPort({ ports, evictIdle });
   observer.log.info({ host, port: actualPort }, 'HTTP server is listening');
   const close = async (): Promise<void> => {
     const timer = clock.after(limits.closeGraceMs, () => {
@@ -133,6 +146,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
       fastPath.destroyAll();
     });
     fastPath.close();
+    for (const extra of extras) extra.close();
     const closed = new Promise((resolve) => server.close(resolve));
     // With a shared port, the server emits `close` only after the wire has closed its connections
     // too.
@@ -154,8 +168,18 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   };
 }
 
+async function listen(listener: Listener, { host, port }: HostPort): Promise<void> {
+  try {
+    // `localhost` can resolve to ::1 first, which clients that use 127.0.0.1 could not reach.
+    listener.listen({ host: host === 'localhost' ? '127.0.0.1' : host, port });
+    await once(listener, 'listening');
+  } catch (error) {
+    throw listenError({ host, port }, error);
+  }
+}
+
 /** Explains why the port could not be opened. For many users this is the first error they see. */
-function listenError({ host, port }: HttpServerOptions, error: unknown): MatrixError {
+function listenError({ host, port }: HostPort, error: unknown): MatrixError {
   const reason = LISTEN_REASONS[systemCodeOf(error)] ?? messageOf(error);
   const shown = host.includes(':') ? `[${host}]` : host;
   return new MatrixError('UNAVAILABLE', `Cannot listen on ${shown}:${port}: ${reason}`, {

@@ -18,7 +18,8 @@ export interface OpenConnectionsOptions {
  * All other ports count as peer ports. Neither kind can take the last descriptors from the other.
  */
 export interface ClientPort {
-  readonly port: number;
+  /** The client port and those of `--etcd-listen`. */
+  readonly ports: readonly number[];
   /** Closes one idle connection. Returns false if there is none. */
   evictIdle(): boolean;
 }
@@ -63,7 +64,7 @@ export class OpenConnections {
     // Node documents this message type for the channel.
     const { socket } = message as { readonly socket: Socket };
     if (socket.destroyed) return;
-    const isClient = socket.localPort === this.#clientPort?.port;
+    const isClient = this.#clientPort?.ports.includes(socket.localPort ?? 0) === true;
     this.#add(1, isClient);
     socket.once('close', () => this.#add(-1, isClient));
     const shareMax = this.#max - Math.min(SHARE_FILES, Math.floor(this.#max / 2));
