@@ -58,7 +58,7 @@ export interface ClusterRequest {
   readonly isAuth?: boolean | undefined;
 }
 
-const CLUSTER_DEFAULTS = { nodes: 4, port: 8080, shardCapacityBytes: 64 * 2 ** 20 } as const;
+export const CLUSTER_DEFAULTS = { nodes: 4, port: 8080, shardCapacityBytes: 64 * 2 ** 20 } as const;
 
 /** Returns a new cluster, or the existing one with the requested changes. */
 export function planCluster(

@@ -99,7 +99,7 @@ and --shard-capacity can change at any start. --nodes can only increase, and the
 hold data. --reset deletes all data, allows any --nodes, and keeps the options that you do not specify.
 
 Examples:
-  mkv local                              four nodes, HTTP on 8080 to 8083
+  mkv local                              four nodes, HTTP on 8080 to 8083, etcd API also on 2379
   mkv local --shard-capacity 1KiB        watch shards split
   mkv local --tls                        encrypt all connections
   mkv local --auth                       also require credentials

@@ -30,7 +30,7 @@ import {
   startingLine,
 } from './messages.ts';
 import { describeExit, type NodeExit } from './node-process.ts';
-import { checkPorts } from './ports.ts';
+import { checkPorts, planEtcdPort } from './ports.ts';
 import { checkProphetMembers } from './prophet-members.ts';
 import { waitUntilReady } from './readiness.ts';
 import { waitForLeftovers } from './run-file.ts';
@@ -97,7 +97,16 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
     if (progress.isReady) ports.terminal.note(`${node.name} has started (pid ${pid})`);
   };
   const { program } = ports;
-  const supervisor = new Supervisor({ cluster, directory, tls, program, onStart, onExit });
+  const etcdPort = await planEtcdPort(cluster);
+  const supervisor = new Supervisor({
+    cluster,
+    directory,
+    etcdPort,
+    tls,
+    program,
+    onStart,
+    onExit,
+  });
   const control = await openControl(directory, (request: JsonObject) =>
     handleControl(request, { supervisor, shutDown: () => shutdown.abort() }),
   );
@@ -107,7 +116,8 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
     progress.isReady = await waitForStart(supervisor, { terminal: ports.terminal, stop });
     if (progress.isReady) {
       const tookMs = performance.now() - ports.startedAt;
-      ports.terminal.out(readyText(run, { tookMs, supervisor, terminal: ports.terminal }));
+      const { terminal } = ports;
+      terminal.out(readyText(run, { tookMs, supervisor, etcdPort, terminal }));
     }
     if (!stop.aborted) await once(stop, 'abort');
   } finally {

@@ -21,6 +21,7 @@ import {
   type NodeExit,
   needsReplacement,
 } from './node-process.ts';
+import { ETCD_PORT, type EtcdPort } from './ports.ts';
 import { httpAddressOf } from './readiness.ts';
 
 export interface LocalRun {
@@ -39,10 +40,12 @@ export function startingLine({ cluster, directory, isNew }: LocalRun): string {
 export interface ReadyDetails {
   readonly tookMs: number;
   readonly supervisor: { pidOf(name: string): number | undefined; stateOf(name: string): string };
+  readonly etcdPort: EtcdPort;
   readonly terminal: Pick<Terminal, 'strong'>;
 }
 
-export function readyText(run: LocalRun, { tookMs, supervisor, terminal }: ReadyDetails): string {
+export function readyText(run: LocalRun, details: ReadyDetails): string {
+  const { tookMs, supervisor, terminal } = details;
   const { cluster, directory } = run;
   const running = cluster.nodes.filter(({ name }) => supervisor.pidOf(name) !== undefined);
   const first = must(running[0] ?? cluster.nodes[0], 'A cluster has a node');
@@ -64,6 +67,7 @@ export function readyText(run: LocalRun, { tookMs, supervisor, terminal }: Ready
     ...(cluster.isTls === true ? browserAdvice(directory) : []),
     ...(cluster.isAuth === true ? signInAdvice(run) : []),
     '',
+    etcdLine(cluster, { first, etcdPort: details.etcdPort }),
     `Shards split above ${capacity}. Data and logs: ${directory}/node*`,
     '',
     'Try in another terminal:',
@@ -76,6 +80,19 @@ export function readyText(run: LocalRun, { tookMs, supervisor, terminal }: Ready
     'Ctrl-C stops the cluster; its data stays.',
     '',
   ].join('\n');
+}
+
+/** `first` is the first node that runs. */
+function etcdLine(
+  { isTls }: LocalCluster,
+  { first, etcdPort }: { readonly first: LocalNode; readonly etcdPort: EtcdPort },
+): string {
+  if (typeof etcdPort === 'object' && etcdPort.node === first.name) {
+    const address = httpAddressOf({ ...first, httpPort: ETCD_PORT }, isTls);
+    return `etcd API: ${address}, the default port of etcd's clients`;
+  }
+  const reason = etcdPort === 'taken' ? `, because port ${ETCD_PORT} is in use` : '';
+  return `etcd API: pass --endpoints ${httpAddressOf(first, isTls)} to etcdctl${reason}`;
 }
 
 function browserAdvice(directory: string): readonly string[] {

@@ -12,7 +12,7 @@ import { RUNTIME_FLAGS } from '../runtime-flags.ts';
 import { isFounder, type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
 import { dataDirectoryOf, logFileOf, tlsDirectoryOf } from './directory.ts';
 import { logSize, readExitMessage } from './exit-message.ts';
-import { LOCAL_HOST } from './ports.ts';
+import { ETCD_PORT, type EtcdPort, LOCAL_HOST } from './ports.ts';
 
 const MAX_REPLICAS = 3;
 /** Short delays for demos: the replicas of a killed node are re-replicated within seconds. */
@@ -44,10 +44,12 @@ export interface NodeProcessOptions {
   readonly cluster: LocalCluster;
   readonly node: LocalNode;
   readonly directory: string;
+  readonly etcdPort: EtcdPort;
   readonly program: string;
 }
 
-function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'program'>): string[] {
+function nodeFlags({ cluster, node, directory, etcdPort }: NodeProcessOptions): string[] {
+  const hasEtcdPort = typeof etcdPort === 'object' && etcdPort.node === node.name;
   const prophets = cluster.nodes.filter(isFounder);
   const members = prophets.map(({ name, peerPort }) => `${name}=${LOCAL_HOST}:${peerPort}`);
   const flags: Readonly<Record<string, string>> = {
@@ -57,6 +59,7 @@ function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'progr
     roles: rolesOf(node),
     listen: `${LOCAL_HOST}:${node.peerPort}`,
     http: `${LOCAL_HOST}:${node.httpPort}`,
+    ...(hasEtcdPort && { 'etcd-listen': `${LOCAL_HOST}:${ETCD_PORT}` }),
     'initial-prophet': members.join(','),
     'max-replicas': String(Math.min(MAX_REPLICAS, cluster.nodes.length)),
     'shard-capacity': String(cluster.shardCapacityBytes),
@@ -70,7 +73,7 @@ function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'progr
   // The founders need it too: with empty disks, they could start a second cluster.
   const join = [cluster, ...cluster.nodes].some(({ isJoining }) => isJoining) ? ['--join'] : [];
   const auth = cluster.isAuth === true ? ['--auth'] : [];
-  return [...pairs, ...join, ...auth, '--exit-with-parent'];
+  return [...pairs, ...join, ...auth, '--create-default-keyspace', '--exit-with-parent'];
 }
 
 export class NodeProcess {

@@ -3,9 +3,24 @@
 
 import { createServer } from 'node:net';
 import { CliError } from '../exit-codes.ts';
-import type { LocalCluster } from './cluster-file.ts';
+import { CLUSTER_DEFAULTS, type LocalCluster } from './cluster-file.ts';
 
 export const LOCAL_HOST = '127.0.0.1';
+
+/** The port that etcd's clients dial by default. */
+export const ETCD_PORT = 2379;
+
+/** The node that also listens on `ETCD_PORT`, or the reason why none does. */
+export type EtcdPort = { readonly node: string } | 'taken' | 'unwanted';
+
+/** Only a cluster on the default ports wants it, so that a second cluster never takes it. */
+export async function planEtcdPort(
+  { nodes: [first] }: LocalCluster,
+  probe: typeof tryPort = tryPort,
+): Promise<EtcdPort> {
+  if (first?.httpPort !== CLUSTER_DEFAULTS.port) return 'unwanted';
+  return (await probe(ETCD_PORT)) === undefined ? { node: first.name } : 'taken';
+}
 
 export async function checkPorts(cluster: LocalCluster): Promise<void> {
   const uses = cluster.nodes.flatMap(({ name, httpPort, peerPort }) => [

@@ -14,6 +14,7 @@ import {
   NodeProcess,
   needsReplacement,
 } from './node-process.ts';
+import type { EtcdPort } from './ports.ts';
 import { writeRunState } from './run-file.ts';
 
 export const STOP_GRACE_MS = 10_000;
@@ -21,6 +22,7 @@ export const STOP_GRACE_MS = 10_000;
 export interface SupervisorOptions {
   readonly cluster: LocalCluster;
   readonly directory: string;
+  readonly etcdPort: EtcdPort;
   /** Undefined for plain text. */
   readonly tls?: Security | undefined;
   /** The program that each node runs. */
@@ -131,8 +133,8 @@ export class Supervisor {
     if (this.#running.has(name)) return;
     if (this.#emptying.has(name))
       throw new CliError('failed', `The data of ${name} is being deleted`);
-    const { cluster, directory, program } = this.#options;
-    const child = new NodeProcess({ cluster, node, directory, program });
+    const { cluster, directory, etcdPort, program } = this.#options;
+    const child = new NodeProcess({ cluster, node, directory, etcdPort, program });
     this.#running.set(name, child);
     this.#save();
     if (child.pid !== undefined) this.#options.onStart(node, child.pid);
