@@ -2420,6 +2420,11 @@ components:
         keys: { type: integer }
         leases: { type: integer }
         shardId: { $ref: '#/components/schemas/Id' }
+    ShardKeyspace:
+      type: string
+      description: |
+        The name of the shard's keyspace, which may have been deleted. It is empty for the one shard that is reserved for further
+        keyspaces, and absent for a shard of native keys. Shards with this field come last, and their `start` equals their `end`.
     Shard:
       type: object
       required: [id, start, end, epoch, replicas, leaderStoreId, sizeBytes, keys]
@@ -2429,6 +2434,7 @@ components:
         start: { type: string, description: Inclusive. Empty means the start of the key space. }
         end: { type: string, description: Exclusive. Empty means the end of the key space. }
         encoding: { $ref: '#/components/schemas/Encoding' }
+        keyspace: { $ref: '#/components/schemas/ShardKeyspace' }
         epoch: { $ref: '#/components/schemas/Epoch' }
         replicas:
           type: array
@@ -2669,6 +2675,7 @@ components:
                     replica-id: { $ref: '#/components/schemas/Id' }
                     store-id: { $ref: '#/components/schemas/Id' }
                     role: { type: string, enum: [L, F], description: Leader or follower. }
+              keyspace: { $ref: '#/components/schemas/ShardKeyspace' }
               start: { type: string }
               end: { type: string }
               encoding: { $ref: '#/components/schemas/Encoding' }

@@ -113,20 +113,27 @@ function shardRow(shard: JsonObject): (string | number)[] {
     const mark = stringIn(replica, 'role') === 'learner' ? ' (learner)' : '';
     return `${numberIn(replica, 'storeId')}${mark}`;
   });
-  const bound = (name: 'start' | 'end', none: string): string => {
-    const bytes = bytesFromJson(stringIn(shard, name), shard['encoding']);
-    return bytes.length === 0 ? none : describeBytes(bytes);
-  };
   return [
     numberIn(shard, 'id'),
-    bound('start', '(first key)'),
-    bound('end', '(no end)'),
+    ...boundCells(shard),
     leader === 0 ? 'none' : leader,
     stores.join(','),
     numberIn(shard, 'keys'),
     formatSize(numberIn(shard, 'sizeBytes')),
     `${numberIn(epoch, 'generation')}.${numberIn(epoch, 'confVersion')}`,
   ];
+}
+
+function boundCells(shard: JsonObject): readonly [string, string] {
+  if ('keyspace' in shard) {
+    const name = stringIn(shard, 'keyspace');
+    return [name === '' ? '(reserved for keyspaces)' : `keyspace: ${name}`, ''];
+  }
+  const bound = (name: 'start' | 'end', none: string): string => {
+    const bytes = bytesFromJson(stringIn(shard, name), shard['encoding']);
+    return bytes.length === 0 ? none : describeBytes(bytes);
+  };
+  return [bound('start', '(first key)'), bound('end', '(no end)')];
 }
 
 async function runStores(options: GlobalOptions, context: CommandContext): Promise<void> {

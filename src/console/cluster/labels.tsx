@@ -3,7 +3,7 @@
 import type { Tone } from '../model/health.ts';
 import type { ClusterNode, NodeState } from '../model/nodes.ts';
 import type { Shard } from '../model/responses.ts';
-import { rangeOf, type ShardState } from '../model/shards.ts';
+import { keyspaceLabel, rangeOf, type ShardState } from '../model/shards.ts';
 import { KeyText, Status } from '../ui/elements.tsx';
 import { useSession } from '../ui/session.ts';
 
@@ -40,6 +40,8 @@ export function StoreLink({ storeId }: { storeId: number }) {
 }
 
 export function ShardRange({ shard }: { shard: Shard }) {
+  const label = keyspaceLabel(shard);
+  if (label !== undefined) return <span class="range">{label}</span>;
   const { start, end } = rangeOf(shard);
   return (
     <span class="range">

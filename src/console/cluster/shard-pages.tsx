@@ -6,7 +6,7 @@ import { countOf, formatCount } from '../model/format.ts';
 import { parseKey } from '../model/key-notation.ts';
 import type { Topology } from '../model/nodes.ts';
 import type { Replica, Shard } from '../model/responses.ts';
-import { holdsKey, rangeOf, roleOf, stateOf } from '../model/shards.ts';
+import { holdsKey, keyspaceLabel, rangeOf, roleOf, stateOf } from '../model/shards.ts';
 import {
   Card,
   Choice,
@@ -72,9 +72,13 @@ export function ShardPage({ id, topology }: { id: string; topology: Topology }) 
     );
   }
   const { start, end } = rangeOf(shard);
-  const facts = {
+  const label = keyspaceLabel(shard);
+  const bounds = {
     'Start (inclusive)': <KeyText bytes={start} empty="first key" />,
     'End (exclusive)': <KeyText bytes={end} empty="no end" />,
+  };
+  const facts = {
+    ...(label === undefined ? bounds : { Content: label }),
     Keys: formatCount(shard.keys),
     Size: formatSize(shard.sizeBytes),
     Leader: <StoreLink storeId={shard.leaderStoreId} />,
@@ -96,7 +100,7 @@ export function ShardPage({ id, topology }: { id: string; topology: Topology }) 
     <>
       <PageHeader title={`Shard ${id}`} status={<LiveStatus {...stateOf(shard, topology)} />}>
         {canAdminister && <TransferAction shard={shard} topology={topology} />}
-        {canAdminister && <SplitAction shard={shard} />}
+        {canAdminister && label === undefined && <SplitAction shard={shard} />}
       </PageHeader>
       <div class="detail shard">
         <Card title="Details" isStale={isStale}>
@@ -115,7 +119,9 @@ function findShards(shards: readonly Shard[], search: string): readonly Shard[] 
   if (search === '') return shards;
   try {
     const key = parseKey(search);
-    return shards.filter((shard) => String(shard.id) === search || holdsKey(shard, key));
+    return shards.filter(
+      (shard) => String(shard.id) === search || shard.keyspace === search || holdsKey(shard, key),
+    );
   } catch {
     // The user is in the middle of an escape.
     return [];

@@ -56,6 +56,8 @@ export interface Shard {
   readonly start: string;
   readonly end: string;
   readonly encoding?: 'base64';
+  /** Present if the shard holds no native keys. Empty if it is reserved for further keyspaces. */
+  readonly keyspace?: string;
   readonly epoch: { readonly generation: number; readonly confVersion: number };
   readonly replicas: readonly Replica[];
   /** 0 if no leader is known. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sampleShard, sampleTopology } from '../testing/samples.ts';
 import { utf8 } from './bytes.ts';
-import { changesBetween, holdsKey, stateOf } from './shards.ts';
+import { changesBetween, holdsKey, keyspaceLabel, stateOf } from './shards.ts';
 
 test('holdsKey() compares bytes, and excludes the end', () => {
   const shard = sampleShard([1], { start: 'b', end: '\u{1F600}' });
@@ -15,6 +15,15 @@ test('holdsKey() compares bytes, and excludes the end', () => {
   assert.ok(
     holdsKey(sampleShard([1], { start: '/w==', encoding: 'base64' }), Uint8Array.of(255, 0)),
   );
+});
+
+test('keyspaceLabel() names only the shards without native keys', () => {
+  const shards = [{}, { keyspace: 'shop' }, { keyspace: '' }].map((one) => sampleShard([1], one));
+  assert.deepEqual(shards.map(keyspaceLabel), [
+    undefined,
+    'keyspace: shop',
+    'reserved for keyspaces',
+  ]);
 });
 
 test('stateOf() counts only the voters on nodes that are online', () => {

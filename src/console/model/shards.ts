@@ -25,6 +25,12 @@ export function rangeOf({ start, end, encoding }: Shard): KeyRange {
   return { start: toBytes(start), end: toBytes(end) };
 }
 
+/** What a shard shows instead of its range. Undefined for a shard of native keys. */
+export function keyspaceLabel({ keyspace }: Shard): string | undefined {
+  if (keyspace === undefined) return undefined;
+  return keyspace === '' ? 'reserved for keyspaces' : `keyspace: ${keyspace}`;
+}
+
 export function holdsKey(shard: Shard, key: Bytes): boolean {
   return contains(rangeOf(shard), key);
 }

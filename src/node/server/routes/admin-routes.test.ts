@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { EMPTY, keyAfter, utf8 } from '../../../kernel/bytes.ts';
+import type { JsonObject } from '../../../kernel/json-reader.ts';
+import { keyspaceKey } from '../../../kernel/keyspace/keyspace-name.ts';
+import { NATIVE_END } from '../../../kernel/kv/native-range.ts';
 import { startTestServer } from '../testing/memory-services.ts';
 
 const post = (body?: string): RequestInit => ({ method: 'POST', body: body ?? null });
@@ -77,6 +81,37 @@ test('the shard list is paged only on request', async () => {
   for (const query of ['?limit=0', '?limit=1001', '?continue=x']) {
     assert.equal((await list(query)).code, 'INVALID_ARGUMENT', query);
   }
+});
+
+test('the shard lists name keyspaces instead of their bounds, also page by page', async () => {
+  const { fetch, admin } = await startTestServer();
+  const [shard] = admin.shardViews;
+  assert.ok(shard !== undefined);
+  const ends = ['a', 'a-b'].map((name) => keyAfter(keyspaceKey(name)));
+  const starts = [EMPTY, utf8('m'), NATIVE_END, ...ends];
+  admin.shardViews = starts.map((start, at) => ({ ...shard, start, end: starts[at + 1] ?? EMPTY }));
+  const list = async (path: string) => (await fetch(path)).json();
+  const { shards } = await list('/v1/shards');
+  for (const listed of [shards, (await list('/shards')).shards]) {
+    assert.deepEqual(
+      listed.map(({ start, end, keyspace }: JsonObject) => [start, end, keyspace]),
+      [
+        ['', 'm', undefined],
+        ['m', '', undefined],
+        ...['a', 'a-b', ''].map((name) => ['/w==', '/w==', name]),
+      ],
+    );
+  }
+  const paged = [];
+  for (let query = ''; paged.length <= shards.length; ) {
+    const page = await list(`/v1/shards?limit=1${query}`);
+    paged.push(...page.shards);
+    if (page.next === undefined) break;
+    assert.ok(page.next.length < 64, page.next);
+    query = `&continue=${page.next}`;
+  }
+  assert.deepEqual(paged, shards);
+  assert.equal((await list('/v1/shards?continue=k.A')).code, 'INVALID_ARGUMENT');
 });
 
 test('a split takes a text or base64 key, and rejects any other body', async () => {

@@ -5,11 +5,11 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
 import { describeKey } from '../../../kernel/kv/batches.ts';
 import type { AdminService, ShardView } from '../../admin/admin-service.ts';
-import { checkBound, checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
-import { bytesFromJson, bytesToJson } from './input/byte-text.ts';
+import { checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { bytesFromJson } from './input/byte-text.ts';
 import { checkAdminBody } from './input/ignored-restrictions.ts';
 import { allowFields, idField, parseJsonObject } from './input/json-body.ts';
-import { parseInteger, type Query } from './input/query.ts';
+import { parseInteger } from './input/query.ts';
 import {
   DELETE,
   GET,
@@ -19,7 +19,7 @@ import {
   type RouteRequest,
   type RouteResponse,
 } from './route.ts';
-import { decodeScanToken, encodeScanToken } from './scan-routes.ts';
+import { boundsToJson, startOfPage, tokenAfter } from './shard-bounds.ts';
 import { allShardsResponse, SHARDS_PER_PAGE_MAX } from './shard-list.ts';
 
 const BODY_BYTES_MAX = 4096;
@@ -107,7 +107,9 @@ async function shards(
   { query, context }: RouteRequest,
 ): Promise<RouteResponse> {
   const limit = query.limit(SHARDS_PER_PAGE_MAX);
-  const which = { isLocal: query.flag('local'), start: pageStart(query) };
+  const isLocal = query.flag('local');
+  const token = query.text('continue');
+  const which = { isLocal, start: token === undefined ? undefined : startOfPage(token) };
   if (limit === undefined) {
     return await allShardsResponse(admin, { ...which, context, fields: {}, toJson: shardToJson });
   }
@@ -116,16 +118,8 @@ async function shards(
   const hasMore = end !== undefined && end.length > 0;
   return jsonResponse({
     shards: found.map(shardToJson),
-    ...(hasMore && { next: encodeScanToken({ isReverse: false, next: end }) }),
+    ...(hasMore && { next: tokenAfter(end) }),
   });
-}
-
-function pageStart(query: Query): Uint8Array | undefined {
-  const token = query.text('continue');
-  if (token === undefined) return undefined;
-  const { next } = decodeScanToken(token);
-  checkBound(next);
-  return next;
 }
 
 async function split(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
@@ -148,8 +142,8 @@ async function transferLeader(admin: AdminService, request: RouteRequest): Promi
 }
 
 function shardToJson(shard: ShardView): unknown {
-  const { id, start, end, epoch, replicas, leaderStoreId, sizeBytes, keys } = shard;
-  return { id, epoch, replicas, leaderStoreId, sizeBytes, keys, ...bytesToJson({ start, end }) };
+  const { id, epoch, replicas, leaderStoreId, sizeBytes, keys } = shard;
+  return { id, epoch, replicas, leaderStoreId, sizeBytes, keys, ...boundsToJson(shard) };
 }
 
 function idOf(request: RouteRequest, what: string): number {

@@ -28,6 +28,7 @@ import {
   type RouteRequest,
   type RouteResponse,
 } from './route.ts';
+import { boundsToJson } from './shard-bounds.ts';
 import { allShardsResponse } from './shard-list.ts';
 
 export interface CompatOptions {
@@ -157,7 +158,7 @@ function compatShard(shard: ShardView): unknown {
       'store-id': replica.storeId,
       role: replica.storeId === shard.leaderStoreId ? 'L' : 'F',
     })),
-    ...bytesToJson({ start: shard.start, end: shard.end }),
+    ...boundsToJson(shard),
     epoch: { generation: shard.epoch.generation, 'conf-version': shard.epoch.confVersion },
   };
 }

@@ -1,0 +1,37 @@
+// How the lists of shards present their bounds. Those above the native keys have kilobytes and mean
+// nothing to a user, so a list names the keyspace instead (ADR 0060).
+
+import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
+import { isKeyspaceName, keyspaceKey, keyspaceOf } from '../../../kernel/keyspace/keyspace-name.ts';
+import { isReserved, NATIVE_END, nativeRange } from '../../../kernel/kv/native-range.ts';
+import { checkBound } from '../limits.ts';
+import { bytesToJson } from './input/byte-text.ts';
+import { decodeScanToken, encodeScanToken } from './scan-routes.ts';
+
+/** Empty bounds would tell a program that knows no keyspaces that the shard holds every key. */
+const NO_KEYS = bytesToJson({ start: Uint8Array.of(0xff), end: Uint8Array.of(0xff) });
+/** No scan token has a dot. */
+const KEYSPACE_TOKEN = 'k.';
+
+/** `keyspace` is empty for the last shard, from which later keyspaces are split. */
+export function boundsToJson(shard: KeyRange): object {
+  if (isReserved(shard.start)) return { ...NO_KEYS, keyspace: keyspaceOf(shard) ?? '' };
+  const { start, end } = nativeRange(shard);
+  return bytesToJson({ start, end });
+}
+
+/** The token of the page that follows the shard with this end. */
+export function tokenAfter(end: Uint8Array): string {
+  if (isReserved(end)) return `${KEYSPACE_TOKEN}${keyspaceOf({ end }) ?? ''}`;
+  return encodeScanToken({ isReverse: false, next: end });
+}
+
+/** The inverse of `tokenAfter`. Throws INVALID_ARGUMENT or TOO_LARGE. */
+export function startOfPage(token: string): Uint8Array {
+  if (token === KEYSPACE_TOKEN) return NATIVE_END;
+  const name = token.startsWith(KEYSPACE_TOKEN) ? token.slice(KEYSPACE_TOKEN.length) : '';
+  if (isKeyspaceName(name)) return keyAfter(keyspaceKey(name));
+  const { next } = decodeScanToken(token);
+  checkBound(next);
+  return next;
+}
