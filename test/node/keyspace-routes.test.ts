@@ -17,7 +17,7 @@ import { errorToJson, unknownPathResponse } from '../../src/node/server/routes/h
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
 
-const { admin } = await startKeyspaces();
+const { admin, cluster } = await startKeyspaces();
 const node = await startMemoryNode({
   keyspaces: {
     list: () => admin((service, limit) => service.list(limit)),
@@ -102,7 +102,7 @@ test('the routes reject invalid input with its reason', async () => {
     ['/c/load?source=s', new Uint8Array(2 * KEYSPACE_LOAD_BYTES_MAX), 413, /TOO_LARGE/],
   ];
   for (const [path, body, status, reason] of cases) {
-    const init = body === undefined ? {} : { method: 'POST', body };
+    const init = body === undefined ? {} : { method: 'POST', body: Buffer.from(body) };
     const response = await fetch(`${url}/v1/keyspaces${path}`, init);
     assert.match(await response.text(), reason);
     assert.equal(response.status, status, path);
@@ -126,4 +126,12 @@ test('only idempotent calls are retried after an unknown outcome', async () => {
   await assert.rejects(both.delete('d', soon()), { code: 'OUTCOME_UNKNOWN' });
   const created = await both.create({ name: 'd', from: { source: 's', revision: 1 } }, soon());
   assert.deepEqual([created.phase, server.seen.requests], ['loading', 3]);
+});
+
+test('a create whose result cannot be read reports an unknown outcome, and is not retried', async (t) => {
+  const { keyspaces } = cluster.member('n4').node.etcd;
+  const outage = new MatrixError('UNAVAILABLE', 'The shard has no leader');
+  t.mock.method(keyspaces, 'status', () => Promise.reject(outage), { times: 1 });
+  await assert.rejects(client.create({ name: 'e' }, soon()), { outcome: 'unknown' });
+  assert.equal((await client.status('e', soon())).phase, 'open');
 });

@@ -103,7 +103,11 @@ export class KeyspaceAdmin implements KeyspaceService {
       await router.read({ case: 'split', value: true }, 'description', context);
       await router.command({ case: 'create', value }, context);
     });
-    return await this.status(name, limit);
+    return await this.status(name, limit).catch((error: unknown) => {
+      // A retry would fail, because the keyspace exists.
+      const text = `Keyspace ${name} was created, but its status is unknown: ${MatrixError.from(error).text}`;
+      throw new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
+    });
   }
 
   async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
