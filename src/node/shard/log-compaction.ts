@@ -3,9 +3,10 @@
 // of the store exceed their shared memory budget. A leader retains the entries that its active
 // followers still need, up to a hard limit. A shard keeps no window during a bulk load.
 
-import type { LogIndex, ShardId } from '../../kernel/ids.ts';
+import type { LogIndex, ReplicaId, ShardId } from '../../kernel/ids.ts';
 import type { RaftLimits } from '../raft/core.ts';
 import type { Raft, RaftStatus } from '../raft/raft.ts';
+import { type CatchUpHold, CatchUpHolds } from './catch-up-holds.ts';
 import { deleteEntries } from './log-store.ts';
 import type { Turn } from './turn.ts';
 
@@ -44,6 +45,7 @@ export interface LogCompactorOptions {
 
 export class LogCompactor {
   readonly #options: LogCompactorOptions;
+  readonly #catchUps: CatchUpHolds;
   /** Entries up to this index are scheduled for removal, even though they fit in the window. */
   #goal: LogIndex = 0;
   /** The size of the scheduled entries that are still in the log. */
@@ -51,6 +53,7 @@ export class LogCompactor {
 
   constructor(options: LogCompactorOptions) {
     this.#options = options;
+    this.#catchUps = new CatchUpHolds(options.raft);
   }
 
   /** The log's memory usage, excluding entries that are scheduled for removal. */
@@ -59,9 +62,19 @@ export class LogCompactor {
     return this.isDue ? logBytes - this.#dueBytes : logBytes;
   }
 
+  /** A hold has its own limit. Counting it would take the windows of all other logs. */
+  get budgetedBytes(): number {
+    const { bytes } = this;
+    return this.#catchUps.isEmpty ? bytes : Math.min(bytes, this.#options.limits.logBytesMax);
+  }
+
   /** True while entries are scheduled for removal. */
   get isDue(): boolean {
     return this.#goal > this.#options.raft.truncated.index;
+  }
+
+  holdFor(receiver: ReplicaId, hold: CatchUpHold): void {
+    this.#catchUps.add(receiver, hold);
   }
 
   /** Schedules the entries outside a window of this size for removal in the next turns. */
@@ -92,8 +105,11 @@ export class LogCompactor {
     const { shardId, raft, limits } = this.#options;
     const { index } = raft.truncated;
     const isOver = raft.isLogOver(limits);
-    const outgrown = isOver ? compactionPoint(raft.status(), this.#inputOf(held)) : undefined;
-    const to = Math.max(outgrown ?? 0, Math.min(this.#goal, index + limits.cutEntriesMax));
+    const limit = this.#catchUps.update({ isLogOver: isOver });
+    const mayCut = isOver && limit > index;
+    const outgrown = mayCut ? compactionPoint(raft.status(), this.#inputOf(held)) : undefined;
+    const scheduled = Math.min(this.#goal, index + limits.cutEntriesMax);
+    const to = Math.max(Math.min(outgrown ?? 0, limit), scheduled);
     if (to <= index) return false;
     const bytes = raft.logBytesBetween(index, to);
     deleteEntries(turn.batch, shardId, { from: index + 1, to });
@@ -103,8 +119,9 @@ export class LogCompactor {
     return true;
   }
 
-  #schedule(to: LogIndex): void {
-    const { raft } = this.#options;
+  #schedule(wanted: LogIndex): void {
+    const { raft, limits } = this.#options;
+    const to = Math.min(wanted, this.#catchUps.update({ isLogOver: raft.isLogOver(limits) }));
     if (to <= Math.max(this.#goal, raft.truncated.index)) return;
     this.#goal = to;
     this.#dueBytes = raft.logBytesBetween(raft.truncated.index, to);

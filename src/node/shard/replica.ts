@@ -251,7 +251,10 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   }
 
   snapshotStarted(to: ReplicaId): void {
-    this.#snapshotsSending.set(to, this.#flushed.index);
+    const { index } = this.#flushed;
+    this.#snapshotsSending.set(to, index);
+    const bytesMax = this.machine.catchUpBytesMax;
+    if (bytesMax !== undefined) this.#log.holdFor(to, { index, bytesMax });
   }
 
   /** Keeps the hold on the log, because a snapshot from an earlier term may still be in flight. */
@@ -587,6 +590,11 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   /** The log's memory usage, excluding entries that are scheduled for removal. */
   get logBytes(): number {
     return this.#log.bytes;
+  }
+
+  /** The part of `logBytes` that counts against the store's budget. */
+  get budgetedLogBytes(): number {
+    return this.#log.budgetedBytes;
   }
 
   /** The total size of the user keys and values. */

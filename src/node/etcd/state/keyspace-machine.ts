@@ -52,6 +52,7 @@ type Result = Omit<KeyspaceOutcomeInit, 'revision'>;
 
 const RECORD_VERSION = 1;
 const DONE: Result = {};
+const CATCH_UP_BYTES_MAX = 512 * 1024 * 1024;
 
 /** The keyspace is the last key of its shard, so every part that is split off is empty. */
 const RESIZING: Resizing = {
@@ -96,6 +97,11 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
 
   get unflushedBytes(): number {
     return this.#records.unflushedBytes;
+  }
+
+  /** It suffices while a snapshot is sent four times as fast as clients write. */
+  get catchUpBytesMax(): number {
+    return Math.min(this.revisions.stored.sizeBytes / 4, CATCH_UP_BYTES_MAX);
   }
 
   get isBulkLoading(): boolean {

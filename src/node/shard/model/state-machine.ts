@@ -72,6 +72,8 @@ export interface StateMachine {
   readonly unflushedBytes?: number;
   /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */
   takeDeletedBytes?(): number;
+  /** For a state that can be large: how much log a leader may keep for a snapshot's receiver. */
+  readonly catchUpBytesMax?: number;
   /** While true, the replica keeps no log entries that all members have. */
   readonly isBulkLoading?: boolean;
   /** Absent if the shard neither splits nor merges. */

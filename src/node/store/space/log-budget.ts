@@ -48,7 +48,7 @@ export class LogBudget {
 
   /** Updates the total after a replica's turn, in which its log may have grown. */
   count(replica: Replica): void {
-    const { shardId, logBytes } = replica;
+    const { shardId, budgetedLogBytes: logBytes } = replica;
     const before = this.#logs.get(shardId);
     const isGone = this.#options.host.get(shardId) !== replica;
     if (isGone || logBytes === (before?.bytes ?? 0)) return;
