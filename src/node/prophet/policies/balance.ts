@@ -10,7 +10,7 @@ import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';
 import { type ShardInfo, type StoreInfo, shardsOf } from '../view/cluster-info.ts';
 import { isHealthy } from '../view/quorum.ts';
-import { isOpen, isServing } from './placement.ts';
+import { hasRoom, isOpen, isServing } from './placement.ts';
 import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
@@ -118,7 +118,7 @@ function targetCountMax(sourceCount: number): number {
   return sourceCount - Math.max(DIFFERENCE_MIN, (sourceCount * TOLERANCE_PERCENT) / 100);
 }
 
-/** The target must not hold the shard, and must not worsen its spread over zones and hosts. */
+/** The target must have room for the shard, not hold it yet, and not worsen its spread. */
 function acceptsReplica(
   { shard, from }: Omit<Move, 'to'>,
   { cluster, ledger }: PolicyContext,
@@ -126,7 +126,10 @@ function acceptsReplica(
   if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return () => false;
   const others = placesOf(cluster, shard, replicaOf(shard, from).replicaId);
   const before = countSiblings(from, others);
-  return (to) => compareSiblings(countSiblings(to, others), before) <= 0 && !others.includes(to);
+  return (to) =>
+    compareSiblings(countSiblings(to, others), before) <= 0 &&
+    !others.includes(to) &&
+    hasRoom(to, shard);
 }
 
 function replicaOf({ meta }: ShardInfo, store: StoreInfo): ReplicaDescriptor {

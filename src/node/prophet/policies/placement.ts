@@ -2,7 +2,9 @@
 // yet and is within its snapshot limits. Candidates are ranked by the fewest replicas of the shard
 // in the same zone, then on the same host, and then by the lowest load.
 
+import { DEFAULT_DISK_THRESHOLDS, usedPercent } from '../../../kernel/cluster/disk-level.ts';
 import type { ReplicaId } from '../../../kernel/ids.ts';
+import { isKeyspaceShard } from '../../../kernel/keyspace/keyspace-name.ts';
 import { replicaOn } from '../../shard/model/shard-meta.ts';
 import type { ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 import type { PolicyContext } from './policy.ts';
@@ -43,7 +45,14 @@ export function chooseStore(
  */
 export function mayHold(store: StoreInfo, shard: ShardInfo): boolean {
   const isTaken = replicaOn(shard.meta, store.id) !== undefined || store.corrupt.has(shard.meta.id);
-  return isOpen(store) && !isTaken;
+  return isOpen(store) && !isTaken && hasRoom(store, shard);
+}
+
+/** A keyspace is never split, so one replica of it can fill a store that is not even crowded. */
+export function hasRoom(store: StoreInfo, { meta, sizeBytes }: ShardInfo): boolean {
+  if (!isKeyspaceShard(meta)) return true;
+  const after = { capacityBytes: store.capacityBytes, freeBytes: store.freeBytes - sizeBytes };
+  return usedPercent(after) < DEFAULT_DISK_THRESHOLDS.fullPercent;
 }
 
 /** True if the store can be a target: it is serving, up, reachable and has free space. */

@@ -2,6 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { keyAfter } from '../../../kernel/bytes.ts';
+import { keyspaceKey } from '../../../kernel/keyspace/keyspace-name.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { Random } from '../../../kernel/random.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
@@ -366,6 +368,28 @@ describe('eviction from full disks', () => {
 });
 
 describe('placement', () => {
+  test('a keyspace is neither repaired nor balanced onto a store that it would fill', () => {
+    const gib = 2 ** 30;
+    const targetsOf = (freeBytes: number, liveness: 'up' | 'down'): readonly string[] => {
+      const world = worldOf(4, [
+        [1, 2, 3],
+        [1, 2, 3],
+        [1, 2, 3],
+      ]);
+      const end = keyAfter(keyspaceKey('k'));
+      for (const [id, meta] of world.metas) world.metas.set(id, { ...meta, end });
+      world.sizeBytes = 2 * gib;
+      world.setStore(3, { liveness });
+      world.setStore(4, { capacityBytes: 10 * gib, freeBytes });
+      return planned(world).filter((plan) => plan.endsWith('to 4'));
+    };
+    assert.deepEqual([targetsOf(4 * gib, 'up'), targetsOf(2.5 * gib, 'up')], [['move to 4'], []]);
+    assert.deepEqual(
+      [targetsOf(4 * gib, 'down'), targetsOf(2.5 * gib, 'down')],
+      [['replace to 4'], []],
+    );
+  });
+
   test('a zone without a replica of the shard is preferred to an emptier store', () => {
     const world = new World();
     ['a', 'b', 'c', 'a', 'c'].forEach((zone, index) => {
