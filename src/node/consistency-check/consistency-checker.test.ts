@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, test } from 'node:test';
 import { Scheduler } from '../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
+import { keyAfter } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { keyspaceKey } from '../../kernel/keyspace/keyspace-name.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { TestCluster } from '../routing/testing/test-cluster.ts';
@@ -133,6 +135,18 @@ describe('the consistency checker', () => {
     await run(1_200_000);
     assert.deepEqual(verified, []);
     assert.ok(computed.length > 8, `compared ${computed.length} times`);
+    built.close();
+  });
+
+  test('waits as long as a large keyspace takes to hash', async () => {
+    cluster.addShard({ id: 4, end: keyAfter(keyspaceKey('k')) });
+    const readyAt = 20 * 60_000;
+    answers.set(2, () => (scheduler.now() < readyAt ? { type: 'pending' } : done(BAD)));
+    const built = patrol();
+    await run(readyAt - 1);
+    assert.equal(computed.length, 1);
+    await run(readyAt + 2000);
+    assert.deepEqual(verified[0], { shardId: 4, index: INDEX, hash: GOOD });
     built.close();
   });
 

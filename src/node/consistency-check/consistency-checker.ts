@@ -5,6 +5,7 @@
 import { type Clock, every, sleep, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { LogIndex, ReplicaId, ShardId } from '../../kernel/ids.ts';
+import { isKeyspaceShard } from '../../kernel/keyspace/keyspace-name.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { between, type Random } from '../../kernel/random.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../shard/model/shard-meta.ts';
@@ -33,6 +34,8 @@ const PROPOSE_MS = 10_000;
 const POLL_MS = 1000;
 /** Hashing a shard of twice the usual size takes about 20 seconds, and a follower may lag. */
 const COMPUTE_MS_MAX = 5 * 60_000;
+/** Hashing a keyspace at the largest quota takes about 20 minutes. */
+const KEYSPACE_COMPUTE_MS_MAX = 30 * 60_000;
 /** The checker stops waiting for a replica after this many consecutive failed polls. */
 const FAILED_POLLS_MAX = 10;
 /** The retry delay when replicas differ and no majority identifies the wrong one. */
@@ -145,7 +148,8 @@ export class ConsistencyChecker {
     const found = new Map<ReplicaId, Uint8Array>();
     const waiting = new Set(meta.replicas);
     const failedPolls = new Map<ReplicaDescriptor, number>();
-    const deadline = clock.now() + COMPUTE_MS_MAX;
+    const deadline =
+      clock.now() + (isKeyspaceShard(meta) ? KEYSPACE_COMPUTE_MS_MAX : COMPUTE_MS_MAX);
     while (waiting.size > 0 && clock.now() < deadline && !this.#isClosed) {
       const polled = [...waiting];
       const results = await Promise.all(polled.map((one) => this.#fetchHash(meta.id, one, index)));
