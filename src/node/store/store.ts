@@ -444,8 +444,9 @@ export class Store implements LocalStore {
         const replica = host.get(effect.shardId);
         if (replica === undefined) return;
         const { meta, sizeBytes } = replica;
-        const range = this.context.kindOf(meta).valueRange?.(meta) ?? dataRange(meta);
-        this.#reclaimer.deleted(range, effect.bytes, sizeBytes);
+        const range = this.context.kindOf(meta).valueRange?.(meta);
+        if (range === undefined) this.#reclaimer.deleted(dataRange(meta), effect.bytes, sizeBytes);
+        else this.#reclaimer.deletedFromUnsplit(range, effect.bytes, sizeBytes);
       }
     }
   }

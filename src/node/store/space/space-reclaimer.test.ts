@@ -44,6 +44,15 @@ test('a range is compacted once enough of it was deleted, one range at a time', 
   assert.equal(engine.ranges.length, 2);
 });
 
+test('a large unsplit range is compacted only once a quarter of its size was deleted', () => {
+  const engine = new SlowCompaction();
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 100 });
+  reclaimer.deletedFromUnsplit(rangeOf(1), 700, 3200);
+  assert.deepEqual(engine.ranges, []);
+  reclaimer.deletedFromUnsplit(rangeOf(1), 100, 3200);
+  assert.deepEqual(engine.ranges, [rangeOf(1)]);
+});
+
 test('low disk space lowers the compaction threshold, also for earlier deletes', async () => {
   const engine = new SlowCompaction();
   const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 640 });

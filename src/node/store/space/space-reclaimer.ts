@@ -28,6 +28,8 @@ interface Deleted {
 }
 
 const WORTH_BYTES = 64 * 1024 * 1024;
+/** Beyond this many thresholds of live data, the threshold of an unsplit range grows with it. */
+const LIVE_FACTOR = 4;
 /** On a full disk, the threshold is divided by this factor. */
 const SHORT_FACTOR = 64;
 /** A range that is mostly deleted needs only this much, because scans step over its tombstones. */
@@ -69,6 +71,13 @@ export class SpaceReclaimer {
       this.#deleted.delete(name);
       this.#dead.add(range, total);
     }
+  }
+
+  /** Like `deleted`, for a range that can have gigabytes, all of which a compaction rewrites. */
+  deletedFromUnsplit(range: KeyRange, bytes: number, liveBytes: number): void {
+    const { worthBytes = WORTH_BYTES } = this.#options;
+    const scale = Math.max(1, liveBytes / (LIVE_FACTOR * worthBytes));
+    this.deleted(range, bytes / scale, liveBytes / scale);
   }
 
   /** Records an empty range that needs a compaction, whatever this process deleted from it. */
