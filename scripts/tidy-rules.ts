@@ -230,6 +230,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'backup/api',
     'client',
     'kernel',
+    'node/etcd/etcd-limits.ts',
     'node/server/routes/input/batch-json.ts',
     'node/storage/buffer-garbage.ts',
     'telemetry/signals.ts',

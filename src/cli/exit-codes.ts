@@ -22,7 +22,8 @@ export type FailureKind = Exclude<keyof typeof EXIT_CODES, 'ok'>;
 
 export const EXIT_CODE_HELP = `Exit codes:
   0  success
-  1  the key, lease, store, shard, member, user, role or token does not exist, or a precondition failed
+  1  the key, lease, keyspace, store, shard, member, user, role or token does not exist, or a
+     precondition failed
   2  invalid usage, or the cluster rejected the key or value
   3  the cluster or a node is unreachable or unhealthy; nothing was changed
   4  outcome unknown: the write may have been applied, or may be later; read before you retry

@@ -21,6 +21,7 @@ import { addRecoverCommand } from './commands/recover-command.ts';
 import { addScanCommand } from './commands/scan-command.ts';
 import { addServerCommand } from './commands/server-command.ts';
 import { type CliError, EXIT_CODE_HELP, type ExitCode } from './exit-codes.ts';
+import { addKeyspaceCommands } from './keyspace/keyspace-commands.ts';
 import { addLocalCommand } from './local/local-command.ts';
 import { addLockCommand } from './lock/lock-command.ts';
 import { requireText } from './text-arguments.ts';
@@ -36,6 +37,7 @@ Examples:
   mkv scan user: --limit 20
   mkv watch --prefix user:               print changes as they happen
   mkv lock nightly -- ./job.sh           run a command on one machine at a time
+  mkv keyspace create shop               add a keyspace, which etcd's clients use like an etcd
   mkv status
   mkv events                             what Prophet did recently, and why
   mkv stores drain node3                 drain a store and decommission it
@@ -96,6 +98,7 @@ function createProgram(argv: readonly string[], { version, ...context }: Program
   addLeaseCommands(program, context);
   addLockCommand(program, { ...context, argv });
   addTransferCommands(program, context);
+  addKeyspaceCommands(program, context);
   addClusterCommands(program, context);
   addEventsCommand(program, context);
   addProphetCommands(program, context);

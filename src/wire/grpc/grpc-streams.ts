@@ -217,7 +217,7 @@ function openClient<Sent, Received>(target: DialTarget<Sent, Received>): Client 
  * grpc-js always sends the host as the TLS server name, and Node rejects an IP address there
  * (grpc-node#1919). An address is therefore dialed under a placeholder, and verified as itself.
  */
-function openSecureClient(
+export function openSecureClient(
   address: string,
   { secureContext, options }: { secureContext: SecureContext; options: ChannelOptions },
 ): Client {

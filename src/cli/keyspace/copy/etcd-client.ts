@@ -1,0 +1,169 @@
+// The calls of etcd's gRPC API that a copy needs. Failures are MatrixErrors that name the etcd.
+
+import { keyAfter } from '../../../kernel/bytes.ts';
+import { SystemClock } from '../../../kernel/clock.ts';
+import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
+import type { KeyspaceKey, KeyspaceLease } from '../../../kernel/keyspace/keyspace-service.ts';
+import { Auth, KV, Lease } from '../../../wire/gen/etcd/rpc_pb.ts';
+import { UnaryChannel, type UnaryMethod } from '../../../wire/grpc/unary-channel.ts';
+import { type CopySource, type Page, sizeOf } from './copy.ts';
+import type { EtcdTarget } from './etcd-target.ts';
+
+export interface EtcdSummary {
+  readonly clusterId: bigint;
+  readonly revision: number;
+  readonly keys: number;
+}
+
+const ZERO: Uint8Array = Uint8Array.of(0);
+const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
+/** etcd limits a page only by its number of keys, which therefore follows their size. */
+const PAGE_BYTES = 4 * 1024 * 1024;
+const PAGE_KEYS_FIRST = 16;
+const PAGE_KEYS_MAX = 2000;
+const LEASE_CALLS_AT_ONCE = 64;
+
+export class EtcdClient implements CopySource, Disposable {
+  readonly #target: EtcdTarget;
+  readonly #timeoutMs: number;
+  readonly #channel: UnaryChannel;
+  #token: Promise<string> | undefined;
+
+  /** The timeout applies to each call. */
+  constructor(target: EtcdTarget, timeoutMs: number) {
+    this.#target = target;
+    this.#timeoutMs = timeoutMs;
+    const channel = { ...target, responseBytesMax: RESPONSE_BYTES_MAX };
+    this.#channel = new UnaryChannel(channel, new SystemClock());
+  }
+
+  get description(): string {
+    return `The etcd at ${this.#target.address}`;
+  }
+
+  async summary(): Promise<EtcdSummary> {
+    const request = { key: ZERO, rangeEnd: ZERO, countOnly: true };
+    const { header, count } = await this.#call(KV, KV.methods.range, request);
+    return { clusterId: header?.clusterId ?? 0n, revision: header?.revision ?? 0, keys: count };
+  }
+
+  async revision(): Promise<number> {
+    return (await this.summary()).revision;
+  }
+
+  /** Reads the newest revision unless one is given. Fails with HISTORY_GONE if it is compacted. */
+  async *pages(wanted = 0): AsyncGenerator<Page> {
+    let [key, revision, limit] = [ZERO, wanted, PAGE_KEYS_FIRST];
+    for (;;) {
+      const request = { key, rangeEnd: ZERO, revision, limit };
+      const page = await this.#call(KV, KV.methods.range, request).catch((error: unknown) => {
+        if (limit === 1 || !hasCode(error, 'TOO_LARGE')) throw error;
+      });
+      if (page === undefined) {
+        limit = Math.ceil(limit / 8);
+        continue;
+      }
+      revision ||= page.header?.revision ?? 0;
+      yield { revision, keys: page.kvs };
+      const last = page.kvs.at(-1);
+      if (!page.more || last === undefined) return;
+      key = keyAfter(last.key);
+      const bytes = page.kvs.reduce((sum, one) => sum + sizeOf(one), 0);
+      limit = Math.min(Math.ceil((limit * PAGE_BYTES) / bytes), 4 * limit, PAGE_KEYS_MAX);
+    }
+  }
+
+  async leases(): Promise<readonly KeyspaceLease[]> {
+    const { leases } = await this.#call(Lease, Lease.methods.leaseLeases, {});
+    return await this.findLeases(leases.map(({ ID }) => ID));
+  }
+
+  /** Leaves out the leases that have ended. */
+  async findLeases(ids: readonly bigint[]): Promise<readonly KeyspaceLease[]> {
+    const found: KeyspaceLease[] = [];
+    await inGroups(ids, async (id) => {
+      const { grantedTTL } = await this.#call(Lease, Lease.methods.leaseTimeToLive, { ID: id });
+      if (grantedTTL > 0) found.push({ id, ttlSeconds: grantedTTL });
+    });
+    return found;
+  }
+
+  /** Keeps the leases that exist. */
+  grant(leases: readonly KeyspaceLease[]): Promise<void> {
+    return inGroups(leases, async ({ id: ID, ttlSeconds: TTL }) => {
+      await this.#call(Lease, Lease.methods.leaseGrant, { ID, TTL }).catch((error: unknown) => {
+        const exists = error instanceof MatrixError && error.text.endsWith('lease already exists');
+        if (!exists) throw error;
+      });
+    });
+  }
+
+  /** Atomic. Fails with NOT_FOUND if a lease has ended. */
+  async put(keys: readonly KeyspaceKey[]): Promise<void> {
+    const puts = keys.map(({ key, value, lease }) => ({ key, value, lease }));
+    const [first] = puts;
+    if (first === undefined) return;
+    // A transaction is a few bytes larger, so it may not fit the largest value.
+    if (puts.length === 1) await this.#call(KV, KV.methods.put, first);
+    else {
+      const success = puts.map((value) => ({ request: { case: 'requestPut', value } as const }));
+      await this.#call(KV, KV.methods.txn, { success });
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#channel.close();
+  }
+
+  /** Authenticates again if the token has expired. */
+  async #call<Init, Response>(
+    { typeName: service }: { readonly typeName: string },
+    method: UnaryMethod<Init, Response>,
+    request: NoInfer<Init>,
+  ): Promise<Response> {
+    const send = async (): Promise<Response> => {
+      this.#token ??= this.#authenticate();
+      const token = await this.#token;
+      const headers = token === '' ? {} : { token };
+      return await this.#channel.call(method, {
+        service,
+        request,
+        headers,
+        timeoutMs: this.#timeoutMs,
+      });
+    };
+    const used = this.#token;
+    try {
+      return await send().catch((error: unknown) => {
+        if (used === undefined || !hasCode(error, 'UNAUTHENTICATED')) throw error;
+        if (this.#token === used) this.#token = undefined;
+        return send();
+      });
+    } catch (error) {
+      const { code, text } = MatrixError.from(error);
+      // A copy can always be run again, so a lost write needs no special advice.
+      const options = { cause: error, outcome: 'not-applied' } as const;
+      throw new MatrixError(code, `${this.description} failed in ${method.name}: ${text}`, options);
+    }
+  }
+
+  /** Empty without a user. */
+  async #authenticate(): Promise<string> {
+    const { user: request } = this.#target;
+    if (request === undefined) return '';
+    const call = { service: Auth.typeName, request, headers: {}, timeoutMs: this.#timeoutMs };
+    return (await this.#channel.call(Auth.methods.authenticate, call)).token;
+  }
+}
+
+export function hasCode(error: unknown, code: ErrorCode): boolean {
+  return error instanceof MatrixError && error.code === code;
+}
+
+async function inGroups<Item>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<void>,
+): Promise<void> {
+  for (let at = 0; at < items.length; at += LEASE_CALLS_AT_ONCE)
+    await Promise.all(items.slice(at, at + LEASE_CALLS_AT_ONCE).map(work));
+}

@@ -1,0 +1,95 @@
+// Turns the options of `mkv keyspace copy` into the address and the credentials of an etcd.
+
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import type { SecureContext } from 'node:tls';
+import { messageOf } from '../../../kernel/error-text.ts';
+import { parseHostPort } from '../../../kernel/quantity.ts';
+import { readPem } from '../../../tls/directory.ts';
+import { certificatesIn, type KeyPair, keyPairProblem } from '../../../tls/pem.ts';
+import { trustOnly } from '../../../wire/tcp/server-trust.ts';
+import { CliError } from '../../exit-codes.ts';
+import { textOf } from '../../file-text.ts';
+
+export interface EtcdOptions {
+  readonly etcdCacert?: string;
+  readonly etcdCert?: string;
+  readonly etcdKey?: string;
+  readonly etcdUser?: string;
+  readonly etcdPasswordFile?: string;
+}
+
+export interface EtcdTarget {
+  /** `host:port`. */
+  readonly address: string;
+  readonly secureContext: SecureContext | undefined;
+  readonly user: { readonly name: string; readonly password: string } | undefined;
+}
+
+const PASSWORD_FILE_BYTES_MAX = 64 * 1024;
+
+/** An address without a scheme uses TLS if a TLS file is given. */
+export async function etcdTargetOf(url: string, options: EtcdOptions): Promise<EtcdTarget> {
+  const [, scheme, address = ''] = /^(?:(https?):\/\/)?(.*?)\/?$/.exec(url) ?? [];
+  // The message does not quote the text, because it may contain a password.
+  if (parseHostPort(address) === undefined)
+    throw usage('The etcd needs one address with a port, such as http://127.0.0.1:2379');
+  const hasTlsFiles = (options.etcdCacert ?? options.etcdCert ?? options.etcdKey) !== undefined;
+  if (scheme === 'http' && hasTlsFiles)
+    throw usage(`${url} is plain text, but the TLS files require TLS: use https://`);
+  const isSecure = scheme === 'https' || hasTlsFiles;
+  return {
+    address,
+    secureContext: isSecure
+      ? trustOnly(await readCa(options), await readKeyPair(options))
+      : undefined,
+    user: await readUser(options),
+  };
+}
+
+async function readCa({ etcdCacert: path }: EtcdOptions): Promise<string | undefined> {
+  if (path === undefined) return undefined;
+  const pem = await readWith(readPem, path);
+  if (certificatesIn(pem).length > 0) return pem;
+  throw usage(`${path} is not a list of PEM certificates`);
+}
+
+async function readKeyPair({
+  etcdCert: cert,
+  etcdKey: key,
+}: EtcdOptions): Promise<KeyPair | undefined> {
+  if (cert === undefined && key === undefined) return undefined;
+  if (cert === undefined || key === undefined)
+    throw usage('--etcd-cert and --etcd-key must be given together');
+  const pair = { cert: await readWith(readPem, cert), key: await readWith(readPem, key) };
+  const problem = keyPairProblem(pair, { cert, key });
+  if (problem === undefined) return pair;
+  throw usage(problem);
+}
+
+async function readUser(options: EtcdOptions): Promise<EtcdTarget['user']> {
+  const { etcdUser: name, etcdPasswordFile: path } = options;
+  if (name === undefined && path === undefined) return undefined;
+  if (name === undefined || path === undefined)
+    throw usage('--etcd-user and --etcd-password-file must be given together');
+  return { name, password: await readWith(readPassword, path) };
+}
+
+/** The file may be a pipe. */
+async function readPassword(path: string): Promise<string> {
+  const bytes = await buffer(createReadStream(path, { end: PASSWORD_FILE_BYTES_MAX }));
+  if (bytes.length > PASSWORD_FILE_BYTES_MAX) throw new Error('it is too large for a password');
+  return textOf(bytes).replace(/\r?\n$/, '');
+}
+
+async function readWith(read: (path: string) => Promise<string>, path: string): Promise<string> {
+  try {
+    return await read(path);
+  } catch (error) {
+    throw usage(`Cannot read ${path}: ${messageOf(error)}`);
+  }
+}
+
+function usage(text: string): CliError {
+  return new CliError('usage', text);
+}

@@ -1,0 +1,143 @@
+// `mkv keyspace`: creates, lists, changes and deletes the keyspaces of the etcd API.
+
+import { createInterface } from 'node:readline';
+import type { Command } from 'commander';
+import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
+import type { KeyspaceStatus } from '../../kernel/keyspace/keyspace-service.ts';
+import { formatDuration, formatSize } from '../../kernel/quantity.ts';
+import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { formatTable } from '../output/table.ts';
+import type { Terminal } from '../output/terminal.ts';
+import { addCopyCommand } from './copy-command.ts';
+import {
+  addSettingsOptions,
+  keyspacesOf,
+  type SettingsOptions,
+  settingsOf,
+} from './keyspace-options.ts';
+
+const HELP = `
+A keyspace serves etcd's API, with its own keys, revisions and leases. An etcd client that selects
+no keyspace uses the one named default.
+
+Examples:
+  mkv keyspace create shop --quota 512MiB
+  mkv keyspace set shop --retention 10m
+  mkv keyspace copy shop2 --from http://10.0.0.1:2379`;
+
+interface DeleteOptions extends GlobalOptions {
+  readonly yes?: boolean;
+}
+
+export function addKeyspaceCommands(program: Command, context: CommandContext): void {
+  const keyspace = program
+    .command('keyspace')
+    .description('create, list, change, delete or copy the keyspaces of the etcd API')
+    .addHelpText('after', HELP);
+  addSettingsOptions(keyspace.command('create'))
+    .description('create an empty keyspace')
+    .argument('<name>', 'lowercase letters, digits and hyphens')
+    .action((name: string, options: SettingsOptions) => runCreate(name, options, context));
+  keyspace
+    .command('list')
+    .description('list the keyspaces with their state, size and settings')
+    .action((options: GlobalOptions) => runList(options, context));
+  addSettingsOptions(keyspace.command('set'))
+    .description('change the quota or the retention of a keyspace')
+    .argument('<name>', 'the keyspace')
+    .action((name: string, options: SettingsOptions) => runSet(name, options, context));
+  keyspace
+    .command('delete')
+    .description('delete a keyspace with all its keys')
+    .argument('<name>', 'the keyspace')
+    .option('--yes', 'skip the confirmation prompt')
+    .action((name: string, options: DeleteOptions) => runDelete(name, options, context));
+  addCopyCommand(keyspace, context);
+}
+
+async function runCreate(
+  name: string,
+  options: SettingsOptions,
+  context: CommandContext,
+): Promise<void> {
+  const request = { name: checkKeyspaceName(name), ...settingsOf(options) };
+  const { service, limit } = await keyspacesOf(options, context);
+  const status = await service.create(request, limit());
+  if (options.output === 'json') return printJson(context.terminal, status);
+  context.terminal.out(`OK, created keyspace ${name} with ${describeSettings(status)}\n`);
+}
+
+async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
+  const { service, limit } = await keyspacesOf(options, context);
+  const keyspaces = await service.list(limit());
+  if (options.output === 'json') return printJson(context.terminal, keyspaces);
+  const heads = ['NAME', 'STATE', 'REVISION', 'KEYS', 'LEASES', 'SIZE', 'QUOTA', 'RETENTION'];
+  const rows = keyspaces.map((one) => [
+    one.name,
+    one.phase,
+    one.revision,
+    one.keys,
+    one.leases,
+    formatSize(one.sizeBytes),
+    formatSize(one.quotaBytes),
+    one.retentionMs === 0 ? 'unlimited' : formatRetention(one.retentionMs),
+  ]);
+  context.terminal.out(formatTable(heads, rows));
+}
+
+async function runSet(
+  name: string,
+  options: SettingsOptions,
+  context: CommandContext,
+): Promise<void> {
+  if (options.quota === undefined && options.retention === undefined)
+    throw new CliError('usage', 'Nothing to change: pass --quota or --retention');
+  const { service, limit } = await keyspacesOf(options, context);
+  const status = await service.configure({ name, ...settingsOf(options) }, limit());
+  if (status.sizeBytes >= status.quotaBytes) {
+    const size = formatSize(status.sizeBytes);
+    context.terminal.note(`Warning: the keyspace holds ${size}, so it rejects new data`);
+  }
+  if (options.output === 'json') return printJson(context.terminal, status);
+  context.terminal.out(`OK, keyspace ${name} has ${describeSettings(status)}\n`);
+}
+
+async function runDelete(
+  name: string,
+  options: DeleteOptions,
+  context: CommandContext,
+): Promise<void> {
+  checkKeyspaceName(name);
+  const { terminal } = context;
+  if (options.yes !== true && (await askForName(name, terminal)) !== name)
+    throw new CliError('usage', `Nothing was deleted: type ${name} to confirm, or pass --yes`);
+  const { service, limit } = await keyspacesOf(options, context);
+  await service.delete(name, limit());
+  if (options.output === 'json') return printJson(terminal, { name, deleted: true });
+  terminal.out(`OK, deleted keyspace ${name}\n`);
+}
+
+/** Undefined without a terminal, because a script would wait forever. */
+async function askForName(name: string, terminal: Terminal): Promise<string | undefined> {
+  if (!terminal.isInteractive) return undefined;
+  terminal.note(`This permanently deletes all keys of ${name}. Type its name to confirm:`);
+  const lines = createInterface({ input: terminal.input() });
+  const { value } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  return value?.trim();
+}
+
+function describeSettings({ quotaBytes, retentionMs }: KeyspaceStatus): string {
+  const retention =
+    retentionMs === 0
+      ? 'no automatic compaction'
+      : `a retention of ${formatRetention(retentionMs)}`;
+  return `a quota of ${formatSize(quotaBytes)} and ${retention}`;
+}
+
+/** `formatDuration` rounds down, which would show 90 minutes as one hour. */
+function formatRetention(milliseconds: number): string {
+  if (milliseconds % 3_600_000 === 0) return formatDuration(milliseconds);
+  return milliseconds % 60_000 === 0 ? `${milliseconds / 60_000} min` : `${milliseconds / 1000} s`;
+}

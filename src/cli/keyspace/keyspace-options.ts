@@ -1,0 +1,70 @@
+// The options and the connection that the commands of `mkv keyspace` share.
+
+import { type Command, InvalidArgumentError } from 'commander';
+import type { WaitLimit } from '../../kernel/budget.ts';
+import {
+  type KeyspaceService,
+  type KeyspaceSettings,
+  QUOTA_BYTES_MAX,
+  QUOTA_BYTES_MIN,
+} from '../../kernel/keyspace/keyspace-service.ts';
+import { parseSize } from '../../kernel/quantity.ts';
+import { type CommandContext, endpointsOf, type GlobalOptions } from '../command-context.ts';
+import { millisecondsIn } from '../lifetime-options.ts';
+import { httpKeyspaceService } from './http-keyspaces.ts';
+
+export interface SettingsOptions extends GlobalOptions {
+  readonly quota?: number;
+  readonly retention?: number;
+}
+
+export interface Keyspaces {
+  readonly service: KeyspaceService;
+  /** The limit of one request that starts now. */
+  readonly limit: () => WaitLimit;
+}
+
+export function addSettingsOptions(command: Command): Command {
+  return command
+    .option(
+      '--quota <size>',
+      'limit on the keys and values of all stored revisions (new keyspace: 2GiB)',
+      toQuota,
+    )
+    .option(
+      '--retention <time>',
+      'compact older revisions; 0 leaves compaction to the clients (new keyspace: 1h)',
+      toRetention,
+    );
+}
+
+export function settingsOf({ quota, retention }: SettingsOptions): Partial<KeyspaceSettings> {
+  return {
+    ...(quota !== undefined && { quotaBytes: quota }),
+    ...(retention !== undefined && { retentionMs: retention }),
+  };
+}
+
+export async function keyspacesOf(
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<Keyspaces> {
+  const clock = { now: () => performance.now() };
+  return {
+    service: httpKeyspaceService(await endpointsOf(options, context), clock),
+    limit: () => ({ deadline: clock.now() + options.timeout }),
+  };
+}
+
+function toQuota(text: string): number {
+  const bytes = parseSize(text);
+  if (bytes !== undefined && bytes >= QUOTA_BYTES_MIN && bytes <= QUOTA_BYTES_MAX) return bytes;
+  throw new InvalidArgumentError('Use a size from 64KiB to 8GiB, such as 512MiB.');
+}
+
+function toRetention(text: string): number {
+  const milliseconds = millisecondsIn(text);
+  if (milliseconds !== undefined && (milliseconds === 0 || milliseconds >= 1000))
+    return milliseconds;
+  throw new InvalidArgumentError('Use 0, or at least 1s with s, m, h or d, such as 30m.');
+}

@@ -1,0 +1,97 @@
+// Makes unary calls to a gRPC server that is not a node, such as an etcd.
+
+import type { SecureContext } from 'node:tls';
+import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
+import { view } from '../../kernel/bytes.ts';
+import type { Clock } from '../../kernel/clock.ts';
+import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
+import type { MessageCodec } from '../protobuf/message-codec.ts';
+import { openSecureClient } from './grpc-streams.ts';
+
+export interface ChannelTarget {
+  /** `host:port`. */
+  readonly address: string;
+  /** Dials with TLS, and verifies the host name. Undefined for plain text. */
+  readonly secureContext: SecureContext | undefined;
+  /** A larger response fails with TOO_LARGE. */
+  readonly responseBytesMax: number;
+}
+
+export interface UnaryMethod<Init, Response> {
+  readonly name: string;
+  readonly request: Pick<MessageCodec<Init, unknown>, 'encode'>;
+  readonly response: Pick<MessageCodec<never, Response>, 'decode'>;
+}
+
+export interface UnaryCall<Init> {
+  /** The full name of the service. */
+  readonly service: string;
+  readonly request: Init;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly timeoutMs: number;
+}
+
+const CODES: Partial<Record<status, ErrorCode>> = {
+  [status.INVALID_ARGUMENT]: 'INVALID_ARGUMENT',
+  [status.DEADLINE_EXCEEDED]: 'TIMEOUT',
+  [status.NOT_FOUND]: 'NOT_FOUND',
+  [status.PERMISSION_DENIED]: 'PERMISSION_DENIED',
+  [status.RESOURCE_EXHAUSTED]: 'TOO_LARGE',
+  [status.FAILED_PRECONDITION]: 'PRECONDITION_FAILED',
+  [status.OUT_OF_RANGE]: 'HISTORY_GONE',
+  [status.UNIMPLEMENTED]: 'UNSUPPORTED',
+  [status.UNAVAILABLE]: 'UNAVAILABLE',
+  [status.UNAUTHENTICATED]: 'UNAUTHENTICATED',
+};
+
+export class UnaryChannel {
+  readonly #client: Client;
+  readonly #clock: Clock;
+
+  /** It connects at the first call, and sends no pings, which many servers punish. */
+  constructor({ address, secureContext, responseBytesMax }: ChannelTarget, clock: Clock) {
+    this.#clock = clock;
+    const options = {
+      'grpc.max_receive_message_length': responseBytesMax,
+      'grpc.use_local_subchannel_pool': 1,
+      'grpc.enable_http_proxy': 0,
+      'grpc.service_config_disable_resolution': 1,
+    };
+    this.#client =
+      secureContext === undefined
+        ? new Client(address, credentials.createInsecure(), options)
+        : openSecureClient(address, { secureContext, options });
+  }
+
+  /** Rejects with a MatrixError that has the server's text. */
+  call<Init, Response>(
+    method: UnaryMethod<Init, Response>,
+    { service, request, headers, timeoutMs }: UnaryCall<Init>,
+  ): Promise<Response> {
+    const metadata = new Metadata();
+    for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
+    return new Promise((resolve, reject) => {
+      this.#client.makeUnaryRequest(
+        `/${service}/${method.name}`,
+        (message: Init) => view(method.request.encode(message)),
+        (bytes) => method.response.decode(bytes),
+        request,
+        metadata,
+        { deadline: this.#clock.wallNow() + timeoutMs },
+        (error, response) => {
+          if (error !== null) reject(toError(error));
+          else if (response !== undefined) resolve(response);
+        },
+      );
+    });
+  }
+
+  /** Calls in flight still finish. */
+  close(): void {
+    this.#client.close();
+  }
+}
+
+function toError(error: ServiceError): MatrixError {
+  return new MatrixError(CODES[error.code] ?? 'INTERNAL', error.details, { cause: error });
+}
