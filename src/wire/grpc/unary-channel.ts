@@ -93,5 +93,7 @@ export class UnaryChannel {
 }
 
 function toError(error: ServiceError): MatrixError {
-  return new MatrixError(CODES[error.code] ?? 'INTERNAL', error.details, { cause: error });
+  // grpc-js ends the reason of a failed connection with an empty note.
+  const text = error.details.replace(/\. Resolution note: $/, '').replaceAll(/\s+/g, ' ');
+  return new MatrixError(CODES[error.code] ?? 'INTERNAL', text, { cause: error });
 }

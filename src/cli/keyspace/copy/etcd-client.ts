@@ -1,4 +1,4 @@
-// The calls of etcd's gRPC API that a copy needs. Failures are MatrixErrors that name the etcd.
+// The calls of etcd's gRPC API that a copy needs. Its errors name the etcd.
 
 import { keyAfter } from '../../../kernel/bytes.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
@@ -6,6 +6,7 @@ import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../../kernel/keyspace/keyspace-service.ts';
 import { Auth, KV, Lease } from '../../../wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel, type UnaryMethod } from '../../../wire/grpc/unary-channel.ts';
+import { CliError } from '../../exit-codes.ts';
 import { type CopySource, type Page, sizeOf } from './copy.ts';
 import type { EtcdTarget } from './etcd-target.ts';
 
@@ -141,9 +142,12 @@ export class EtcdClient implements CopySource, Disposable {
       });
     } catch (error) {
       const { code, text } = MatrixError.from(error);
-      // A copy can always be run again, so a lost write needs no special advice.
-      const options = { cause: error, outcome: 'not-applied' } as const;
-      throw new MatrixError(code, `${this.description} failed in ${method.name}: ${text}`, options);
+      const message = `${this.description} failed in ${method.name}: ${text}`;
+      // The usual codes would add advice about the credentials for the cluster.
+      if (code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED')
+        throw new CliError('denied', message, 'ETCD_DENIED');
+      // The command knows whether the copy has begun, and reports the outcome.
+      throw new MatrixError(code, message, { cause: error, outcome: 'not-applied' });
     }
   }
 
