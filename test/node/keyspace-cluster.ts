@@ -52,7 +52,11 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
   };
 
   /** Starts a unary call without running the cluster. */
-  const begin = <Init, Response>(rpc: Rpc<Init, Response>, init: NoInfer<Init>, target: Target = {}) => {
+  const begin = <Init, Response>(
+    rpc: Rpc<Init, Response>,
+    init: NoInfer<Init>,
+    target: Target = {},
+  ) => {
     const { method, call } = open(rpc, target);
     assert.ok(method.kind !== 'stream');
     const result = method

@@ -1,7 +1,7 @@
 // One run of a cluster of real nodes. The tests, the command line and the seed search share it, so
 // that a seed means the same run everywhere.
 
-import { RESTORE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
+import { KEYSPACE_VERSION, RESTORE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import { AccessAdministrator } from './auth/access-administrator.ts';
 import { foreignPeer } from './auth/foreign-peer.ts';
@@ -23,6 +23,7 @@ import {
   reduceRun,
 } from './faults/reduction.ts';
 import { inspectDisks } from './invariants/disk-inspection.ts';
+import { KeyspaceClients, type KeyspaceSettings } from './keyspaces/keyspace-clients.ts';
 import {
   type ActorContext,
   type CreateActor,
@@ -67,7 +68,10 @@ const AUTH_CLIENTS = 2;
 const RESTORE_FAULTS_MS = 10_000;
 const RESTORE_CLIENTS = 4;
 const TRANSACTION_KEYS_MIN = 5;
-/** Some runs without flags have these. The salt gives each a random generator of its own. */
+/**
+ * Some runs have these, unless a flag other than `--keyspaces` is given. The salt gives each a
+ * random generator of its own.
+ */
 const DRAWN_ADDITIONS = [
   { name: 'watches', salt: 0x5a7c4e5, oneIn: 5, add: withWatches },
   { name: 'merges', salt: 0x3e26e5, oneIn: 3, add: withMerges },
@@ -75,6 +79,10 @@ const DRAWN_ADDITIONS = [
 const WATCHES_CLIENTS = 4;
 const MERGES_CLIENTS = 3;
 const MERGES_KEYS_MIN = 5;
+const KEYSPACES_CLIENTS = 2;
+const KEYSPACES_SALT = 0xe7cd;
+/** Frequent faults prevent any keyspace from being created, so most runs delay theirs. */
+const KEYSPACES_HEAD_START_MS = 5_000;
 
 /** What a run with `--auth` adds to the nodes' settings, and to its participants. */
 export const AUTH = {
@@ -82,11 +90,16 @@ export const AUTH = {
   actors: [(context: ActorContext) => new AccessAdministrator(context), foreignPeer],
 };
 
+interface Workloads {
+  readonly watches: WatchClientsOptions | undefined;
+  readonly keyspaces: KeyspaceSettings | undefined;
+}
+
 /** The participants that these additions need. Throws SimulationFailure. */
 export async function actorsOf(
   seed: number,
-  additions: Omit<Additions, 'watches'>,
-  watches: WatchClientsOptions | undefined,
+  additions: Omit<Additions, 'watches' | 'keyspaces'>,
+  { watches, keyspaces }: Workloads,
 ): Promise<readonly CreateActor[]> {
   const actors: CreateActor[] = additions.auth === true ? [...AUTH.actors] : [];
   const backUp: CreateActor = (context) => new BackupAdministrator(context);
@@ -96,6 +109,8 @@ export async function actorsOf(
     const lost = await runLostCluster(seed);
     actors.push((context) => new RestoreAdministrator(context, lost));
   }
+  // A watched keyspace stays awake, so its watches must end before all shards have to hibernate.
+  if (keyspaces !== undefined) actors.push((context) => new KeyspaceClients(context, keyspaces));
   if (watches !== undefined) actors.push((context) => new WatchClients(context, watches));
   return actors;
 }
@@ -109,9 +124,12 @@ export const EVERY_RUN = {
 };
 
 /** Decides which disks may be lost, depending on whether the run also drains or restores. */
-export function lossesOf(settings: Pick<ClusterSettings, 'drains' | 'awaitsRestore'>): MayLose {
+export function lossesOf(
+  settings: Pick<ClusterSettings, 'drains' | 'awaitsRestore'>,
+  versionNeeded = 0,
+): MayLose {
   const { drains, awaitsRestore = false } = settings;
-  const clusterVersionMin = awaitsRestore ? RESTORE_VERSION : 0;
+  const clusterVersionMin = awaitsRestore ? RESTORE_VERSION : versionNeeded;
   return maySpareDisk({ prophets: PROPHETS, maxReplicas: MAX_REPLICAS, drains, clusterVersionMin });
 }
 
@@ -126,9 +144,11 @@ export function runCluster(seed: number, reduction: Reduction = {}): Promise<Sim
   if (reduction.backups === true) drawn = withBackups(drawn);
   if (reduction.restores === true) drawn = withRestore(drawn);
   if (reduction.transactions === true) drawn = withTransactions(drawn, reduction);
+  const { keyspaces, ...others } = reduction;
+  if (keyspaces === true) drawn = withKeyspaces(drawn, new SeededRandom(seed ^ KEYSPACES_SALT));
   for (const { name, salt, oneIn, add } of DRAWN_ADDITIONS) {
     const random = new SeededRandom(seed ^ salt);
-    const isDrawn = chance(random, 1, oneIn) && flagsOf(reduction).length === 0;
+    const isDrawn = chance(random, 1, oneIn) && flagsOf(others).length === 0;
     const isLeftOut = reduction.without?.includes(name) === true;
     if ((isDrawn || reduction[name] === true) && !isLeftOut) drawn = add(drawn, random);
   }
@@ -156,6 +176,8 @@ async function runDrawn(
   const { settings, errands, founders, nodes, clients, keys, load, programs, faultsMs } = run;
   const mayHibernate = settings.hashCheckIntervalMs === 0;
   const watches = run.watches && { ...run.watches, keys, mayHibernate };
+  const { keyspaces, headStartMs = 0 } = run;
+  const versionNeeded = keyspaces === undefined ? 0 : KEYSPACE_VERSION;
   const deployment = founders === undefined ? undefined : deploymentOf(nodes, founders);
   return simulate({
     ...EVERY_RUN,
@@ -164,27 +186,27 @@ async function runDrawn(
     absent: drawn.nodes.slice(nodes.length),
     makeNode: makeRealNode({ ...settings, limits: watches?.limits }, deployment),
     faultsMs: drawn.faultsMs,
-    faultsEndMs: faultsMs,
+    faultsEndMs: headStartMs + faultsMs,
     clients,
     keys,
     scanPercent: SCAN_PERCENT,
     hasLaterKeys: watches !== undefined,
     load,
     programs,
-    mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings) : undefined,
+    mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings, versionNeeded) : undefined,
     // Corruption that is never read persists, so inject it only if consistency checks run.
     mayDamage: settings.hashCheckIntervalMs > 0 ? DAMAGE : undefined,
     ...(deployment && {
       deployment,
       prophets: deployment.candidates,
-      mayLose: maySpareMember(MAX_REPLICAS),
+      mayLose: maySpareMember(MAX_REPLICAS, versionNeeded),
       mayDamage: maySpareProphetRecords,
     }),
     plan: (plan) => {
       const wipes = reduction.wipes === true ? drawWipes(seed, drawn) : [];
-      const faults = [...plan.faults, ...wipes].filter(
-        ({ fault }) => deployment === undefined || !DISK_LOSSES.includes(fault.type),
-      );
+      const faults = [...plan.faults, ...wipes]
+        .filter(({ fault }) => deployment === undefined || !DISK_LOSSES.includes(fault.type))
+        .map(({ atMs, fault }) => ({ atMs: headStartMs + atMs, fault }));
       const lossiness = {
         ...plan.lossiness,
         ...(reduction.backups && { delaysBackupCalls: true }),
@@ -192,7 +214,7 @@ async function runDrawn(
       return reducePlan({ ...plan, faults, lossiness }, { reduction, nodes });
     },
     errands,
-    actors: await actorsOf(seed, reduction, watches),
+    actors: await actorsOf(seed, reduction, { watches, keyspaces }),
     settings: JSON.stringify({
       ...settings,
       ...errands,
@@ -202,6 +224,7 @@ async function runDrawn(
       keys,
       programs,
       watches,
+      keyspaces,
       nodes: nodes.length,
     }),
   });
@@ -280,6 +303,19 @@ function withMerges(run: DrawnRun, random: Random): DrawnRun {
     load: { ...run.load, deletePercent: 25 },
     watches: run.watches && { ...run.watches, limits },
   };
+}
+
+/** Keyspaces need the current cluster version. The native workload has fewer clients. */
+function withKeyspaces(run: DrawnRun, random: Random): DrawnRun {
+  const keyspaces = {
+    fromMs: between(random, 0, KEYSPACES_HEAD_START_MS),
+    pauseMsMax: between(random, 50, 400),
+    hasLargeValues: chance(random, 1, 8),
+  };
+  const settings = { ...run.settings, releases: USUAL_SETTINGS.releases };
+  const headStartMs = chance(random, 2, 3) ? KEYSPACES_HEAD_START_MS : 0;
+  const clients = Math.min(run.clients, KEYSPACES_CLIENTS);
+  return { ...run, settings, keyspaces, headStartMs, clients };
 }
 
 /** A restore needs the current cluster version. */

@@ -17,6 +17,7 @@ const AUTH_SEEDS = 10;
 const BACKUP_SEEDS = 5;
 const RESTORE_SEEDS = 5;
 const WATCH_SEEDS = 3;
+const KEYSPACE_SEEDS = 4;
 
 /** Runs seeds, and returns the kinds of events that they counted. */
 async function eventsOf(additions: Additions, seeds: number): Promise<ReadonlySet<string>> {
@@ -70,6 +71,13 @@ describe('a simulated cluster of real nodes', () => {
     assert.ok(seen.has('put with a TTL'));
     assert.ok(seen.has('lease revoked'));
     assert.ok(seen.has('lock acquired'));
+  });
+
+  test('serves the etcd API linearizably, while keyspaces are created and deleted', async () => {
+    const seen = await eventsOf({ keyspaces: true }, KEYSPACE_SEEDS);
+    assert.ok(seen.has('keyspace created during the faults'));
+    assert.ok(seen.has('keyspace deleted'));
+    assert.ok(seen.has('keyspace watch progress'));
   });
 
   test('repeats a backup and a restore exactly with the same seed', async () => {

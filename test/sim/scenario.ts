@@ -11,13 +11,14 @@ import { CALM_NETWORK, NOTHING_LOST } from './faults/fault-plan.ts';
 import type { Fault, PlannedFault } from './faults/faults.ts';
 import type { Additions } from './faults/reduction.ts';
 import { readProphet } from './invariants/disk-inspection.ts';
+import type { KeyspaceSettings } from './keyspaces/keyspace-clients.ts';
 import { type CreateActor, type RunSeen, type SimulationReport, simulate } from './simulation.ts';
 import type { WatchSettings } from './watches/watch-settings.ts';
 import type { Lossiness } from './world/lossy-transport.ts';
 import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
 import { THREE } from './world/topologies.ts';
 
-export interface Scene extends Omit<Additions, 'wipes' | 'watches' | 'merges'> {
+export interface Scene extends Omit<Additions, 'wipes' | 'watches' | 'merges' | 'keyspaces'> {
   /** The seed for all delays. Defaults to 1. */
   readonly seed?: number;
   readonly nodes?: readonly string[];
@@ -57,6 +58,7 @@ export interface Scene extends Omit<Additions, 'wipes' | 'watches' | 'merges'> {
   /** The nodes that clients call. Defaults to all. */
   readonly called?: readonly string[];
   readonly watches?: WatchSettings;
+  readonly keyspaces?: KeyspaceSettings;
   /** Further participants. */
   readonly actors?: readonly CreateActor[];
   readonly faults?: readonly PlannedFault[];
@@ -111,6 +113,7 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
     faultsMs = FAULTS_MS,
     clients = CLIENTS,
     drains = false,
+    keyspaces,
   } = scene;
   const mayHibernate = (scene.hashCheckIntervalMs ?? 0) === 0;
   const watches = scene.watches && { ...scene.watches, keys, mayHibernate };
@@ -141,7 +144,7 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
       awaitsRestore: scene.restores ?? false,
       limits: watches?.limits,
     }),
-    actors: [...(await actorsOf(seed, scene, watches)), ...(scene.actors ?? [])],
+    actors: [...(await actorsOf(seed, scene, { watches, keyspaces })), ...(scene.actors ?? [])],
     hasLaterKeys: watches !== undefined,
     keys,
     scanPercent: scene.scanPercent ?? 0,

@@ -125,6 +125,11 @@ function command(): Command {
       .default(false)
       .conflicts(['auth', 'backups', 'restores']),
   );
+  program.addOption(
+    new Option('--keyspaces', 'use the etcd API, and create and delete keyspaces in every run')
+      .default(false)
+      .conflicts('restores'),
+  );
   program.option(
     '--mutants [names]',
     'check that planted bugs are detected: all, or the named ones',

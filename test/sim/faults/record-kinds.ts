@@ -10,7 +10,6 @@ const OF_STORE = {
   16: 'data',
   17: 'timer',
   18: 'lease',
-  19: 'history',
   32: 'prophet',
 } as const;
 
@@ -27,19 +26,26 @@ const OF_SHARD = {
   10: 'history-state',
 } as const;
 
+/** They share the prefix of a history, whose record numbers start with a zero byte. */
+const OF_KEYSPACE = { 104: 'keyspace-head', 108: 'keyspace-lease', 118: 'keyspace-value' } as const;
+
 type ByNumber = Readonly<Record<number, RecordKind>>;
 
 export type RecordKind =
   | (typeof OF_STORE)[keyof typeof OF_STORE]
   | (typeof OF_SHARD)[keyof typeof OF_SHARD]
+  | (typeof OF_KEYSPACE)[keyof typeof OF_KEYSPACE]
+  | 'history'
   | 'other';
 
 const SHARD = 0x02;
+const HISTORY = 0x13;
 /** The offset after the prefix and the shard id. */
 const PART_AT = 9;
 
 export function kindOfRecord(key: Uint8Array): RecordKind {
   const [prefix = 0] = key;
+  if (prefix === HISTORY) return (OF_KEYSPACE as ByNumber)[key[PART_AT] ?? 0] ?? 'history';
   if (prefix !== SHARD) return (OF_STORE as ByNumber)[prefix] ?? 'other';
   return (OF_SHARD as ByNumber)[key[PART_AT] ?? 0] ?? 'other';
 }

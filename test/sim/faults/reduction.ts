@@ -2,6 +2,7 @@
 // still generates the full run first, so that the remaining parts are unchanged.
 
 import { type Load, STEADY } from '../clients/load.ts';
+import type { KeyspaceSettings } from '../keyspaces/keyspace-clients.ts';
 import type { WatchSettings } from '../watches/watch-settings.ts';
 import { type ClusterSettings, USUAL_SETTINGS } from '../world/real-node.ts';
 import type { Errands } from './administrator.ts';
@@ -17,6 +18,7 @@ import type { Fault } from './faults.ts';
  * - `transactions`: clients send many batches with checks, while shards split between their keys.
  * - `watches`: further clients watch, write keys with TTLs and leases, and take locks.
  * - `merges`: clients delete often, and empty shards merge while an administrator splits them.
+ * - `keyspaces`: further clients use the etcd API, while keyspaces are created and deleted.
  */
 export const ADDITIONS = [
   'wipes',
@@ -26,6 +28,7 @@ export const ADDITIONS = [
   'transactions',
   'watches',
   'merges',
+  'keyspaces',
 ] as const;
 export type Additions = { readonly [Name in (typeof ADDITIONS)[number]]?: boolean };
 
@@ -55,6 +58,9 @@ export interface DrawnRun {
   /** Some calls go through the client library. */
   readonly programs: boolean;
   readonly watches?: WatchSettings | undefined;
+  readonly keyspaces?: KeyspaceSettings;
+  /** Delays all planned faults, and the end of the fault phase. */
+  readonly headStartMs?: number;
   readonly faultsMs: number;
 }
 

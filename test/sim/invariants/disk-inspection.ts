@@ -14,6 +14,7 @@ import {
   rangeContains,
 } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ReplicaId, type ShardId } from '../../../src/kernel/ids.ts';
+import { isKeyspaceShard } from '../../../src/kernel/keyspace/keyspace-name.ts';
 import type { ProphetState } from '../../../src/node/prophet/state/command-checks.ts';
 import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
 import type { StoreRecord } from '../../../src/node/prophet/state/records.ts';
@@ -42,6 +43,7 @@ import { type Damages, findAllDamage, isMemberOut } from '../faults/disk-corrupt
 import { kindOfRecord } from '../faults/record-kinds.ts';
 import type { Inspect, Inspection } from '../simulation.ts';
 import { findLeftover, readAll, readKeys } from './disk-leftovers.ts';
+import { inspectKeyspace } from './keyspace-records.ts';
 import { inspectMachineRecord } from './machine-records.ts';
 import { mergeIn } from './merges.ts';
 
@@ -151,7 +153,8 @@ async function readMachine(
     return { replicas: [], problem: { type: 'wrong', reason } };
   }
   for (const { meta } of owned) {
-    const problem = await inspectMachineRecord(machine, disk, meta);
+    const inspect = isKeyspaceShard(meta) ? inspectKeyspace : inspectMachineRecord;
+    const problem = await inspect(machine, disk, meta);
     if (problem !== undefined) return { replicas: [], problem };
   }
   const replicas = await Promise.all(records.map((record) => readReplica(machine, disk, record)));

@@ -5,6 +5,7 @@ import { BACKUPS } from './backups.ts';
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
+import { KEYSPACES } from './keyspaces.ts';
 import { LIFETIMES } from './lifetimes.ts';
 import { MEMBERS } from './members.ts';
 import { MERGES } from './merges.ts';
@@ -29,6 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LIFETIMES,
   ...WATCHES,
   ...MERGES,
+  ...KEYSPACES,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

@@ -436,6 +436,19 @@ const SCENARIOS = {
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 2_000,
   },
+  /** Nodes restart while a keyspace is in use, and its neighbours are created and deleted. */
+  keyspaces: {
+    scene: {
+      keys: 1,
+      clients: 1,
+      pauseMsMax: 200,
+      keyspaces: { fromMs: 1_000, pauseMsMax: 100, hasLargeValues: false },
+      faultsMs: 8_000,
+    },
+    strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 100 }] as const),
+    fromMs: 3_000,
+    gapMsMax: 2_000,
+  },
   ...WATCH_SCENARIOS,
   ...MERGE_SCENARIOS,
 } satisfies Readonly<Record<string, TargetedScenario>>;

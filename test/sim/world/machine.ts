@@ -16,7 +16,7 @@ import { processWire } from './process-wire.ts';
 import type { Scheduler } from './scheduler.ts';
 import { SimulatedClock } from './simulated-clock.ts';
 import { type DiskSpeed, SimulatedDisk } from './simulated-disk.ts';
-import type { BackupServices, Endpoint, KeyService } from './targets.ts';
+import type { BackupServices, Endpoint, EnterEtcd, KeyService } from './targets.ts';
 
 /** The dependencies of a node. Only the contents of the disk outlive the process. */
 export interface NodePorts {
@@ -51,6 +51,7 @@ export interface NodePorts {
 export interface SimulatedNode {
   readonly kv: KeyService;
   readonly fullKv?: KvService;
+  readonly etcd?: EnterEtcd;
   /** Undefined until the node listens. */
   readonly admin?: AdminService | undefined;
   readonly policy?: PolicyService | undefined;
@@ -134,8 +135,8 @@ export class Machine {
   endpoint(): Endpoint | undefined {
     if (this.#process === undefined) return undefined;
     const { node, clock } = this.#process;
-    const { kv, fullKv, admin, policy, backup } = node;
-    return { kv, fullKv, admin, policy, backup, clock };
+    const { kv, fullKv, etcd, admin, policy, backup } = node;
+    return { kv, fullKv, etcd, admin, policy, backup, clock };
   }
 
   start(): void {

@@ -19,7 +19,7 @@ import type { Deployment } from './deployment.ts';
 import { lossyTransport } from './lossy-transport.ts';
 import type { MakeNode, NodePorts, SimulatedNode } from './machine.ts';
 import { recordingObserver } from './recording-observer.ts';
-import type { BackupServices } from './targets.ts';
+import type { BackupServices, EnterEtcd } from './targets.ts';
 import { PROPHETS } from './topologies.ts';
 import { watchedTransport } from './watched-transport.ts';
 
@@ -122,6 +122,7 @@ export function makeRealNode(settings: ClusterSettings, deployment?: Deployment)
 
 class RealNode implements SimulatedNode {
   readonly kv: KvService;
+  readonly etcd: EnterEtcd = (call) => this.#take(({ etcd }) => call(etcd));
   readonly #ports: NodePorts;
   readonly #settings: ClusterSettings;
   readonly #config: NodeConfig;
@@ -135,17 +136,17 @@ class RealNode implements SimulatedNode {
     this.#ports = ports;
     this.#settings = settings;
     this.kv = {
-      get: (key, context) => this.#take((kv) => kv.get(key, context)),
-      put: (request, context) => this.#take((kv) => kv.put(request, context)),
-      delete: (request, context) => this.#take((kv) => kv.delete(request, context)),
-      batch: (writes, context) => this.#take((kv) => kv.batch(writes, context)),
-      count: (range, context) => this.#take((kv) => kv.count(range, context)),
-      scan: (request, context) => this.#take((kv) => kv.scan(request, context)),
-      deleteRange: (range, context) => this.#take((kv) => kv.deleteRange(range, context)),
-      grant: (request, context) => this.#take((kv) => kv.grant(request, context)),
-      renew: (id, context) => this.#take((kv) => kv.renew(id, context)),
-      revoke: (id, context) => this.#take((kv) => kv.revoke(id, context)),
-      watch: (request, context) => this.#take((kv) => kv.watch(request, context)),
+      get: (key, context) => this.#take(({ kv }) => kv.get(key, context)),
+      put: (request, context) => this.#take(({ kv }) => kv.put(request, context)),
+      delete: (request, context) => this.#take(({ kv }) => kv.delete(request, context)),
+      batch: (writes, context) => this.#take(({ kv }) => kv.batch(writes, context)),
+      count: (range, context) => this.#take(({ kv }) => kv.count(range, context)),
+      scan: (request, context) => this.#take(({ kv }) => kv.scan(request, context)),
+      deleteRange: (range, context) => this.#take(({ kv }) => kv.deleteRange(range, context)),
+      grant: (request, context) => this.#take(({ kv }) => kv.grant(request, context)),
+      renew: (id, context) => this.#take(({ kv }) => kv.renew(id, context)),
+      revoke: (id, context) => this.#take(({ kv }) => kv.revoke(id, context)),
+      watch: (request, context) => this.#take(({ kv }) => kv.watch(request, context)),
     };
   }
 
@@ -224,15 +225,15 @@ class RealNode implements SimulatedNode {
   }
 
   /** A paused process handles the call when it resumes. A starting process rejects it. */
-  #take<Answer>(call: (kv: KvService) => Promise<Answer>): Promise<Answer> {
+  #take<Answer>(call: (node: Node) => Promise<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#ports.clock.enter(() => {
-        const kv = this.#isStarted && !this.#isClosing ? this.#node?.kv : undefined;
-        if (kv === undefined) {
+        const node = this.#isStarted && !this.#isClosing ? this.#node : undefined;
+        if (node === undefined) {
           reject(new MatrixError('UNAVAILABLE', 'The node starts or ends'));
           return;
         }
-        const answer = call(kv);
+        const answer = call(node);
         this.#inFlight.add(answer);
         const end = (): void => {
           this.#inFlight.delete(answer);

@@ -5,6 +5,7 @@ import type { RestoreService } from '../../../src/backup/api/restore-service.ts'
 import type { SnapshotService } from '../../../src/backup/api/snapshot-service.ts';
 import type { Clock } from '../../../src/kernel/clock.ts';
 import type { AdminService } from '../../../src/node/admin/admin-service.ts';
+import type { InstalledEtcd } from '../../../src/node/etcd/install-etcd.ts';
 import type { KvService } from '../../../src/node/kv/kv-service.ts';
 
 export interface Target {
@@ -18,10 +19,14 @@ export interface Target {
 /** The calls of the workload, which the client library and the toy nodes serve too. */
 export type KeyService = Omit<KvService, 'deleteRange' | 'grant' | 'renew' | 'revoke' | 'watch'>;
 
+/** Runs the call in the node's process. A node that starts or ends rejects it. */
+export type EnterEtcd = <Result>(call: (etcd: InstalledEtcd) => Promise<Result>) => Promise<Result>;
+
 export interface Endpoint {
   readonly kv: KeyService;
   /** All calls of a real node. */
   readonly fullKv?: KvService | undefined;
+  readonly etcd?: EnterEtcd | undefined;
   readonly admin: AdminService | undefined;
   readonly policy?: PolicyService | undefined;
   readonly backup?: BackupServices | undefined;

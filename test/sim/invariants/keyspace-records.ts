@@ -1,0 +1,50 @@
+// At the end of a run, a keyspace stores only what its state can reach: no deletion or trim is
+// unfinished, its leases have ended, and a deleted keyspace has no records.
+
+import { toHex } from '../../../src/kernel/bytes.ts';
+import type { ShardId } from '../../../src/kernel/ids.ts';
+import { ALL_KEYS } from '../../../src/node/etcd/state/key-index.ts';
+import { KeyspaceMachine } from '../../../src/node/etcd/state/keyspace-machine.ts';
+import { HEAD, Records, VALUE } from '../../../src/node/etcd/state/records.ts';
+import type { Engine } from '../../../src/node/storage/engine.ts';
+import { historyRange } from '../../../src/node/storage/keys.ts';
+import { stateReader } from '../../../src/node/store/replicas/state-reader.ts';
+import { KeyspacePhase } from '../../../src/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { Inspection } from '../simulation.ts';
+import { readKeys } from './disk-leftovers.ts';
+
+/** Loads the keyspace as a restart would. */
+export async function loadKeyspace(disk: Engine, shardId: ShardId): Promise<KeyspaceMachine> {
+  const machine = new KeyspaceMachine(shardId, { now: () => 0 });
+  await machine.load(stateReader(disk));
+  return machine;
+}
+
+export async function inspectKeyspace(
+  machine: string,
+  disk: Engine,
+  { id }: { readonly id: ShardId },
+): Promise<Inspection | undefined> {
+  const { state, leases, revisions } = await loadKeyspace(disk, id);
+  const where = `The keyspace of shard ${id} on ${machine}`;
+  if (state.phase === KeyspacePhase.DELETING)
+    return { type: 'unfinished', reason: `${where} is being deleted` };
+  if (leases.size > 0) return { type: 'unfinished', reason: `${where} has a lease` };
+  if (state.trimmed < state.compacted)
+    return { type: 'unfinished', reason: `${where} has not trimmed its history` };
+  const records = new Records(id);
+  const trimmed = { revision: state.trimmed, step: 0 };
+  const reachable =
+    state.phase === KeyspacePhase.UNSPECIFIED
+      ? []
+      : [...revisions.index.keys(ALL_KEYS, trimmed), ...revisions.changesFrom(trimmed)];
+  const expected = reachable.flatMap((head) => [
+    toHex(records.changeKey(HEAD, head)),
+    ...(head.valueBytes > 0 ? [toHex(records.changeKey(VALUE, head))] : []),
+  ]);
+  const stored = (await readKeys(disk, historyRange(id))).map(({ key }) => toHex(key));
+  const odd =
+    stored.find((key) => !expected.includes(key)) ?? expected.find((key) => !stored.includes(key));
+  if (odd === undefined) return undefined;
+  return { type: 'wrong', reason: `${where} ${stored.includes(odd) ? 'keeps' : 'lacks'} ${odd}` };
+}

@@ -1,0 +1,131 @@
+// Planted bugs in keyspaces. The first six resemble bugs that etcd has had.
+
+import type { Mutant } from './mutant.ts';
+
+const STREAM = 'node/etcd/watch/watch-stream.ts';
+const MACHINE = 'node/etcd/state/keyspace-machine.ts';
+
+export const KEYSPACES: readonly Mutant[] = [
+  {
+    name: 'progress-overtakes-events',
+    text: "A progress request is answered at once with the leader's revision",
+    edits: [
+      {
+        file: STREAM,
+        replace: 'this.#requestedProgress = status.header.revision;',
+        by: '{ if ([...this.#watches.values()].every((one) => one.next <= status.header.revision)) sink.send({ header: status.header, watchId: NO_WATCH }); }',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+  {
+    name: 'progress-of-future-watch',
+    text: 'A watch that starts in the future gets progress',
+    edits: [
+      {
+        file: STREAM,
+        replace: 'next === revision + 1 && request.startRevision <= revision',
+        by: 'next > revision',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+  {
+    name: 'watch-goes-back',
+    text: 'A watch that is ahead of its node falls back to the revision of that node',
+    edits: [
+      {
+        file: STREAM,
+        replace: 'if (watch.next > feed.header.revision) continue;',
+        by: 'watch.next = Math.min(watch.next, feed.header.revision + 1); if (watch.next > feed.header.revision) continue;',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+  {
+    name: 'compacted-delete-lost',
+    text: 'A trim drops the deletes of the compacted revision',
+    edits: [
+      {
+        file: 'node/etcd/state/revisions.ts',
+        replace: '(log[at]?.revision ?? 0) < reached)',
+        by: 'log[at].revision < reached || (log[at].revision === reached && log.every((one) => one.revision !== reached || one.version === 0)))',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+  {
+    name: 'follower-skips-reads',
+    text: 'Only a replica that proposes transactions validates the revisions that they read',
+    edits: [
+      {
+        file: 'node/etcd/state/plan-transaction.ts',
+        replace: 'checkRevision(operation.value.revision, state);',
+        by: 'if (this.#keyspace.hasProposed) checkRevision(operation.value.revision, state);',
+      },
+      {
+        file: 'node/etcd/leader/keyspace-leader.ts',
+        replace: 'const timestamp = needsTime(',
+        by: 'machine.hasProposed = true; const timestamp = needsTime(',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+  {
+    name: 'revision-derived',
+    text: 'A restart derives the revision from the stored changes',
+    edits: [
+      {
+        file: MACHINE,
+        replace: 'await revisions.load(reader, state.trimmed, (head) => leases.follow(head));',
+        by: 'this.state.revision = 0; await revisions.load(reader, state.trimmed, (head) => { leases.follow(head); this.state.revision = head.revision; });',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+  {
+    name: 'count-of-page',
+    text: 'The count of a range stops at its limit',
+    edits: [
+      {
+        file: 'node/etcd/leader/range-page.ts',
+        replace: 'revisions.index.count(rangeOf(request), position)',
+        by: 'Math.min(limit || Infinity, revisions.index.count(rangeOf(request), position))',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+  {
+    name: 'response-from-present',
+    text: "The ranges in a transaction's response are read at the newest revision",
+    edits: [
+      {
+        file: 'node/etcd/client/transactions.ts',
+        replace: 'after(value.revision) : position',
+        by: 'after(value.revision) : undefined',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+  {
+    name: 'split-loses-keyspace',
+    text: 'A keyspace is reset when a neighbour is split off its shard',
+    edits: [
+      {
+        file: MACHINE,
+        replace: 'readonly resizing = RESIZING;',
+        by: 'readonly resizing = { ...RESIZING, apply: (...all) => { this.state = KeyspaceState.decode(EMPTY); this.#isDirty = true; return RESIZING.apply(...all); } };',
+      },
+    ],
+    scenario: 'keyspaces',
+    runsMax: 8,
+  },
+];
