@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
+import type { handleUnaryCall } from '@grpc/grpc-js';
 import { SystemClock } from '../../kernel/clock.ts';
+import { KV } from '../gen/matrixkv/v1/kv_pb.ts';
 import { detectProtocol } from '../tcp/first-bytes.ts';
+import { toServiceDefinition } from './grpc.ts';
 import { GrpcHost } from './grpc-host.ts';
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
@@ -39,4 +44,30 @@ test('an invalid call that is reset in the first packet does not crash the serve
       assert.equal(settings[3], 4, 'The first frame is SETTINGS');
     }
   }
+});
+
+test('a call finishes during a drain although a keepalive ping is due', async (context) => {
+  const host = new GrpcHost({ 'grpc.keepalive_time_ms': 1, 'grpc.keepalive_timeout_ms': 60_000 });
+  const get: handleUnaryCall<object, object> = (_, respond) => {
+    host.drain(60_000);
+    void setTimeout(100).then(() => respond(null, {}));
+  };
+  host.addService(toServiceDefinition(KV), { get });
+  const server = createServer((socket) => host.accept(socket));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => host.close().then(() => server.close()));
+  const session = connectHttp2(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  context.after(() => session.destroy());
+  const path = `/${KV.typeName}/Get`;
+  const call = session.request({
+    ':method': 'POST',
+    ':path': path,
+    'content-type': 'application/grpc',
+  });
+  let status: unknown;
+  call.on('trailers', (trailers) => {
+    status = trailers['grpc-status'];
+  });
+  await once(call.end(Buffer.alloc(5)).resume(), 'close');
+  assert.equal(status, '0');
 });

@@ -1,11 +1,11 @@
 // The only file that depends on the internals of grpc-js. Its public API exposes neither the HTTP/2
-// servers nor the stream of a call, and four things need them: the flow-control windows, the
-// deadline clamp, reset streams, and the memory budget, which must see a message before grpc-js
-// buffers or decompresses it (ADR 0037). grpc-js still serves every call. Its version is pinned,
-// and the tests of those four fail if an upgrade changes what this file assumes.
+// servers nor the stream of a call, and five things need them: the flow-control windows, the
+// deadline clamp, reset streams, the drain, and the memory budget, which must see a message before
+// grpc-js buffers or decompresses it (ADR 0037). grpc-js still serves every call. Its version is
+// pinned, and the tests of those five fail if an upgrade changes what this file assumes.
 
 import type { EventEmitter } from 'node:events';
-import type { Http2Server, ServerHttp2Stream } from 'node:http2';
+import type { Http2Server, Http2Session, ServerHttp2Stream } from 'node:http2';
 import { assert } from '../../kernel/assert.ts';
 
 /** One HTTP/2 server for each port or connection injector that the grpc-js server has so far. */
@@ -27,6 +27,15 @@ export function skipClosedStreams(http2: Http2Server): void {
     if (stream.closed || stream.destroyed) stream.on('error', () => {}).destroy();
     else for (const listener of listeners) listener.call(http2, stream, ...rest);
   });
+}
+
+/**
+ * Node refuses to ping after GOAWAY, and grpc-js would then destroy the session with its unfinished
+ * calls. A ping that is skipped leaves them the keepalive timeout.
+ */
+export function skipPingsAfterGoaway(session: Http2Session): void {
+  const { ping } = session;
+  session.ping = (...args: unknown[]) => session.closed || Reflect.apply(ping, session, args);
 }
 
 /**
