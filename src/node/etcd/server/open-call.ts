@@ -93,7 +93,7 @@ export class CallOpener {
 }
 
 /** The request's token as an `authorization` header. etcd's clients send it without `Bearer`. */
-export function authorizationOf(headers: Headers): string | undefined {
+function authorizationOf(headers: Headers): string | undefined {
   const token = headerOf(headers, 'token') || headerOf(headers, 'authorization');
   if (token === undefined || token === '') return undefined;
   return token.includes(' ') ? token : `Bearer ${token}`;
