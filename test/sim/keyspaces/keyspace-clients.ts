@@ -15,6 +15,7 @@ import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { Term } from '../watches/lifetimes.ts';
 import { pick } from '../watches/node-calls.ts';
+import { MAX_REPLICAS } from '../world/real-node.ts';
 import { administer, callEtcd, type Ending, type EtcdClient, recode } from './etcd-calls.ts';
 import { KeyspaceHistory } from './keyspace-history.ts';
 import { KeyspaceWatcher, type WatcherOptions } from './keyspace-watcher.ts';
@@ -42,6 +43,7 @@ const COMPACTION_MS_MAX = 5_000;
 const NEIGHBOUR_DELAY_MS_MAX = 3_000;
 /** A TTL and the grace period of a new leader, or two rounds of periodic progress. */
 const LATE_MS_MAX = 15_000;
+const TRANSFER_MS = 2_000;
 const RETRY_MS = 200;
 
 export class KeyspaceClients implements Actor {
@@ -78,7 +80,10 @@ export class KeyspaceClients implements Actor {
       const serves = async () => target.isLost() || (await this.#readAll(client, 0));
       await this.#within(`${target.name} serves no range`, serves);
     }
-    await this.#compareReplicas();
+    for (let replica = 0; replica < MAX_REPLICAS; replica += 1) {
+      const problem = `Replica ${replica} does not lead with an index that a disk has`;
+      await this.#within(problem, () => this.#servesStoredIndex(replica));
+    }
     // The history is trimmed by now, but must still have the changes of the compacted revision.
     this.#watch({ allFrom: Math.max(FIRST_CHANGE, history.floor.compacted) });
     await this.#within('A watch stays behind', async () =>
@@ -213,37 +218,32 @@ export class KeyspaceClients implements Actor {
     if (revoked.failure !== undefined) term.ended(scheduler.now());
   }
 
-  /** Each replica leads in turn. Its index must equal the one that a restart would load. */
-  async #compareReplicas(): Promise<void> {
-    const { world, random } = this.#client;
+  /** The replica's index must equal the one that a restart would load. */
+  async #servesStoredIndex(replica: number): Promise<boolean> {
+    const { world, clock, random } = this.#client;
     const status = () => administer(this.#client, (all, limit) => all.status(KEYSPACE, limit));
-    let shardId = 0;
-    await this.#within('The keyspace has no status', async () => {
-      const ending = await status();
-      if (ending.type === 'ok') shardId = ending.result.shardId;
-      return ending.type === 'ok';
-    });
+    const located = await status();
+    const endpoint = pick(random, world.targets()).endpoint();
+    if (located.type !== 'ok' || endpoint?.admin === undefined) return false;
+    const { shardId } = located.result;
     const disks = world.writtenDisks();
     const { shards } = await readProphet(disks, await findAllDamage(disks));
-    for (const { storeId } of must(shards.get(shardId), 'Prophet knows the shard').replicas) {
-      await this.#within(`Store ${storeId} serves another index than any disk has`, async () => {
-        const { admin, clock } = pick(random, world.targets()).endpoint() ?? {};
-        const limit = { deadline: (clock?.now() ?? 0) + LATE_MS_MAX };
-        const transfer = admin?.transferLeader({ shardId, storeId }, limit);
-        if (!(await transfer?.then(() => true, isNotTransferred))) return false;
-        const served = await status();
-        if (served.type !== 'ok') return false;
-        const { revision, compactedRevision, sizeBytes, liveBytes, keys } = served.result;
-        if (!(await this.#readAll(this.#client, compactedRevision))) return false;
-        for (const disk of world.writtenDisks().values()) {
-          const { state, revisions } = await loadKeyspace(disk, shardId);
-          const { stored, live } = revisions;
-          const loaded = [state.revision, stored.sizeBytes, live.sizeBytes, revisions.keys];
-          if (show(loaded) === show([revision, sizeBytes, liveBytes, keys])) return true;
-        }
-        return false;
-      });
+    const { storeId } = must(shards.get(shardId)?.replicas[replica], 'Prophet knows the replica');
+    const limit = { deadline: endpoint.clock.now() + TRANSFER_MS };
+    const transfer = endpoint.admin.transferLeader({ shardId, storeId }, limit);
+    const isLeading = transfer.then(() => true, isNotTransferred);
+    if (!(await Promise.race([isLeading, sleep(clock, TRANSFER_MS)]))) return false;
+    const served = await status();
+    if (served.type !== 'ok') return false;
+    const { revision, compactedRevision, sizeBytes, liveBytes, keys } = served.result;
+    if (!(await this.#readAll(this.#client, compactedRevision))) return false;
+    for (const disk of disks.values()) {
+      const { state, revisions } = await loadKeyspace(disk, shardId);
+      const { stored, live } = revisions;
+      const loaded = [state.revision, stored.sizeBytes, live.sizeBytes, revisions.keys];
+      if (show(loaded) === show([revision, sizeBytes, liveBytes, keys])) return true;
     }
+    return false;
   }
 
   async #within(problem: string, isGood: () => Promise<boolean>): Promise<void> {
