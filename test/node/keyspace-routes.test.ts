@@ -135,3 +135,13 @@ test('a create whose result cannot be read reports an unknown outcome, and is no
   await assert.rejects(client.create({ name: 'e' }, soon()), { outcome: 'unknown' });
   assert.equal((await client.status('e', soon())).phase, 'open');
 });
+
+test('a change of settings whose result cannot be read reports an unknown outcome', async (t) => {
+  const { keyspaces } = cluster.member('n4').node.etcd;
+  await client.create({ name: 'f' }, soon());
+  const outage = new MatrixError('UNAVAILABLE', 'The shard has no leader');
+  t.mock.method(keyspaces, 'status', () => Promise.reject(outage), { times: 1 });
+  const change = admin((service, limit) => service.configure({ name: 'f', retentionMs: 0 }, limit));
+  await assert.rejects(change, { outcome: 'unknown' });
+  assert.equal((await client.status('f', soon())).retentionMs, 0);
+});

@@ -103,18 +103,14 @@ export class KeyspaceAdmin implements KeyspaceService {
       await router.read({ case: 'split', value: true }, 'description', context);
       await router.command({ case: 'create', value }, context);
     });
-    return await this.status(name, limit).catch((error: unknown) => {
-      // A retry would fail, because the keyspace exists.
-      const text = `Keyspace ${name} was created, but its status is unknown: ${MatrixError.from(error).text}`;
-      throw new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
-    });
+    return await this.#statusAfter('created', name, limit);
   }
 
   async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
     const { quotaBytes, retentionMs } = checkSettings(request);
     const value = { quotaBytes, retentionMs };
     await this.#command(request.name, { case: 'configure', value }, limit);
-    return await this.status(request.name, limit);
+    return await this.#statusAfter('changed', request.name, limit);
   }
 
   /** It waits for half of the time, so that the name is usually free afterwards. */
@@ -165,6 +161,18 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   async open({ name, source }: RequestOf<'open'>, limit: WaitLimit): Promise<void> {
     await this.#command(name, { case: 'open', value: checkSource(source) }, limit);
+  }
+
+  /** The error of the read would say that nothing was applied. */
+  #statusAfter(
+    change: 'created' | 'changed',
+    name: string,
+    limit: WaitLimit,
+  ): Promise<KeyspaceStatus> {
+    return this.status(name, limit).catch((error: unknown) => {
+      const text = `Keyspace ${name} was ${change}, but its status is unknown: ${MatrixError.from(error).text}`;
+      throw new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
+    });
   }
 
   async #find(context: KeyspaceContext): Promise<KeyspaceStatus | undefined> {
