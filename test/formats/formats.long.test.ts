@@ -17,6 +17,7 @@ import {
   policyOf,
   watchAll,
 } from './content.ts';
+import { etcdOf, KEYSPACES_FILE, keyspacesOf, LEASE_ID } from './keyspace-content.ts';
 
 const TALLY = join('node0', 'db', 'TALLY');
 
@@ -53,7 +54,8 @@ async function assertPolicy(cluster: LocalCluster, format: number): Promise<void
   const init = { method: 'POST', body: '{"roles":[]}' };
   await until({ what: 'the policy accepts a change', withinMs: 60_000 }, async () => {
     const text = await (await fetch(`${cluster.url(0)}/v1/auth/users/new/grant`, init)).text();
-    return JSON.parse(text).revision === ({ 5: 16, 6: 17, 7: 17, 8: 17, 9: 17 }[format] ?? 1)
+    return JSON.parse(text).revision ===
+      ({ 5: 16, 6: 17, 7: 17, 8: 17, 9: 17, 10: 17 }[format] ?? 1)
       ? ''
       : text;
   });
@@ -80,7 +82,20 @@ async function assertLeaseAndHistory(cluster: LocalCluster): Promise<void> {
   assert.deepEqual(changed.sort(), wanted);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9]) {
+async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
+  const url = cluster.url(0);
+  const expected = JSON.parse(readFileSync(join(cluster.directory, KEYSPACES_FILE), 'utf8'));
+  assert.equal(expected.length, 2);
+  assert.deepEqual(await keyspacesOf(url), expected);
+  assert.match((await mkv('--endpoint', url, 'role', 'list')).output, /^all .*keyspace sample$/m);
+  const etcd = etcdOf(url, 'sample');
+  await assert.rejects(etcd('kv/range', { key: btoa('a'), revision: 3 }), /has been compacted/);
+  await etcd('lease/revoke', { ID: LEASE_ID });
+  const { header, kvs } = await etcd('kv/range', { key: btoa('leased') });
+  assert.deepEqual([header.revision, kvs], ['10', undefined]);
+}
+
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
@@ -90,6 +105,7 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9]) {
       const restore = format >= 6 ? { state: 'restored', backupId: 'sample' } : { state: 'in-use' };
       assert.deepEqual(await (await fetch(`${cluster.url(0)}/v1/restore`)).json(), restore);
       if (format >= 8) await assertLeaseAndHistory(cluster);
+      if (format >= 10) await assertKeyspaces(cluster);
       if (format > 1) return;
       // A program of format 1 compares it with the database before it sees that it must refuse.
       const archive = join(import.meta.dirname, 'format-1.tar.gz');

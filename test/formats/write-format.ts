@@ -22,6 +22,7 @@ import {
   policyOf,
   watchAll,
 } from './content.ts';
+import { KEYSPACES_FILE, keyspacesOf, writeKeyspaces } from './keyspace-content.ts';
 
 const [format = '', checkout = '', archive = ''] = process.argv.slice(2);
 const KEYS = 60;
@@ -38,6 +39,7 @@ const NAMES = must(
     7: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     8: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     9: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
+    10: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
   }[format],
   'The format has a number',
 );
@@ -114,6 +116,7 @@ async function changePolicy(url: string): Promise<void> {
     { type: 'write', prefix: '/wA=', encoding: 'base64' },
     { type: 'monitor' },
     { type: 'admin' },
+    ...(Number(format) >= 10 ? [{ type: 'keyspace', name: 'sample' }] : []),
   ];
   for (const role of ['all', 'some', 'deleted']) await post(`roles/${role}/grant`, { permissions });
   await post('roles/some/revoke', { permissions: permissions.slice(1) });
@@ -175,13 +178,13 @@ async function merge(url: string): Promise<void> {
   });
 }
 
-/** The ids in key order, once no shard has split for a while. */
+/** The ids of the native shards in key order, once no shard has split for a while. */
 async function settledShardIds(url: string): Promise<readonly number[]> {
   for (let before = ''; ; await pause(3000)) {
     const { shards } = (await (await ask(`${url}/v1/shards`)).json()) as {
-      shards: { id: number }[];
+      shards: { id: number; keyspace?: string }[];
     };
-    const ids = shards.map(({ id }) => id);
+    const ids = shards.filter(({ keyspace }) => keyspace === undefined).map(({ id }) => id);
     if (ids.join() === before) return ids;
     before = ids.join();
   }
@@ -298,8 +301,13 @@ try {
   if (Number(format) >= 7) await writeAcrossShards(cluster.url(0));
   if (Number(format) >= 9) await merge(cluster.url(0));
   if (Number(format) >= 8) await writeLifetimes(cluster.url(0), cluster.directory);
+  if (Number(format) >= 10) await writeKeyspaces(cluster.url(0));
   const expected = [...(await contentOf(cluster.url(0)))];
   const shardIds = await settledShardIds(cluster.url(0));
+  if (Number(format) >= 10) {
+    const keyspaces = JSON.stringify(await keyspacesOf(cluster.url(0)), null, 1);
+    writeFileSync(join(cluster.directory, KEYSPACES_FILE), `${keyspaces}\n`);
+  }
   await cluster.killAll();
   if (Number(format) >= 7) {
     for (const node of ['node0', 'node1', 'node2']) {
