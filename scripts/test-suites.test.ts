@@ -1,4 +1,5 @@
-// Every test file belongs to exactly one suite: `npm test`, `npm run test:long` or `npm run e2e`.
+// Every test file belongs to exactly one suite: `npm test`, `npm run test:long`,
+// `npm run test:etcd` or `npm run e2e`.
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -11,7 +12,10 @@ const QUOTED_GLOB = /"(?<glob>[^"]+\.test\.ts)"/g;
 
 test('every test file belongs to exactly one suite', () => {
   const all = globSync('**/*.test.ts', { cwd: ROOT, exclude: ['**/node_modules'] });
-  const suites = [filesOf('test'), filesOf('test:long'), globSync(END_TO_END, { cwd: ROOT })];
+  const suites = [
+    ...['test', 'test:long', 'test:etcd'].map(filesOf),
+    globSync(END_TO_END, { cwd: ROOT }),
+  ];
   for (const files of suites) assert.notDeepEqual(files, []);
   assert.deepEqual(suites.flat().sort(), all.sort());
 });

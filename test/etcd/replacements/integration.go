@@ -1,0 +1,80 @@
+// These functions replace those of the same names in the framework of etcd's integration tests. A
+// cluster becomes a new keyspace, and its members become the nodes. A test is skipped as soon as it
+// needs more than a client.
+package integration
+
+import (
+	"testing"
+
+	"go.etcd.io/etcd/client/pkg/v3/testutil"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+
+	"go.etcd.io/etcd/tests/v3/keyspace"
+)
+
+// The tests of a package run one at a time.
+var current struct {
+	test     testutil.TB
+	keyspace keyspace.Keyspace
+}
+
+func NewCluster(t testutil.TB, cfg *ClusterConfig) *Cluster {
+	switch {
+	case cfg.ClientTLS != nil:
+		t.Skip("It configures the server's certificates")
+	case cfg.MaxTxnOps != 0 || cfg.MaxRequestBytes != 0 || cfg.GRPCAdditionalServerOptions != nil:
+		t.Skip("It changes the server's request limits")
+	case cfg.WatchProgressNotifyInterval != 0:
+		t.Skip("It changes the server's progress interval")
+	}
+	current.test, current.keyspace = t, keyspace.New(t, cfg.QuotaBackendBytes)
+	cluster, endpoints := &Cluster{Cfg: cfg}, keyspace.Endpoints()
+	for index := range cfg.Size {
+		member := &Member{
+			GRPCURL:                  endpoints[index%len(endpoints)],
+			ClientMaxCallSendMsgSize: cfg.ClientMaxCallSendMsgSize,
+			ClientMaxCallRecvMsgSize: cfg.ClientMaxCallRecvMsgSize,
+		}
+		member.Logger = zap.NewNop()
+		client, err := NewClientV3(member)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// A test may be skipped before it has deferred the end of its cluster.
+		t.Cleanup(func() { client.Close() })
+		member.Client = client
+		cluster.Members = append(cluster.Members, member)
+	}
+	return cluster
+}
+
+func NewClient(_ testing.TB, cfg clientv3.Config) (*clientv3.Client, error) {
+	return newClientV3(cfg)
+}
+
+func newClientV3(cfg clientv3.Config) (*clientv3.Client, error) {
+	cfg.DialOptions, cfg.Logger = append(cfg.DialOptions, current.keyspace.DialOptions()...), zap.NewNop()
+	return clientv3.New(cfg)
+}
+
+func (m *Member) Terminate(testutil.TB) {}
+
+func (m *Member) Stop(t testutil.TB) { t.Skip("It stops a member") }
+
+func (m *Member) Bridge() Bridge {
+	current.test.Skip("It cuts a member's connections")
+	return nil
+}
+
+func (m *Member) Metric(string, ...string) (string, error) {
+	current.test.Skip("It reads etcd's metrics")
+	return "", nil
+}
+
+func (c *Cluster) AddAndLaunchLearnerMember(t testutil.TB) { t.Skip("It adds a member") }
+
+func (c *Cluster) WaitMembersForLeader(t testing.TB, _ []*Member) int {
+	t.Skip("It addresses the leader or a follower inside the test process")
+	return 0
+}
