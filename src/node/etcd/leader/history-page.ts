@@ -38,10 +38,18 @@ export function readHistoryPage(
     visited += 1;
     const type = head.version === 0 ? Event_EventType.DELETE : Event_EventType.PUT;
     if (isWanted?.(key, type) === false) continue;
-    const previous = watch?.prevKv === false ? undefined : liveOrNone(head.previous);
+    const previous = watch?.prevKv === false ? undefined : replacedBy(head);
     const event = { type, kv: read(head), prevKv: previous && read(previous) };
     events.push(event);
     bytes += sizeOfEvent(event);
   }
   return { events, next: after(lastRevision), compacted: 0 };
+}
+
+/** The key as it was before the revision, even if a transaction puts it and then deletes it. */
+function replacedBy({ revision, version, previous }: Head): Head | undefined {
+  if (version === 1) return undefined;
+  let head = previous;
+  while (head?.revision === revision) head = head.previous;
+  return liveOrNone(head);
 }

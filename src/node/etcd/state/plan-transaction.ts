@@ -73,6 +73,8 @@ class Planner {
     this.plan.operations.push(operation);
     if (operation.case === 'requestRange') {
       checkRevision(operation.value.revision, state);
+      // Only in a transaction, etcd compares a negative revision with its floor, at first -1.
+      if (operation.value.revision < (state.compacted > 0 ? 0 : -1)) throw etcdError('compacted');
     } else if (operation.case === 'requestDeleteRange') {
       this.#visit(revisions.index.count(rangeOf(operation.value), after(state.revision)));
     } else {

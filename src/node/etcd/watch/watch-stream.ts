@@ -150,7 +150,9 @@ export class WatchStream {
     const watch = this.#watches.get(watchId);
     if (watch === undefined) return;
     this.#remove(watch);
-    this.#options.sink.send({ header: this.#feed?.header, watchId, canceled: true, ...reason });
+    // As in etcd, a compacted watch gets no revision, from which a client might resume.
+    const header = { ...this.#feed?.header, ...(reason.compactRevision ? { revision: 0 } : {}) };
+    this.#options.sink.send({ header, watchId, canceled: true, ...reason });
     this.#wake();
   }
 
