@@ -219,13 +219,13 @@ describe('a watch', () => {
     await call(compact, { revision: 3 });
     await cluster.run(5000);
     const [at, below] = [
-      await watch({ ...ALL, startRevision: 3 }),
+      await watch({ ...ALL, startRevision: 3, prevKv: true }),
       await watch({ ...ALL, startRevision: 2 }),
     ];
     await cluster.run(100);
     assert.deepEqual(
-      at.events().map(({ type }) => type),
-      [1],
+      at.events().map(({ type, prevKv }) => [type, prevKv]),
+      [[1, undefined]],
     );
     assert.deepEqual(
       below.responses.map((one) => [one.created, one.compactRevision]),

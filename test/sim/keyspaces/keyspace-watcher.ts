@@ -46,6 +46,8 @@ interface Delivery extends Pick<WatchResponse, 'events'> {
   readonly request: WatchCreateRequest;
   readonly first: number;
   readonly last: number;
+  /** The revision whose events have no previous values, or 0. */
+  readonly compacted: number;
 }
 
 const STREAM_MS_MAX = 3_000;
@@ -84,7 +86,7 @@ export class KeyspaceWatcher {
   /** Throws InvariantViolation. */
   check(): void {
     const { changes, states } = this.#options.history;
-    for (const { request, first, last, events } of this.#deliveries) {
+    for (const { request, first, last, events, compacted } of this.#deliveries) {
       const expected = changes.slice(first, last + 1).flatMap((ofRevision, offset) =>
         ofRevision.flatMap(({ type, kv }) => {
           const { NOPUT, NODELETE } = WatchCreateRequest_FilterType;
@@ -93,7 +95,8 @@ export class KeyspaceWatcher {
           );
           if (kv === undefined || isFiltered || !isIn(request, kv.key)) return [];
           const previous = states[first + offset - 1]?.get(toMapKey(kv.key));
-          return [{ type, kv, prevKv: request.prevKv ? previous : undefined }];
+          const hasPrevious = request.prevKv && kv.modRevision !== compacted;
+          return [{ type, kv, prevKv: hasPrevious ? previous : undefined }];
         }),
       );
       if (show(events) === show(expected)) continue;
@@ -172,7 +175,14 @@ export class KeyspaceWatcher {
     } else {
       if (last < Math.max(cursor.next - 1, startRevision))
         violated(`${what} is told revision ${last}`);
-      this.#deliveries.push({ request: cursor.request, first: cursor.next, last, events });
+      // A compaction that ran beside the creation may or may not have preceded it.
+      const isCompacted =
+        startRevision === floor.compacted ||
+        (startRevision <= history.compactedMax &&
+          !events.some(({ kv, prevKv }) => prevKv && kv?.modRevision === startRevision));
+      const compacted = isCompacted ? startRevision : 0;
+      const { request, next: first } = cursor;
+      this.#deliveries.push({ request, first, last, events, compacted });
       cursor.next = last + 1;
       if (this.#isComplete) history.learn(events);
       if (this.#isComplete && history.known < last) violated(`${what} skips to revision ${last}`);

@@ -32,6 +32,8 @@ interface Watch {
   readonly id: bigint;
   readonly request: WatchCreateRequest;
   readonly isWanted: EventFilter;
+  /** The compacted revision when it was created. */
+  readonly floor: number;
   /** The first revision that it has not been sent. */
   next: number;
   /** It has had no event since the last periodic progress. */
@@ -121,7 +123,8 @@ export class WatchStream {
     }
     const id = request.watchId || this.#freeId();
     const next = request.startRevision || header.revision + 1;
-    this.#watches.set(id, { id, request, isWanted: filterOf(request), next, isQuiet: true });
+    const isWanted = filterOf(request);
+    this.#watches.set(id, { id, request, isWanted, floor: compacted, next, isQuiet: true });
     this.#feed ??= feeds.join(call.keyspace, header, this.#wake);
     sink.send({ header, watchId: id, created: true });
     if (next < compacted) this.#cancel(id, { compactRevision: compacted });
@@ -210,7 +213,11 @@ export class WatchStream {
     watch.isQuiet = false;
     // Some clients resume after the revision of the header, so it must not be ahead of the events.
     const header = { ...feed.header, revision: lastRevision };
-    const parts = request.fragment ? fragmentsOf(events) : [events];
+    // Kubernetes detects by the missing previous value that a watch has started too early.
+    const sent = events.map((event) =>
+      event.kv?.modRevision === watch.floor ? { ...event, prevKv: undefined } : event,
+    );
+    const parts = request.fragment ? fragmentsOf(sent) : [sent];
     for (const part of parts) {
       this.#options.sink.send({ header, watchId, events: part, fragment: part !== parts.at(-1) });
     }
