@@ -10,6 +10,7 @@ import {
   type PutRequest,
   type PutResponseInit,
   type RangeRequest,
+  RangeRequest_SortOrder,
   type RangeResponse,
   type RangeStreamResponseInit,
   type RequestOp,
@@ -46,7 +47,8 @@ export class KvCalls {
     call: EtcdCall,
   ): Promise<void> {
     checkRange(request);
-    if (!isInKeyOrder(request)) throw unsupported('custom sort orders');
+    if (request.sortOrder !== RangeRequest_SortOrder.NONE && !isInKeyOrder(request))
+      throw unsupported('custom sort orders');
     if (isFiltered(request)) throw unsupported('revision filters');
     const cursor = new RangeCursor(this.#router, request);
     let summary: Omit<RangeResponse, 'kvs'> | undefined;
