@@ -32,8 +32,9 @@ interface Watch {
   readonly id: bigint;
   readonly request: WatchCreateRequest;
   readonly isWanted: EventFilter;
-  /** The compacted revision when it was created. */
+  /** The compacted and the newest revision when it was created. */
   readonly floor: number;
+  readonly createdAt: number;
   /** The first revision that it has not been sent. */
   next: number;
   /** It has had no event since the last periodic progress. */
@@ -44,6 +45,8 @@ interface Watch {
 const NO_WATCH = -1n;
 const PROGRESS_MS = 5000;
 const RETRY_MS = 100;
+/** From this lag on, a response has the events of several revisions. */
+const BEHIND_REVISIONS = 16;
 
 export class WatchStream {
   readonly #options: WatchStreamOptions;
@@ -124,7 +127,8 @@ export class WatchStream {
     const id = request.watchId || this.#freeId();
     const next = request.startRevision || header.revision + 1;
     const isWanted = filterOf(request);
-    this.#watches.set(id, { id, request, isWanted, floor: compacted, next, isQuiet: true });
+    const revisions = { floor: compacted, createdAt: header.revision, next };
+    this.#watches.set(id, { id, request, isWanted, ...revisions, isQuiet: true });
     this.#feed ??= feeds.join(call.keyspace, header, this.#wake);
     sink.send({ header, watchId: id, created: true });
     if (next < compacted) this.#cancel(id, { compactRevision: compacted });
@@ -244,11 +248,14 @@ export class WatchStream {
   }
 }
 
-function readFeed(feed: Feed, { next, request, isWanted }: Watch): Batch {
+/** As in etcd, a watch that keeps up gets a response for each revision. Clients rely on it. */
+function readFeed(feed: Feed, { next, createdAt, request, isWanted }: Watch): Batch {
+  const isBehind = next <= createdAt || feed.header.revision - next >= BEHIND_REVISIONS;
+  const bytesMax = isBehind ? PAGE_BYTES : 1;
   const events: Event[] = [];
   let [bytes, lastRevision] = [0, 0];
   for (const { key, revision, event } of feed.eventsFrom(next)) {
-    if (bytes >= PAGE_BYTES && revision > lastRevision) return { events, lastRevision };
+    if (bytes >= bytesMax && revision > lastRevision) return { events, lastRevision };
     if (!isWanted(key, event.type)) continue;
     const sent = request.prevKv ? event : { ...event, prevKv: undefined };
     events.push(sent);
