@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
+import { MatrixError } from '../../src/kernel/errors.ts';
+import { KvCalls } from '../../src/node/etcd/api/kv-calls.ts';
 import { Election } from '../../src/wire/gen/etcd/election_pb.ts';
 import { Lock } from '../../src/wire/gen/etcd/lock_pb.ts';
 import { Lease } from '../../src/wire/gen/etcd/rpc_pb.ts';
@@ -34,6 +36,22 @@ test('a lock passes over the waiters that have left or lost their lease', async 
   await assert.rejects(cluster.settle(expired.ended), { message: 'mutex: session is expired' });
   await cluster.settle(last.ended);
   assert.equal(textOf(last.responses[0]?.key ?? EMPTY), 'job/7');
+});
+
+test('a holder keeps its lock if it repeats its call and that fails', async (t) => {
+  const { cluster, create, call, stream, pairs } = await startKeyspaces();
+  await create('k');
+  await call(leaseGrant, { ID: 10n, TTL: 600 });
+  const lock = () => {
+    const caller = stream(Lock.methods.lock);
+    caller.send({ name, lease: 10n });
+    return cluster.settle(caller.ended);
+  };
+  await lock();
+  const overloaded = () => Promise.reject(new MatrixError('OVERLOADED', 'Too many requests'));
+  t.mock.method(KvCalls.prototype, 'range', overloaded);
+  await assert.rejects(lock(), { code: 'OVERLOADED' });
+  assert.deepEqual(await pairs(), ['job/a=']);
 });
 
 test('an observer of an election sees each leader and each proclaimed value', async () => {

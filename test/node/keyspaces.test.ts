@@ -82,7 +82,16 @@ describe('a keyspace', () => {
     await assert.rejects(call(range, { ...ALL, revision: 3 }), { message: /has been compacted/ });
     await cluster.run(5000);
     await put('a', value);
-    assert.equal((await status()).sizeBytes, 3 * (20 * KIB + 1));
+    assert.equal((await status()).sizeBytes, 2 * (20 * KIB + 1));
+  });
+
+  it('has space again after a delete and a compaction at the same revision', async () => {
+    const { cluster, call, put } = await start({ quotaBytes: 64 * KIB, retentionMs: 0 });
+    await put('a', new Uint8Array(60 * KIB));
+    await call(compact, { revision: (await call(deleteRange, ALL)).header?.revision });
+    await cluster.run(5000);
+    for (const name of ['n1', 'n2', 'n3']) await cluster.killAndRestart(name);
+    assert.equal(await put('b', new Uint8Array(60 * KIB)), 4);
   });
 
   it('compacts by itself after the retention, and earlier near its quota', async () => {
@@ -291,6 +300,8 @@ describe('a watch', () => {
     await cluster.run(10_000);
     for (const name of ['n1', 'n2']) await cluster.settle(cluster.member(name).node.stop());
     await assert.rejects(cluster.settle(strict.ended), { message: 'etcdserver: no leader' });
+    patient.send(progress);
+    await cluster.run(15_000);
     await cluster.killAndRestart('n1');
     await put('a', '1');
     await cluster.run(3000);

@@ -55,6 +55,7 @@ const FAILURES = {
     CODE.resourceExhausted,
     'A request can compare, delete or sort at most 100,000 keys: use smaller ranges',
   ],
+  leaseFull: [CODE.resourceExhausted, 'A lease can have at most 100,000 keys: use more leases'],
   responseTooLarge: [
     CODE.resourceExhausted,
     'The response would be too large: set a limit, or use a smaller range',

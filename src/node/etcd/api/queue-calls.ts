@@ -52,6 +52,7 @@ interface Headed {
   readonly header: ResponseHeader | undefined;
 }
 
+type Watched = Pick<RangeRequest, 'key' | 'rangeEnd'> & Headed;
 type Operation = RequestOp['request'];
 
 /** For a caller without a lease. Nobody renews it. */
@@ -76,9 +77,16 @@ export class QueueCalls {
 
   async campaign(request: CampaignRequest, call: EtcdCall): Promise<CampaignResponseInit> {
     const { clock, kv } = this.#options;
-    const leader = await this.#join(request, call);
+    const { leader, isNew } = await this.#join(request, call);
+    // A caller that repeats its call may hold the lock already, and must not lose it to an error.
+    let mayHold = !isNew;
     try {
-      await this.#waitForTurn(leader, call);
+      for (let ahead = await this.#keyAhead(leader, call); ahead !== undefined; ) {
+        mayHold = false;
+        await this.#watch(ahead, { call }, ({ type }) => type === Event_EventType.DELETE);
+        if (call.signal.aborted) throw etcdError('stopped');
+        ahead = await this.#keyAhead(leader, call);
+      }
       const { header, kvs } = await kv.range(
         rangeRequest({ key: leader.key }),
         stepOf(call, clock),
@@ -86,6 +94,7 @@ export class QueueCalls {
       if (kvs[0]?.createRevision !== leader.rev) throw etcdError('sessionExpired');
       return { header, leader };
     } catch (error) {
+      if (mayHold) throw error;
       // The key would block the others until its lease ends.
       const context = { keyspace: call.keyspace, deadline: clock.now() + LEAVE_MS };
       await this.resign({ leader }, context).catch(() => undefined);
@@ -139,7 +148,10 @@ export class QueueCalls {
   }
 
   /** A caller that repeats its call keeps its place. */
-  async #join({ name, value, lease: given }: CampaignRequest, call: EtcdCall): Promise<LeaderKey> {
+  async #join(
+    { name, value, lease: given }: CampaignRequest,
+    call: EtcdCall,
+  ): Promise<{ leader: LeaderKey; isNew: boolean }> {
     const context = stepOf(call, this.#options.clock);
     const grant = { ID: 0n, TTL: DEFAULT_TTL_SECONDS };
     const lease = given || (await this.#options.leases.grant(grant, context)).ID;
@@ -155,25 +167,20 @@ export class QueueCalls {
     const old = found?.case === 'responseRange' ? found.value.kvs[0] : undefined;
     const leader = { ...absent, rev: old?.createRevision ?? header?.revision ?? 0 };
     if (old && !equalBytes(old.value, value)) await this.proclaim({ leader, value }, context);
-    return leader;
+    return { leader, isNew: old === undefined };
   }
 
-  /** It watches only the key ahead of it, so a release wakes one waiter. */
-  async #waitForTurn({ name, rev }: LeaderKey, call: EtcdCall): Promise<void> {
+  /** A waiter watches only this key, so a release wakes one waiter. */
+  async #keyAhead({ name, rev }: LeaderKey, call: EtcdCall): Promise<Watched | undefined> {
     const { clock, kv } = this.#options;
     const ahead = { ...queueOf(name, Order.DESCEND), maxCreateRevision: rev - 1 };
-    for (;;) {
-      const { header, kvs } = await kv.range(ahead, stepOf(call, clock));
-      if (kvs[0] === undefined) return;
-      const watched = { key: kvs[0].key, rangeEnd: EMPTY, header };
-      await this.#watch(watched, { call }, ({ type }) => type === Event_EventType.DELETE);
-      if (call.signal.aborted) throw etcdError('stopped');
-    }
+    const { header, kvs } = await kv.range(ahead, stepOf(call, clock));
+    return kvs[0] && { key: kvs[0].key, rangeEnd: EMPTY, header };
   }
 
   /** Follows the events after the header's revision, until `isLast` or a compaction ends it. */
   async #watch(
-    { key, rangeEnd, header }: Pick<RangeRequest, 'key' | 'rangeEnd'> & Headed,
+    { key, rangeEnd, header }: Watched,
     { call, sink }: { readonly call: EtcdCall; readonly sink?: ResponseSink<object> },
     isLast: (event: EventInit, revision: number) => boolean,
   ): Promise<void> {

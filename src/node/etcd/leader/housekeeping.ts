@@ -9,6 +9,7 @@ import { LEASE_GRACE_MS } from '../../kv/state/expiry/lease-grace.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type { Action } from '../state/commands.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import type { Lease } from '../state/leases.ts';
 
 interface Mark {
   readonly revision: number;
@@ -17,6 +18,7 @@ interface Mark {
 }
 
 const LEASES_PER_COMMAND = 1000;
+const EXPIRED_KEYS_PER_COMMAND = 2000;
 /** A restart of all replicas extends a lease by at most this much. */
 const TIMESTAMP_EVERY_MS = 60_000;
 /** After a compaction, responses and watches that are under way can still read the history. */
@@ -76,7 +78,7 @@ export class Housekeeping {
     const now = clock.leaderTime(term);
     // No client could renew its lease during the election.
     if (leases.size === 0 || now - clock.leaderSince(term) < LEASE_GRACE_MS) return undefined;
-    const overdue = leases.overdue(now, state.openedAt).slice(0, LEASES_PER_COMMAND);
+    const overdue = firstBatch(leases.overdue(now, state.openedAt));
     const isDue = overdue.length > 0 || now - clock.timestamp >= TIMESTAMP_EVERY_MS;
     return isDue ? { case: 'expire', value: { leases: overdue } } : undefined;
   }
@@ -98,7 +100,7 @@ export class Housekeeping {
     const { machine } = this.#replica;
     const { state, revisions } = machine;
     if (state.retentionMs === 0) return undefined;
-    const share = machine.shareOf(revisions.stored);
+    const share = machine.shareOf(revisions.charged);
     const isCrowded =
       share >= SHARE.crowded && share - machine.shareOf(revisions.live) >= SHARE.freed;
     const early = isCrowded && state.trimmed >= state.compacted ? revisions.middleRevision : 0;
@@ -117,4 +119,15 @@ export class Housekeeping {
     if (newest > 0) this.#marks = this.#marks.slice(newest);
     return newest < 0 ? 0 : (this.#marks[0]?.revision ?? 0);
   }
+}
+
+/** Every replica deletes their keys without yielding. */
+function firstBatch(leases: readonly Lease[]): Lease[] {
+  const batch: Lease[] = [];
+  let keys = 0;
+  for (const lease of leases) {
+    keys += lease.keys.size;
+    if (batch.push(lease) >= LEASES_PER_COMMAND || keys >= EXPIRED_KEYS_PER_COMMAND) break;
+  }
+  return batch;
 }

@@ -4,6 +4,7 @@
 import { must } from '../../../kernel/assert.ts';
 import type { ReadBudget } from '../../../kernel/budget.ts';
 import { mapKeyBytes, toMapKey } from '../../../kernel/bytes.ts';
+import { yieldToEventLoop } from '../../../kernel/clock.ts';
 import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import { keyspaceOf } from '../../../kernel/keyspace/keyspace-name.ts';
@@ -95,7 +96,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       indexBytes += machine.revisions.stored.indexBytes;
       if (!isLeader || machine.state.phase !== KeyspacePhase.OPEN) continue;
       leaders += 1;
-      fullest = Math.max(fullest, machine.shareOf(machine.revisions.stored));
+      fullest = Math.max(fullest, machine.shareOf(machine.revisions.charged));
     }
     metrics.gauge('matrixkv_keyspace_leaders', leaders);
     metrics.gauge('matrixkv_keyspace_quota_ratio', fullest);
@@ -259,6 +260,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       budget?.claim(response.sizeBytes);
       return response;
     };
+    // A local caller would otherwise read all its pages without a single Raft heartbeat.
+    if (position !== undefined) await yieldToEventLoop(this.#options.clock);
     const leader = this.#shards.leaderAt(call);
     if (position !== undefined && hasReached(leader, position) && leader.hasAppliedOwnTerm)
       return readNow(leader);
@@ -281,12 +284,12 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   }
 
   #describe(leader: Replica): KeyspaceResponse {
-    const { shardId, meta, sizeBytes } = leader;
+    const { shardId, meta } = leader;
     const machine = leader.is(this.kind) ? leader.machine : undefined;
     const value = {
       name: keyspaceOf(meta) ?? '',
       state: machine && { ...machine.state },
-      sizeBytes,
+      sizeBytes: machine?.revisions.charged.sizeBytes ?? 0,
       liveBytes: machine?.revisions.live.sizeBytes ?? 0,
       keys: machine?.revisions.keys ?? 0,
       leases: machine?.leases.size ?? 0,

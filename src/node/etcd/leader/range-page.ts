@@ -32,7 +32,7 @@ export function readRangePage(query: PageQuery, source: Source): KeyspaceRangePa
   const { request, position, offset } = query;
   const { revisions, flushed } = source;
   const { limit, keysOnly, countOnly } = request;
-  const count = offset === 0 ? revisions.index.count(rangeOf(request), position) : 0;
+  const count = offset === 0 ? revisions.index.count(rangeOf(request), position).live : 0;
   const kvs: KeyValue[] = [];
   const page = { kvs, isLast: true, count, more: false, totalBytes: 0 };
   if (countOnly) return page;

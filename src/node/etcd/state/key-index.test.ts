@@ -26,12 +26,15 @@ test('an index of many chunks lists and counts like a replay of its changes', ()
       .sort((a, b) => (a.key < b.key ? -1 : 1));
     const listed = [...index.keys(range, position)];
     assert.ok(listed.length === expected.length && listed.every((one, at) => one === expected[at]));
-    assert.equal(index.count(range, position), expected.length);
+    assert.equal(index.count(range, position).live, expected.length);
   }
   const [all, end] = [
     { start: '', end: 'z' },
     { revision: 4000, step: 0 },
   ];
   for (const change of changes) index.remove(change);
-  assert.deepEqual([index.count(all, end), index.latest('0001')], [0, undefined]);
+  assert.deepEqual(
+    [index.count(all, end), index.latest('0001')],
+    [{ live: 0, absent: 0 }, undefined],
+  );
 });

@@ -117,17 +117,24 @@ export class KeyIndex {
     }
   }
 
-  /** It visits only the keys of the outer chunks, and of those that changed after the position. */
-  count({ start, end }: IndexRange, position: Position): number {
-    let count = 0;
-    for (let number = this.#chunkOf(start); number < this.#chunks.length; number += 1) {
-      const { heads, live, revision } = this.#chunks[number] ?? chunkOf([]);
-      const [from, to] = [placeOf(heads, start), placeOf(heads, end)];
-      if (to - from === heads.length && revision < position.revision) count += live;
-      else for (let at = from; at < to; at += 1) count += countOf(visibleAt(heads[at], position));
+  /**
+   * The keys that exist at the position, and the others that `keys` steps over. It visits only the
+   * keys of the outer chunks, and of those that changed after the position.
+   */
+  count({ start, end }: IndexRange, position: Position): { live: number; absent: number } {
+    let [live, all] = [0, 0];
+    const first = this.#chunkOf(start);
+    for (let number = first; number < this.#chunks.length; number += 1) {
+      const chunk = this.#chunks[number] ?? chunkOf([]);
+      const { heads } = chunk;
+      const from = number === first ? placeOf(heads, start) : 0;
+      const to = (heads.at(-1)?.key ?? '') < end ? heads.length : placeOf(heads, end);
+      all += Math.max(0, to - from);
+      if (to - from === heads.length && chunk.revision < position.revision) live += chunk.live;
+      else for (let at = from; at < to; at += 1) live += countOf(visibleAt(heads[at], position));
       if (to < heads.length) break;
     }
-    return count;
+    return { live, absent: all - live };
   }
 
   /** The first chunk that does not end before the key, or else the last one. */

@@ -329,7 +329,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   }
 
   #requireSpace(added: Usage): void {
-    const { sizeBytes, indexBytes } = this.revisions.stored;
+    const { sizeBytes, indexBytes } = this.revisions.charged;
     const total = {
       sizeBytes: sizeBytes + added.sizeBytes,
       indexBytes: indexBytes + added.indexBytes,

@@ -73,7 +73,7 @@ function memoryOf({ state, revisions, leases }: KeyspaceMachine) {
     return `${id} ${deadline} ${names}`;
   });
   return {
-    usage: [revisions.stored, revisions.live, revisions.keys],
+    usage: [revisions.stored, revisions.charged, revisions.live, revisions.keys],
     log: changes.map(({ revision, step }) => [revision, step]),
     leases: all.sort(),
   };

@@ -2,7 +2,7 @@
 // see the state before it. Every replica also validates its reads, because one that skipped them
 // would apply a transaction that the others reject (etcd#18667).
 
-import { compareBytes, EMPTY } from '../../../kernel/bytes.ts';
+import { compareBytes, EMPTY, toMapKey } from '../../../kernel/bytes.ts';
 import {
   type Compare,
   Compare_CompareResult,
@@ -12,8 +12,8 @@ import type { KeyspaceState } from '../../../wire/gen/matrixkv/v1/keyspace_pb.ts
 import type { RecordReader } from '../../storage/write-buffer.ts';
 import { etcdError } from '../etcd-error.ts';
 import { INDEX_ENTRY_BYTES, VISITED_KEYS_MAX } from '../etcd-limits.ts';
-import { after, type Head, liveOrNone, rangeOf } from './key-index.ts';
-import type { Leases } from './leases.ts';
+import { after, type Head, type IndexRange, liveOrNone, rangeOf } from './key-index.ts';
+import type { Lease, Leases } from './leases.ts';
 import type { Revisions, Usage } from './revisions.ts';
 import type { KeyOperation, Transaction } from './transaction.ts';
 
@@ -30,6 +30,8 @@ export interface Plan {
   /** What its puts add. */
   readonly added: Usage;
 }
+
+const DELETED_KEYS_PER_VISIT = 16;
 
 /** Throws EtcdError or CorruptRecordError. */
 export function planTransaction(
@@ -76,10 +78,10 @@ class Planner {
       // Only in a transaction, etcd compares a negative revision with its floor, at first -1.
       if (operation.value.revision < (state.compacted > 0 ? 0 : -1)) throw etcdError('compacted');
     } else if (operation.case === 'requestDeleteRange') {
-      this.#visit(revisions.index.count(rangeOf(operation.value), after(state.revision)));
+      this.#visit(this.#visitDeleted(rangeOf(operation.value)));
     } else {
       const { key, value, lease, ignoreValue, ignoreLease } = operation.value;
-      if (lease !== 0n && leases.get(lease) === undefined) throw etcdError('leaseNotFound');
+      if (lease !== 0n) checkLease(leases.get(lease), key);
       let valueBytes = value.length;
       if (ignoreValue || ignoreLease) {
         const current = liveOrNone(revisions.index.latest(rangeOf({ key }).start));
@@ -95,6 +97,7 @@ class Planner {
   #holds(compare: Compare): boolean {
     const { state, revisions } = this.#keyspace;
     let isEmpty = true;
+    if (compare.rangeEnd.length > 0) this.#visitDeleted(rangeOf(compare));
     for (const head of revisions.index.keys(rangeOf(compare), after(state.revision))) {
       isEmpty = false;
       this.#visit(1);
@@ -125,6 +128,14 @@ class Planner {
     return compareBytes(value, operand.case === 'value' ? operand.value : EMPTY);
   }
 
+  /** Returns the number of keys that exist in the range. */
+  #visitDeleted(range: IndexRange): number {
+    const { state, revisions } = this.#keyspace;
+    const { live, absent } = revisions.index.count(range, after(state.revision));
+    this.#visit(Math.floor(absent / DELETED_KEYS_PER_VISIT));
+    return live;
+  }
+
   #visitValue({ valueBytes }: Head): number {
     this.#visit(valueBytes >> 10);
     return valueBytes;
@@ -134,6 +145,13 @@ class Planner {
     this.#visited += keys;
     if (this.#visited > VISITED_KEYS_MAX) throw etcdError('tooManyKeys');
   }
+}
+
+/** A revocation deletes all keys of the lease in one command. */
+function checkLease(lease: Lease | undefined, key: Uint8Array): void {
+  if (lease === undefined) throw etcdError('leaseNotFound');
+  const { keys } = lease;
+  if (keys.size >= VISITED_KEYS_MAX && !keys.has(toMapKey(key))) throw etcdError('leaseFull');
 }
 
 function isMet({ result }: Compare, order: number): boolean {

@@ -38,6 +38,8 @@ export class Revisions {
   /** The part of `stored` that belongs to the current keys. */
   readonly live: Usage = { sizeBytes: 0, indexBytes: 0 };
   keys = 0;
+  /** What the changes of the trimmed revision have replaced or deleted. Only watches need it. */
+  #retained: Usage = { sizeBytes: 0, indexBytes: 0 };
   /** Since the last `takeDeletedBytes` of the state machine. */
   deletedBytes = 0;
   readonly #records: Records;
@@ -46,6 +48,15 @@ export class Revisions {
 
   constructor(records: Records) {
     this.#records = records;
+  }
+
+  /** What counts against the quota. A client cannot compact any further than the newest revision. */
+  get charged(): Usage {
+    const [stored, retained] = [this.stored, this.#retained];
+    return {
+      sizeBytes: stored.sizeBytes - retained.sizeBytes,
+      indexBytes: stored.indexBytes - retained.indexBytes,
+    };
   }
 
   /** Reports each head in order. Throws CorruptRecordError. */
@@ -57,6 +68,7 @@ export class Revisions {
         onHead(this.#link(change, stored.valueBytes, change.revision >= trimmed));
       }
     }
+    this.#measureRetained(trimmed);
   }
 
   /** The change must be the newest of its key. Watches see it unless it is `isLoaded`. */
@@ -103,6 +115,7 @@ export class Revisions {
       head.previous = undefined;
       if (head.version === 0) this.#drop(head);
     }
+    this.#measureRetained(reached);
     return reached;
   }
 
@@ -111,6 +124,16 @@ export class Revisions {
     for (const head of take(this.index.keys(ALL_KEYS, after(revision)), STEP_CHANGES)) {
       this.#countLive(head, -1);
       this.#drop(head);
+    }
+  }
+
+  #measureRetained(trimmed: number): void {
+    this.#retained = { sizeBytes: 0, indexBytes: 0 };
+    for (const head of this.#log) {
+      if (head.revision !== trimmed) break;
+      const replaced = liveOrNone(head.previous);
+      if (replaced !== undefined) count(this.#retained, replaced, 1);
+      if (head.version === 0) count(this.#retained, head, 1);
     }
   }
 

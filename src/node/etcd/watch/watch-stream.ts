@@ -11,7 +11,8 @@ import type {
   WatchRequest,
   WatchResponseInit,
 } from '../../../wire/gen/etcd/rpc_pb.ts';
-import type { KeyspaceRouter } from '../client/keyspace-router.ts';
+import type { KeyspaceDescription } from '../../../wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
 import { type EtcdCall, type ResponseSink, stepOf } from '../etcd-call.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
@@ -97,11 +98,11 @@ export class WatchStream {
   // ---- requests --------------------------------------------------------------------------------
 
   async #receive(requests: AsyncIterable<WatchRequest> | Iterable<WatchRequest>): Promise<void> {
-    const { clock, router, call, sink } = this.#options;
+    const { call, sink } = this.#options;
     for await (const { requestUnion: request } of requests) {
       // The read makes a watch start, and a progress arrive, after all acknowledged writes.
       const isRead = request.case === 'createRequest' || request.case === 'progressRequest';
-      const status = isRead ? await router.status(stepOf(call, clock)) : undefined;
+      const status = isRead ? await this.#status() : undefined;
       await sink.ready();
       if (this.#isOver) return;
       call.authorize();
@@ -110,6 +111,20 @@ export class WatchStream {
       if (request.case !== 'createRequest') this.#requestedProgress = status.header.revision;
       else this.#create(request.value, status.header, status.value.state?.compacted ?? 0);
       this.#wake();
+    }
+  }
+
+  /** It keeps trying, because an error makes etcd's Go client close all watches of the stream. */
+  async #status(): Promise<Reply<KeyspaceDescription>> {
+    const { clock, router, call } = this.#options;
+    for (;;) {
+      try {
+        return await router.status({ ...stepOf(call, clock), whenStalled: 'wait' });
+      } catch (error) {
+        if (!(error instanceof MatrixError) || error.retry === 'no' || this.#isOver) throw error;
+        if (call.requiresLeader && error.code !== 'OVERLOADED') throw etcdError('noLeader');
+        await sleep(clock, RETRY_MS, call.signal);
+      }
     }
   }
 
