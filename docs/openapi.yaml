@@ -765,6 +765,7 @@ paths:
         default: { $ref: '#/components/responses/Error' }
   /v1/snapshots:
     parameters:
+      - { name: x-accept-keyspaces, in: header, description: 'Without it, a cluster that has keyspaces fails with UNSUPPORTED, because a snapshot does not hold them.', schema: { type: string, enum: ['true'] } }
       - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/timeoutHeader'
     post:

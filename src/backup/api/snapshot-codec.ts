@@ -21,6 +21,8 @@ export const DONE_SHARDS_MAX = 50_000;
 
 /** Declares that the client can decode entries with a TTL. Older nodes ignore a header. */
 export const ACCEPT_TTLS_HEADER = 'x-accept-ttls';
+/** Declares that the client backs up the keyspaces too, which a snapshot does not hold. */
+export const ACCEPT_KEYSPACES_HEADER = 'x-accept-keyspaces';
 
 const PAGE_HEADER_BYTES = 5;
 

@@ -4,6 +4,7 @@
 
 import type { CallOptions } from '../../backup/api/call-options.ts';
 import {
+  ACCEPT_KEYSPACES_HEADER,
   ACCEPT_TTLS_HEADER,
   DONE_SHARDS_MAX,
   decodePage,
@@ -30,8 +31,9 @@ export function httpSnapshotService(
   return {
     create: async ({ isPerShard, pauseMaxMs }, options) => {
       const body = JSON.stringify({ perShard: isPerShard, pauseMaxMs });
+      const headers = { [ACCEPT_KEYSPACES_HEADER]: 'true' };
       const response = await nodes
-        .call({ method: 'POST', path: PATH, body }, options)
+        .call({ method: 'POST', path: PATH, headers, body }, options)
         .catch(explainMissingRoute);
       return decode(() => parseSnapshot(view(response).toString('utf8')));
     },

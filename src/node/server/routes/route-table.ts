@@ -59,7 +59,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...adminRoutes(admin),
     ...memberRoutes(admin),
     ...activityRoutes(admin),
-    ...snapshotRoutes(options.snapshots),
+    ...snapshotRoutes(options.snapshots, options.keyspaces),
     WHOAMI_ROUTE,
     ...policyRoutes(options.policyAdmin),
     ...restoreRoutes(options.restore),

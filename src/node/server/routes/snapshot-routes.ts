@@ -2,6 +2,7 @@
 
 import { readWithinBudget } from '../../../backup/api/page-budget.ts';
 import {
+  ACCEPT_KEYSPACES_HEADER,
   checkClientReads,
   DONE_SHARDS_MAX,
   encodePage,
@@ -13,9 +14,10 @@ import {
   type SnapshotService,
 } from '../../../backup/api/snapshot-service.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
-import { invalid } from '../../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
+import type { KeyspaceService } from '../../../kernel/keyspace/keyspace-service.ts';
 import { checkBound } from '../limits.ts';
 import { allowFields, flagField, idField, parseJsonObject } from './input/json-body.ts';
 import { parseInteger } from './input/query.ts';
@@ -36,7 +38,7 @@ const SNAPSHOT_ID = /^[0-9a-f]{32}$/;
 /** Fits the most shard ids, each with 16 digits. */
 const RENEW_BYTES_MAX = 1024 * 1024;
 
-export function snapshotRoutes(snapshots: SnapshotService): Route[] {
+export function snapshotRoutes(snapshots: SnapshotService, keyspaces: KeyspaceService): Route[] {
   return [
     {
       ...POST,
@@ -44,8 +46,17 @@ export function snapshotRoutes(snapshots: SnapshotService): Route[] {
       permission: 'admin',
       summary: 'Takes a snapshot of all shards for a backup: {"perShard"?, "pauseMaxMs"?}',
       bodyBytesMax: 1024,
-      handle: async ({ body, context, audit }) => {
-        const snapshot = await snapshots.create(readRequest(objectOf(body)), context);
+      handle: async ({ body, headers, context, audit }) => {
+        const request = readRequest(objectOf(body));
+        // An older `mkv` would report a backup without the keyspaces as complete.
+        if (
+          headers[ACCEPT_KEYSPACES_HEADER] !== 'true' &&
+          (await keyspaces.list(context)).length > 0
+        ) {
+          const text = 'The cluster has keyspaces, which this mkv cannot back up: use a newer mkv';
+          throw new MatrixError('UNSUPPORTED', text);
+        }
+        const snapshot = await snapshots.create(request, context);
         audit({ snapshot: snapshot.id });
         return jsonResponse(snapshotToJson(snapshot), 201);
       },
