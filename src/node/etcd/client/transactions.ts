@@ -43,7 +43,9 @@ export async function runTransaction(
   try {
     return { ...(await (reads ? budgeted(context, build) : build())), header };
   } catch (error) {
-    throw header.revision > outcome.revision ? afterWrite(error) : error;
+    // The revisions that the request names were valid, so only the response has lost its history.
+    const isLate = failureOf(error) === 'compacted';
+    throw isLate || header.revision > outcome.revision ? afterWrite(error) : error;
   }
 }
 
