@@ -50,7 +50,7 @@ export class Revisions {
     this.#records = records;
   }
 
-  /** What counts against the quota. A client cannot compact any further than the newest revision. */
+  /** What counts against the quota. A client cannot compact past the newest revision. */
   get charged(): Usage {
     const [stored, retained] = [this.stored, this.#retained];
     return {
