@@ -58,8 +58,9 @@ export async function runGoTests(t: TestContext, tests: GoTests): Promise<readon
   // Go reports a test as passed even if all its subtests were skipped.
   for (const parent of results.filter(({ action }) => action === 'pass')) {
     const children = results.filter(({ name }) => name.startsWith(`${parent.name}/`));
-    if (children.length > 0 && children.every(({ action }) => action === 'skip'))
-      parent.action = 'skip';
+    if (children.length === 0 || children.some(({ action }) => action !== 'skip')) continue;
+    parent.action = 'skip';
+    parent.log.push(...children.flatMap(({ log }) => log));
   }
   for (const { name, action, log } of results) {
     // A subtest that has passed is only counted.

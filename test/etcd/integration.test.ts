@@ -16,9 +16,9 @@ const FILES = [
   'integration/{lazy_cluster,main_test,util_test}.go',
   'integration/v3{_election,_grpc,_kv,_lease,_stm,election_grpc,lock_grpc}_test.go',
   'integration/clientv3/{util,kv_test,main_test,mirror_test,namespace_test,txn_test}.go',
-  'integration/clientv3/{concurrency,experimental/recipes,lease,naming,watch}/*.go',
+  'integration/clientv3/{concurrency,experimental/recipes,lease,naming,watch}/!(example_*).go',
 ];
-/** These would fail or hang before they can be skipped. */
+/** The tests of intended differences, and those that would fail before they can be skipped. */
 const SKIPPED = {
   "It configures the server's certificates": [
     'TestTLSGRPCRejectSecureClient',
@@ -38,6 +38,7 @@ const SKIPPED = {
   ],
   'Hashes are not implemented': ['TestV3Hash', 'TestV3HashKV'],
   'It expects a first chunk of 10 keys, and a keyspace sends 1,000': ['TestV3RangeStreamCount'],
+  'The header of a partial backlog has the last revision sent': ['TestV3WatchProgressWaitsForSync'],
   'A range that is being read survives a compaction': ['TestV3RangeStreamPartialThenCompacted'],
 };
 const endpoints = await startCluster();

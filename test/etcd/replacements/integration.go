@@ -58,7 +58,13 @@ func newClientV3(cfg clientv3.Config) (*clientv3.Client, error) {
 	return clientv3.New(cfg)
 }
 
-func (m *Member) Terminate(testutil.TB) {}
+func (c *Cluster) Terminate(testutil.TB) {
+	for _, member := range c.Members {
+		if member.Client != nil {
+			member.Client.Close()
+		}
+	}
+}
 
 func (m *Member) Stop(t testutil.TB) { t.Skip("It stops a member") }
 
