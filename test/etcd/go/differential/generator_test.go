@@ -112,7 +112,8 @@ func (g *generator) putRequest() *pb.PutRequest {
 // largePutRequest rarely has a value that fills a page of a range, or exceeds the request limit.
 func (g *generator) largePutRequest() *pb.PutRequest {
 	request := g.putRequest()
-	if g.chance(0.002) {
+	// A node checks the size before it decodes a request, and etcd after its other checks.
+	if g.chance(0.002) && len(request.Key) > 0 && !request.IgnoreValue && !request.IgnoreLease {
 		request.Value = bytes.Repeat([]byte{'x'}, pick(g, 1100, 1100, 1600)<<10)
 	}
 	return request
