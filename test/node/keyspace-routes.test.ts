@@ -150,6 +150,6 @@ test('a client that would leave the keyspaces out of its backup gets no snapshot
   await client.create({ name: 'backed-up' }, soon());
   const take = (headers: Record<string, string>) =>
     fetch(`${url}/v1/snapshots`, { method: 'POST', headers });
-  assert.match(await (await take({})).text(), /UNSUPPORTED.*use a newer mkv/);
+  assert.match(await (await take({})).text(), /use a newer mkv","code":"UNSUPPORTED"/);
   assert.equal((await take({ 'x-accept-keyspaces': 'true' })).status, 201);
 });
