@@ -259,11 +259,27 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     await world.discoverNeglected(false);
   });
 
-  test('every alert has fired, and all resolve when the faults end', async (t) => {
+  test('a keyspace near its quota fires an alert', async () => {
     const { nodes } = world;
     await nodes.stop(3);
     await Promise.all([1, 2, 3].map((index) => nodes.start(index)));
     await untilShown({ Status: 'Healthy (green)', 'Disk space': 'OK (green)' });
+    const post = async (path: string, body: object): Promise<void> => {
+      const response = await fetch(nodes.url(0) + path, {
+        method: 'POST',
+        body: JSON.stringify(body),
+      });
+      assert.ok(response.ok, await response.text());
+    };
+    await post('/v1/keyspaces', { name: 'default', quotaBytes: 100_000 });
+    await post('/v3/kv/put', { key: btoa('key'), value: btoa('x'.repeat(95_000)) });
+    await untilFiring([
+      /^MatrixKVKeyspaceFilling warning: A keyspace of cluster kv\/demo uses 95% /,
+    ]);
+    await post('/v1/keyspaces/default/configure', { quotaBytes: 1_000_000 });
+  });
+
+  test('every alert has fired, and all resolve when the faults end', async (t) => {
     await untilResolved();
     for (const alert of fired) t.diagnostic(alert);
     assert.deepEqual(new Set([...fired].map((text) => text.split(' ')[0])), new Set(ALERT_NAMES));
