@@ -239,8 +239,8 @@ export class KeyspaceClients implements Actor {
     if (!(await this.#readAll(this.#client, compactedRevision))) return false;
     for (const disk of disks.values()) {
       const { state, revisions } = await loadKeyspace(disk, shardId);
-      const { stored, live } = revisions;
-      const loaded = [state.revision, stored.sizeBytes, live.sizeBytes, revisions.keys];
+      const { charged, live } = revisions;
+      const loaded = [state.revision, charged.sizeBytes, live.sizeBytes, revisions.keys];
       if (show(loaded) === show([revision, sizeBytes, liveBytes, keys])) return true;
     }
     return false;
