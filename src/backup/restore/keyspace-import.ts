@@ -3,6 +3,7 @@
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { batchesOf } from '../../kernel/keyspace/batches.ts';
 import { DEFAULT_KEYSPACE } from '../../kernel/keyspace/keyspace-name.ts';
 import {
   KEYSPACE_LOAD_BYTES_MAX,
@@ -145,26 +146,13 @@ async function load(
       call: (call) =>
         context.keyspaces.load({ name: job.name, source: sourceOf(job), ...batch }, call),
     });
-  for (const leases of batchesOf(content.leases, () => 0)) await send({ leases, keys: [] });
-  for (const keys of batchesOf(content.keys, ({ key, value }) => key.length + value.length)) {
+  const limits = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: KEYSPACE_LOAD_BYTES_MAX };
+  for (const leases of batchesOf(content.leases, limits, () => 0)) await send({ leases, keys: [] });
+  for (const keys of batchesOf(
+    content.keys,
+    limits,
+    ({ key, value }) => key.length + value.length,
+  )) {
     await send({ leases: [], keys });
   }
-}
-
-function* batchesOf<Item>(
-  items: readonly Item[],
-  sizeOf: (item: Item) => number,
-): Iterable<Item[]> {
-  let batch: Item[] = [];
-  let bytes = 0;
-  for (const item of items) {
-    bytes += sizeOf(item);
-    const isFull = bytes > KEYSPACE_LOAD_BYTES_MAX || batch.length === KEYSPACE_LOAD_ITEMS_MAX;
-    if (isFull && batch.length > 0) {
-      yield batch;
-      [batch, bytes] = [[], sizeOf(item)];
-    }
-    batch.push(item);
-  }
-  if (batch.length > 0) yield batch;
 }

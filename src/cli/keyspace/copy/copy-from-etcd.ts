@@ -2,6 +2,7 @@
 // etcd's cluster and revision, so a second run continues with the same content.
 
 import { MatrixError } from '../../../kernel/errors.ts';
+import { batchesOf } from '../../../kernel/keyspace/batches.ts';
 import {
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
@@ -16,7 +17,7 @@ import { formatSize } from '../../../kernel/quantity.ts';
 import { INDEX_ENTRY_BYTES, indexBytesMax, KEY_BYTES_MAX } from '../../../node/etcd/etcd-limits.ts';
 import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
-import { batchesOf, type CopyResult, hasChanged, sizeOf, Tally } from './copy.ts';
+import { type CopyResult, hasChanged, sizeOf, Tally } from './copy.ts';
 import { type EtcdClient, type EtcdSummary, hasCode } from './etcd-client.ts';
 
 export interface Copy {
@@ -34,7 +35,7 @@ interface Load extends Copy {
   readonly total: number;
 }
 
-const BATCH = { keysMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: 1024 * 1024 };
+const BATCH = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: 1024 * 1024 };
 
 export async function copyFromEtcd(
   copy: Copy,
@@ -96,7 +97,7 @@ async function loadAll(load: Load): Promise<Tally> {
     const unknown = new Set(page.keys.map(({ lease }) => lease).filter((id) => !known.has(id)));
     await loadLeases(await etcd.findLeases([...unknown]));
     checkQuota(load, { tally, leases: known.size });
-    for (const keys of batchesOf(page.keys, BATCH))
+    for (const keys of batchesOf(page.keys, BATCH, sizeOf))
       await keyspaces.service.load({ name, source, leases: [], keys }, keyspaces.limit());
     load.onProgress({ done: tally.keys, total: load.total });
   }

@@ -3,14 +3,15 @@
 
 import { compareBytes, equalBytes } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import { batchesOf } from '../../../kernel/keyspace/batches.ts';
 import type { KeyspaceCursor, KeyspaceKey } from '../../../kernel/keyspace/keyspace-service.ts';
 import { describeKey } from '../../../kernel/kv/batches.ts';
-import { batchesOf, type CopyResult, type CopySource, hasChanged, Tally } from './copy.ts';
+import { type CopyResult, type CopySource, hasChanged, sizeOf, Tally } from './copy.ts';
 import type { Copy } from './copy-from-etcd.ts';
 import { type EtcdClient, hasCode } from './etcd-client.ts';
 
 /** Within etcd's default limits of a transaction. */
-const BATCH = { keysMax: 128, bytesMax: 1024 * 1024 };
+const BATCH = { itemsMax: 128, bytesMax: 1024 * 1024 };
 
 export async function copyToEtcd(copy: Copy): Promise<CopyResult> {
   const { name, etcd, keyspaces } = copy;
@@ -27,7 +28,7 @@ export async function copyToEtcd(copy: Copy): Promise<CopyResult> {
     const missing = await existing.skip(page.keys);
     // Nothing is written until the etcd is known to hold no other keys.
     if (existing.isDone) leases ??= await grantAll(source, etcd);
-    for (const keys of batchesOf(missing, BATCH)) await putAlive(keys, etcd);
+    for (const keys of batchesOf(missing, BATCH, sizeOf)) await putAlive(keys, etcd);
     copy.onProgress({ done: tally.keys, total });
   }
   existing.requireDone();

@@ -61,21 +61,3 @@ export async function hasChanged(
   const alive = [0n, ...(await source.leases()).map(({ id }) => id)];
   return alive.some((id) => current.keysByLease.get(id) !== tally.keysByLease.get(id));
 }
-
-/** A key above `bytesMax` gets a batch of its own. */
-export function* batchesOf(
-  keys: readonly KeyspaceKey[],
-  { keysMax, bytesMax }: { readonly keysMax: number; readonly bytesMax: number },
-): Generator<readonly KeyspaceKey[]> {
-  let batch: KeyspaceKey[] = [];
-  let bytes = 0;
-  for (const one of keys) {
-    if (batch.length === keysMax || (batch.length > 0 && bytes + sizeOf(one) > bytesMax)) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(one);
-    bytes += sizeOf(one);
-  }
-  if (batch.length > 0) yield batch;
-}
