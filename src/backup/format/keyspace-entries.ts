@@ -2,7 +2,8 @@
 // docs/internals/backup-format.md is the specification.
 
 import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
-import { compareBytes, view } from '../../kernel/bytes.ts';
+import { compareBytes } from '../../kernel/bytes.ts';
+import { readLeaseId, writeLeaseId } from '../../kernel/keyspace/keyspace-codec.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../kernel/keyspace/keyspace-service.ts';
 import { decodeEntries, encodeEntries } from '../api/entries.ts';
 
@@ -13,8 +14,8 @@ export function encodeKeyspaceKeys(keys: readonly KeyspaceKey[]): Uint8Array {
   return encodeEntries(
     keys.map(({ key, value, createRevision, modRevision, version, lease }) => {
       const writer = new ByteWriter(KEY_HEADER_BYTES + value.length);
-      writer.u64(createRevision).u64(modRevision).u64(version).raw(encodeLeaseId(lease));
-      return { key, value: writer.raw(value).finish() };
+      writer.u64(createRevision).u64(modRevision).u64(version);
+      return { key, value: writeLeaseId(writer, lease).raw(value).finish() };
     }),
   );
 }
@@ -32,7 +33,7 @@ export function decodeKeyspaceKeys(content: Uint8Array): KeyspaceKey[] {
 /** The leases may be in any order. */
 export function encodeKeyspaceLeases(leases: readonly KeyspaceLease[]): Uint8Array {
   const entries = leases.map(({ id, ttlSeconds }) => ({
-    key: encodeLeaseId(id),
+    key: writeLeaseId(new ByteWriter(NUMBER_BYTES), id).finish(),
     value: new ByteWriter(NUMBER_BYTES).u64(ttlSeconds).finish(),
   }));
   return encodeEntries(entries.sort((a, b) => compareBytes(a.key, b.key)));
@@ -47,14 +48,4 @@ export function decodeKeyspaceLeases(content: Uint8Array): KeyspaceLease[] {
     ttl.end();
     return lease;
   });
-}
-
-function encodeLeaseId(id: bigint): Uint8Array {
-  const bytes = Buffer.allocUnsafe(NUMBER_BYTES);
-  bytes.writeBigInt64BE(id);
-  return bytes;
-}
-
-function readLeaseId(reader: ByteReader): bigint {
-  return view(reader.raw(NUMBER_BYTES)).readBigInt64BE();
 }

@@ -107,11 +107,11 @@ function writeKeys(writer: ByteWriter, keys: readonly KeyspaceKey[]): ByteWriter
 }
 
 /** A client may choose any signed 64-bit id. */
-function writeLeaseId(writer: ByteWriter, id: bigint): ByteWriter {
+export function writeLeaseId(writer: ByteWriter, id: bigint): ByteWriter {
   return writer.u32(Number(BigInt.asUintN(32, id >> 32n))).u32(Number(BigInt.asUintN(32, id)));
 }
 
-function readLeaseId(reader: ByteReader): bigint {
+export function readLeaseId(reader: ByteReader): bigint {
   return view(reader.raw(8)).readBigInt64BE();
 }
 
