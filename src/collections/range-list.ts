@@ -2,6 +2,7 @@
 // that an insertion among 100,000 ranges moves only a few hundred.
 
 import { endsAfter, type KeyRange, rangeContains } from '../kernel/bytes.ts';
+import { search } from './binary-search.ts';
 
 const CHUNK_PIECES_MAX = 256;
 
@@ -60,9 +61,9 @@ export class RangeList<Piece extends KeyRange> {
   /** The position of the first piece that contains the key or follows it. */
   #firstEndingAfter(key: Uint8Array): Position {
     const chunks = this.#chunks;
-    const chunk = search(chunks.length - 1, (at) => reaches(chunks[at]?.at(-1), key));
+    const chunk = search(chunks.length - 1, (at) => !reaches(chunks[at]?.at(-1), key));
     const pieces = chunks[chunk] ?? [];
-    return { chunk, at: search(pieces.length, (at) => reaches(pieces[at], key)) };
+    return { chunk, at: search(pieces.length, (at) => !reaches(pieces[at], key)) };
   }
 
   /** Up to `limit` pieces from the position that start before `end`. */
@@ -95,16 +96,4 @@ function inChunks<Piece>(pieces: Piece[]): Piece[][] {
 
 function reaches(piece: KeyRange | undefined, key: Uint8Array): boolean {
   return piece === undefined || endsAfter(piece.end, key);
-}
-
-/** Binary search for the first index below `count` at which the monotonic condition holds. */
-function search(count: number, holds: (index: number) => boolean): number {
-  let low = 0;
-  let high = count;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

@@ -1,9 +1,10 @@
 // The keys of a keyspace in order, each with its changes. It is in memory because `apply` is
 // synchronous, and because Kubernetes asks for the number of keys in every range that it lists.
 
+import { search } from '../../../collections/binary-search.ts';
 import { toMapKey } from '../../../kernel/bytes.ts';
 
-/** It lies before the change with this step of this revision. */
+/** The position just before the change with this step of this revision. */
 export interface Position {
   readonly revision: number;
   readonly step: number;
@@ -142,17 +143,6 @@ export class KeyIndex {
     const chunks = this.#chunks;
     return search(chunks.length - 1, (at) => (chunks[at]?.heads.at(-1)?.key ?? '') < key);
   }
-}
-
-/** The first number below `length` for which `isTooLow` is false, or else `length`. */
-export function search(length: number, isTooLow: (at: number) => boolean): number {
-  let low = 0;
-  for (let high = length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (isTooLow(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 function placeOf(heads: readonly Head[], key: string): number {

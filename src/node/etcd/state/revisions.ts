@@ -1,5 +1,6 @@
 // The stored changes of a keyspace: by key for reads, and by revision for watches and compaction.
 
+import { search } from '../../../collections/binary-search.ts';
 import { take } from '../../../collections/take.ts';
 import { EMPTY, mapKeyBytes, toMapKey } from '../../../kernel/bytes.ts';
 import type { KeyValue } from '../../../wire/gen/etcd/mvcc_pb.ts';
@@ -16,7 +17,6 @@ import {
   KeyIndex,
   liveOrNone,
   type Position,
-  search,
 } from './key-index.ts';
 import { HEAD, positionOf, type Records, VALUE } from './records.ts';
 

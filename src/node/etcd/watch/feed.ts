@@ -1,6 +1,7 @@
 // A node's copy of the newest events of one keyspace, which all its watches share. One poll at the
 // leader fills it. The feed only holds whole revisions.
 
+import { search } from '../../../collections/binary-search.ts';
 import { toMapKey } from '../../../kernel/bytes.ts';
 import { type Clock, sleep } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -10,7 +11,7 @@ import type { KeyspaceHistoryPage } from '../../../wire/gen/matrixkv/v1/keyspace
 import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
 import { sizeOfEvent } from '../events.ts';
 import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
-import { after, search } from '../state/key-index.ts';
+import { after } from '../state/key-index.ts';
 
 export interface FeedOptions {
   readonly clock: Clock;
