@@ -10,7 +10,7 @@ export const REPLACEMENTS = join(import.meta.dirname, 'replacements');
 
 export interface CopiedModule {
   readonly directory: string;
-  /** Where the downloaded module lies, read-only. */
+  /** The read-only directory of the downloaded module. */
   readonly source: string;
   write(file: { path: string; text: string }): Promise<void>;
   copy(file: { from: string; to: string; edit?: (text: string) => string }): Promise<void>;

@@ -1,4 +1,4 @@
-// Where the native keys end. The shards of keyspaces lie above every key and bound that a client
+// Where the native keys end. The shards of keyspaces sort after every key and bound that a client
 // can send, so they take no key away from it (ADR 0060). To the native API, the shard that ends at
 // `NATIVE_END` is the last one.
 

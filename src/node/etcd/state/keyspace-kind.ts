@@ -11,8 +11,8 @@ import { KeyspaceMachine } from './keyspace-machine.ts';
 import { hasOperation, parseTransaction } from './transaction.ts';
 
 /**
- * Its records lie in ranges that a native shard of the same id would have too, so a replica whose
- * metadata is lost is still deleted completely.
+ * A keyspace uses only storage ranges that a native shard with the same id would also use, so the
+ * store deletes all of a replica's data even if its metadata is lost.
  */
 export function keyspaceKind(clock: Pick<Clock, 'now'>): ShardKind<KeyspaceMachine> {
   return {

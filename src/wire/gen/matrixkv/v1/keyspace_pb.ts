@@ -343,7 +343,7 @@ export function readKeyspaceResponse(
   return message;
 }
 
-/** The changes of one revision are numbered by their step. A position lies before this change. */
+/** The changes of one revision are numbered by their step. A position is just before this change. */
 export interface KeyspacePosition {
   revision: number;
   step: number;
