@@ -6,7 +6,7 @@ import { utf8 } from '../../src/kernel/bytes.ts';
 import { WATCH_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
 import { stampOf } from '../../src/node/kv/testing/machine-harness.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
-import { isDataKey } from '../../src/node/storage/keys.ts';
+import { dataKey, isDataKey, metaCopyKey, metaKey } from '../../src/node/storage/keys.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { MergeGate } from '../../src/node/store/replicas/merge-gate.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
@@ -82,6 +82,30 @@ test('no merge begins while a replica is down', async () => {
   await cluster.run(2 * MERGED_MS);
   assert.deepEqual(await starts(), ['', 'b']);
 });
+
+for (const record of ['tombstone', 'metadata']) {
+  test(`a quarantine ends if the shard whose ${record} is corrupt has been merged`, async (t) => {
+    const { cluster, call, remove, starts, put } = await start();
+    const { admin } = cluster.member('n1').node;
+    const [, { id }] = await call((_, context) => admin.shards({ isLocal: false }, context), 'n1');
+    const { state } = cluster.member('n3');
+    const merges = t.mock.method(MergeGate.prototype, 'add').mock;
+    await remove('b');
+    await cluster.until(() => merges.callCount() > 0, 'the merge is committed');
+    if (record === 'tombstone') await cluster.run(MERGED_MS);
+    await cluster.settle(cluster.member('n3').node.stop());
+    for (const key of [metaKey(id), metaCopyKey(id)]) cluster.flip('n3', key);
+    await cluster.killAndRestart('n3', state);
+    const { node, disk } = cluster.member('n3');
+    const warning = () =>
+      node.admin.health().checks.find(({ name }) => name === 'replicas').warning;
+    assert.match(warning(), /^corrupt/);
+    await put('b', 'new');
+    await cluster.run(3 * MERGED_MS);
+    assert.deepEqual([await starts(true), warning()], [['', 'b'], undefined]);
+    for (const key of ['a', 'b', 'c']) assert.ok(disk.engine.get(dataKey(utf8(key))), key);
+  });
+}
 
 test('a shard cannot split until all its replicas have applied its merge', async (t) => {
   const { cluster, remove, starts, split, put } = await start();

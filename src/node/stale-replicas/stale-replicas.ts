@@ -4,14 +4,22 @@
 // configuration proves the removal. Prophet only supplies the stores to query: its view never
 // causes a deletion (lesson 9). For a merged shard, a replica of its successor gives the proof.
 
+import { EMPTY, equalBytes, isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
 import { every, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { PROPHET_SHARD, type ReplicaId, type ShardId, type StoreId } from '../../kernel/ids.ts';
+import {
+  NO_ID,
+  PROPHET_SHARD,
+  type ReplicaId,
+  type ShardId,
+  type StoreId,
+} from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 import { readShard } from '../prophet-client/prophet-codec.ts';
 import { type ShardMeta, supersedes } from '../shard/model/shard-meta.ts';
 import type { LocalStore, QuarantinedShard } from '../store/local-store.ts';
+import { NO_KEYS } from '../store/replicas/quarantine.ts';
 import { PROBE_TIMEOUT_MS, type ProbeOptions, probeReplica } from './replica-probe.ts';
 
 export interface StaleReplicasOptions extends ProbeOptions {
@@ -85,7 +93,9 @@ export class StaleReplicas {
   }
 
   async #probeMembers(store: LocalStore, { meta, replicaId }: Suspect): Promise<void> {
-    const routes = await this.#routesIn(meta);
+    const isRangeLost = replicaId === NO_ID || isEmptyRange(meta);
+    const routes = await this.#routesIn(isRangeLost ? { start: EMPTY, end: EMPTY } : meta);
+    const own = routes.filter(({ id }) => id === meta.id);
     const ask = (
       shardId: ShardId,
       listed: readonly ShardMeta[],
@@ -96,21 +106,23 @@ export class StaleReplicas {
       stores.delete(store.storeId);
       return Promise.all([...stores].map((id) => this.#probe(id, { shardId, replicaId })));
     };
-    const successor = routes.find((route) => supersedes(route, meta));
+    // A merged shard has no group that could identify the replica, but other stores know its end.
+    const lost = isRangeLost && own.length === 0 ? upToEnd(await ask(meta.id, routes)) : undefined;
+    const successor = routes.find((route) => supersedes(route, lost ?? meta));
     if (successor !== undefined) {
       for (const proof of await ask(successor.id, [successor])) {
         // A tombstone can combine an old range with a new epoch.
-        if (proof?.isLive === true) store.acceptSuccessor(proof.meta);
+        if (proof?.isLive === true) store.acceptSuccessor(proof.meta, lost);
       }
       return;
     }
-    for (const proof of await ask(meta.id, [meta, ...routes.filter(({ id }) => id === meta.id)])) {
+    for (const proof of await ask(meta.id, [meta, ...own])) {
       if (proof !== undefined) store.acceptProof(proof.meta);
     }
   }
 
   /** Fetches all routes, because after a split the original shard is the last in its old range. */
-  async #routesIn({ start, end }: ShardMeta): Promise<readonly ShardMeta[]> {
+  async #routesIn({ start, end }: KeyRange): Promise<readonly ShardMeta[]> {
     const { prophet, clock } = this.#options;
     try {
       const { routes } = await prophet.routes(
@@ -143,6 +155,12 @@ export class StaleReplicas {
     if (!(error instanceof MatrixError)) throw error;
     this.#options.observer.log.debug({ error }, message);
   }
+}
+
+/** The shard with all keys before its end, which is the only bound that never changes. */
+function upToEnd(proofs: readonly (Proof | undefined)[]): ShardMeta | undefined {
+  const proof = proofs.find((one) => one !== undefined && !equalBytes(one.meta.end, NO_KEYS.end));
+  return proof && { ...proof.meta, start: EMPTY };
 }
 
 function quarantinedShard(store: LocalStore | undefined, shardId: ShardId): Suspect | undefined {

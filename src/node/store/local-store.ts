@@ -92,6 +92,9 @@ export interface LocalStore {
    * if it is not a member. A replica that missed its removal is deleted only on proof (lesson 9).
    */
   acceptProof(proof: ShardMeta): void;
-  /** Takes a shard from one of its replicas, and deletes the local replicas that it supersedes. */
-  acceptSuccessor(successor: ShardMeta): void;
+  /**
+   * Takes a shard from one of its replicas, and deletes the local replicas that it supersedes.
+   * `lost` is another store's metadata of a shard whose quarantined replica has lost its own.
+   */
+  acceptSuccessor(successor: ShardMeta, lost?: ShardMeta): void;
 }

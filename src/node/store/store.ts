@@ -293,8 +293,8 @@ export class Store implements LocalStore {
     this.#lifecycle.acceptProof(proof);
   }
 
-  acceptSuccessor(successor: ShardMeta): void {
-    this.#lifecycle.acceptSuccessor(successor);
+  acceptSuccessor(successor: ShardMeta, lost?: ShardMeta): void {
+    this.#lifecycle.acceptSuccessor(successor, lost);
   }
 
   /** Starts a transfer from every local leader to its best follower. Returns those leaders. */

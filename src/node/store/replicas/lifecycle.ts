@@ -31,7 +31,7 @@ import type { SpaceReclaimer } from '../space/space-reclaimer.ts';
 import type { FoundCorruption, StoreContext } from '../store-context.ts';
 import { requireAboveFence } from './forgotten-replicas.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
-import { NO_KEYS, type Quarantine, type QuarantinedReplica, storedReplica } from './quarantine.ts';
+import { type Quarantine, type QuarantinedReplica, storedReplica } from './quarantine.ts';
 import type { ReplicaFactory } from './replica-factory.ts';
 import { installStaged } from './snapshot-install.ts';
 import { clearStaging } from './staging.ts';
@@ -57,6 +57,9 @@ interface Removal {
   readonly swept?: ShardMeta;
   readonly reason?: string;
 }
+
+/** A tombstone with this id rejects every replica of its shard. */
+const LAST_ID = Number.MAX_SAFE_INTEGER - 1;
 
 export class Lifecycle {
   readonly #options: LifecycleOptions;
@@ -212,15 +215,16 @@ export class Lifecycle {
   }
 
   /** See `LocalStore.acceptSuccessor`. */
-  acceptSuccessor(successor: ShardMeta): void {
+  acceptSuccessor(successor: ShardMeta, lost?: ShardMeta): void {
     const { host, quarantine, reclaimer, failed } = this.#options;
+    if (lost !== undefined && supersedes(successor, lost)) this.#destroyLost(lost).catch(failed);
     const corrupt = quarantine.all().map(({ meta }) => meta);
     for (const old of [...host.overlapping(successor), ...corrupt]) {
       const known = supersedes(successor, old) ? this.#provable(old.id) : undefined;
       const replica = host.get(old.id);
       if (known === undefined || replica?.isRemoved === true) continue;
       // A sweep would find nothing, and the target would wait while it walks the tombstones.
-      const swept = replica?.isFrozen === true ? { ...old, ...NO_KEYS } : old;
+      const swept = replica?.isFrozen === true ? { ...old, start: old.end } : old;
       this.#destroy(known, { proof: old, swept, reason: 'was merged' }).catch(failed);
       // An earlier process may have deleted the keys, and the target's scans must not pay for it.
       const ranges = replica?.machine.resizing?.sharedRanges() ?? [dataRange(old)];
@@ -264,6 +268,19 @@ export class Lifecycle {
     putTombstone(batch, { meta: { ...proof, start: swept.start, end: swept.end }, replicaId });
     await submit(batch.operations());
     garbage.collect(swept);
+  }
+
+  /** Deletes the quarantined replica of a merged shard, whose id or range is unknown. */
+  async #destroyLost(merged: ShardMeta): Promise<void> {
+    const { host, quarantine } = this.#options;
+    const { id, end } = merged;
+    // A second replica that claims all keys hides the range in which this one may have some.
+    const isHidden = quarantine
+      .all()
+      .some((other) => other.replicaId === NO_ID && ![id, PROPHET_SHARD].includes(other.meta.id));
+    if (isHidden || host.claimOf(id) !== 'quarantine') return;
+    const meta = { ...merged, ...(host.freeBefore(id, end) ?? { start: end }) };
+    await this.#destroy({ meta, replicaId: LAST_ID }, { proof: merged, reason: 'was merged' });
   }
 
   /**
