@@ -193,3 +193,17 @@ export class ByteReader {
     return at;
   }
 }
+
+/** Reads a count and that many items. A wrong count fails at the end of the record. */
+export function readList<Item>(
+  reader: ByteReader,
+  readItem: (reader: ByteReader) => Item,
+  countMax = Number.POSITIVE_INFINITY,
+): Item[] {
+  const count = reader.u32();
+  if (count > countMax)
+    throw new DecodeError(`A list has ${count} items, but only ${countMax} fit`);
+  const items: Item[] = [];
+  while (items.length < count) items.push(readItem(reader));
+  return items;
+}

@@ -1,7 +1,7 @@
 // The bodies of the requests and responses under /v1/keyspaces. Lists follow their length, so that
 // a truncated body is never mistaken for a shorter one.
 
-import { ByteReader, ByteWriter, DecodeError } from '../byte-codec.ts';
+import { ByteReader, ByteWriter, readList } from '../byte-codec.ts';
 import { view } from '../bytes.ts';
 import { type JsonObject, numberIn, stringIn } from '../json-reader.ts';
 import {
@@ -128,17 +128,4 @@ function readKey(reader: ByteReader): KeyspaceKey {
     version: reader.u64(),
     lease: readLeaseId(reader),
   };
-}
-
-function readList<Item>(
-  reader: ByteReader,
-  readItem: (reader: ByteReader) => Item,
-  countMax = Number.POSITIVE_INFINITY,
-): readonly Item[] {
-  const count = reader.u32();
-  if (count > countMax)
-    throw new DecodeError(`A list has ${count} items, but only ${countMax} fit`);
-  const items: Item[] = [];
-  while (items.length < count) items.push(readItem(reader));
-  return items;
 }

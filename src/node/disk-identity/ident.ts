@@ -1,7 +1,7 @@
 // The identity of a data directory: its cluster, node and store. It is written and checked before
 // anything else. It contains no address (lesson 12).
 
-import { type ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
+import { type ByteReader, ByteWriter, DecodeError, readList } from '../../kernel/byte-codec.ts';
 import { descendsFrom } from '../../kernel/cluster/cluster-lineage.ts';
 import {
   FIRST_CLUSTER_VERSION,
@@ -18,7 +18,7 @@ import { DiskFaultError } from '../../kernel/cluster/node-exit-codes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type StoreId } from '../../kernel/ids.ts';
 import { generateBytes, type Random } from '../../kernel/random.ts';
-import { readList, readMembership, writeMembership } from '../prophet/state/records.ts';
+import { readMembership, writeMembership } from '../prophet/state/records.ts';
 import { checksummedRecord, openRecord, readRecord } from '../storage/checksum.ts';
 import type { Engine } from '../storage/engine.ts';
 import { identKey } from '../storage/keys.ts';

@@ -2,7 +2,7 @@
 // state machine allocates them during apply, so two leaders cannot allocate the same id.
 
 import { unreachable } from '../../../kernel/assert.ts';
-import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import { ByteReader, ByteWriter, DecodeError, readList } from '../../../kernel/byte-codec.ts';
 import type { Membership } from '../../../kernel/cluster/membership.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import { isErrorCode, MatrixError } from '../../../kernel/errors.ts';
@@ -16,7 +16,6 @@ import {
   copyOf,
   readDescriptor,
   readLifecycle,
-  readList,
   readMembership,
   writeDescriptor,
   writeLifecycle,

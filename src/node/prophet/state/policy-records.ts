@@ -4,9 +4,9 @@
 import type { Permission, Role, TokenRecord, User } from '../../../auth/policy.ts';
 import type { PolicyChange } from '../../../auth/policy-service.ts';
 import { unreachable } from '../../../kernel/assert.ts';
-import { type ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import { type ByteReader, ByteWriter, DecodeError, readList } from '../../../kernel/byte-codec.ts';
 import type { ChangePolicyRequest } from '../protocol.ts';
-import { copyOf, namedKey, open, RECORD_KINDS, readList, withChecksum } from './records.ts';
+import { copyOf, namedKey, open, RECORD_KINDS, withChecksum } from './records.ts';
 
 export interface RevisionRecord {
   readonly revision: number;

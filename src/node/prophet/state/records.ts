@@ -2,7 +2,7 @@
 // per store, shard and member. Every record has a version and a checksum. Decoding a corrupt record
 // throws CorruptRecordError.
 
-import { type ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import { type ByteReader, ByteWriter, DecodeError, readList } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { concatBytes, utf8 } from '../../../kernel/bytes.ts';
 import type { Membership } from '../../../kernel/cluster/membership.ts';
@@ -201,13 +201,6 @@ export function readDescriptor(reader: ByteReader): StoreDescriptor {
 
 function readLabel(reader: ByteReader): [string, string] {
   return [reader.text(), reader.text()];
-}
-
-/** Reads a count and that many items. A wrong count fails at the end of the record. */
-export function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
-  const items: T[] = [];
-  for (let left = reader.u32(); left > 0; left -= 1) items.push(read(reader));
-  return items;
 }
 
 export function copyOf(bytes: Uint8Array): Uint8Array {
