@@ -20,6 +20,7 @@ export interface Target {
   readonly keyspace?: string;
   readonly node?: string;
   readonly requiresLeader?: boolean;
+  readonly authorize?: () => void;
 }
 
 export const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
@@ -45,7 +46,7 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
       origin: 'http://node',
       signal: abort.signal,
       requiresLeader,
-      authorize: () => {},
+      authorize: target.authorize ?? (() => {}),
       checkToken: undefined,
     };
     return { method, call: { ...call, deadline: clock.now() + 30_000 }, abort };

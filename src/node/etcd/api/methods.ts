@@ -115,7 +115,11 @@ function serverStream<Request>(
   run: Stream<Request>,
 ): EtcdMethod {
   return stream(method, paths, async (requests, sink, call) => {
-    for await (const request of requests) return await run(request, sink, call);
+    for await (const request of requests) {
+      // The client may have opened the call long before it sent the request.
+      call.authorize();
+      return await run(request, sink, call);
+    }
   });
 }
 

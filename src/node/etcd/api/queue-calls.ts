@@ -135,6 +135,7 @@ export class QueueCalls {
     const queue = queueOf(name, Order.ASCEND);
     while (!call.signal.aborted) {
       await sink.ready();
+      call.authorize();
       const { header, kvs } = await kv.range(queue, stepOf(call, clock));
       const [first] = kvs;
       if (first !== undefined) sink.send({ header, kv: first });

@@ -195,8 +195,11 @@ export class WatchStream {
       const waiting = sink.ready();
       if (waiting !== undefined) await waiting;
       if (call.signal.aborted) return;
+      // The client decides how long a wait lasts, and may have lost its permission meanwhile.
+      if (waiting !== undefined) call.authorize();
       const isInFeed = watch.next >= feed.firstRevision;
       const batch = isInFeed ? readFeed(feed, watch) : await this.#readBacklog(feed, watch);
+      if (!isInFeed) call.authorize();
       if (batch !== undefined && this.#watches.get(watch.id) === watch)
         this.#send(feed, watch, batch);
       if (watch.next <= feed.header.revision) this.#wake();
