@@ -36,6 +36,8 @@ export interface ResponseSink<Response> {
   ready(): Promise<void> | undefined;
   /** The response must not change afterwards. It does nothing once the call has ended. */
   send(response: Response): void;
+  /** Runs a step that reads and sends a response, and holds its memory until that is counted. */
+  withBudget?<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result>;
 }
 
 /** All of them fail with an EtcdError or a MatrixError, which `toEtcdError` translates. */
@@ -69,4 +71,12 @@ const STEP_MS = 10_000;
 /** The context of one step of a stream. */
 export function stepOf({ keyspace, signal }: EtcdCall, clock: Clock): KeyspaceContext {
   return { keyspace, signal, deadline: clock.now() + STEP_MS };
+}
+
+/** For a step that sends its own copy of keys, of which thousands of streams may read one each. */
+export function runBudgeted<Result>(
+  sink: Pick<ResponseSink<never>, 'withBudget'> | undefined,
+  step: (budget: ReadBudget | undefined) => Promise<Result>,
+): Promise<Result> {
+  return sink?.withBudget?.(step) ?? step(undefined);
 }

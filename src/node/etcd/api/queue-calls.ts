@@ -33,7 +33,7 @@ import {
 } from '../../../wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
 import { rangeRequest } from '../client/ranges.ts';
-import { type EtcdCall, type ResponseSink, stepOf } from '../etcd-call.ts';
+import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError } from '../etcd-error.ts';
 import type { Feeds } from '../watch/feeds.ts';
 import { WatchStream } from '../watch/watch-stream.ts';
@@ -136,12 +136,16 @@ export class QueueCalls {
     while (!call.signal.aborted) {
       await sink.ready();
       call.authorize();
-      const { header, kvs } = await kv.range(queue, stepOf(call, clock));
-      const [first] = kvs;
-      if (first !== undefined) sink.send({ header, kv: first });
-      const keys = first === undefined ? queue : { key: first.key, rangeEnd: EMPTY };
+      const { header, key } = await runBudgeted(sink, async (budget) => {
+        const { header, kvs } = await kv.range(queue, { ...stepOf(call, clock), budget });
+        const [first] = kvs;
+        if (first !== undefined) sink.send({ header, kv: first });
+        // A view of the key could retain the value for as long as the watch lasts.
+        return { header, key: first && Uint8Array.from(first.key) };
+      });
+      const keys = key === undefined ? queue : { key, rangeEnd: EMPTY };
       await this.#watch({ ...keys, header }, { call, sink }, (event, revision) => {
-        if (first === undefined || event.type === Event_EventType.DELETE) return true;
+        if (key === undefined || event.type === Event_EventType.DELETE) return true;
         sink.send({ header: { ...header, revision }, kv: event.kv });
         return false;
       });
@@ -198,7 +202,11 @@ export class QueueCalls {
     const stream = new WatchStream({
       ...this.#options,
       call: { ...call, signal: ended.signal },
-      sink: { ready: () => sink?.ready(), send },
+      sink: {
+        ready: () => sink?.ready(),
+        send,
+        ...(sink?.withBudget && { withBudget: sink.withBudget.bind(sink) }),
+      },
     });
     if (call.signal.aborted) return;
     call.signal.addEventListener('abort', end);

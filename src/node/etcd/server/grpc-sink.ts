@@ -2,9 +2,11 @@
 // its connection has no share of the memory budget left.
 
 import { must } from '../../../kernel/assert.ts';
+import type { ReadBudget } from '../../../kernel/budget.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
 import type { Account } from '../../server/admission.ts';
+import { Reservation } from '../../server/budget/reservation.ts';
 import type { Waiter } from '../../server/budget/response-pool.ts';
 import type { ResponseSink } from '../etcd-call.ts';
 import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
@@ -65,6 +67,17 @@ export class GrpcSink implements ResponseSink<object> {
     }
     this.#lastBytes = writer.write(codec, response);
     this.#unreserve();
+  }
+
+  async withBudget<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result> {
+    // Streams that kept this while they wait for more would block each other.
+    this.#unreserve();
+    const budget = new Reservation(this.#options.account);
+    try {
+      return await step(budget);
+    } finally {
+      budget.release();
+    }
   }
 
   /** Idempotent. */

@@ -1,6 +1,7 @@
 // Runs a method of the kind `stream` on an HTTP response. The status goes out with the first
 // response or error, so a lock that fails after a long wait still has the status of its error.
 
+import type { ReadBudget } from '../../../kernel/budget.ts';
 import { type Clock, yieldToEventLoop } from '../../../kernel/clock.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { Reservation } from '../../server/budget/reservation.ts';
@@ -38,6 +39,8 @@ export class JsonStream implements ResponseSink<object> {
   #sent = Promise.resolve();
   #unsentBytes = 0;
   #hasWritten = false;
+  /** The step that sends the responses holds their memory. */
+  #isBudgeted = false;
   #onSent: () => void = () => {};
   /** Why a response could not be sent. */
   #failure: unknown;
@@ -90,6 +93,20 @@ export class JsonStream implements ResponseSink<object> {
     });
   }
 
+  /** One step at a time. */
+  async withBudget<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result> {
+    const budget = new Reservation(this.#options.body.account);
+    this.#isBudgeted = true;
+    try {
+      const result = await step(budget);
+      await this.#sent;
+      return result;
+    } finally {
+      this.#isBudgeted = false;
+      budget.release();
+    }
+  }
+
   async *#decode(requests: Iterable<string>): AsyncGenerator<never, void> {
     const { clock, transcoder, etcdMethod } = this.#options;
     for (const json of requests) {
@@ -105,12 +122,14 @@ export class JsonStream implements ResponseSink<object> {
     const { clock, transcoder, etcdMethod, body } = this.#options;
     const { signal } = this.#abort;
     const budget = new Reservation(body.account);
-    const encode = async (): Promise<Buffer[]> => {
-      budget.claim(bytes);
-      return await transcoder.encode(response, { method: etcdMethod.method, clock, signal });
-    };
+    const limit = { deadline: clock.now() + MEMORY_WAIT_MS, signal };
     try {
-      const chunks = await budget.run(encode, { deadline: clock.now() + MEMORY_WAIT_MS, signal });
+      if (!this.#isBudgeted) await budget.run(async () => budget.claim(bytes), limit);
+      const chunks = await transcoder.encode(response, {
+        method: etcdMethod.method,
+        clock,
+        signal,
+      });
       if (signal.aborted) return;
       const isJoined = chunks.length > 1 && bytes <= JOINED_BYTES_MAX;
       const { promise, resolve } = Promise.withResolvers<void>();

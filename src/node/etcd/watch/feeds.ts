@@ -86,8 +86,8 @@ export class Feeds {
     this.#watchBytes -= sizeOfWatch(watch);
   }
 
-  /** Reads from the leader, at least one revision. */
-  async readBacklog(backlog: Backlog, context: KeyspaceContext): Promise<Batch> {
+  /** Reads from the leader, at least one revision. With a budget, it runs inside `budget.run`. */
+  async readBacklog(backlog: Backlog, { budget, ...context }: KeyspaceContext): Promise<Batch> {
     const { watch, firstRevision, lastRevision } = backlog;
     await this.#reads.acquire(context.deadline);
     try {
@@ -101,7 +101,9 @@ export class Feeds {
         bytes = page.events.reduce((sum, event) => sum + sizeOfEvent(event), bytes);
         if (bytes > RESPONSE_BYTES_MAX) throw etcdError('responseTooLarge');
         from = page.next ?? from;
-        if (from.step === 0) return { events, lastRevision: from.revision - 1 };
+        if (from.step !== 0) continue;
+        budget?.claim(bytes);
+        return { events, lastRevision: from.revision - 1 };
       }
     } finally {
       this.#reads.release();

@@ -12,8 +12,8 @@ import type {
   WatchResponseInit,
 } from '../../../wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceDescription } from '../../../wire/gen/matrixkv/v1/keyspace_pb.ts';
-import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
-import { type EtcdCall, type ResponseSink, stepOf } from '../etcd-call.ts';
+import { budgeted, type KeyspaceRouter, type Reply } from '../client/keyspace-router.ts';
+import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
 import { type EventFilter, filterOf, sizeOfEvent } from '../events.ts';
@@ -197,11 +197,11 @@ export class WatchStream {
       if (call.signal.aborted) return;
       // The client decides how long a wait lasts, and may have lost its permission meanwhile.
       if (waiting !== undefined) call.authorize();
-      const isInFeed = watch.next >= feed.firstRevision;
-      const batch = isInFeed ? readFeed(feed, watch) : await this.#readBacklog(feed, watch);
-      if (!isInFeed) call.authorize();
-      if (batch !== undefined && this.#watches.get(watch.id) === watch)
-        this.#send(feed, watch, batch);
+      if (watch.next >= feed.firstRevision) this.#send(feed, watch, readFeed(feed, watch));
+      else {
+        await this.#sendBacklog(feed, watch);
+        call.authorize();
+      }
       if (watch.next <= feed.header.revision) this.#wake();
     }
     // A client that does not read must not collect progress without bound.
@@ -209,23 +209,26 @@ export class WatchStream {
     this.#sendProgress(feed.header);
   }
 
-  async #readBacklog(feed: Feed, watch: Watch): Promise<Batch | undefined> {
-    const { clock, feeds, call } = this.#options;
+  async #sendBacklog(feed: Feed, watch: Watch): Promise<void> {
+    const { clock, feeds, call, sink } = this.#options;
     const lastRevision = feed.header.revision;
     const backlog = { watch: watch.request, firstRevision: watch.next, lastRevision };
     try {
-      return await feeds.readBacklog(backlog, stepOf(call, clock));
+      await runBudgeted(sink, async (budget) => {
+        const context = { ...stepOf(call, clock), budget };
+        this.#send(feed, watch, await budgeted(context, () => feeds.readBacklog(backlog, context)));
+      });
     } catch (error) {
       if (error instanceof MatrixError) await sleep(clock, RETRY_MS, call.signal);
       else if (failureOf(error) !== 'responseTooLarge') throw error;
       else if (this.#watches.get(watch.id) === watch)
         this.#cancel(watch.id, { cancelReason: 'The events of one revision exceed 64 MiB' });
-      return undefined;
     }
   }
 
   #send(feed: Feed, watch: Watch, { events, lastRevision, compacted }: Batch): void {
     const { id: watchId, request } = watch;
+    if (this.#watches.get(watchId) !== watch) return;
     if (compacted !== undefined) {
       this.#cancel(watchId, { compactRevision: compacted });
       return;
