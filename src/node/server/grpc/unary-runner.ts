@@ -96,7 +96,11 @@ export class UnaryRunner {
       } catch (error) {
         now = clock.now();
         timeoutMs = this.#bounded(clientDeadline - now);
-        const isLate = error instanceof MatrixError && error.retry === 'later';
+        // A transaction of etcd is a write that also waits for memory.
+        const isLate =
+          error instanceof MatrixError &&
+          error.retry === 'later' &&
+          (!rpc.isWrite || error.outcome === 'not-applied');
         if (!isLate || reads?.wasQueueMoving !== true || signal.aborted || timeoutMs === 0)
           throw error;
       }
