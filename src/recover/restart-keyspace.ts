@@ -4,11 +4,10 @@
 import { createHash } from 'node:crypto';
 import type { KeyRange } from '../kernel/bytes.ts';
 import type { ShardId } from '../kernel/ids.ts';
-import { revisionFloorAt } from '../kernel/kv/version-floor.ts';
+import { aboveLostRevisions, revisionFloorAt } from '../kernel/kv/version-floor.ts';
 import { KeyspaceMachine } from '../node/etcd/state/keyspace-machine.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
-import { aboveLostRevisions } from './unused-numbers.ts';
 
 export interface KeyspaceRestart extends Pick<Plan, 'decision'> {
   /** Milliseconds since 1970. */

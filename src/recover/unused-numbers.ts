@@ -13,9 +13,6 @@ const OLDER_VERSIONS_PER_RECOVERY = 2 ** 45;
 const CLOSE_TO_FLOOR = 2 ** 22;
 /** More writes than the survivors of a shard can have missed. */
 const LOST_WRITES_MAX = 2 ** 40;
-/** The same two numbers for a keyspace, whose floor grows more slowly. */
-const CLOSE_TO_REVISION_FLOOR = 2 ** 17;
-const LOST_REVISIONS_MAX = 2 ** 30;
 
 export class UnusedNumbers {
   /** Higher than any reported epoch. */
@@ -73,15 +70,6 @@ export function aboveLostWrites(versions: {
 }): number {
   const { lastVersion, floor } = versions;
   return lastVersion + CLOSE_TO_FLOOR <= floor ? floor : lastVersion + LOST_WRITES_MAX;
-}
-
-/** A revision can be ahead of the floor after a wrong clock, or a copy from another etcd. */
-export function aboveLostRevisions(revisions: {
-  readonly revision: number;
-  readonly floor: number;
-}): number {
-  const { revision, floor } = revisions;
-  return revision + CLOSE_TO_REVISION_FLOOR <= floor ? floor : revision + LOST_REVISIONS_MAX;
 }
 
 function* metasIn(reports: readonly NodeReport[]): Iterable<ShardMeta> {

@@ -202,6 +202,19 @@ test('a complete restore', async (t) => {
   });
 });
 
+test('a keyspace that is ahead of the clock is restored above its later revisions', async () => {
+  const ahead = await start(BACKUP_TIME);
+  const from = { source: 'a wrong clock', revision: revisionFloorAt(RESTORE_TIME) };
+  await ahead.create('k', { from });
+  await ahead.admin((keyspaces, limit) => keyspaces.open({ name: 'k', ...from }, limit));
+  const elsewhere = new MemoryStore(ahead.context.clock);
+  await ahead.backUp({ store: elsewhere });
+  for (const key of 'abc') await ahead.put(key, 'lost');
+  await ahead.restoreOne({ as: 'copy', store: elsewhere });
+  const [original, copy] = [await ahead.status('k'), await ahead.status('copy')];
+  assert.ok(copy.compactedRevision > original.revision + 1);
+});
+
 test('a cluster of an older version refuses the restore before it begins', async () => {
   const target = await start(RESTORE_TIME, { supportedVersion: 7 });
   const refusal = { code: 'PRECONDITION_FAILED', text: /needs cluster version 8/ };

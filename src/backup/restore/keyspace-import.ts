@@ -12,7 +12,11 @@ import {
   type KeyspaceService,
   type KeyspaceStatus,
 } from '../../kernel/keyspace/keyspace-service.ts';
-import { revisionFloorAt, versionFloorAt } from '../../kernel/kv/version-floor.ts';
+import {
+  aboveLostRevisions,
+  revisionFloorAt,
+  versionFloorAt,
+} from '../../kernel/kv/version-floor.ts';
 import { corruptObject } from '../backup-error.ts';
 import type { Advance, BackupContext } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';
@@ -67,7 +71,8 @@ export function createKeyspace(context: ImportContext, job: Import): Promise<Key
   // With a wrong clock, the floor of the backup's time is still far above any lost revision.
   const isPlausible = now >= backup.takenAt && Number.isSafeInteger(versionFloorAt(now));
   const floor = revisionFloorAt(isPlausible ? now : backup.takenAt);
-  const from = { source: sourceOf(job), revision: Math.max(keyspace.revision, floor) };
+  const revision = aboveLostRevisions({ revision: keyspace.revision, floor });
+  const from = { source: sourceOf(job), revision };
   return callWithRetries(context, {
     action: `create keyspace ${name}`,
     call: (call) => context.keyspaces.create({ name, quotaBytes, retentionMs, from }, call),

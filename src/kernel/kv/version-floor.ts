@@ -5,6 +5,10 @@
 /** 2026-01-01T00:00:00Z. */
 const EPOCH_MS = 1_767_225_600_000;
 const VERSIONS_PER_SECOND = 2 ** 22;
+/** The growth of a keyspace's floor in one second. */
+const CLOSE_TO_REVISION_FLOOR = 2 ** 17;
+/** More revisions than a survivor, a backup or a copy of a keyspace can have missed. */
+const LOST_REVISIONS_MAX = 2 ** 30;
 
 /** `now` is in milliseconds since 1970. */
 export function versionFloorAt(now: number): number {
@@ -14,4 +18,13 @@ export function versionFloorAt(now: number): number {
 /** The same for the revisions of a keyspace. Lua's JSON encoder keeps only 14 digits of them. */
 export function revisionFloorAt(now: number): number {
   return Math.floor(versionFloorAt(now) / 2 ** 5);
+}
+
+/** A revision can be ahead of the floor after a wrong clock, or a copy from another etcd. */
+export function aboveLostRevisions(revisions: {
+  readonly revision: number;
+  readonly floor: number;
+}): number {
+  const { revision, floor } = revisions;
+  return revision + CLOSE_TO_REVISION_FLOOR <= floor ? floor : revision + LOST_REVISIONS_MAX;
 }
