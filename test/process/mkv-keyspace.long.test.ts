@@ -184,3 +184,13 @@ test('a copy fills an empty etcd, continues its own keys, and rejects any others
   await etcd.put([keyOf('a/1', 'other')]);
   await fails(args, 1, /its key "a\/1"/);
 });
+
+test('a copy starts above the revisions at which leases of its source end later', async () => {
+  await emptyEtcd();
+  const ids = [1n, 2n, 3n];
+  await etcd.grant(ids.map((id) => ({ id, ttlSeconds: 3600 })));
+  await etcd.put(ids.map((id) => keyOf(`held/${id}`, 'v', id)));
+  await node.ok(copy('moved', '--from', node.url));
+  for (const id of ids) await revoke(id);
+  assert.ok((await statusOf('moved')).compactedRevision > (await etcd.revision()) + 1);
+});

@@ -13,6 +13,7 @@ import {
   QUOTA_BYTES_MAX,
 } from '../../../kernel/keyspace/keyspace-service.ts';
 import { describeKey } from '../../../kernel/kv/batches.ts';
+import { aboveLostRevisions } from '../../../kernel/kv/version-floor.ts';
 import { formatSize } from '../../../kernel/quantity.ts';
 import { INDEX_ENTRY_BYTES, indexBytesMax, KEY_BYTES_MAX } from '../../../node/etcd/etcd-limits.ts';
 import type { ProgressState } from '../../output/progress.ts';
@@ -45,18 +46,20 @@ export async function copyFromEtcd(
   const { service, limit } = copy.keyspaces;
   const summary = await etcd.summary();
   const revision = await revisionToCopy(copy, summary);
-  const from = { source: `${sourcePrefix(summary)}${revision}`, revision };
+  const source = `${sourcePrefix(summary)}${revision}`;
+  // The watchers of the etcd see a later revision for each lease that ends until they move.
+  const from = { source, revision: aboveLostRevisions({ revision, floor: 0 }) };
   const created = await service.create({ name, ...settings, from }, limit());
   copy.onProgress({ done: 0 });
   const { quotaBytes = created.quotaBytes, retentionMs = created.retentionMs } = settings;
-  const tally = await loadAll({ ...copy, ...from, quotaBytes, total: summary.keys }).catch(
+  const tally = await loadAll({ ...copy, source, revision, quotaBytes, total: summary.keys }).catch(
     (error: unknown) => {
       throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
     },
   );
   if (await hasChanged(etcd, { revision, tally })) throw sourceChanged(copy, revision);
   const { keys, sizeBytes, leases } = await service.status(name, limit());
-  await service.open({ name, source: from.source }, limit());
+  await service.open({ name, source }, limit());
   // An earlier run has created the keyspace with other settings, and only an open one can change.
   if (quotaBytes !== created.quotaBytes || retentionMs !== created.retentionMs)
     await service.configure({ name, quotaBytes, retentionMs }, limit());
