@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
+import { Housekeeping } from '../../src/node/etcd/leader/housekeeping.ts';
+import { Revisions } from '../../src/node/etcd/state/revisions.ts';
 import { KV, Lease, Watch } from '../../src/wire/gen/etcd/rpc_pb.ts';
 import { textOf } from './feature-cluster.ts';
 import { ALL, pairsOf, startKeyspaces } from './keyspace-cluster.ts';
@@ -71,6 +73,30 @@ describe('a keyspace', () => {
     const keys = pages.responses.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? []);
     assert.equal(keys.map(({ key }) => textOf(key)).join(''), 'abcdef');
     assert.equal(pages.responses.at(-1)?.rangeResponse?.header?.revision, 7);
+  });
+
+  it('reads each page of a range in a turn of its own, even on its leader', async (t) => {
+    const { cluster, call, put } = await start();
+    for (const key of 'abc') await put(key, new Uint8Array(1024 * KIB));
+    const { valueOf: read } = Revisions.prototype;
+    for (const node of ['n1', 'n2', 'n3']) {
+      let turn = 0;
+      const turns = new Set<number>();
+      t.mock.method(
+        Revisions.prototype,
+        'valueOf',
+        function (this: Revisions, ...args: Parameters<typeof read>) {
+          turns.add(turn);
+          cluster.member(node).clock.soon(() => {
+            turn += 1;
+          });
+          return read.apply(this, args);
+        },
+      );
+      await call(range, ALL, { node });
+      assert.equal(turns.size, 3, node);
+      t.mock.restoreAll();
+    }
   });
 
   it('rejects puts at its quota until a compaction has freed space', async () => {
@@ -199,6 +225,28 @@ describe('a lease', () => {
     await cluster.run(100);
     assert.deepEqual(renewals.responses.map((one) => one.TTL).slice(-2), [2, 0]);
     assert.equal((await call(leaseTimeToLive, { ID })).TTL, -1);
+  });
+
+  it('expires in a command that stops at 2,000 keys or 1,000 leases', async (t) => {
+    const { cluster, admin, create, status } = await startKeyspaces();
+    const load = { name: 'k', source: 'test' };
+    const leases = Array.from({ length: 1003 }, (_, at) => ({ id: BigInt(at + 1), ttlSeconds: 2 }));
+    const fields = { value: utf8(''), createRevision: 1, modRevision: 1, version: 1 };
+    const keys = Array.from({ length: 2000 }, (_, at) => {
+      return { ...fields, key: utf8(`${at}`), lease: BigInt(1 + (at % 2)) };
+    });
+    await create('k', { from: { source: load.source, revision: 1 } });
+    await admin(async (keyspaces, limit) => {
+      await keyspaces.load({ ...load, leases, keys: [] }, limit);
+      await keyspaces.load({ ...load, leases: [], keys }, limit);
+      await keyspaces.open(load, limit);
+    });
+    const next = t.mock.method(Housekeeping.prototype, 'next');
+    await cluster.run(5000);
+    const batches = next.mock.calls.flatMap(({ result }) =>
+      result?.case === 'expire' ? [result.value.leases.length] : [],
+    );
+    assert.deepEqual([batches, (await status()).leases], [[2, 1000, 1], 0]);
   });
 
   it('can be renewed briefly after an election, which does not restart its TTL', async () => {
