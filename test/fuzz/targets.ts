@@ -4,6 +4,7 @@ import type { Target } from './target.ts';
 import { BACKUPS } from './targets/backups.ts';
 import { CLI } from './targets/cli.ts';
 import { DISK_RECORDS } from './targets/disk-records.ts';
+import { ETCD_GRPC } from './targets/etcd-grpc.ts';
 import { ETCD_JSON } from './targets/etcd-json.ts';
 import { EXPIRY_AND_WATCH } from './targets/expiry-and-watch.ts';
 import { FILES } from './targets/files.ts';
@@ -34,6 +35,7 @@ export const TARGETS: readonly Target[] = [
   ...TEXTS,
   ...IMPORTS,
   ...ETCD_JSON,
+  ...ETCD_GRPC,
   ...FILES,
   ...BACKUPS,
   ...MESSAGES,
