@@ -185,6 +185,7 @@ test('a malformed or excessive body is rejected', async () => {
     ['{"key":}', /Invalid request/],
     ['{"key":"*"}', /PutRequest.key/],
     ['{"key":"YQ==","lease":9223372036854775808}', /PutRequest.lease/],
+    [`{"key":"YQ==","lease":"${'9'.repeat(20_000)}"}`, /Only a key or a value/],
     [`{"x":${'['.repeat(500)}`, /JSON levels/],
     [`{"x":[${'{},'.repeat(40_000)}{}]}`, /JSON tokens/],
     [`{"key":"YQ==","value":"${'A'.repeat(2.5 * 2 ** 20)}"}`, /request is too large/],

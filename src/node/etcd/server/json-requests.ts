@@ -11,6 +11,9 @@ export const JSON_DEPTH_MAX = 400;
 const TOKENS_MAX = 65_536;
 /** JSON.parse rounds these, so they become strings, which protobuf accepts for any integer. */
 const LONG_INTEGER = /^-?[1-9]\d{15,19}$/;
+/** Only these fields may have longer strings, because a megabyte of digits takes long to parse. */
+const STRING_LENGTH_MAX = 16 * 1024;
+const BYTES_FIELDS = ['"key"', '"value"', '"name"', '"range_end"', '"rangeEnd"'];
 
 /** Yields the text of each object when it is asked for. Throws INVALID_ARGUMENT. */
 export function* splitRequests(body: Uint8Array): Generator<string, void> {
@@ -23,6 +26,7 @@ export function* splitRequests(body: Uint8Array): Generator<string, void> {
     let json = '';
     let copied = first.index;
     let depth = 0;
+    let lastString = '';
     token.lastIndex = first.index;
     do {
       const match = token.exec(text);
@@ -31,8 +35,13 @@ export function* splitRequests(body: Uint8Array): Generator<string, void> {
       if (found === '}' || found === ']') depth -= 1;
       else tokens += 1;
       if (found === '{' || found === '[') depth += 1;
-      else if (found === '"') token.lastIndex = closingQuote(text, match.index) + 1;
-      else if (LONG_INTEGER.test(found)) {
+      else if (found === '"') {
+        token.lastIndex = closingQuote(text, match.index) + 1;
+        const string = text.slice(match.index, token.lastIndex);
+        if (string.length > STRING_LENGTH_MAX && !BYTES_FIELDS.includes(lastString))
+          throw invalid(`Only a key or a value can have more than ${STRING_LENGTH_MAX} characters`);
+        lastString = string;
+      } else if (LONG_INTEGER.test(found)) {
         json += `${text.slice(copied, match.index)}"${found}"`;
         copied = token.lastIndex;
       }
