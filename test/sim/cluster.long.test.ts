@@ -87,10 +87,12 @@ describe('a simulated cluster of real nodes', () => {
   });
 
   test('repeats a run with the same seed, and differs with another', async () => {
+    const digests = new Set<string>();
     for (const seed of [FROM, FROM + 1, FROM + 2]) {
       const first = await runCluster(seed);
       assert.deepEqual(await runCluster(seed), first);
-      assert.notEqual((await runCluster(seed + 1)).digest, first.digest);
+      digests.add(first.digest);
     }
+    assert.equal(digests.size, 3);
   });
 });
