@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { MUTANTS } from './mutants.ts';
+import { MUTANTS, mutantsInPart } from './mutants.ts';
 import { edited, SOURCE } from './planting.ts';
 
 describe('a planted bug', () => {
@@ -24,5 +24,14 @@ describe('a planted bug', () => {
     assert.equal(edited('cad', [edit]), 'cbd');
     assert.throws(() => edited('cd', [edit]), /Stands 0 times in x.ts/);
     assert.throws(() => edited('aa', [edit]), /Stands 2 times in x.ts/);
+  });
+
+  test('is in exactly one part', () => {
+    const planted = ['1/3', '2/3', '3/3'].flatMap((part) => mutantsInPart(part));
+    assert.equal(planted.length, MUTANTS.length);
+    assert.deepEqual(new Set(planted), new Set(MUTANTS));
+    for (const text of ['', '2', '0/3', '4/3']) {
+      assert.throws(() => mutantsInPart(text), /A part must be K\/N/);
+    }
   });
 });
