@@ -9,7 +9,7 @@ import { POLICY_MAX_AGE_MS } from './auth/grant.ts';
 import { BackupAdministrator } from './backup/backup-administrator.ts';
 import { BACKUP_KEYS, BACKUP_SHARD_BYTES, runLostCluster } from './backup/lost-cluster.ts';
 import { RestoreAdministrator } from './backup/restore-administrator.ts';
-import { drawBatchPercent, drawLoad, drawRestMs } from './clients/load.ts';
+import { drawBatchPercent, drawLoad, drawRestMs, STEADY } from './clients/load.ts';
 import { maySpareDisk, maySpareRecords } from './faults/disk-losses.ts';
 import type { MayLose } from './faults/fault-injector.ts';
 import type { FaultKind, PlannedFault } from './faults/faults.ts';
@@ -145,10 +145,18 @@ export function runCluster(seed: number, reduction: Reduction = {}): Promise<Sim
   if (reduction.restores === true) drawn = withRestore(drawn);
   if (reduction.transactions === true) drawn = withTransactions(drawn, reduction);
   const { keyspaces, ...others } = reduction;
-  if (keyspaces === true) drawn = withKeyspaces(drawn, new SeededRandom(seed ^ KEYSPACES_SALT));
+  let drawsAdditions = flagsOf(others).length === 0;
+  if (keyspaces === true) {
+    const random = new SeededRandom(seed ^ KEYSPACES_SALT);
+    drawn = withKeyspaces(drawn, random);
+    if (drawsAdditions && chance(random, 3, 4)) {
+      drawn = withLightNativeLoad(drawn);
+      drawsAdditions = false;
+    }
+  }
   for (const { name, salt, oneIn, add } of DRAWN_ADDITIONS) {
     const random = new SeededRandom(seed ^ salt);
-    const isDrawn = chance(random, 1, oneIn) && flagsOf(others).length === 0;
+    const isDrawn = chance(random, 1, oneIn) && drawsAdditions;
     const isLeftOut = reduction.without?.includes(name) === true;
     if ((isDrawn || reduction[name] === true) && !isLeftOut) drawn = add(drawn, random);
   }
@@ -316,6 +324,13 @@ function withKeyspaces(run: DrawnRun, random: Random): DrawnRun {
   const headStartMs = chance(random, 2, 3) ? KEYSPACES_HEAD_START_MS : 0;
   const clients = Math.min(run.clients, KEYSPACES_CLIENTS);
   return { ...run, settings, keyspaces, headStartMs, clients };
+}
+
+/** Omits the costly parts that ordinary runs cover: native shards, bursts and long fault phases. */
+function withLightNativeLoad(run: DrawnRun): DrawnRun {
+  const load = { ...STEADY, restMs: run.load.restMs };
+  const faultsMs = run.faultsMs === LONG_FAULTS_MS ? FAULTS_MS : run.faultsMs;
+  return { ...run, load, faultsMs, keys: 1, programs: false };
 }
 
 /** A restore needs the current cluster version. */
