@@ -8,9 +8,11 @@ import {
   BACKUP_REFERENCE_PATH,
   CRD_REFERENCE_PATH,
   fieldsOf,
+  KEYSPACE_REFERENCE_PATH,
   readCrdSchema,
   renderBackupReference,
   renderCrdReference,
+  renderKeyspaceReference,
 } from './crd-reference.ts';
 
 test('the CRD reference is up to date', () => {
@@ -23,8 +25,13 @@ test('the reference of backups and restores is up to date', () => {
   assert.ok(page === renderBackupReference(), 'The page is stale: run npm run gen');
 });
 
+test('the reference of keyspaces is up to date', () => {
+  const page = readFileSync(KEYSPACE_REFERENCE_PATH, 'utf8');
+  assert.ok(page === renderKeyspaceReference(), 'The page is stale: run npm run gen');
+});
+
 test('every field of the CRDs has a description', () => {
-  const fields = ['MatrixKVCluster', ...BACKUP_KINDS].flatMap((kind) =>
+  const fields = ['MatrixKVCluster', 'MatrixKVKeyspace', ...BACKUP_KINDS].flatMap((kind) =>
     fieldsOf(readCrdSchema(kind)),
   );
   assert.ok(fields.some(({ path }) => path === 'status.prophet.members[].state'));

@@ -8,6 +8,7 @@ const ROOT = join(import.meta.dirname, '..');
 const CRD_PATH = 'deploy/crds/matrixkvclusters.yaml';
 export const CRD_REFERENCE_PATH = join(ROOT, 'docs/reference/crd.md');
 export const BACKUP_REFERENCE_PATH = join(ROOT, 'docs/reference/crd-backup.md');
+export const KEYSPACE_REFERENCE_PATH = join(ROOT, 'docs/reference/crd-keyspace.md');
 export const BACKUP_KINDS = ['MatrixKVBackup', 'MatrixKVRestore'] as const;
 
 /** The parts of an OpenAPI schema that the page shows. */
@@ -105,7 +106,23 @@ ${validated.flatMap(expressionsOf).join('\n')}
 }
 
 export function renderBackupReference(): string {
-  const sections = BACKUP_KINDS.map((kind) => {
+  const head = `# MatrixKVBackup and MatrixKVRestore reference
+
+Both are namespaced resources of \`matrixkv.io/v1alpha1\`, with the short names \`mkvbackup\` and \`mkvrestore\`. For tasks and
+condition reasons, see [Backup and restore on Kubernetes](../operate/kubernetes-backup.md).`;
+  return renderKinds(head, BACKUP_KINDS);
+}
+
+export function renderKeyspaceReference(): string {
+  const head = `# MatrixKVKeyspace reference
+
+It is a namespaced resource of \`matrixkv.io/v1alpha1\`, with the short name \`mkvkeyspace\`. For tasks and condition reasons, see
+[Keyspaces on Kubernetes](../operate/kubernetes-keyspaces.md).`;
+  return renderKinds(head, ['MatrixKVKeyspace']);
+}
+
+function renderKinds(head: string, kinds: readonly string[]): string {
+  const sections = kinds.map((kind) => {
     const root = readCrdSchema(kind);
     const fields = fieldsOf(root);
     const validated = [{ path: '', schema: root, isRequired: true }, ...fields];
@@ -123,10 +140,7 @@ ${ruleTable(validated)}
   });
   return `<!-- Generated from deploy/crds by \`npm run gen\`. Do not edit. -->
 
-# MatrixKVBackup and MatrixKVRestore reference
-
-Both are namespaced resources of \`matrixkv.io/v1alpha1\`, with the short names \`mkvbackup\` and \`mkvrestore\`. For tasks and
-condition reasons, see [Backup and restore on Kubernetes](../operate/kubernetes-backup.md).
+${head}
 
 ${sections.map(({ text }) => text).join('\n')}
 ## Expressions

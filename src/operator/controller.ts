@@ -100,6 +100,12 @@ export class Controller {
     return { status: planned.status, requeueAfterMs: planned.requeueAfterMs };
   }
 
+  /** For the cluster's keyspaces. Undefined if the cluster does not exist or is being deleted. */
+  async observe(key: ObjectKey): Promise<World | undefined> {
+    const objects = await readObjects(this.#options.caches, key, this.#options);
+    return objects && this.#observe(objects);
+  }
+
   async #reconcileInvalid(objects: ClusterObjects, specError: string): Promise<ReconcileResult> {
     const { cluster } = objects;
     const { actions, volumesDeletedWithCluster } = retainClaims(objects, { isFrozen: true });

@@ -13,6 +13,7 @@ import { type OperatorConfig, operatorHelp, parseOperatorConfig } from './config
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';
 import { httpFetch } from './database/http-fetch.ts';
+import { KeyspaceOperator } from './keyspace/keyspace-operator.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
 import { formatKey, parseKey } from './kube/object-key.ts';
@@ -65,7 +66,10 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     onChange: (key) => {
       if (lease.isLeader) queue.add(formatKey(key));
     },
-    onClusterChange: (key) => transfers.clusterChanged(key),
+    onClusterChange: (key) => {
+      transfers.clusterChanged(key);
+      keyspaces.clusterChanged(key);
+    },
   });
   const events = new EventRecorder({ ...common, api, identity: config.lease.identity });
   const database = new DatabaseClient(httpFetch(clock));
@@ -78,6 +82,14 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     database,
   });
   const transfers = new TransferOperator({ ...common, ...config, api, namespaces, events, gauges });
+  const keyspaces = new KeyspaceOperator({
+    ...common,
+    api,
+    namespaces,
+    events,
+    database,
+    observeCluster: (key) => controller.observe(key),
+  });
   const health = new Health({ clock, observer, caches: watches.caches, lease });
   const server = await startHealthServer({
     ...config.http,
@@ -94,11 +106,12 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     if (!(await lease.acquire())) return;
     for (const key of watches.clusters()) queue.add(formatKey(key));
     transfers.start();
+    keyspaces.start();
   });
   await Promise.race([stopped, working.then(() => stopped)]);
   observer.log.info({}, 'Shutting down');
   // Release the Lease only after the queue has stopped, so that no two replicas act at once.
-  await Promise.all([queue.close(), transfers.close()]);
+  await Promise.all([queue.close(), transfers.close(), keyspaces.close()]);
   await lease.close();
   await Promise.all([events.close(), watches.close(), server.close()]);
   health.close();

@@ -34,7 +34,8 @@ suite('Backups and restores on a control plane', { skip: kube.skip || kubectl.sk
   test('an operator without the CRDs manages clusters, warns, and finds them later', async (t) => {
     const s = await open(t);
     await s.untilReason('AllHealthy');
-    assert.equal(s.warnings.filter((text) => /need a newer CRD/.test(text)).length, 2);
+    assert.equal(s.warnings.filter((text) => /restores need a newer CRD/.test(text)).length, 2);
+    assert.equal(s.warnings.filter((text) => /^Keyspaces need a newer CRD/.test(text)).length, 1);
     for (const { plural } of [KINDS.backup, KINDS.restore]) {
       const crd = await readYaml(`crds/${plural}.yaml`);
       await post(plane().server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', crd);
@@ -118,7 +119,7 @@ async function keepLastBackup(t: TestContext): Promise<void> {
   await runNow(s, 'bad');
   const finishedAt = new Date(Date.parse(completedAt) + 1_000).toISOString();
   await endPod(s, 'bad', { exitCode: 1, message: '{"error":"Access denied"}', finishedAt });
-  await s.startOperator({ withBackups: true });
+  await s.startOperator({ withBackups: true, withKeyspaces: true });
   assert.equal(await untilBackup(s, 'BackupFailed'), 'Job bad: Access denied');
   assert.deepEqual((await backupOf(s)).status?.lastBackup, { ...lastBackup, completedAt });
   assert.match(await run(s, 'get', 'mkvbackup'), /nightly +demo .* BackupFailed +False +\S+ +12 /);
@@ -188,7 +189,7 @@ async function restoreOnce(t: TestContext): Promise<void> {
   const s = await Scenario.open(t, plane(), 'restore');
   await restrict(s);
   s.restore = { state: 'empty', awaited: true };
-  await s.startOperator({ withBackups: true });
+  await s.startOperator({ withBackups: true, withKeyspaces: true });
   await s.create(KINDS.restore, 'once', { spec: RESTORE });
   await untilRestore(s, 'ClusterNotFound');
   await s.createCluster({ awaitRestore: true, tls: {} });
@@ -212,7 +213,7 @@ async function restoreOnce(t: TestContext): Promise<void> {
   await s.untilEqual(() => podsOf(s, 'once-restore'), []);
   const pods = await s.uids(KINDS.pod);
   await s.changeSpec({ awaitRestore: null });
-  await s.startOperator({ withBackups: true });
+  await s.startOperator({ withBackups: true, withKeyspaces: true });
   // The queue reaches this second restore after the first one.
   await s.create(KINDS.restore, 'second', { spec: { ...RESTORE, cluster: 'other' } });
   const second = { kind: KINDS.restore, name: 'second', type: 'Complete' };
@@ -228,7 +229,7 @@ async function open(t: TestContext): Promise<Scenario> {
   const s = await Scenario.open(t, plane(), `backup-${++namespaces}`);
   await restrict(s);
   await s.createCluster();
-  await s.startOperator({ withBackups: true });
+  await s.startOperator({ withBackups: true, withKeyspaces: true });
   return s;
 }
 

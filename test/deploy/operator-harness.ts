@@ -15,7 +15,9 @@ import { SeededRandom } from '../../src/kernel/random.ts';
 import { TransferOperator } from '../../src/operator/backup/transfer-operator.ts';
 import type { MatrixKVCluster } from '../../src/operator/cluster/custom-resource.ts';
 import { Controller } from '../../src/operator/controller.ts';
-import { DatabaseClient } from '../../src/operator/database/database-client.ts';
+import { DatabaseClient, type Fetch } from '../../src/operator/database/database-client.ts';
+import { httpFetch } from '../../src/operator/database/http-fetch.ts';
+import { KeyspaceOperator } from '../../src/operator/keyspace/keyspace-operator.ts';
 import { connectApiServer } from '../../src/operator/kube/api-server.ts';
 import { KINDS, type Kind, type ObjectKey } from '../../src/operator/kube/kube-client.ts';
 import { formatKey, parseKey } from '../../src/operator/kube/object-key.ts';
@@ -41,13 +43,19 @@ export interface ControlPlane {
   readonly operatorToken: string;
 }
 
-export async function startControlPlane(kube: Program): Promise<ControlPlane> {
+/** `definitions` are CRDs whose resources the garbage collector must know from its start. */
+export async function startControlPlane(
+  kube: Program,
+  definitions: readonly unknown[] = [],
+): Promise<ControlPlane> {
   const server = await ApiServer.start(kube);
   try {
     const read = (file: string): Promise<string> =>
       readFile(join(import.meta.dirname, file), 'utf8');
     const definition = parse(await read('../../deploy/crds/matrixkvclusters.yaml'));
-    await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition);
+    for (const one of [...definitions, definition]) {
+      await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', one);
+    }
     await post(server, '/api/v1/namespaces', { metadata: { name: 'matrixkv-system' } });
     await post(server, `${SYSTEM}/serviceaccounts`, { metadata: { name: 'matrixkv-operator' } });
     for (const document of parseAllDocuments(await read('golden/default.yaml'))) {
@@ -101,7 +109,10 @@ export class Scenario {
   readonly events: string[] = [];
   /** The response to GET /v1/restore. */
   restore: JsonObject = { state: 'in-use' };
-  /** The warnings that the operator logged about backups. */
+  clusterVersion = 2;
+  /** The URL of a real node without TLS, which serves the requests about keyspaces and users. */
+  keyspaceNode: string | undefined;
+  /** The warnings that the operator logged about backups and keyspaces. */
   readonly warnings: string[] = [];
   readonly #plane: ControlPlane;
   readonly #clock = new SystemClock();
@@ -124,7 +135,7 @@ export class Scenario {
     return scenario;
   }
 
-  async startOperator({ withBackups = false } = {}): Promise<void> {
+  async startOperator({ withBackups = false, withKeyspaces = false } = {}): Promise<void> {
     const api = this.#connect(this.#plane.operatorToken);
     const common = { clock: this.#clock, random: new SeededRandom(1), observer: NOOP_OBSERVER };
     const queue = new WorkQueue({
@@ -140,14 +151,18 @@ export class Scenario {
     };
     const images = { imageRepository: 'matrixkv/matrixkv', platformAssignsUserIds: false };
     const warn = (_: object, message: string): void => void this.warnings.push(message);
+    const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
+    const optional = { ...common, api, events, observer, namespaces: [this.namespace] };
     const transfers = new TransferOperator({
-      ...common,
+      ...optional,
       ...images,
-      api,
-      events,
-      namespaces: [this.namespace],
-      observer: { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } },
       gauges: { replace: () => {} },
+    });
+    const database = new DatabaseClient((url, request) => this.#respond(new URL(url), request));
+    const keyspaces = new KeyspaceOperator({
+      ...optional,
+      database,
+      observeCluster: (key) => controller.observe(key),
     });
     let isListed = false;
     const watches = new Watches({
@@ -156,7 +171,10 @@ export class Scenario {
       namespaces: [this.namespace],
       mayReadNodes: true,
       onChange: (key) => isListed && queue.add(formatKey(key)),
-      onClusterChange: (key) => transfers.clusterChanged(key),
+      onClusterChange: (key) => {
+        transfers.clusterChanged(key);
+        keyspaces.clusterChanged(key);
+      },
     });
     const controller = new Controller({
       ...common,
@@ -166,15 +184,10 @@ export class Scenario {
       ...images,
       mayReadNodes: true,
       tlsOptions: TLS_OPTIONS,
-      database: new DatabaseClient(async (url) => {
-        const { pathname } = new URL(url);
-        const isHealth = pathname === '/v1/health';
-        const body = isHealth ? await this.#respondAsNode() : this.#respondAsProphet(pathname);
-        return { status: 200, text: JSON.stringify(body) };
-      }),
+      database,
     });
     const close = async (): Promise<void> => {
-      await Promise.all([queue.close(), transfers.close()]);
+      await Promise.all([queue.close(), transfers.close(), keyspaces.close()]);
       await watches.close();
       api.close();
     };
@@ -182,6 +195,7 @@ export class Scenario {
     await watches.start();
     isListed = true;
     if (withBackups) transfers.start();
+    if (withKeyspaces) keyspaces.start();
     for (const key of watches.clusters()) queue.add(formatKey(key));
   }
 
@@ -307,6 +321,17 @@ export class Scenario {
     );
   }
 
+  async #respond({ pathname, search }: URL, request: Parameters<Fetch>[1]): ReturnType<Fetch> {
+    if (/^\/v1\/(keyspaces|auth)/.test(pathname)) {
+      if (this.keyspaceNode === undefined) throw new Error('No node responds');
+      const url = `${this.keyspaceNode}${pathname}${search}`;
+      return httpFetch(this.#clock)(url, { ...request, tls: undefined });
+    }
+    const isHealth = pathname === '/v1/health';
+    const body = isHealth ? await this.#respondAsNode() : this.#respondAsProphet(pathname);
+    return { status: 200, text: JSON.stringify(body) };
+  }
+
   /** Like a node that has loaded the current contents of its volume. */
   async #respondAsNode(): Promise<JsonObject> {
     const key = (name: string): ObjectKey => ({ namespace: this.namespace, name });
@@ -324,7 +349,8 @@ export class Scenario {
     if (path.endsWith('/safety')) return { canRestart: true, canForget: false, blockers: [] };
     const prophet = { leader: 'demo-prophet-0', members: this.members };
     const shards = { shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 };
-    return { clusterId: CLUSTER_ID, clusterVersion: 2, bootstrapped: true, prophet, ...shards };
+    const { clusterVersion } = this;
+    return { clusterId: CLUSTER_ID, clusterVersion, bootstrapped: true, prophet, ...shards };
   }
 
   #connect(token: string | undefined): ReturnType<typeof connectApiServer> {

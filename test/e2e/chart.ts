@@ -38,9 +38,10 @@ export async function uninstallChart(): Promise<void> {
 /** Also deletes the CRDs, which outlive the release, and with them all clusters. */
 export async function purgeChart(): Promise<void> {
   await uninstallChart();
+  const kinds = ['clusters', 'backups', 'restores', 'keyspaces'];
   // The API server briefly continues to enforce the chart's deletion protection for the CRD.
   await until({ what: 'the CRDs are deleted', withinMs: PURGE_MS }, async () => {
-    const names = ['clusters', 'backups', 'restores'].map((kind) => `matrixkv${kind}.matrixkv.io`);
+    const names = kinds.map((kind) => `matrixkv${kind}.matrixkv.io`);
     await run(['kubectl', 'delete', 'crd', ...names, '--ignore-not-found']);
     return '';
   });

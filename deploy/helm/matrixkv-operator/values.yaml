@@ -24,10 +24,10 @@ rbac:
   # Lets the operator read Nodes and PersistentVolumes, to detect lost Nodes and the volumes pinned to
   # them. Both kinds are cluster-scoped, so this creates a ClusterRole even with watchNamespaces.
   readNodes: true
-  # Lets the operator read and write Secrets in the watched namespaces, which clusters with spec.tls need.
+  # Lets the operator read and write Secrets in the watched namespaces, which keyspaces and spec.tls need.
   # It cannot list Secrets, but Kubernetes lets it read any Secret there whose name it knows.
   manageSecrets: true
-  # Adds permissions for clusters, backups and restores to the built-in roles view, edit and admin.
+  # Adds permissions for clusters, keyspaces, backups and restores to the built-in roles view, edit and admin.
   extendUserRoles: true
 
 deletionProtection:

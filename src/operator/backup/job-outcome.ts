@@ -3,12 +3,13 @@
 
 import { formatTime, parseTime } from '../../kernel/clock.ts';
 import { type JsonObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
+import { isControlledBy } from '../cluster/ownership.ts';
 import { count, text } from '../cluster/spec-fields.ts';
 import type { Condition, ContainerState, Job, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { MKV_CONTAINER } from './mkv-pod.ts';
 import type { Failure, Success } from './resources.ts';
-import { isControlledBy, type TransferWorld } from './transfer-world.ts';
+import type { TransferWorld } from './transfer-world.ts';
 
 export type JobOutcome =
   | { readonly state: 'succeeded'; readonly success: Success }

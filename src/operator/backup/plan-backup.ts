@@ -1,6 +1,7 @@
 // Plans the CronJob and the status of a MatrixKVBackup. Pure. The last backup and the last failure
 // carry over from the previous status, so they outlive their Jobs and the operator.
 
+import { isControlledBy } from '../cluster/ownership.ts';
 import type { Job } from '../kube/objects.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { withTimes } from '../status/conditions.ts';
@@ -15,7 +16,6 @@ import {
 import { describeStaleness, staleAt } from './staleness.ts';
 import {
   blockerOf,
-  isControlledBy,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
   type TransferPlan,

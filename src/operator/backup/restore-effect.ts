@@ -2,13 +2,14 @@
 // succeeds on a cluster that was restored from the same backup long ago, and has changed since.
 // Pods can disappear with their results, so the status records the cluster's earlier state.
 
+import { isControlledBy } from '../cluster/ownership.ts';
 import { text } from '../cluster/spec-fields.ts';
 import type { Job } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { type Finding, yes } from '../status/finding.ts';
 import { exitOf, timeOf } from './job-outcome.ts';
 import type { MatrixKVRestore } from './resources.ts';
-import { isControlledBy, type TransferWorld } from './transfer-world.ts';
+import type { TransferWorld } from './transfer-world.ts';
 
 type World = TransferWorld<MatrixKVRestore>;
 

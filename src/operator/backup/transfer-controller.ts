@@ -3,6 +3,7 @@
 // backup, or run a restore again. These resources change rarely, so the reads cost little.
 
 import type { Clock } from '../../kernel/clock.ts';
+import { isControlledBy } from '../cluster/ownership.ts';
 import { deleteObject, writeObject } from '../execute/object-writer.ts';
 import {
   KINDS,
@@ -19,7 +20,7 @@ import { planBackup } from './plan-backup.ts';
 import { planRestore } from './plan-restore.ts';
 import { clusterNameOf, type Resource } from './resources.ts';
 import { eventsOf } from './transfer-events.ts';
-import { isControlledBy, type TransferPlan, type TransferWorld } from './transfer-world.ts';
+import type { TransferPlan, TransferWorld } from './transfer-world.ts';
 
 export interface TransferControllerOptions {
   readonly clock: Clock;

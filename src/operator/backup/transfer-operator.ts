@@ -3,26 +3,28 @@
 
 import { must } from '../../kernel/assert.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
-import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
-import { formatKey, parseKey } from '../kube/object-key.ts';
+import { LABELS } from '../cluster/names.ts';
+import { KINDS, type Kind, type ObjectKey } from '../kube/kube-client.ts';
+import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
+import { UNAVAILABLE_WATCHES } from '../metrics.ts';
+import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
 import { backupGaugesOf } from './backup-gauges.ts';
-import { RESOURCE_KINDS } from './names.ts';
+import { ALL_TRANSFERS, RESOURCE_KINDS } from './names.ts';
 import { clusterNameOf } from './resources.ts';
 import { reconcileTransfer, type TransferControllerOptions } from './transfer-controller.ts';
-import { TransferWatches, type TransferWatchesOptions } from './transfer-watches.ts';
 
 export interface TransferOperatorOptions
   extends Omit<TransferControllerOptions, 'kube'>,
-    Omit<TransferWatchesOptions, 'onChange'> {
+    OptionalWatchesOptions {
   readonly gauges: Pick<StatusGauges, 'replace'>;
 }
 
 export class TransferOperator {
   readonly #options: TransferOperatorOptions;
   readonly #queue: WorkQueue;
-  readonly #watches: TransferWatches;
+  readonly #watches: OptionalWatches;
 
   constructor(options: TransferOperatorOptions) {
     this.#options = options;
@@ -32,25 +34,42 @@ export class TransferOperator {
       observer: { log: options.observer.log, metrics: NOOP_OBSERVER.metrics },
       work: (item) => this.#reconcile(item),
     });
-    this.#watches = new TransferWatches({
-      ...options,
-      onChange: ({ kind }, key) => this.#queue.add(`${kind} ${formatKey(key)}`),
+    this.#watches = new OptionalWatches(options, {
+      warning:
+        'Backups and restores need a newer CRD or more permissions; clusters are not affected',
+      onCount: (unavailable) => options.observer.metrics.gauge(UNAVAILABLE_WATCHES, unavailable),
     });
   }
 
   /** Only the leader may call this. It reconciles every resource that exists or appears. */
   start(): void {
-    this.#watches.start();
+    for (const kind of RESOURCE_KINDS.values()) {
+      this.#watches.watch({ kind }, (resource) => this.#add(kind, keyOf(resource)));
+    }
+    for (const kind of [KINDS.cronJob, KINDS.job, KINDS.pod]) {
+      this.#watches.watch({ kind, labelSelector: ALL_TRANSFERS }, ({ metadata }) => {
+        const { [LABELS.instance]: name, [LABELS.component]: component } = metadata.labels ?? {};
+        const owner = RESOURCE_KINDS.get(component ?? '');
+        if (owner && name) this.#add(owner, { namespace: metadata.namespace, name });
+      });
+    }
   }
 
   /** The pods follow the cluster's image and TLS mode, and a restore waits for the cluster. */
   clusterChanged({ namespace, name }: ObjectKey): void {
-    const resources = this.#watches.resources(namespace);
-    this.#watches.touch(resources.filter((resource) => clusterNameOf(resource) === name));
+    for (const kind of RESOURCE_KINDS.values()) {
+      for (const resource of this.#watches.list(kind, namespace)) {
+        if (clusterNameOf(resource) === name) this.#add(kind, keyOf(resource));
+      }
+    }
   }
 
   async close(): Promise<void> {
     await Promise.all([this.#queue.close(), this.#watches.close()]);
+  }
+
+  #add({ kind }: Kind, key: ObjectKey): void {
+    this.#queue.add(`${kind} ${formatKey(key)}`);
   }
 
   async #reconcile(item: string): Promise<void> {

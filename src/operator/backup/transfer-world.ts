@@ -2,7 +2,7 @@
 // is either of the two.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { controllerOf } from '../cluster/ownership.ts';
+import { isControlledBy } from '../cluster/ownership.ts';
 import type { Job, KubeObject, Pod } from '../kube/objects.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { clusterNameOf, type Resource } from './resources.ts';
@@ -33,10 +33,6 @@ export interface TransferPlan<R extends Resource = Resource> {
 
 /** No watch reports that a pod is overdue, or that a foreign object or an obstacle has gone. */
 export const REQUEUE_BUSY_MS = 15_000;
-
-export function isControlledBy(object: KubeObject, owner: KubeObject): boolean {
-  return controllerOf(object)?.uid === owner.metadata.uid;
-}
 
 export function ownWorkloadOf({ workload, resource }: TransferWorld): KubeObject | undefined {
   return workload && isControlledBy(workload, resource) ? workload : undefined;

@@ -25,6 +25,9 @@ export const TLS_ANNOTATIONS = {
   spec: 'matrixkv.io/tls-spec',
 } as const;
 
+/** On a cluster that has had a MatrixKVKeyspace. Other clusters keep their node certificate. */
+export const KEYSPACES_ANNOTATION = 'matrixkv.io/keyspaces';
+
 export interface CertificateProfile {
   readonly commonName: string;
   readonly uri: string;
@@ -83,5 +86,8 @@ function hostsOf(cluster: MatrixKVCluster): readonly string[] {
   const qualified = [name, peers, `*.${peers}`].flatMap((host) =>
     domains.map((domain) => `${host}.${domain}`),
   );
-  return [name, peers, ...qualified, 'localhost', '127.0.0.1'];
+  // With wildcards, only the first keyspace waits for the nodes to load a new certificate.
+  const hasKeyspaces = cluster.metadata.annotations?.[KEYSPACES_ANNOTATION] !== undefined;
+  const keyspaces = hasKeyspaces ? domains.slice(1).map((domain) => `*.${domain}`) : [];
+  return [name, peers, ...qualified, ...keyspaces, 'localhost', '127.0.0.1'];
 }

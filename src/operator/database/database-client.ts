@@ -64,6 +64,11 @@ class NodeError extends Error {
   override readonly name = 'NodeError';
 }
 
+/** The node has no such keyspace, user or role. */
+export class NotFoundError extends Error {
+  override readonly name = 'NotFoundError';
+}
+
 export class DatabaseClient {
   readonly #fetch: Fetch;
 
@@ -78,16 +83,15 @@ export class DatabaseClient {
     for (const node of nodes.slice(0, NODES_TRIED_MAX)) {
       try {
         const [cluster, stores] = await Promise.all([
-          this.#request(node, { method: 'GET', path: '/v1/cluster' }),
-          this.#request(node, { method: 'GET', path: '/v1/stores' }),
+          this.request(node, { method: 'GET', path: '/v1/cluster' }),
+          this.request(node, { method: 'GET', path: '/v1/stores' }),
         ]);
         const view = { ...readDatabase(cluster, objectsIn(stores, 'stores')), source: node };
         if (view.clusterId === clusterId) return { database: view, contactProblem: '' };
       } catch (error) {
         // This node is starting, stopping or partitioned, so try the next one.
         if (error instanceof NodeError) cause = 'leaderless';
-        // A local port would differ each time, and every change of the status causes a reconcile.
-        contactProblem ||= excerptOf(reasonOf(error).replace(/ - Local \(.*?\)/, ''));
+        contactProblem ||= excerptOf(describeFailure(error));
       }
     }
     return { database: cause, contactProblem };
@@ -95,27 +99,27 @@ export class DatabaseClient {
 
   /** Undefined if the node does not respond, or does not accept the operator's certificate yet. */
   report(node: NodeEndpoint): Promise<NodeReport | undefined> {
-    const health = this.#request(node, { method: 'GET', path: '/v1/health' });
+    const health = this.request(node, { method: 'GET', path: '/v1/health' });
     return health.then(readReport, () => undefined);
   }
 
   /** Undefined if the node does not respond, cannot reach every shard, or is too old. */
   restore(node: NodeEndpoint): Promise<RestoreView | undefined> {
-    const response = this.#request(node, { method: 'GET', path: '/v1/restore' });
+    const response = this.request(node, { method: 'GET', path: '/v1/restore' });
     return response.then(readRestore).catch(() => undefined);
   }
 
   async safety(node: NodeEndpoint, storeId: number): Promise<Safety> {
     const path = `/v1/stores/${storeId}/safety`;
-    return readSafety(await this.#request(node, { method: 'GET', path }));
+    return readSafety(await this.request(node, { method: 'GET', path }));
   }
 
   async drain(node: NodeEndpoint, storeId: number): Promise<void> {
-    await this.#request(node, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
+    await this.request(node, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
   }
 
   async cancelDrain(node: NodeEndpoint, storeId: number): Promise<void> {
-    await this.#request(node, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
+    await this.request(node, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
   }
 
   /** `force` asserts that the members' configuration has `--join`. */
@@ -123,7 +127,7 @@ export class DatabaseClient {
     node: NodeEndpoint,
     body: { readonly name: string; readonly address: string; readonly force: boolean },
   ): Promise<void> {
-    await this.#request(node, { method: 'POST', path: '/v1/prophet/members', body });
+    await this.request(node, { method: 'POST', path: '/v1/prophet/members', body });
   }
 
   async removeMember(
@@ -132,15 +136,15 @@ export class DatabaseClient {
   ): Promise<void> {
     const path = `/v1/prophet/members/${name}`;
     const query = { id: String(id), force: String(force) };
-    await this.#request(node, { method: 'DELETE', path, query });
+    await this.request(node, { method: 'DELETE', path, query });
   }
 
   async replaceMember(node: NodeEndpoint, { name, id }: MemberKey): Promise<void> {
     const path = `/v1/prophet/members/${name}/replace`;
-    await this.#request(node, { method: 'POST', path, query: { id: String(id) } });
+    await this.request(node, { method: 'POST', path, query: { id: String(id) } });
   }
 
-  async #request(node: NodeEndpoint, call: Call): Promise<JsonObject> {
+  async request(node: NodeEndpoint, call: Call): Promise<JsonObject> {
     const { method, path } = call;
     const query = new URLSearchParams({ ...call.query, timeout: String(TIMEOUT_MS) });
     const { host, tls } = node;
@@ -156,12 +160,18 @@ export class DatabaseClient {
     const body: unknown = parseBody({ status, text });
     if (status >= 400 && status < 500 && status !== 408 && status !== 429) {
       // The node rejected the request, so the message is its own.
-      throw new Error(errorTextIn(body) || `The node responded with HTTP ${status}`);
+      const message = errorTextIn(body) || `The node responded with HTTP ${status}`;
+      throw status === 404 ? new NotFoundError(message) : new Error(message);
     }
     if (status >= 300 || !isObject(body))
       throw new NodeError(errorTextIn(body) || `${host} responded with HTTP ${status}`);
     return body;
   }
+}
+
+/** For a status. A local port would differ each time, and every change causes a reconcile. */
+export function describeFailure(error: unknown): string {
+  return reasonOf(error).replace(/ - Local \(.*?\)/, '');
 }
 
 /** A body that is not JSON comes from something else than a node, such as a service mesh. */

@@ -1,5 +1,5 @@
-// Executes the actions that create keys and write Secrets. Private keys stay in this file and in
-// the Secrets: a plan names certificates only by their fingerprints.
+// Executes the actions that create keys and write Secrets. The plan of a cluster contains no
+// private key: it names certificates only by their fingerprints.
 
 import { unreachable } from '../../kernel/assert.ts';
 import { type Clock, formatTime } from '../../kernel/clock.ts';
@@ -7,7 +7,13 @@ import { createAuthority, issueCertificate, type KeyPair, type Validity } from '
 import { certificatesIn } from '../../tls/pem.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { MINUTE_MS } from '../cluster/spec-fields.ts';
-import { issuedSecretName, secretName, TLS_ANNOTATIONS, TLS_KEYS } from '../cluster/tls-names.ts';
+import {
+  type CertificateProfile,
+  issuedSecretName,
+  secretName,
+  TLS_ANNOTATIONS,
+  TLS_KEYS,
+} from '../cluster/tls-names.ts';
 import type { Holder } from '../cluster/tls-spec.ts';
 import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import type { Secret } from '../kube/objects.ts';
@@ -18,10 +24,13 @@ import { keyPairIn, previousKeyPairIn, textIn } from '../observe/certificates.ts
 import { AUTHORITY_LIFETIME_MS } from '../policies/renew-certificates.ts';
 import { deleteObject, type ObjectWriter } from './object-writer.ts';
 
-interface Context {
+interface ReadContext {
   readonly cluster: MatrixKVCluster;
   readonly clock: Clock;
   readonly kube: KubeClient;
+}
+
+interface Context extends ReadContext {
   readonly writer: ObjectWriter;
 }
 
@@ -52,6 +61,23 @@ export async function runTlsAction(action: TlsAction, context: Context): Promise
   }
 }
 
+/** Signs with the operator's authority that has the fingerprint `authority`. */
+export async function signCertificate(
+  request: {
+    readonly authority: string;
+    readonly profile: CertificateProfile;
+    readonly isClientOnly?: boolean;
+  },
+  context: ReadContext,
+): Promise<{ readonly pair: KeyPair; readonly ca: string }> {
+  const { profile, isClientOnly = false } = request;
+  const { commonName, uri, hosts, durationMs } = profile;
+  const authority = await signer(request.authority, context);
+  const names = { commonName, uris: [uri], hosts, isClientOnly };
+  const dates = validity(context.clock, durationMs);
+  return { pair: await issueCertificate(authority, { ...names, ...dates }), ca: authority.cert };
+}
+
 async function newAuthority(
   action: ActionOf<'create-authority'>,
   context: Context,
@@ -77,13 +103,11 @@ async function newCertificate(
   context: Context,
 ): Promise<Contents> {
   const { holder, profile } = action;
-  const { commonName, uri, hosts, durationMs } = profile;
-  const authority = await signer(action.authority, context);
-  const request = { commonName, uris: [uri], hosts, ...validity(context.clock, durationMs) };
+  const { pair, ca } = await signCertificate(action, context);
   return {
     holder,
-    pair: await issueCertificate(authority, request),
-    more: { [TLS_KEYS.ca]: authority.cert },
+    pair,
+    more: { [TLS_KEYS.ca]: ca },
     annotations: { [TLS_ANNOTATIONS.profile]: hashOf(profile) },
   };
 }
@@ -100,7 +124,7 @@ async function issuedCertificate(
   return { holder, pair, more: { [TLS_KEYS.ca]: textIn(secret, TLS_KEYS.ca) }, annotations: {} };
 }
 
-async function signer(fingerprint: string, context: Context): Promise<KeyPair> {
+async function signer(fingerprint: string, context: ReadContext): Promise<KeyPair> {
   const name = secretName(context.cluster, 'ca');
   const secret = await read(name, context);
   const pairs = [keyPairIn(secret), previousKeyPairIn(secret)];
@@ -109,7 +133,7 @@ async function signer(fingerprint: string, context: Context): Promise<KeyPair> {
   return found;
 }
 
-function read(name: string, { kube, cluster }: Context): Promise<Secret | undefined> {
+function read(name: string, { kube, cluster }: ReadContext): Promise<Secret | undefined> {
   return kube.get(KINDS.secret, { namespace: cluster.metadata.namespace, name });
 }
 

@@ -17,6 +17,7 @@ export const KINDS = {
   cluster: kind('matrixkv.io/v1alpha1', 'MatrixKVCluster', 'matrixkvclusters'),
   backup: kind('matrixkv.io/v1alpha1', 'MatrixKVBackup', 'matrixkvbackups'),
   restore: kind('matrixkv.io/v1alpha1', 'MatrixKVRestore', 'matrixkvrestores'),
+  keyspace: kind('matrixkv.io/v1alpha1', 'MatrixKVKeyspace', 'matrixkvkeyspaces'),
   cronJob: kind('batch/v1', 'CronJob', 'cronjobs'),
   job: kind('batch/v1', 'Job', 'jobs'),
   pod: kind('v1', 'Pod', 'pods'),

@@ -146,16 +146,27 @@ export function podMonitor(
   return ownedObject(cluster, head, { spec });
 }
 
-/** cert-manager renews a certificate after two thirds of its lifetime, like the operator. */
 export function certificate(
   cluster: MatrixKVCluster,
   input: { readonly tls: TlsSpec; readonly holder: Holder; readonly profile: CertificateProfile },
 ): KubeObject {
   const { tls, holder, profile } = input;
+  const secret = { name: issuedSecretName(cluster, holder), labels: instanceLabels(cluster) };
+  const head = { ...KINDS.certificate, name: secretName(cluster, holder) };
+  return ownedObject(cluster, head, { spec: certificateSpec({ tls, secret, profile }) });
+}
+
+/** cert-manager renews a certificate after two thirds of its lifetime, like the operator. */
+export function certificateSpec(input: {
+  readonly tls: TlsSpec;
+  readonly secret: { readonly name: string; readonly labels: Readonly<Record<string, string>> };
+  readonly profile: CertificateProfile;
+}): JsonObject {
+  const { tls, secret, profile } = input;
   const { commonName, uri, hosts, durationMs } = profile;
-  const spec = {
-    secretName: issuedSecretName(cluster, holder),
-    secretTemplate: { labels: instanceLabels(cluster) },
+  return {
+    secretName: secret.name,
+    secretTemplate: { labels: secret.labels },
     issuerRef: tls.issuerRef,
     commonName,
     uris: [uri],
@@ -165,11 +176,6 @@ export function certificate(
     }),
     duration: `${durationMs / 1000}s`,
     privateKey: { algorithm: 'ECDSA', size: 256, rotationPolicy: 'Always' },
-    usages: ['digital signature', 'client auth', ...(holder === 'node' ? ['server auth'] : [])],
+    usages: ['digital signature', 'client auth', ...(hosts.length > 0 ? ['server auth'] : [])],
   };
-  return ownedObject(
-    cluster,
-    { ...KINDS.certificate, name: secretName(cluster, holder) },
-    { spec },
-  );
 }

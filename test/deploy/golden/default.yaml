@@ -78,8 +78,12 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvbackups, matrixkvrestores]
     verbs: [get, list, watch]
+  # The operator patches a keyspace only to add and remove its finalizer.
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvbackups/status, matrixkvrestores/status]
+    resources: [matrixkvkeyspaces]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [matrixkv.io]
+    resources: [matrixkvbackups/status, matrixkvrestores/status, matrixkvkeyspaces/status]
     verbs: [patch]
   - apiGroups: [batch]
     resources: [cronjobs]
@@ -91,7 +95,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Only clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
+  # Only keyspaces and clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
@@ -143,7 +147,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores]
+    resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch]
 
 ---
@@ -163,7 +167,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores]
+    resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 
 ---

@@ -84,8 +84,12 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvbackups, matrixkvrestores]
     verbs: [get, list, watch]
+  # The operator patches a keyspace only to add and remove its finalizer.
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvbackups/status, matrixkvrestores/status]
+    resources: [matrixkvkeyspaces]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [matrixkv.io]
+    resources: [matrixkvbackups/status, matrixkvrestores/status, matrixkvkeyspaces/status]
     verbs: [patch]
   - apiGroups: [batch]
     resources: [cronjobs]
@@ -136,7 +140,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores]
+    resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch]
 
 ---
@@ -156,7 +160,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores]
+    resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 
 ---

@@ -79,8 +79,12 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvbackups, matrixkvrestores]
     verbs: [get, list, watch]
+  # The operator patches a keyspace only to add and remove its finalizer.
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvbackups/status, matrixkvrestores/status]
+    resources: [matrixkvkeyspaces]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [matrixkv.io]
+    resources: [matrixkvbackups/status, matrixkvrestores/status, matrixkvkeyspaces/status]
     verbs: [patch]
   - apiGroups: [batch]
     resources: [cronjobs]
@@ -92,7 +96,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Only clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
+  # Only keyspaces and clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
@@ -149,8 +153,12 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvbackups, matrixkvrestores]
     verbs: [get, list, watch]
+  # The operator patches a keyspace only to add and remove its finalizer.
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvbackups/status, matrixkvrestores/status]
+    resources: [matrixkvkeyspaces]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [matrixkv.io]
+    resources: [matrixkvbackups/status, matrixkvrestores/status, matrixkvkeyspaces/status]
     verbs: [patch]
   - apiGroups: [batch]
     resources: [cronjobs]
@@ -162,7 +170,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Only clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
+  # Only keyspaces and clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]

@@ -28,8 +28,12 @@
 - apiGroups: [matrixkv.io]
   resources: [matrixkvbackups, matrixkvrestores]
   verbs: [get, list, watch]
+# The operator patches a keyspace only to add and remove its finalizer.
 - apiGroups: [matrixkv.io]
-  resources: [matrixkvbackups/status, matrixkvrestores/status]
+  resources: [matrixkvkeyspaces]
+  verbs: [get, list, watch, patch]
+- apiGroups: [matrixkv.io]
+  resources: [matrixkvbackups/status, matrixkvrestores/status, matrixkvkeyspaces/status]
   verbs: [patch]
 - apiGroups: [batch]
   resources: [cronjobs]
@@ -42,7 +46,7 @@
   resources: [events]
   verbs: [create, patch]
 {{- if include "operator.managesSecrets" . }}
-# Only clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
+# Only keyspaces and clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, create, patch, delete]

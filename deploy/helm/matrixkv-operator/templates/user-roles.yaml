@@ -9,7 +9,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores]
+    resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -22,6 +22,6 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores]
+    resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 {{- end }}

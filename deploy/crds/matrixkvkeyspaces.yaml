@@ -1,0 +1,94 @@
+# The MatrixKVKeyspace CRD. docs/reference/crd-keyspace.md is generated from this file by `npm run gen`.
+# matrixkvclusters.yaml explains the length limits.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: matrixkvkeyspaces.matrixkv.io
+  annotations:
+    # Without this, uninstalling the chart would delete the CRD and all its resources.
+    helm.sh/resource-policy: keep
+spec:
+  group: matrixkv.io
+  scope: Namespaced
+  names:
+    kind: MatrixKVKeyspace
+    listKind: MatrixKVKeyspaceList
+    plural: matrixkvkeyspaces
+    singular: matrixkvkeyspace
+    shortNames: [mkvkeyspace]
+    categories: [matrixkv]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - {name: Cluster, type: string, jsonPath: .spec.cluster}
+        - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+        - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: A keyspace of the same name, with a Service and a Secret for etcd clients. Deleting it deletes no data.
+          required: [spec]
+          x-kubernetes-validations:
+            # The Service is NAME-etcd, and its name may have 63 characters.
+            - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 58
+              message: 'metadata.name must start with a letter, and have at most 58 characters from a-z, 0-9 and -'
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              type: object
+              description: The cluster and the settings of the keyspace.
+              required: [cluster]
+              properties:
+                cluster:
+                  type: string
+                  maxLength: 40
+                  description: The MatrixKVCluster that stores the keyspace. Immutable.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                      message: 'must be the name of a MatrixKVCluster in the same namespace'
+                    - rule: self == oldSelf
+                      message: 'is immutable, because the data does not move: delete the MatrixKVKeyspace and create it again'
+                quota:
+                  x-kubernetes-int-or-string: true
+                  maxLength: 32
+                  description: The limit on the keys and values of all stored revisions. If omitted, a new keyspace gets 2Gi, and an existing one keeps its quota.
+                  x-kubernetes-validations:
+                    - rule: >-
+                        isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Ki'))
+                        && !quantity(string(self)).isGreaterThan(quantity('8Gi'))
+                      message: 'must be a size from 64Ki to 8Gi, such as 512Mi'
+                retention:
+                  type: string
+                  maxLength: 16
+                  description: Older revisions are compacted, and 0s leaves compaction to the clients. If omitted, a new keyspace gets 1h, and an existing one keeps its retention.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^([0-9]+(s|m|h))+$') && duration(self) >= duration('0s')
+                      message: 'must be a duration such as 0s, 30m or 24h'
+            status:
+              type: object
+              description: The observed state, written by the operator.
+              properties:
+                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
+                conditions:
+                  type: array
+                  maxItems: 16
+                  description: The conditions of the resource.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, lastTransitionTime, reason, message]
+                    properties:
+                      type: {type: string, maxLength: 316, description: Ready.}
+                      status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
+                      observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
+                      lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}
+                      reason: {type: string, minLength: 1, maxLength: 1024, description: 'A stable identifier of the cause, for scripts and alerts.'}
+                      message: {type: string, maxLength: 32768, description: A human-readable explanation. Its wording may change.}

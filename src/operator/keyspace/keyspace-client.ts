@@ -1,0 +1,69 @@
+// The requests to a cluster's nodes for one MatrixKVKeyspace.
+
+import { objectsIn, stringIn } from '../../kernel/json-reader.ts';
+import { readKeyspaceStatus } from '../../kernel/keyspace/keyspace-codec.ts';
+import type { KeyspaceSettings } from '../../kernel/keyspace/keyspace-service.ts';
+import { list } from '../cluster/spec-fields.ts';
+import { type DatabaseClient, NotFoundError } from '../database/database-client.ts';
+import type { NodeEndpoint } from '../database/database-view.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import type { Stored } from './keyspace-world.ts';
+import { userPrefixOf } from './resource.ts';
+
+export interface KeyspaceTarget {
+  readonly database: DatabaseClient;
+  readonly node: NodeEndpoint;
+  readonly resource: KubeObject;
+}
+
+export async function readStored({ database, node, resource }: KeyspaceTarget): Promise<Stored> {
+  const path = `/v1/keyspaces/${resource.metadata.name}`;
+  const [keyspace, policy] = await Promise.all([
+    database.request(node, { method: 'GET', path }).then(readKeyspaceStatus, ignoreNotFound),
+    database.request(node, { method: 'GET', path: '/v1/auth/users' }),
+  ]);
+  const users = objectsIn(policy, 'users').map((user) => {
+    const name = stringIn(user, 'name');
+    return { name, hasRole: list(user, 'roles').includes(name) };
+  });
+  return { keyspace, users: users.filter(({ name }) => name.startsWith(userPrefixOf(resource))) };
+}
+
+export async function createKeyspace(
+  { database, node, resource }: KeyspaceTarget,
+  settings: Partial<KeyspaceSettings>,
+): Promise<void> {
+  const body = { name: resource.metadata.name, ...settings };
+  await database.request(node, { method: 'POST', path: '/v1/keyspaces', body });
+}
+
+export async function configureKeyspace(
+  { database, node, resource }: KeyspaceTarget,
+  settings: Partial<KeyspaceSettings>,
+): Promise<void> {
+  const path = `/v1/keyspaces/${resource.metadata.name}/configure`;
+  await database.request(node, { method: 'POST', path, body: { ...settings } });
+}
+
+/** The user gets a role of its own name, whose only permission is the keyspace. */
+export async function grantUser(
+  { database, node, resource }: KeyspaceTarget,
+  user: string,
+): Promise<void> {
+  const permissions = [{ type: 'keyspace', name: resource.metadata.name }];
+  const [role, holder] = [`/v1/auth/roles/${user}/grant`, `/v1/auth/users/${user}/grant`];
+  await database.request(node, { method: 'POST', path: role, body: { permissions } });
+  await database.request(node, { method: 'POST', path: holder, body: { roles: [user] } });
+}
+
+/** The user is deleted last, because a later reconcile finds unfinished work by it. */
+export async function revokeUser({ database, node }: KeyspaceTarget, user: string): Promise<void> {
+  for (const path of [`/v1/auth/roles/${user}`, `/v1/auth/users/${user}`]) {
+    await database.request(node, { method: 'DELETE', path }).catch(ignoreNotFound);
+  }
+}
+
+function ignoreNotFound(error: unknown): undefined {
+  if (!(error instanceof NotFoundError)) throw error;
+  return undefined;
+}

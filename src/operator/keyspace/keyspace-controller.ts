@@ -1,0 +1,172 @@
+// Reconciles one MatrixKVKeyspace: observes it, executes the plan, and writes the status.
+
+import { AssertionError, must, unreachable } from '../../kernel/assert.ts';
+import type { Clock } from '../../kernel/clock.ts';
+import { isControlledBy } from '../cluster/ownership.ts';
+import { MINUTE_MS } from '../cluster/spec-fields.ts';
+import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
+import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
+import { signCertificate } from '../execute/certificates.ts';
+import { deleteObject, writeObject } from '../execute/object-writer.ts';
+import { KINDS, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
+import { keyOf } from '../kube/object-key.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { conditionOf, trustedDatabaseOf, type World } from '../model/world.ts';
+import { hashOf } from '../objects/hash.ts';
+import type { EventRecorder } from '../runtime/event-recorder.ts';
+import { withTimes } from '../status/conditions.ts';
+import { type Finding, no, yes } from '../status/finding.ts';
+import {
+  configureKeyspace,
+  createKeyspace,
+  grantUser,
+  type KeyspaceTarget,
+  revokeUser,
+} from './keyspace-client.ts';
+import { withKeyPair } from './keyspace-objects.ts';
+import type { KeyspaceAction } from './keyspace-world.ts';
+import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
+import { describeForeign, planKeyspace } from './plan-keyspace.ts';
+import { clusterNameOf, FINALIZER, type MatrixKVKeyspace, objectName, userOf } from './resource.ts';
+
+export interface KeyspaceControllerOptions {
+  readonly clock: Clock;
+  readonly kube: KubeClient;
+  readonly database: DatabaseClient;
+  readonly events: Pick<EventRecorder, 'record'>;
+  /** Returns undefined if the cluster does not exist or is being deleted. */
+  readonly observeCluster: (key: ObjectKey) => Promise<World | undefined>;
+}
+
+interface Context extends KeyspaceControllerOptions {
+  /** Replaced after a change of its finalizers, because the next write needs its version. */
+  resource: MatrixKVKeyspace;
+}
+
+const REQUEUE_BUSY_MS = 10_000;
+/** Long, because each reconcile wakes a hibernating keyspace. */
+const REQUEUE_IDLE_MS = 5 * MINUTE_MS;
+
+/** Returns the time until the next reconcile, or undefined if the resource needs none. */
+export async function reconcileKeyspace(
+  key: ObjectKey,
+  options: KeyspaceControllerOptions,
+): Promise<number | undefined> {
+  const resource: MatrixKVKeyspace | undefined = await options.kube.get(KINDS.keyspace, key);
+  if (resource === undefined) return undefined;
+  const isDeleted = resource.metadata.deletionTimestamp !== undefined;
+  if (isDeleted && !resource.metadata.finalizers?.includes(FINALIZER)) return undefined;
+  const context = { ...options, resource };
+  let cluster: World | undefined;
+  let ready: Finding | undefined;
+  try {
+    cluster = await options.observeCluster({ ...key, name: clusterNameOf(resource) });
+    ready = await (isDeleted ? finalize(cluster, context) : provide(cluster, context));
+  } catch (error) {
+    if (error instanceof AssertionError) throw error;
+    ready = no('Retrying', describeFailure(error));
+  }
+  if (ready === undefined) return undefined;
+  await writeStatus(ready, context);
+  if (ready.status !== 'True') return REQUEUE_BUSY_MS;
+  // A short-lived certificate must be renewed before its last sixth begins.
+  return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
+}
+
+async function provide(cluster: World | undefined, context: Context): Promise<Finding> {
+  const { resource } = context;
+  if (cluster === undefined) {
+    return no('ClusterNotFound', `MatrixKVCluster ${clusterNameOf(resource)} does not exist`);
+  }
+  const { actions, problem } = planKeyspace(await observeKeyspace({ resource, cluster }, context));
+  for (const action of actions) await execute(action, { cluster, context });
+  return problem ?? yes('Available', `clients can connect with Secret ${objectName(resource)}`);
+}
+
+/** Returns why the resource must stay. Garbage collection removes its objects afterwards. */
+async function finalize(
+  cluster: World | undefined,
+  context: Context,
+): Promise<Finding | undefined> {
+  if (cluster !== undefined) {
+    if (trustedDatabaseOf(cluster) === undefined) {
+      return no('Revoking', describeUnavailable(cluster).message);
+    }
+    await revokeUser(targetOf(cluster, context), userOf(context.resource));
+  }
+  await changeFinalizers(context, (names) => names.filter((name) => name !== FINALIZER));
+  return undefined;
+}
+
+async function execute(
+  action: KeyspaceAction,
+  { cluster, context }: { readonly cluster: World; readonly context: Context },
+): Promise<void> {
+  switch (action.type) {
+    case 'write':
+      return write(action.object, context);
+    case 'delete':
+      return deleteObject(context.kube, action.object);
+    case 'issue': {
+      const request = { ...action, isClientOnly: true };
+      const { pair } = await signCertificate(request, { ...context, cluster: cluster.cluster });
+      return write(withKeyPair(action.object, pair), context);
+    }
+    case 'annotate-cluster': {
+      const metadata = { annotations: { [KEYSPACES_ANNOTATION]: 'true' } };
+      await context.kube.patch(KINDS.cluster, keyOf(cluster.cluster), { metadata });
+      return;
+    }
+    case 'add-finalizer':
+      return changeFinalizers(context, (names) => [...names, FINALIZER]);
+    case 'create':
+      return createKeyspace(targetOf(cluster, context), action.settings);
+    case 'configure':
+      return configureKeyspace(targetOf(cluster, context), action.settings);
+    case 'grant':
+      return grantUser(targetOf(cluster, context), action.user);
+    case 'revoke':
+      return revokeUser(targetOf(cluster, context), action.user);
+    default:
+      return unreachable(action);
+  }
+}
+
+function targetOf(cluster: World, { database, resource }: Context): KeyspaceTarget {
+  const { source } = must(trustedDatabaseOf(cluster), 'A node of the cluster has responded');
+  return { database, resource, node: source };
+}
+
+async function write(object: KubeObject, { kube, resource }: Context): Promise<void> {
+  const conflictOf = (live: KubeObject): string =>
+    isControlledBy(live, resource) ? '' : describeForeign(live);
+  await writeObject(object, { kube, conflictOf });
+}
+
+async function changeFinalizers(
+  context: Context,
+  change: (names: readonly string[]) => readonly string[],
+): Promise<void> {
+  const { kube, resource } = context;
+  const { resourceVersion, finalizers = [] } = resource.metadata;
+  const metadata = { resourceVersion, finalizers: change(finalizers) };
+  context.resource = await kube.patch(KINDS.keyspace, keyOf(resource), { metadata });
+}
+
+async function writeStatus(
+  ready: Finding,
+  { kube, clock, events, resource }: Context,
+): Promise<void> {
+  const { apiVersion, kind } = resource;
+  const { name, namespace = 'default', resourceVersion = '', generation = 0 } = resource.metadata;
+  const conditions = withTimes({ Ready: ready }, { resource, now: clock.wallNow() });
+  const status = { observedGeneration: generation, conditions };
+  if (hashOf(status) === hashOf(resource.status)) return;
+  // The version keeps a successor with the same name from inheriting this status.
+  const object = { apiVersion, kind, metadata: { name, namespace, resourceVersion }, status };
+  await kube.apply(object, { subresource: 'status' });
+  const { reason, message } = ready;
+  if (reason === conditionOf(resource, 'Ready')?.reason) return;
+  const isExpected = ready.status === 'True' || reason === 'WaitingForNodes';
+  events.record({ about: resource, type: isExpected ? 'Normal' : 'Warning', reason, message });
+}

@@ -1,0 +1,74 @@
+// Builds the Service, the Secret and cert-manager's Certificate of a keyspace.
+
+import type { JsonObject } from '../../kernel/json-reader.ts';
+import { clientUri } from '../../tls/identity.ts';
+import type { KeyPair } from '../../tls/pem.ts';
+import { LABELS, MANAGER, selectorOf } from '../cluster/names.ts';
+import { referenceTo } from '../cluster/ownership.ts';
+import { type CertificateProfile, TLS_KEYS } from '../cluster/tls-names.ts';
+import type { TlsSpec } from '../cluster/tls-spec.ts';
+import { KINDS, type Kind } from '../kube/kube-client.ts';
+import type { KubeObject, Secret } from '../kube/objects.ts';
+import { clusterIdOf } from '../model/world.ts';
+import { certificateSpec } from '../objects/tls-objects.ts';
+import type { KeyspaceWorld } from './keyspace-world.ts';
+import { hostOf, issuedName, labelsOf, objectName, userOf } from './resource.ts';
+
+type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
+
+const ETCD_PORT = 2379;
+
+export const SECRET_KEYS = ['endpoints', TLS_KEYS.ca, TLS_KEYS.cert, TLS_KEYS.key] as const;
+
+/** The target is the client port, so the cluster's NetworkPolicy applies unchanged. */
+export function serviceOf({ resource, cluster }: Input): KubeObject {
+  const spec = {
+    selector: selectorOf(cluster.cluster, 'data'),
+    ports: [
+      { name: 'etcd', port: ETCD_PORT, protocol: 'TCP', appProtocol: 'tcp', targetPort: 'http' },
+    ],
+  };
+  return owned(resource, { kind: KINDS.service, body: { spec } });
+}
+
+/** Without authorities, the endpoint is in plain text. The type is Opaque, because it is fixed. */
+export function secretOf(resource: KubeObject, ca?: string): Secret {
+  const endpoints = `${ca === undefined ? 'http' : 'https'}://${hostOf(resource)}:${ETCD_PORT}`;
+  const data = { endpoints: encode(endpoints), ...(ca && { [TLS_KEYS.ca]: encode(ca) }) };
+  return owned(resource, { kind: KINDS.secret, body: { data } });
+}
+
+export function withKeyPair(secret: Secret, { cert, key }: KeyPair): Secret {
+  const pair = { [TLS_KEYS.cert]: encode(cert), [TLS_KEYS.key]: encode(key) };
+  return { ...secret, data: { ...secret.data, ...pair } };
+}
+
+export function certificateOf(input: Input, tls: TlsSpec): KubeObject {
+  const { resource } = input;
+  const secret = { name: issuedName(resource), labels: labelsOf(resource) };
+  const spec = certificateSpec({ tls, secret, profile: clientProfileOf(input, tls) });
+  return owned(resource, { kind: KINDS.certificate, body: { spec } });
+}
+
+/** It names a user and no host, so it cannot pass as a node, an administrator or a server. */
+export function clientProfileOf({ resource, cluster }: Input, tls: TlsSpec): CertificateProfile {
+  const uri = clientUri(clusterIdOf(cluster), { type: 'user', name: userOf(resource) });
+  return { commonName: objectName(resource), uri, hosts: [], durationMs: tls.durationMs };
+}
+
+function owned(
+  resource: KubeObject,
+  { kind: { apiVersion, kind }, body }: { readonly kind: Kind; readonly body: JsonObject },
+): KubeObject {
+  const metadata = {
+    name: objectName(resource),
+    namespace: resource.metadata.namespace ?? 'default',
+    labels: { ...labelsOf(resource), [LABELS.managedBy]: MANAGER },
+    ownerReferences: [{ ...referenceTo(resource), controller: true }],
+  };
+  return { apiVersion, kind, metadata, ...body };
+}
+
+function encode(text: string): string {
+  return Buffer.from(text).toString('base64');
+}

@@ -1,0 +1,49 @@
+// What one reconcile knows about a MatrixKVKeyspace, and what it plans.
+
+import type { KeyspaceSettings, KeyspaceStatus } from '../../kernel/keyspace/keyspace-service.ts';
+import type { CertificateProfile } from '../cluster/tls-names.ts';
+import type { Certificate, KubeObject, Secret } from '../kube/objects.ts';
+import type { World } from '../model/world.ts';
+import type { Finding } from '../status/finding.ts';
+import type { MatrixKVKeyspace } from './resource.ts';
+
+/** The objects have the names that the resource needs, and may be foreign. */
+export interface KeyspaceWorld {
+  readonly resource: MatrixKVKeyspace;
+  readonly cluster: World;
+  readonly service: KubeObject | undefined;
+  readonly secret: Secret | undefined;
+  readonly certificate: Certificate | undefined;
+  /** cert-manager's Secret. It is read only if the cluster has an issuer. */
+  readonly issued: Secret | undefined;
+  /** What the cluster stores, or why it cannot say. */
+  readonly stored: Stored | Finding;
+  /** What lacks the Service's name: the node certificate or a pod. '' if nothing does. */
+  readonly lacksHost: string;
+}
+
+export interface Stored {
+  readonly keyspace: Pick<KeyspaceStatus, 'phase' | keyof KeyspaceSettings> | undefined;
+  /** The users of this resource and of earlier ones with its name. */
+  readonly users: readonly { readonly name: string; readonly hasRole: boolean }[];
+}
+
+export type KeyspaceAction =
+  | { readonly type: 'write' | 'delete'; readonly object: KubeObject }
+  | {
+      /** Writes the Secret with a new certificate from the operator's authority. */
+      readonly type: 'issue';
+      readonly object: Secret;
+      readonly authority: string;
+      readonly profile: CertificateProfile;
+    }
+  | { readonly type: 'annotate-cluster' | 'add-finalizer' }
+  | { readonly type: 'create' | 'configure'; readonly settings: Partial<KeyspaceSettings> }
+  | { readonly type: 'grant' | 'revoke'; readonly user: string };
+
+export interface KeyspacePlan {
+  /** In order. The first failure stops the rest. */
+  readonly actions: readonly KeyspaceAction[];
+  /** Why the keyspace is not ready even after the actions. */
+  readonly problem?: Finding | undefined;
+}

@@ -1,0 +1,84 @@
+// Gathers the `KeyspaceWorld`. It reads objects from the API server by name, because the operator
+// may not list Secrets.
+
+import { KEYSPACE_VERSION } from '../../kernel/cluster/cluster-version.ts';
+import { certificatesIn } from '../../tls/pem.ts';
+import { secretName } from '../cluster/tls-names.ts';
+import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
+import { KINDS, type Kind, type KubeClient } from '../kube/kube-client.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { isReady, podsOf, trustedDatabaseOf, type World } from '../model/world.ts';
+import { keyPairIn } from '../observe/certificates.ts';
+import { type Finding, no } from '../status/finding.ts';
+import { describeRestore } from '../status/restore-status.ts';
+import { readStored } from './keyspace-client.ts';
+import type { KeyspaceWorld } from './keyspace-world.ts';
+import { clientTlsOf, publishedLeafOf } from './plan-secret.ts';
+import { hostOf, issuedName, objectName } from './resource.ts';
+
+type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
+
+interface Clients {
+  readonly kube: KubeClient;
+  readonly database: DatabaseClient;
+}
+
+export async function observeKeyspace(input: Input, clients: Clients): Promise<KeyspaceWorld> {
+  const { resource, cluster } = input;
+  const { namespace } = resource.metadata;
+  const read = (kind: Kind, name = objectName(resource)): Promise<KubeObject | undefined> =>
+    clients.kube.get(kind, { namespace, name });
+  const tls = clientTlsOf(cluster);
+  const [service, secret, certificate, issued, stored] = await Promise.all([
+    read(KINDS.service),
+    read(KINDS.secret),
+    cluster.tls?.hasCertManager ? read(KINDS.certificate) : undefined,
+    tls?.spec.issuerRef && read(KINDS.secret, issuedName(resource)),
+    observeStored(input, clients),
+  ]);
+  // Later node certificates keep the name, so the check ends once the Secret is published.
+  const isNew = tls !== undefined && publishedLeafOf({ ...input, secret }) === undefined;
+  const lacksHost = isNew ? await findWithoutHost(input, clients) : '';
+  return { ...input, service, secret, certificate, issued, stored, lacksHost };
+}
+
+/** For a cluster whose nodes give no view. */
+export function describeUnavailable({ cluster }: World): Finding {
+  const { name, namespace = 'default' } = cluster.metadata;
+  const message = `the cluster does not respond: see kubectl describe mkv -n ${namespace} ${name}`;
+  return no('ClusterNotAvailable', message);
+}
+
+async function observeStored(
+  { resource, cluster }: Input,
+  { database }: Clients,
+): Promise<KeyspaceWorld['stored']> {
+  const view = trustedDatabaseOf(cluster);
+  if (view === undefined) return describeUnavailable(cluster);
+  if ((view.clusterVersion ?? 0) < KEYSPACE_VERSION) {
+    const message = `keyspaces need cluster version ${KEYSPACE_VERSION}: raise spec.version of the cluster, and wait until all nodes run it`;
+    return no('ClusterVersionTooLow', message);
+  }
+  // The backup may bring the keyspace.
+  const restore = describeRestore(cluster);
+  if (restore !== undefined) return no('ClusterNotAvailable', restore.message);
+  return await readStored({ database, node: view.source, resource }).catch((error: unknown) =>
+    no('Retrying', describeFailure(error)),
+  );
+}
+
+async function findWithoutHost(
+  { resource, cluster }: Input,
+  { kube, database }: Clients,
+): Promise<string> {
+  const name = secretName(cluster.cluster, 'node');
+  const secret = await kube.get(KINDS.secret, { namespace: resource.metadata.namespace, name });
+  const [certificate] = certificatesIn(keyPairIn(secret).cert);
+  if (certificate?.checkHost(hostOf(resource)) === undefined) return `Secret ${name}`;
+  const source = trustedDatabaseOf(cluster)?.source;
+  for (const { metadata, status } of podsOf(cluster, 'data').filter(isReady)) {
+    const report = source && (await database.report({ ...source, host: status?.podIP ?? '' }));
+    if (report?.fingerprint !== certificate.fingerprint256) return `pod ${metadata.name}`;
+  }
+  return '';
+}

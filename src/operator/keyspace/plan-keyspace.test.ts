@@ -1,0 +1,266 @@
+// The plans for a MatrixKVKeyspace, with real certificates.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { must } from '../../kernel/assert.ts';
+import { DEFAULT_KEYSPACE_SETTINGS } from '../../kernel/keyspace/keyspace-service.ts';
+import { authoritiesIn } from '../../tls/chain.ts';
+import { DAY_MS, TestAuthority } from '../../tls/testing/test-authority.ts';
+import { KEYSPACES_ANNOTATION, profileOf } from '../cluster/tls-names.ts';
+import { readTlsSpec, type TlsMode } from '../cluster/tls-spec.ts';
+import type { KubeObject, Secret } from '../kube/objects.ts';
+import type { Leaf, TlsState } from '../model/tls-state.ts';
+import type { World } from '../model/world.ts';
+import { textIn } from '../observe/certificates.ts';
+import { no } from '../status/finding.ts';
+import { clusterOf, NOW, TLS_OPTIONS, worldOf } from '../testing/test-world.ts';
+import { certificateOf, secretOf, serviceOf, withKeyPair } from './keyspace-objects.ts';
+import type { KeyspaceWorld } from './keyspace-world.ts';
+import { planKeyspace } from './plan-keyspace.ts';
+import { FINALIZER, labelsOf, type MatrixKVKeyspace } from './resource.ts';
+
+const USER = 'matrixkvkeyspace:tenant:uid-1';
+const URI = `matrixkv://demo-0a1b2c3d/user/${USER}`;
+const OPEN = { phase: 'open', ...DEFAULT_KEYSPACE_SETTINGS } as const;
+const ANNOTATIONS = { [KEYSPACES_ANNOTATION]: 'true' };
+const RESOURCE: MatrixKVKeyspace = {
+  apiVersion: 'matrixkv.io/v1alpha1',
+  kind: 'MatrixKVKeyspace',
+  metadata: { name: 'tenant', namespace: 'kv', uid: 'uid-1' },
+  spec: { cluster: 'demo' },
+};
+const [OLD, NEW] = [await TestAuthority.inHierarchy('old'), await TestAuthority.inHierarchy('new')];
+
+interface TlsFacts {
+  readonly hasIssuer?: boolean;
+  readonly node?: TestAuthority;
+  readonly trusted?: readonly TestAuthority[];
+  readonly modes?: readonly TlsMode[];
+}
+
+test('a new keyspace without TLS gets a Service, then its settings, and the Secret last', () => {
+  const resource = { ...RESOURCE, spec: { quota: '1.5Gi', retention: '0s' } };
+  const world = { ...fresh(worldOf()), resource };
+  assert.deepEqual(stepsOf(world), ['annotate-cluster', 'write Service', 'create', 'write Secret']);
+  const settings = { quotaBytes: 1.5 * 2 ** 30, retentionMs: 0 };
+  assert.deepEqual(planKeyspace(world).actions[2], { type: 'create', settings });
+  assert.deepEqual(secretIn(world).data, { endpoints: btoa('http://tenant-etcd.kv.svc:2379') });
+});
+
+test('the finalizer precedes the user, whose certificate names no host', () => {
+  const world = fresh(withTls());
+  assert.deepEqual(stepsOf(world).slice(2), ['add-finalizer', 'grant', 'create', 'issue Secret']);
+  const profile = { commonName: 'tenant-etcd', uri: URI, hosts: [], durationMs: 90 * DAY_MS };
+  assert.deepEqual(Object(planKeyspace(world).actions.at(-1)).profile, profile);
+  assert.equal(textIn(secretIn(world), 'endpoints'), 'https://tenant-etcd.kv.svc:2379');
+});
+
+test('only the settings in the spec are enforced', async () => {
+  const world = await settled(withTls());
+  const stored = { ...world.stored, keyspace: { ...OPEN, quotaBytes: 2 ** 33 } };
+  const stepsWith = (spec: Record<string, unknown>): readonly string[] =>
+    stepsOf({ ...world, stored, resource: { ...world.resource, spec } });
+  assert.deepEqual(stepsWith({}), []);
+  assert.deepEqual(stepsWith({ quota: 2 ** 33, retention: '60m' }), []);
+  assert.deepEqual(stepsWith({ quota: '2Gi' }), ['configure']);
+  assert.deepEqual(stepsWith({ retention: '0s' }), ['configure']);
+});
+
+test('the user of an earlier resource is revoked, and a lost role is granted again', async () => {
+  const earlier = 'matrixkvkeyspace:tenant:uid-0';
+  const users = [earlier, USER].map((name) => ({ name, hasRole: name === earlier }));
+  const world = { ...(await settled(withTls())), stored: { keyspace: OPEN, users } };
+  assert.deepEqual(planKeyspace(world).actions, [
+    { type: 'revoke', user: earlier },
+    { type: 'grant', user: USER },
+  ]);
+});
+
+test('a new Secret waits until clients can connect', () => {
+  const cases: readonly (readonly [string, Partial<KeyspaceWorld>])[] = [
+    ['ClusterVersionTooLow', { stored: no('ClusterVersionTooLow', '') }],
+    ['KeyspaceNotOpen', { stored: { keyspace: { ...OPEN, phase: 'loading' }, users: [] } }],
+    ['WaitingForNodes', { lacksHost: 'pod demo-data-0' }],
+    ['CertificateNotIssued', { cluster: withTls({ hasIssuer: true }) }],
+  ];
+  for (const [reason, change] of cases) {
+    const steps = stepsOf({ ...fresh(withTls()), ...change });
+    assert.equal(steps.at(-1), reason);
+    assert.ok(steps.includes('write Service') && !steps.join().includes('Secret'), reason);
+  }
+});
+
+test('a foreign object or a paused cluster stops every action', () => {
+  const world = fresh(withTls({ hasIssuer: true }));
+  const foreign = { apiVersion: 'v1', kind: 'Any', metadata: { name: 'tenant-etcd' } };
+  for (const field of ['service', 'secret', 'certificate', 'issued']) {
+    assert.deepEqual(stepsOf({ ...world, [field]: foreign }), ['NameConflict'], field);
+  }
+  assert.deepEqual(stepsOf(fresh(worldOf({ spec: { paused: true } }))), ['ClusterPaused']);
+  assert.ok(
+    !stepsOf({ ...fresh(withTls()), certificate: foreign })
+      .join()
+      .includes('Certificate'),
+  );
+});
+
+test('a certificate is renewed after two thirds of its life, even if no node responds', async () => {
+  const world = await settled(withTls());
+  const after = (days: number): KeyspaceWorld => ({
+    ...world,
+    cluster: { ...world.cluster, now: NOW + days * DAY_MS },
+    stored: no('ClusterNotAvailable', ''),
+  });
+  assert.deepEqual(stepsOf(after(5)), ['ClusterNotAvailable']);
+  assert.deepEqual(stepsOf(after(7)), ['issue Secret', 'ClusterNotAvailable']);
+});
+
+test('the Secret trusts a new authority first, and switches to it after the nodes', async () => {
+  const trusted = [OLD, NEW];
+  const trusting = await settled(withTls({ trusted }));
+  assert.deepEqual(stepsOf(trusting), ['write Secret']);
+  assert.equal(authoritiesIn(textIn(secretIn(trusting), 'ca.crt')).length, 2);
+  assert.equal(secretIn(trusting).data?.['tls.crt'], trusting.secret?.data?.['tls.crt']);
+  const [action] = planKeyspace(await settled(withTls({ trusted, node: NEW }))).actions;
+  assert.equal(Object(action).authority, authorityOf(NEW).fingerprint);
+});
+
+test('clients use TLS only while every pod does', () => {
+  const schemeIn = (cluster: World): string | undefined =>
+    textIn(secretIn(fresh(cluster)), 'endpoints').split(':')[0];
+  const leaving = (cluster: World): World => ({ ...cluster, spec: worldOf().spec });
+  assert.equal(schemeIn(withTls({ modes: ['Off', 'Prefer'] })), 'http');
+  assert.equal(schemeIn(withTls({ modes: ['Prefer'] })), 'https');
+  assert.equal(schemeIn(leaving(withTls({ modes: ['Prefer', 'Require'] }))), 'https');
+  assert.equal(schemeIn(leaving(withTls({ modes: ['Prefer'] }))), 'http');
+});
+
+test("cert-manager's certificate is copied only with the right name and authority", async () => {
+  const world = await settled(withTls({ hasIssuer: true, trusted: [OLD] }));
+  const { usages, uris, dnsNames } = Object(world.certificate).spec;
+  assert.deepEqual(
+    [usages, uris, dnsNames],
+    [['digital signature', 'client auth'], [URI], undefined],
+  );
+  const stepsWith = async (issued: Promise<Secret>): Promise<readonly string[]> =>
+    stepsOf({ ...world, secret: undefined, issued: await issued });
+  assert.deepEqual(await stepsWith(secretFrom(OLD)), ['write Secret']);
+  const admin = secretFrom(OLD, { uri: 'matrixkv://demo-0a1b2c3d/admin' });
+  assert.deepEqual(await stepsWith(admin), ['CertificateNotIssued']);
+  assert.deepEqual(await stepsWith(secretFrom(NEW)), ['CertificateNotIssued']);
+  assert.deepEqual(stepsOf({ ...world, issued: await secretFrom(NEW) }), []);
+  const late = { ...world.cluster, now: NOW + 8 * DAY_MS };
+  assert.deepEqual(stepsOf({ ...world, cluster: late }), ['CertificateNotIssued']);
+});
+
+test('cert-manager must issue again after the node certificate has left its authority', async () => {
+  const world = await settled(withTls({ hasIssuer: true, trusted: [OLD, NEW], node: NEW }));
+  const issued = await secretFrom(OLD, { notBefore: NOW - DAY_MS });
+  assert.deepEqual(planKeyspace({ ...world, issued }).actions.at(-1), {
+    type: 'delete',
+    object: issued,
+  });
+  const own = { ...(await settled(withTls())), certificate: world.certificate };
+  assert.deepEqual(stepsOf(own), ['delete Certificate']);
+});
+
+test('only the node certificate of an annotated cluster has the names of keyspaces', () => {
+  const hostsOf = (cluster: KubeObject): readonly string[] =>
+    profileOf({ cluster, clusterId: 'id', tls: readTlsSpec({}) }, 'node').hosts;
+  const before = hostsOf(clusterOf());
+  const added = hostsOf(annotated(clusterOf())).filter((host) => !before.includes(host));
+  assert.deepEqual(added, ['*.kv.svc', '*.kv.svc.cluster.local']);
+});
+
+/** The actions, followed by the reason of the problem. */
+function stepsOf(world: KeyspaceWorld): readonly string[] {
+  const { actions, problem } = planKeyspace(world);
+  const steps = actions.map((one) =>
+    'object' in one ? `${one.type} ${one.object.kind}` : one.type,
+  );
+  return problem === undefined ? steps : [...steps, problem.reason];
+}
+
+function secretIn(world: KeyspaceWorld): Secret {
+  const objects = planKeyspace(world).actions.flatMap((one) => ('object' in one ? one.object : []));
+  return must(
+    objects.find(({ kind }) => kind === 'Secret'),
+    'The plan writes the Secret',
+  );
+}
+
+function fresh(cluster: World): KeyspaceWorld {
+  const objects = { service: undefined, secret: undefined, certificate: undefined };
+  const stored = { keyspace: undefined, users: [] };
+  return { resource: RESOURCE, cluster, ...objects, issued: undefined, stored, lacksHost: '' };
+}
+
+/** Everything exists, and the old authority has signed the certificate. */
+async function settled(cluster: World): Promise<KeyspaceWorld> {
+  const resource = { ...RESOURCE, metadata: { ...RESOURCE.metadata, finalizers: [FINALIZER] } };
+  const input = { resource, cluster: { ...cluster, cluster: annotated(cluster.cluster) } };
+  const tls = must(cluster.spec.tls, 'The cluster has TLS');
+  const secret = await secretFrom(OLD);
+  return {
+    ...fresh(cluster),
+    ...input,
+    secret,
+    service: serviceOf(input),
+    stored: { keyspace: OPEN, users: [{ name: USER, hasRole: true }] },
+    ...(tls.issuerRef && { certificate: certificateOf(input, tls), issued: secret }),
+  };
+}
+
+/** The certificate is valid for nine days. */
+async function secretFrom(
+  authority: TestAuthority,
+  { uri = URI, notBefore = NOW } = {},
+): Promise<Secret> {
+  const pair = await authority.issue(uri, { notBefore, notAfter: notBefore + 9 * DAY_MS });
+  const secret = withKeyPair(secretOf(RESOURCE, authorityOf(authority).pem), pair);
+  return { ...secret, metadata: { ...secret.metadata, labels: labelsOf(RESOURCE) } };
+}
+
+function withTls(facts: TlsFacts = {}): World {
+  const { hasIssuer = false, node = OLD, trusted = [OLD], modes = ['Require'] } = facts;
+  const world = worldOf({ spec: { tls: hasIssuer ? { issuerRef: { name: 'company' } } : {} } });
+  const leaf: Leaf = {
+    fingerprint: 'node',
+    authority: authorityOf(node),
+    notBefore: NOW,
+    notAfter: NOW + 90 * DAY_MS,
+    profileHash: undefined,
+  };
+  const leaves = { node: leaf, operator: leaf, monitor: leaf };
+  const own = { current: authorityOf(NEW), previous: authorityOf(OLD), generation: 1 };
+  const tls: TlsState = {
+    spec: must(world.spec.tls, 'The cluster has TLS'),
+    options: TLS_OPTIONS,
+    trusted: trusted.map(authorityOf),
+    own: hasIssuer ? undefined : own,
+    published: leaves,
+    issued: leaves,
+    issuerProblem: '',
+    secrets: [],
+    reports: new Map(),
+    accounts: undefined,
+    accountsProblem: '',
+    ownTokenProblem: '',
+    hasCertManager: true,
+    hasPodMonitors: false,
+  };
+  const pods = modes.map((mode, index) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: `demo-data-${index}`, labels: { 'matrixkv.io/tls': mode } },
+  }));
+  return { ...world, tls, pods, owned: [] };
+}
+
+function authorityOf({ cert }: TestAuthority): Leaf['authority'] {
+  return must(authoritiesIn(cert)[0], 'It is an authority');
+}
+
+function annotated<T extends KubeObject>(cluster: T): T {
+  return { ...cluster, metadata: { ...cluster.metadata, annotations: ANNOTATIONS } };
+}

@@ -1,0 +1,85 @@
+// Plans the keyspace, the user and the objects of a MatrixKVKeyspace. Pure.
+
+import { hasLabels, isControlledBy } from '../cluster/ownership.ts';
+import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { isCovered } from '../objects/is-covered.ts';
+import { type Finding, no } from '../status/finding.ts';
+import { serviceOf } from './keyspace-objects.ts';
+import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld, Stored } from './keyspace-world.ts';
+import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
+import { FINALIZER, hostOf, labelsOf, settingsOf, userOf } from './resource.ts';
+
+export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
+  const { stored } = world;
+  const blocker = blockerOf(world);
+  if (blocker !== undefined) return { actions: [], problem: blocker };
+  const objects = [...planService(world), ...planIssuer(world)];
+  const database = 'users' in stored ? planStored(world, stored) : { actions: [], problem: stored };
+  const secret = planSecret(world);
+  const problem = database.problem ?? secret.problem ?? describeHost(world);
+  // A renewal must not wait for the nodes.
+  if (publishedLeafOf(world) !== undefined) {
+    return { actions: [...secret.actions, ...objects, ...database.actions], problem };
+  }
+  // A pod that mounts a new Secret then starts when it can connect, instead of crashing until then.
+  const last = problem === undefined ? secret.actions : [];
+  return { actions: [...objects, ...database.actions, ...last], problem };
+}
+
+export function describeForeign({ kind, metadata }: KubeObject): string {
+  return `${kind} ${metadata.name} already exists and does not belong to this resource: delete it, or use another name for the keyspace`;
+}
+
+function blockerOf(world: KeyspaceWorld): Finding | undefined {
+  const { resource, cluster, service, secret, certificate, issued } = world;
+  if (cluster.spec.isPaused) return no('ClusterPaused', 'the cluster has spec.paused');
+  const hasIssuer = clientTlsOf(cluster)?.spec.issuerRef !== undefined;
+  const needed = [service, secret, hasIssuer ? certificate : undefined];
+  const foreign =
+    needed.find((object) => object !== undefined && !isControlledBy(object, resource)) ??
+    // cert-manager copies the labels, and may make the Certificate the owner.
+    (issued !== undefined && !hasLabels(issued, labelsOf(resource)) ? issued : undefined);
+  return foreign && no('NameConflict', describeForeign(foreign));
+}
+
+function planService(world: KeyspaceWorld): readonly KeyspaceAction[] {
+  const { cluster, service } = world;
+  const object = serviceOf(world);
+  const actions: KeyspaceAction[] = [];
+  if (cluster.cluster.metadata.annotations?.[KEYSPACES_ANNOTATION] === undefined) {
+    actions.push({ type: 'annotate-cluster' });
+  }
+  if (service === undefined || !isCovered(object, service)) actions.push({ type: 'write', object });
+  return actions;
+}
+
+function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): KeyspacePlan {
+  const { resource, cluster } = world;
+  const user = userOf(resource);
+  // Such users outlive a restore, a removed finalizer, or a cluster that kept its volumes.
+  const earlier = users.filter(({ name }) => name !== user);
+  const actions = earlier.map(({ name }): KeyspaceAction => ({ type: 'revoke', user: name }));
+  if (clientTlsOf(cluster) !== undefined) {
+    if (!resource.metadata.finalizers?.includes(FINALIZER)) actions.push({ type: 'add-finalizer' });
+    const isGranted = users.some(({ name, hasRole }) => name === user && hasRole);
+    if (!isGranted) actions.push({ type: 'grant', user });
+  }
+  const settings = settingsOf(resource);
+  if (keyspace === undefined) return { actions: [...actions, { type: 'create', settings }] };
+  if (keyspace.phase !== 'open') {
+    const state = keyspace.phase === 'loading' ? 'restored or copied' : 'deleted';
+    return { actions, problem: no('KeyspaceNotOpen', `the keyspace is being ${state}`) };
+  }
+  const wanted = { ...keyspace, ...settings };
+  if (wanted.quotaBytes !== keyspace.quotaBytes || wanted.retentionMs !== keyspace.retentionMs) {
+    actions.push({ type: 'configure', settings });
+  }
+  return { actions };
+}
+
+function describeHost({ resource, lacksHost }: KeyspaceWorld): Finding | undefined {
+  if (lacksHost === '') return undefined;
+  const message = `${lacksHost} has no certificate for ${hostOf(resource)} yet, which takes about two minutes`;
+  return no('WaitingForNodes', message);
+}

@@ -1,0 +1,69 @@
+// The MatrixKVKeyspace types, and the names that are derived from the resource. The keyspace has
+// the name of the resource, so no two resources can claim the same one.
+
+import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { KeyspaceSettings } from '../../kernel/keyspace/keyspace-service.ts';
+import type { ClusterCondition } from '../cluster/custom-resource.ts';
+import { LABELS } from '../cluster/names.ts';
+import { quantityOf } from '../cluster/quantity.ts';
+import { duration, quantity, text } from '../cluster/spec-fields.ts';
+import type { KubeObject } from '../kube/objects.ts';
+
+export interface MatrixKVKeyspace extends KubeObject {
+  readonly spec?: JsonObject;
+  readonly status?: {
+    readonly observedGeneration?: number;
+    readonly conditions?: readonly ClusterCondition[];
+  };
+}
+
+/** Holds a deleted resource until its user is deleted. */
+export const FINALIZER = 'matrixkv.io/revoke-access';
+
+/** Differs from that of the nodes, so that no cluster takes these objects for its own. */
+const APPLICATION = 'matrixkv-keyspace';
+
+/** The label selector that matches the objects of all keyspaces. */
+export const ALL_KEYSPACES = `${LABELS.name}=${APPLICATION}`;
+
+export function clusterNameOf({ spec = {} }: MatrixKVKeyspace): string {
+  return text(spec, 'cluster') ?? '';
+}
+
+/** Only the settings that the spec has, so that an existing keyspace keeps the others. */
+export function settingsOf({ spec = {} }: MatrixKVKeyspace): Partial<KeyspaceSettings> {
+  const quota = quantity(spec, 'quota');
+  const retentionMs = duration(spec, 'spec.retention');
+  return {
+    ...(quota !== undefined && { quotaBytes: Math.round(quantityOf(quota)) }),
+    ...(retentionMs !== undefined && { retentionMs }),
+  };
+}
+
+export function labelsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {
+  return { [LABELS.name]: APPLICATION, [LABELS.instance]: metadata.name };
+}
+
+/** The Service, the Secret and the Certificate. Nodes select the keyspace by this name. */
+export function objectName({ metadata }: KubeObject): string {
+  return `${metadata.name}-etcd`;
+}
+
+/** cert-manager writes this Secret. */
+export function issuedName(resource: KubeObject): string {
+  return `${objectName(resource)}-issued`;
+}
+
+export function hostOf(resource: KubeObject): string {
+  return `${objectName(resource)}.${resource.metadata.namespace ?? 'default'}.svc`;
+}
+
+/** The user and its role. The uid keeps old certificates from working for a new resource. */
+export function userOf(resource: KubeObject): string {
+  return `${userPrefixOf(resource)}${resource.metadata.uid}`;
+}
+
+/** The users of all resources that have had this name start with it. */
+export function userPrefixOf({ metadata }: KubeObject): string {
+  return `matrixkvkeyspace:${metadata.name}:`;
+}

@@ -1,0 +1,89 @@
+// Informer caches of kinds whose CRD or permissions may be missing after an upgrade. They affect no
+// health check, and each starts when its kind becomes available.
+
+import { type Clock, sleep } from '../../kernel/clock.ts';
+import type { Observer } from '../../kernel/observer.ts';
+import type { Random } from '../../kernel/random.ts';
+import type { ApiServer } from '../kube/api-server.ts';
+import { type Kind, KubeError, type Where } from '../kube/kube-client.ts';
+import { ObjectCache } from '../kube/object-cache.ts';
+import type { KubeObject } from '../kube/objects.ts';
+
+export interface OptionalWatchesOptions {
+  readonly api: ApiServer;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly observer: Observer;
+  /** Empty for all namespaces. */
+  readonly namespaces: readonly string[];
+}
+
+/** How watches that cannot start are reported. */
+interface Reporting {
+  readonly warning: string;
+  readonly onCount?: (unavailable: number) => void;
+}
+
+const RETRY_MS = 10_000;
+
+export class OptionalWatches {
+  readonly #options: OptionalWatchesOptions;
+  readonly #reporting: Reporting;
+  readonly #caches: ObjectCache<KubeObject>[] = [];
+  readonly #closing = new AbortController();
+  readonly #starts: Promise<void>[] = [];
+  readonly #unavailable = new Set<ObjectCache<KubeObject>>();
+
+  constructor(options: OptionalWatchesOptions, reporting: Reporting) {
+    this.#options = options;
+    this.#reporting = reporting;
+  }
+
+  watch(
+    scope: { readonly kind: Kind; readonly labelSelector?: string },
+    listener: (object: KubeObject) => void,
+  ): void {
+    const { namespaces } = this.#options;
+    for (const namespace of namespaces.length > 0 ? namespaces : [undefined]) {
+      const cache = new ObjectCache({ ...this.#options, ...scope, namespace });
+      cache.onChange(listener);
+      this.#caches.push(cache);
+      this.#starts.push(this.#startWhenAvailable(cache, { ...scope, namespace }));
+    }
+  }
+
+  /** The objects that are known so far. */
+  list(kind: Kind, namespace: string | undefined): readonly KubeObject[] {
+    return this.#caches.flatMap((cache) => (cache.kind === kind ? cache.list(namespace) : []));
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.all([...this.#caches.map((cache) => cache.close()), ...this.#starts]);
+  }
+
+  async #startWhenAvailable(cache: ObjectCache<KubeObject>, where: Where): Promise<void> {
+    const { api, clock, observer } = this.#options;
+    const { warning, onCount } = this.#reporting;
+    const { signal } = this.#closing;
+    const fields = { kind: cache.kind.kind, namespace: where.namespace };
+    while (!signal.aborted) {
+      const error = await api.list(cache.kind, where).then(
+        () => undefined,
+        (failure: unknown) => failure,
+      );
+      // The cache retries all other errors itself.
+      if (!(error instanceof KubeError && [403, 404].includes(error.status))) break;
+      if (!this.#unavailable.has(cache)) {
+        observer.log.warn({ ...fields, error: error.message }, warning);
+      }
+      this.#unavailable.add(cache);
+      onCount?.(this.#unavailable.size);
+      await sleep(clock, RETRY_MS, signal);
+    }
+    if (signal.aborted) return;
+    if (this.#unavailable.delete(cache)) observer.log.info(fields, 'The kind is now available');
+    onCount?.(this.#unavailable.size);
+    await cache.start();
+  }
+}
