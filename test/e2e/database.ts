@@ -84,6 +84,7 @@ export interface Variant {
   readonly prophetPods?: number;
   readonly dataPods?: number;
   readonly whenDeleted?: 'Retain' | 'Delete';
+  readonly tls?: object;
 }
 
 function manifest(variant: Variant = {}): object {
@@ -104,6 +105,7 @@ function manifest(variant: Variant = {}): object {
       data: { replicas, ...each },
       failover: { downAfter: `${DOWN_AFTER_MS / 1_000}s`, replaceAfter: '60s' },
       persistentVolumeClaimRetentionPolicy: { whenDeleted },
+      tls: variant.tls,
     },
   };
 }

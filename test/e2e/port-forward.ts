@@ -33,6 +33,7 @@ export interface Request {
   /** The trusted authorities. Without them, the request is sent in plain text. */
   readonly ca?: string;
   readonly token?: string;
+  readonly client?: { readonly cert: string; readonly key: string };
 }
 
 export interface Response {
@@ -43,7 +44,10 @@ export interface Response {
 }
 
 /** Sends a GET over a new connection, and verifies the certificate for the name of the Service. */
-export async function getFrom(pod: string, { path, ca, token }: Request): Promise<Response> {
+export async function getFrom(
+  pod: string,
+  { path, ca, token, client }: Request,
+): Promise<Response> {
   // kubectl ends a forward when a connection is reset, so each request has its own.
   await using undo = new AsyncDisposableStack();
   const options = {
@@ -52,6 +56,7 @@ export async function getFrom(pod: string, { path, ca, token }: Request): Promis
     path,
     agent: false,
     ca,
+    ...client,
     servername: `${NAME}.${NAMESPACE}.svc`,
     signal: AbortSignal.timeout(CALL_MS),
     headers: token === undefined ? {} : { authorization: `Bearer ${token}` },

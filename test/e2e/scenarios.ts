@@ -23,6 +23,7 @@ export const SCENARIOS = {
   recover: 'deploy/recover.sh restores a cluster that lost the majority of Prophet',
   tls: 'TLS is turned on, renewed, given a new authority and turned off without a failed operation',
   backup: 'a scheduled, encrypted backup outlives its namespace, and is restored into another',
+  keyspace: 'a hosted Kubernetes loses nothing when its keyspace loses a pod and its volume',
   uninstall: 'clusters outlive the operator and its chart',
 } as const;
 

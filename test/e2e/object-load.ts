@@ -1,0 +1,211 @@
+// Runs in a pod, and loads a hosted kube-apiserver: it creates, changes and deletes objects, scales
+// a Deployment, and watches all of it. After SIGTERM it compares the acknowledged writes with the
+// events and with the stored objects, and prints the result as one line of JSON.
+
+import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import { setTimeout as pause } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+
+export interface ObjectLoadReport {
+  readonly acknowledged: number;
+  readonly failures: number;
+  readonly lastFailure: string;
+  /** The longest time for which one writer had no success. */
+  readonly longestOutageMs: number;
+  readonly events: number;
+  /** The most recent of the violations. */
+  readonly violations: readonly string[];
+}
+
+interface Item {
+  readonly metadata: { readonly name: string; readonly resourceVersion: string };
+  readonly items?: readonly Item[];
+  readonly status?: { readonly replicas?: number };
+}
+
+/** What one watcher has seen. */
+interface View {
+  /** Versions by name. */
+  readonly objects: Map<string, string>;
+  /** `NAME VERSION`, or `NAME deleted`. */
+  readonly changes: Set<string>;
+  version: string;
+}
+
+const NAMESPACE = '/api/v1/namespaces/default';
+const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
+const PACE_MS = 50;
+const CALL_MS = 30_000;
+const SETTLE_MS = 60_000;
+const LISTED_MAX = 10;
+
+const [server = '', tokenFile = ''] = process.argv.slice(2);
+const authorization = `Bearer ${readFileSync(tokenFile, 'utf8')}`;
+const report = { acknowledged: 0, failures: 0, lastFailure: '', longestOutageMs: 0, events: 0 };
+const violations: string[] = [];
+let isStopped = false;
+process.on('SIGTERM', () => {
+  isStopped = true;
+});
+
+const labels = { app: 'scaled' };
+const template = { metadata: { labels }, spec: { containers: [{ name: 'app', image: 'none' }] } };
+const spec = { replicas: 0, selector: { matchLabels: labels }, template };
+await call(DEPLOYMENTS, { method: 'POST', body: { metadata: { name: 'scaled' }, spec } });
+// The API server has no watch cache for Secrets here, so that watch is one of the keyspace itself.
+const [configMaps, secrets] = [await watch('configmaps'), await watch('secrets')];
+const pods = await watch('pods');
+const [ofConfigMaps, ofSecrets] = await Promise.all([
+  write('configmaps'),
+  write('secrets'),
+  scale(),
+]);
+await check('configmaps', { view: configMaps, acknowledged: ofConfigMaps });
+await check('secrets', { view: secrets, acknowledged: ofSecrets });
+await check('pods', { view: pods, acknowledged: [] });
+const result: ObjectLoadReport = { ...report, violations: violations.slice(-LISTED_MAX) };
+process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit(0));
+
+/** Returns the acknowledged changes. No request is retried. */
+async function write(plural: string): Promise<readonly string[]> {
+  const acknowledged: string[] = [];
+  let lastSuccessAt = performance.now();
+  const noteOutage = (): void => {
+    report.longestOutageMs = Math.max(report.longestOutageMs, performance.now() - lastSuccessAt);
+  };
+  const succeed = (change: string): void => {
+    acknowledged.push(change);
+    report.acknowledged += 1;
+    noteOutage();
+    lastSuccessAt = performance.now();
+  };
+  for (let number = 0; !isStopped; number += 1) {
+    const name = `object-${number}`;
+    const path = `${NAMESPACE}/${plural}`;
+    try {
+      const { metadata } = await call(path, { method: 'POST', body: { metadata: { name } } });
+      succeed(`${name} ${metadata.resourceVersion}`);
+      const body = { metadata, data: { value: 'x'.repeat(1_024) } };
+      const changed = await call(`${path}/${name}`, { method: 'PUT', body });
+      succeed(`${name} ${changed.metadata.resourceVersion}`);
+      if (isDeleted(name)) {
+        await call(`${path}/${name}`, { method: 'DELETE' });
+        succeed(`${name} deleted`);
+      }
+    } catch (error) {
+      fail(error);
+    }
+    await pause(PACE_MS);
+  }
+  noteOutage();
+  return acknowledged;
+}
+
+/** Each step waits for the controllers, and prints a line that the scenario waits for. */
+async function scale(): Promise<void> {
+  for (let step = 1; !isStopped; step += 1) {
+    const replicas = step % 2 === 0 ? 1 : 5;
+    const body = { metadata: { name: 'scaled' }, spec: { replicas } };
+    const isReached = await eventually(async () => {
+      await call(`${DEPLOYMENTS}/scaled/scale`, { method: 'PUT', body });
+      const { status } = await call(`${DEPLOYMENTS}/scaled`);
+      return status?.replicas === replicas && pods.objects.size === replicas;
+    });
+    if (isReached) console.log(`Scaled ${step} times`);
+    else violations.push(`The Deployment did not reach ${replicas} pods`);
+    await pause(20 * PACE_MS);
+  }
+}
+
+/** The watch resumes from its last version, and never lists again. */
+async function watch(plural: string): Promise<View> {
+  const list = await call(`${NAMESPACE}/${plural}`);
+  const { resourceVersion: version } = list.metadata;
+  const view = { objects: versionsIn(list), changes: new Set<string>(), version };
+  const follow = async (): Promise<void> => {
+    const url = `${server}${NAMESPACE}/${plural}?watch=true&resourceVersion=${view.version}`;
+    const { body } = await fetch(url, { headers: { authorization } });
+    for await (const line of createInterface({ input: Readable.from(body ?? []) })) {
+      const { type, object } = JSON.parse(line);
+      if (type === undefined || type === 'ERROR') throw new Error(`Watch of ${plural}: ${line}`);
+      const { name, resourceVersion } = object.metadata;
+      if (Number(resourceVersion) <= Number(view.version)) violations.push(`Out of order: ${line}`);
+      if (type === 'DELETED') view.objects.delete(name);
+      else view.objects.set(name, resourceVersion);
+      view.changes.add(`${name} ${type === 'DELETED' ? 'deleted' : resourceVersion}`);
+      view.version = resourceVersion;
+      report.events += 1;
+    }
+  };
+  void (async () => {
+    for (;;)
+      await follow()
+        .catch(fail)
+        .then(() => pause(10 * PACE_MS));
+  })();
+  return view;
+}
+
+async function check(
+  plural: string,
+  { view, acknowledged }: { readonly view: View; readonly acknowledged: readonly string[] },
+): Promise<void> {
+  let stored = new Map<string, string>();
+  const isEqual = await eventually(async () => {
+    stored = versionsIn(await call(`${NAMESPACE}/${plural}`));
+    const hasLast = acknowledged.slice(-1).every((change) => view.changes.has(change));
+    return hasLast && isDeepStrictEqual(stored, view.objects);
+  });
+  if (!isEqual) violations.push(`The watcher of ${plural} has not reached the stored objects`);
+  for (const change of acknowledged) {
+    const [name = '', version] = change.split(' ');
+    if (!view.changes.has(change)) violations.push(`Missed in ${plural}: ${change}`);
+    const isKept =
+      version === 'deleted'
+        ? !stored.has(name)
+        : isDeleted(name) || Number(stored.get(name)) >= Number(version);
+    if (!isKept) violations.push(`Lost in ${plural}: ${change}`);
+  }
+}
+
+/** The writers delete every third object. */
+function isDeleted(name: string): boolean {
+  return Number(name.split('-')[1]) % 3 === 0;
+}
+
+function versionsIn({ items = [] }: Item): Map<string, string> {
+  return new Map(items.map(({ metadata }) => [metadata.name, metadata.resourceVersion]));
+}
+
+async function eventually(holds: () => Promise<boolean>): Promise<boolean> {
+  const deadline = performance.now() + SETTLE_MS;
+  while (performance.now() < deadline) {
+    if (await holds().catch(fail)) return true;
+    await pause(5 * PACE_MS);
+  }
+  return false;
+}
+
+async function call(
+  path: string,
+  { method = 'GET', body }: { readonly method?: string; readonly body?: object } = {},
+): Promise<Item> {
+  const response = await fetch(`${server}${path}`, {
+    method,
+    headers: { authorization, 'content-type': 'application/json' },
+    body: body === undefined ? null : JSON.stringify(body),
+    signal: AbortSignal.timeout(CALL_MS),
+  });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
+  return JSON.parse(text);
+}
+
+function fail(error: unknown): false {
+  report.failures += 1;
+  report.lastFailure = `${new Date().toISOString()} ${error}`;
+  console.error(report.lastFailure);
+  return false;
+}

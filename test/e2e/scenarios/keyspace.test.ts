@@ -1,0 +1,132 @@
+// Kubernetes runs on a MatrixKVKeyspace, as in docs/operate/kubernetes-keyspaces.md, while the pod
+// that leads the keyspace is lost with its volume.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { must } from '../../../src/kernel/assert.ts';
+import { until } from '../../process/until.ts';
+import {
+  allPods,
+  createDatabase,
+  dataPods,
+  deleteDatabase,
+  deleteWithVolume,
+  mkv,
+  NAME,
+  NAMESPACE,
+  type Shard,
+  type Store,
+  untilWhole,
+} from '../database.ts';
+import {
+  finishLoad,
+  restartsOf,
+  startControlPlane,
+  startLoad,
+  untilScaled,
+} from '../hosted-control-plane.ts';
+import { type Condition, kubectl, look } from '../kubernetes.ts';
+import { seconds, withEvidence } from '../load.ts';
+import { killProgram } from '../machines.ts';
+import { getFrom, type Response } from '../port-forward.ts';
+import { incarnationsOf } from '../rollout.ts';
+import { readSession } from '../session.ts';
+import { readSecret } from '../tls-checks.ts';
+
+const EXAMPLE = fileURLToPath(
+  new URL('../../../deploy/examples/keyspace/tenant.yaml', import.meta.url),
+);
+const RESOURCE = `/apis/matrixkv.io/v1alpha1/namespaces/${NAMESPACE}/matrixkvkeyspaces/tenant`;
+const WAIT = { withinMs: 300_000, pollMs: 3_000 };
+
+test('Kubernetes runs on a keyspace whose leader loses its pod and volume', async (context) => {
+  await withEvidence(context, async () => {
+    await createDatabase({ prophetPods: 1, dataPods: 3, tls: {} });
+    context.diagnostic(`the keyspace is ready after ${seconds(await createKeyspace())}`);
+    await startControlPlane();
+    await startLoad();
+    await untilScaled();
+
+    const { leader } = await readPlacement();
+    const lost = must(leader, 'The keyspace has a leader');
+    await destroy(lost.name);
+    const tookMs = await until({ what: 'the replica is replaced', ...WAIT }, async () => {
+      const { voters } = await readPlacement();
+      return voters.length === 3 && !voters.includes(lost.id) ? '' : `voters: ${voters}`;
+    });
+    context.diagnostic(`the keyspace has three replicas again after ${seconds(tookMs)}`);
+    await untilWhole(WAIT.withinMs);
+    await untilScaled();
+
+    const report = await finishLoad();
+    const { acknowledged, events, failures, lastFailure, longestOutageMs } = report;
+    context.diagnostic(`longest outage: ${seconds(longestOutageMs)}`);
+    context.diagnostic(`checked: ${acknowledged} writes, ${events} events`);
+    context.diagnostic(`failed requests: ${failures} ${lastFailure}`);
+    assert.deepEqual(report.violations, []);
+    assert.ok(acknowledged > 0, lastFailure);
+    assert.equal(await restartsOf('kube-apiserver'), 0);
+
+    await deleteKeyspace();
+    await deleteDatabase();
+  });
+});
+
+/** No node restarts for it. Resolves with the elapsed milliseconds. */
+async function createKeyspace(): Promise<number> {
+  const before = incarnationsOf(await allPods());
+  await kubectl('apply', '-n', NAMESPACE, '-f', EXAMPLE);
+  const tookMs = await until({ what: 'the keyspace is ready', ...WAIT }, async () => {
+    // The kubelet updates mounted files about once a minute, and whenever their pod changes.
+    const annotation = `matrixkv.io/e2e-refresh=${Date.now()}`;
+    await kubectl('annotate', 'pods', '--all', '--overwrite', '-n', NAMESPACE, annotation);
+    const { status } = await look<{ status: { conditions: readonly Condition[] } }>(RESOURCE);
+    return status.conditions[0]?.status === 'True' ? '' : JSON.stringify(status);
+  });
+  assert.deepEqual(incarnationsOf(await allPods()), before);
+  return tookMs;
+}
+
+/** Where it can, it kills the process too, which could otherwise hand over its leadership. */
+async function destroy(name: string): Promise<void> {
+  const pod = (await dataPods()).find(({ metadata }) => metadata.name === name);
+  const machine = must(pod?.spec.nodeName, `${name} has a machine`);
+  const container = must(pod?.status.containerStatuses?.[0]?.containerID, `${name} runs`);
+  await deleteWithVolume(name);
+  if (readSession().ownsMachines) await killProgram(machine, container);
+}
+
+async function readPlacement(): Promise<{ leader: Store | undefined; voters: readonly number[] }> {
+  const { shardId } = await readKeyspace();
+  const shards: readonly Shard[] = JSON.parse(await mkv('shards', '--output=json'));
+  const stores: readonly Store[] = JSON.parse(await mkv('stores', '--output=json'));
+  const { replicas, leaderStoreId } = must(
+    shards.find(({ id }) => id === shardId),
+    'The keyspace has a shard',
+  );
+  const voters = replicas.filter(({ role }) => role === 'voter').map(({ storeId }) => storeId);
+  return { leader: stores.find(({ id }) => id === leaderStoreId), voters };
+}
+
+/** The certificate is no administrator's, and stops working. The data stays. */
+async function deleteKeyspace(): Promise<void> {
+  const {
+    'ca.crt': ca = '',
+    'tls.crt': cert = '',
+    'tls.key': key = '',
+  } = await readSecret('tenant-etcd');
+  const get = (path: string): Promise<Response> =>
+    getFrom(`${NAME}-data-0`, { path, ca, client: { cert, key } });
+  const permissions = async (): Promise<unknown> =>
+    JSON.parse((await get('/v1/auth/whoami')).body).permissions;
+  assert.deepEqual(await permissions(), [{ type: 'keyspace', name: 'tenant' }]);
+  assert.equal((await get('/v1/keyspaces')).status, 403);
+  await kubectl('delete', '-n', NAMESPACE, '-f', EXAMPLE, '--timeout=60s');
+  assert.deepEqual(await permissions(), []);
+  assert.ok((await readKeyspace()).keys > 0);
+}
+
+async function readKeyspace(): Promise<{ readonly shardId: number; readonly keys: number }> {
+  return JSON.parse(await mkv('keyspace', 'list', '--output=json'))[0];
+}
