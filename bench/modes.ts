@@ -9,6 +9,8 @@ import { formatComparison } from './compare/summary.ts';
 import { cellsOf } from './compare/workloads.ts';
 import { measureGrowth } from './grow/growth.ts';
 import { formatGrowth } from './grow/growth-table.ts';
+import { measureKeyspaces } from './keyspaces/keyspace-run.ts';
+import { formatKeyspaces } from './keyspaces/keyspace-table.ts';
 import type { BenchOptions } from './options.ts';
 import { measureProphet } from './prophet/prophet-load.ts';
 import { formatProphetLoads } from './prophet/prophet-table.ts';
@@ -74,6 +76,12 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
       const queue = await measureQueue(options.queue, stop);
       return { text: formatQueue(queue), data: { versions: versionsOf([MATRIXKV]), queue } };
     }
+    case 'keyspaces':
+      return await withEtcd({ stop }, async (etcd) => {
+        const keyspaces = await measureKeyspaces(options.keyspaces, { etcd, stop });
+        const versions = versionsOf([MATRIXKV, etcd]);
+        return { text: formatKeyspaces(keyspaces), data: { versions, keyspaces } };
+      });
     case 'scenarios':
       return await findScenarios(options.scenarios, stop);
     default:

@@ -7,6 +7,7 @@ import type { BackupPlan } from './backup/backup-costs.ts';
 import type { ComparisonPlan } from './compare/comparison.ts';
 import { isWorkload, WORKLOADS, type WorkloadName } from './compare/workloads.ts';
 import type { GrowthPlan } from './grow/growth.ts';
+import type { KeyspacesPlan } from './keyspaces/keyspace-run.ts';
 import { type ClusterSize, PROPHET_SIZES } from './prophet/prophet-load.ts';
 import type { QueuePlan } from './queue/queue-run.ts';
 import type { RecoveryPlan } from './recover/recovery.ts';
@@ -28,6 +29,7 @@ export interface BenchOptions {
   readonly shards: ShardsPlan;
   readonly prophet: readonly ClusterSize[];
   readonly queue: QueuePlan;
+  readonly keyspaces: KeyspacesPlan;
   readonly scenarios: ScenariosPlan;
 }
 
@@ -45,6 +47,7 @@ const SPECIAL_MODES = [
   'shards',
   'prophet',
   'queue',
+  'keyspaces',
   'scenarios',
 ] as const;
 /** The defaults that differ between modes. */
@@ -54,6 +57,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   grow: { seconds: '5', data: '100MB,1GB,4GB' },
   shards: { seconds: '30' },
   queue: { data: '32MB' },
+  keyspaces: { data: '1GiB' },
 };
 const ALL_WORKLOADS = Object.keys(WORKLOADS).filter(isWorkload);
 const CLIENTS_MAX = 4_096;
@@ -86,6 +90,8 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --shards N [options]       CPU time and memory of an idle cluster with N shards
   npm run bench -- --prophet                  CPU time of Prophet's leader with up to 300 simulated stores and 100000 shards
   npm run bench -- --queue [--data SIZE]      shards, disk and read time of a queue of 32MB that is replaced 100 times (--quick: 5)
+  npm run bench -- --keyspaces [--data SIZE]  the etcd API beside etcd, with etcd's benchmark tool; 100 idle keyspaces; and the
+                                              restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
   npm run bench -- --scenarios NAMES          any of these, also with --against etcd:
                                                 txn         64 clients run two-key transactions across 2 shards (10 s)
                                                 watch       the delivery latency from one writer to 1000 watchers (20 s)
@@ -142,6 +148,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     shards: { shards, seconds },
     prophet: values.quick ? PROPHET_SIZES.slice(0, 1) : PROPHET_SIZES,
     queue: { liveBytes: Math.max(...sizes), passes: values.quick ? 5 : 100 },
+    keyspaces: { rounds, dataBytes: Math.max(...sizes) },
     scenarios: {
       scenarios: readScenarios(values, { shards, seconds }),
       rounds,
@@ -188,7 +195,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --keyspaces and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -241,6 +248,7 @@ function parse(argv: readonly string[]) {
       backup: { type: 'boolean', default: false },
       grow: { type: 'boolean', default: false },
       prophet: { type: 'boolean', default: false },
+      keyspaces: { type: 'boolean', default: false },
       queue: { type: 'boolean', default: false },
       shards: { type: 'string' },
       scenarios: { type: 'string' },

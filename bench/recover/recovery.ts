@@ -35,10 +35,7 @@ export interface Recovery {
 export async function measureRecovery(plan: RecoveryPlan, stop: AbortSignal): Promise<Recovery> {
   const { rounds } = plan;
   const progress = new Progress(2 * rounds + 2);
-  const nodes = await PlainNodes.prepare({
-    nodes: MEMBERS + 1,
-    flags: ['--store-down-after', STORE_DOWN],
-  });
+  const nodes = await prepareWithSpare();
   const system = await startMembers(nodes);
   const members = Array.from({ length: MEMBERS }, (_, index) => index);
   const step = async (what: string): Promise<void> => {
@@ -70,8 +67,12 @@ export async function measureRecovery(plan: RecoveryPlan, stop: AbortSignal): Pr
   }
 }
 
+export function prepareWithSpare(): Promise<PlainNodes> {
+  return PlainNodes.prepare({ nodes: MEMBERS + 1, flags: ['--store-down-after', STORE_DOWN] });
+}
+
 /** Returns the time from process start to readiness. */
-async function measureRestart(nodes: PlainNodes, index: number): Promise<number> {
+export async function measureRestart(nodes: PlainNodes, index: number): Promise<number> {
   await nodes.kill(index);
   const start = performance.now();
   await nodes.start(index);
@@ -79,7 +80,8 @@ async function measureRestart(nodes: PlainNodes, index: number): Promise<number>
   return performance.now() - start;
 }
 
-async function measureReplication(nodes: PlainNodes): Promise<number> {
+/** Loses the last member. */
+export async function measureReplication(nodes: PlainNodes): Promise<number> {
   const [kept, lost] = [0, MEMBERS - 1];
   await nodes.kill(lost);
   await nodes.start(SPARE);

@@ -3,6 +3,7 @@
 import type { BackupCosts } from '../backup/backup-costs.ts';
 import type { Measurement } from '../compare/comparison.ts';
 import type { GrowthStage } from '../grow/growth.ts';
+import type { KeyspaceCosts } from '../keyspaces/keyspace-run.ts';
 import type { Machine } from '../machine.ts';
 import type { BenchOptions } from '../options.ts';
 import type { ProphetLoad } from '../prophet/prophet-load.ts';
@@ -26,6 +27,7 @@ export interface Result {
   readonly growth?: readonly GrowthStage[];
   readonly idleShards?: IdleShards;
   readonly queue?: readonly QueueStage[];
+  readonly keyspaces?: KeyspaceCosts;
   readonly prophetLoads?: readonly ProphetLoad[];
   readonly scenarios?: readonly ScenarioMeasurement[];
 }

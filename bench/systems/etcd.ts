@@ -28,17 +28,23 @@ export interface BuildOptions {
 export interface BuiltEtcd extends BenchSystem {
   /** The binary, whose load generator can also target MatrixKV. */
   readonly program: string;
+  /** Builds etcd's own `benchmark` tool, and returns its path. */
+  buildTool(): Promise<string>;
 }
 
 /** The first build downloads etcd's modules and takes a few minutes. */
 export async function buildEtcd({ directory, stop, ask }: BuildOptions): Promise<BuiltEtcd> {
-  const program = join(directory, 'etcd-bench');
+  const build = async (name: string, source: string): Promise<string> => {
+    await run('go', ['build', '-o', join(directory, name), source], { cwd: MODULE, signal: stop });
+    return join(directory, name);
+  };
   const goVersion = await findGo();
-  await run('go', ['build', '-o', program, '.'], { cwd: MODULE, signal: stop });
+  const program = await build('etcd-bench', '.');
   const manifest = await readFile(join(MODULE, 'go.mod'), 'utf8');
   const version = /etcd\/server\/v3 v(?<version>\S+)/.exec(manifest)?.groups?.['version'];
   return {
     program,
+    buildTool: () => build('benchmark', 'go.etcd.io/etcd/v3/tools/benchmark'),
     name: 'etcd',
     version: `${version} (${goVersion})`,
     start: () => startEtcd(program, ask),
