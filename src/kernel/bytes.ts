@@ -43,7 +43,9 @@ export function toMapKey(bytes: Uint8Array): string {
 
 /** The inverse of `toMapKey`. */
 export function mapKeyBytes(key: string): Uint8Array {
-  return Uint8Array.from(key, (character) => character.charCodeAt(0));
+  const bytes = new Uint8Array(key.length);
+  for (let at = 0; at < key.length; at += 1) bytes[at] = key.charCodeAt(at);
+  return bytes;
 }
 
 /** Formats bytes for display: quoted text if they are printable UTF-8, otherwise hex with 0x. */

@@ -112,13 +112,15 @@ export class MessageWriter {
   }
 
   presentBigInt64(field: number, value: bigint): void {
-    const bytes: number[] = [];
-    let rest = BigInt.asUintN(64, value);
-    for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
-    bytes.push(Number(rest));
-    this.#reserve(bytes.length);
-    this.#start -= bytes.length;
-    this.#buffer.set(bytes, this.#start);
+    // Each operation on a bigint allocates, so the first four bytes and the rest become numbers.
+    const low = Number(BigInt.asUintN(28, value));
+    const high = Number(BigInt.asUintN(64, value) >> 28n);
+    this.#varint(high === 0 ? low : high);
+    for (let shift = 21; high > 0 && shift >= 0; shift -= 7) {
+      this.#reserve(1);
+      this.#start -= 1;
+      this.#buffer[this.#start] = ((low >> shift) & 0x7f) | 0x80;
+    }
     this.#tag(field, WIRE_TYPES.varint);
   }
 
