@@ -10,8 +10,7 @@ import { contains, rangeOf } from './state/key-index.ts';
 
 export type EventFilter = (key: string, type: Event_EventType) => boolean;
 
-export function filterOf(watch: WatchCreateRequest): EventFilter {
-  const range = rangeOf(watch);
+export function filterOf(watch: WatchCreateRequest, range = rangeOf(watch)): EventFilter {
   const wantsPuts = !watch.filters.includes(WatchCreateRequest_FilterType.NOPUT);
   const wantsDeletes = !watch.filters.includes(WatchCreateRequest_FilterType.NODELETE);
   return (key, type) =>

@@ -11,7 +11,7 @@ import type { KeyspaceHistoryPage } from '../../../wire/gen/matrixkv/v1/keyspace
 import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
 import { sizeOfEvent } from '../events.ts';
 import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
-import { after } from '../state/key-index.ts';
+import { after, type IndexRange } from '../state/key-index.ts';
 
 export interface FeedOptions {
   readonly clock: Clock;
@@ -46,6 +46,8 @@ export class Feed {
   readonly #closed = new AbortController();
   #events: FeedEvent[] = [];
   #bytes = 0;
+  /** The sorted keys of all events from a revision on. */
+  #newest = { revision: Number.POSITIVE_INFINITY, keys: new Array<string>() };
 
   constructor(options: FeedOptions) {
     this.#options = options;
@@ -68,6 +70,13 @@ export class Feed {
     const events = this.#events;
     const first = search(events.length, (at) => (events[at]?.revision ?? 0) < revision);
     for (let at = first, one = events[at]; one !== undefined; at += 1, one = events[at]) yield one;
+  }
+
+  /** False if the range has no event from the revision on. Quick for a watch that keeps up. */
+  mayConcern({ start, end }: IndexRange, revision: number): boolean {
+    const { keys } = this.#newest;
+    if (revision < this.#newest.revision) return true;
+    return (keys[search(keys.length, (at) => (keys[at] ?? '') < start)] ?? end) < end;
   }
 
   async #follow(): Promise<void> {
@@ -99,11 +108,15 @@ export class Feed {
     if (events.length === 0) this.#dropBefore(this.header.revision + 1);
     const excess = this.#bytes - this.#options.bytesMax();
     if (excess > 0) this.#dropBefore((this.#events[this.#events.length >> 1]?.revision ?? 0) + 1);
+    const keys: string[] = [];
     for (const event of events) {
       if (event.kv === undefined) throw new MatrixError('INTERNAL', 'An event has no key');
-      this.#events.push({ key: toMapKey(event.kv.key), revision: event.kv.modRevision, event });
+      const key = toMapKey(event.kv.key);
+      this.#events.push({ key, revision: event.kv.modRevision, event });
       this.#bytes += sizeOfEvent(event);
+      keys.push(key);
     }
+    this.#newest = { revision: this.header.revision + 1, keys: keys.sort() };
     this.header = { ...header, revision: Math.max(this.header.revision, next.revision - 1) };
   }
 

@@ -17,7 +17,7 @@ import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-c
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
 import { type EventFilter, filterOf, sizeOfEvent } from '../events.ts';
-import { rangeOf } from '../state/key-index.ts';
+import { type IndexRange, rangeOf } from '../state/key-index.ts';
 import type { Feed } from './feed.ts';
 import type { Batch, Feeds } from './feeds.ts';
 
@@ -32,6 +32,7 @@ export interface WatchStreamOptions {
 interface Watch {
   readonly id: bigint;
   readonly request: WatchCreateRequest;
+  readonly range: IndexRange;
   readonly isWanted: EventFilter;
   /** The compacted and the newest revision when it was created. */
   readonly floor: number;
@@ -141,9 +142,10 @@ export class WatchStream {
     }
     const id = request.watchId || this.#freeId();
     const next = request.startRevision || header.revision + 1;
-    const isWanted = filterOf(request);
+    const range = rangeOf(request);
+    const isWanted = filterOf(request, range);
     const revisions = { floor: compacted, createdAt: header.revision, next };
-    this.#watches.set(id, { id, request, isWanted, ...revisions, isQuiet: true });
+    this.#watches.set(id, { id, request, range, isWanted, ...revisions, isQuiet: true });
     this.#feed ??= feeds.join(call.keyspace, header, this.#wake);
     sink.send({ header, watchId: id, created: true });
     if (next < compacted) this.#cancel(id, { compactRevision: compacted });
@@ -270,7 +272,8 @@ export class WatchStream {
 }
 
 /** As in etcd, a watch that keeps up gets a response for each revision. Clients rely on it. */
-function readFeed(feed: Feed, { next, createdAt, request, isWanted }: Watch): Batch {
+function readFeed(feed: Feed, { next, createdAt, request, range, isWanted }: Watch): Batch {
+  if (!feed.mayConcern(range, next)) return { events: [], lastRevision: feed.header.revision };
   const isBehind = next <= createdAt || feed.header.revision - next >= BEHIND_REVISIONS;
   const bytesMax = isBehind ? PAGE_BYTES : 1;
   const events: Event[] = [];
