@@ -4,7 +4,7 @@
 import { type KeyRange, rangeContains, rangesOverlap } from '../kernel/bytes.ts';
 import { CorruptionError } from '../kernel/corruption.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
-import { type ShardMeta, supersedes } from '../node/shard/model/shard-meta.ts';
+import { NO_KEYS, type ShardMeta, supersedes } from '../node/shard/model/shard-meta.ts';
 import type { StateReader } from '../node/shard/model/state-machine.ts';
 import { decodeGarbage, putTombstone, readTombstone } from '../node/shard/shard-records.ts';
 import { stateRangesOf } from '../node/shard-kinds.ts';
@@ -21,7 +21,6 @@ import {
   timerRange,
 } from '../node/storage/keys.ts';
 import {
-  NO_KEYS,
   type QuarantinedReplica,
   quarantinedAs,
   storedReplica,

@@ -87,7 +87,8 @@ for (const record of ['tombstone', 'metadata']) {
   test(`a quarantine ends if the shard whose ${record} is corrupt has been merged`, async (t) => {
     const { cluster, call, remove, starts, put } = await start();
     const { admin } = cluster.member('n1').node;
-    const [, { id }] = await call((_, context) => admin.shards({ isLocal: false }, context), 'n1');
+    const shards = await call((_, context) => admin.shards({ isLocal: false }, context), 'n1');
+    const { id } = shards[1] ?? assert.fail('There are three shards');
     const { state } = cluster.member('n3');
     const merges = t.mock.method(MergeGate.prototype, 'add').mock;
     await remove('b');
@@ -98,8 +99,8 @@ for (const record of ['tombstone', 'metadata']) {
     await cluster.killAndRestart('n3', state);
     const { node, disk } = cluster.member('n3');
     const warning = () =>
-      node.admin.health().checks.find(({ name }) => name === 'replicas').warning;
-    assert.match(warning(), /^corrupt/);
+      node.admin.health().checks.find(({ name }) => name === 'replicas')?.warning;
+    assert.match(warning() ?? '', /^corrupt/);
     await put('b', 'new');
     await cluster.run(3 * MERGED_MS);
     assert.deepEqual([await starts(true), warning()], [['', 'b'], undefined]);

@@ -17,9 +17,8 @@ import {
 import type { Observer } from '../../kernel/observer.ts';
 import type { ProphetService } from '../prophet-client/prophet-calls.ts';
 import { readShard } from '../prophet-client/prophet-codec.ts';
-import { type ShardMeta, supersedes } from '../shard/model/shard-meta.ts';
+import { NO_KEYS, type ShardMeta, supersedes } from '../shard/model/shard-meta.ts';
 import type { LocalStore, QuarantinedShard } from '../store/local-store.ts';
-import { NO_KEYS } from '../store/replicas/quarantine.ts';
 import { PROBE_TIMEOUT_MS, type ProbeOptions, probeReplica } from './replica-probe.ts';
 
 export interface StaleReplicasOptions extends ProbeOptions {

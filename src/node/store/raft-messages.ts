@@ -8,12 +8,12 @@ import { CorruptionError } from '../../kernel/corruption.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../../kernel/ids.ts';
 import type { SentMessage } from '../raft/messages.ts';
-import { type ReplicaDescriptor, replicaById } from '../shard/model/shard-meta.ts';
+import { NO_KEYS, type ReplicaDescriptor, replicaById } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
 import { minReplicaId } from '../shard/shard-records.ts';
 import type { Envelope } from '../transport/transport.ts';
 import { requireAboveFence } from './replicas/forgotten-replicas.ts';
-import { NO_KEYS, type Quarantine } from './replicas/quarantine.ts';
+import type { Quarantine } from './replicas/quarantine.ts';
 import type { ReplicaFactory } from './replicas/replica-factory.ts';
 import type { StoreContext } from './store-context.ts';
 

@@ -32,6 +32,9 @@ export interface ShardMeta extends KeyRange {
   readonly replicas: readonly ReplicaDescriptor[];
 }
 
+/** An empty range, for a replica that holds no user data. */
+export const NO_KEYS: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) };
+
 export function sameEpoch(a: Epoch, b: Epoch): boolean {
   return a.generation === b.generation && a.confVersion === b.confVersion;
 }

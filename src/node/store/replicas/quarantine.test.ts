@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { isEmptyRange, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { WHOLE_SHARD } from '../../kv/testing/machine-harness.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import { NO_KEYS, type ShardMeta } from '../../shard/model/shard-meta.ts';
 import { putMeta } from '../../shard/shard-records.ts';
 import type { WriteOperation } from '../../storage/engine.ts';
 import { metaCopyKey, metaKey, quarantineKey } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
-import { NO_KEYS, Quarantine, storedReplica } from './quarantine.ts';
+import { Quarantine, storedReplica } from './quarantine.ts';
 import { ReplicaHost } from './replica-host.ts';
 
 const WIDE: ShardMeta = { ...WHOLE_SHARD, id: 9, start: utf8('b'), end: utf8('x') };

@@ -8,7 +8,7 @@ import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { compareBytes, EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
 import { CorruptionError } from '../../../kernel/corruption.ts';
 import { NO_ID, type ReplicaId, type ShardId } from '../../../kernel/ids.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import { NO_KEYS, type ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
 import { type MetaRecord, readMeta } from '../../shard/shard-records.ts';
 import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
@@ -30,9 +30,6 @@ export type QuarantineOptions = Pick<
   StoreContext,
   'engine' | 'host' | 'observer' | 'submit' | 'shardChanged' | 'failed'
 >;
-
-/** An empty range, for a replica that holds no user data. */
-export const NO_KEYS: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) };
 
 const RECORD_VERSION = 1;
 const REASON_CHARACTERS_MAX = 500;
