@@ -249,6 +249,13 @@ describe('a lease', () => {
     assert.deepEqual([batches, (await status()).leases], [[2, 1000, 1], 0]);
   });
 
+  it('expires on time if a new leader has granted it', async () => {
+    const { cluster, call } = await start();
+    const lease = await call(leaseGrant, { TTL: 2 });
+    await cluster.run(2300);
+    assert.equal((await call(leaseTimeToLive, lease)).TTL, -1);
+  });
+
   it('can be renewed briefly after an election, which does not restart its TTL', async () => {
     const { cluster, call } = await start();
     const [short, long] = [

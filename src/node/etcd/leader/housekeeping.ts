@@ -76,9 +76,12 @@ export class Housekeeping {
     const { machine, term } = this.#replica;
     const { clock, leases, state } = machine;
     const now = clock.leaderTime(term);
-    // No client could renew its lease during the election.
-    if (leases.size === 0 || now - clock.leaderSince(term) < LEASE_GRACE_MS) return undefined;
-    const overdue = firstBatch(leases.overdue(now, state.openedAt));
+    if (leases.size === 0) return undefined;
+    const since = clock.leaderSince(term);
+    // No client could renew its lease during the election. A later renewal has had its full TTL.
+    const mayExpire = ({ deadline, ttlSeconds }: Lease): boolean =>
+      now - since >= LEASE_GRACE_MS || deadline - ttlSeconds * 1000 >= since;
+    const overdue = firstBatch(leases.overdue(now, state.openedAt).filter(mayExpire));
     const isDue = overdue.length > 0 || now - clock.timestamp >= TIMESTAMP_EVERY_MS;
     return isDue ? { case: 'expire', value: { leases: overdue } } : undefined;
   }
