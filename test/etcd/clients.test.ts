@@ -4,10 +4,9 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { call } from '../process/http-calls.ts';
 import { type Started, startCommand } from '../process/started-processes.ts';
 import { until } from '../process/until.ts';
-import { startCluster } from './cluster.ts';
+import { createKeyspace, startCluster } from './cluster.ts';
 import { GO_MODULE, go, runGoTests } from './go-tests.ts';
 
 const WITHIN_MS = 60_000;
@@ -15,12 +14,7 @@ const program = await go('tool', '-C', GO_MODULE, '-n', 'etcdctl');
 const endpoints = await startCluster();
 const flags = [`--endpoints=${endpoints}`, '--dial-timeout=60s', '--command-timeout=60s'];
 // `etcdctl` cannot send the header that selects a keyspace.
-const created = await call(`${endpoints[0]}/v1/keyspaces`, {
-  method: 'POST',
-  body: JSON.stringify({ name: 'default', retentionMs: 0 }),
-  headers: { 'Content-Type': 'application/json' },
-});
-assert.equal(created.status, 201, created.body);
+await createKeyspace(endpoints, 'default');
 
 async function etcdctl(command: string, input = ''): Promise<string> {
   const running = promisify(execFile)(program, [...flags, ...command.split(' ')]);
