@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
@@ -15,7 +16,7 @@ export interface GoTests {
   /** The packages and flags of `go test`. */
   readonly args: readonly string[];
   readonly environment?: NodeJS.ProcessEnv;
-  /** For each reason, the tests that must not start. */
+  /** For each reason, the tests that must not start. README.md must name all skipped ones. */
   readonly skipped?: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -71,8 +72,18 @@ export async function runGoTests(t: TestContext, tests: GoTests): Promise<readon
   t.diagnostic(`tests: ${count(results.filter(({ name }) => !name.includes('/')))}`);
   t.diagnostic(`subtests: ${count(results.filter(({ name }) => name.includes('/')))}`);
   assert.equal(code, 0, otherOutput);
+  if (tests.skipped !== undefined) await assertSkipsAreListed(results);
   assert.ok(results.some(({ action }) => action === 'pass'));
   return results.flatMap(({ log }) => log);
+}
+
+async function assertSkipsAreListed(results: readonly Result[]): Promise<void> {
+  const manual = await readFile(join(import.meta.dirname, 'README.md'), 'utf8');
+  const unlisted = results
+    .filter(({ action }) => action === 'skip')
+    .map(({ name }) => name.replace(/\/.*/, ''))
+    .filter((name) => !manual.includes(`\`${name}\``));
+  assert.deepEqual(unlisted, [], 'README.md must list every skipped test');
 }
 
 function parse(output: string): { results: Result[]; otherOutput: string } {

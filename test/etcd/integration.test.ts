@@ -13,9 +13,11 @@ const MODULE = 'go.etcd.io/etcd/tests/v3@v3.7.4';
 const FILES = [
   'go.sum',
   'framework/**/!(*_test).go',
-  'integration/{lazy_cluster,main_test,util_test}.go',
-  'integration/v3{_election,_grpc,_kv,_lease,_stm,election_grpc,lock_grpc}_test.go',
+  'common/{compact,defrag,endpoint,kv,lease,main,status,txn,watch}_test.go',
+  'integration/{lazy_cluster,main_test,util_test,txn_range_consistency_test}.go',
+  'integration/v3{_election,_grpc,_grpc_inflight,_kv,_lease,_stm,election_grpc,lock_grpc}_test.go',
   'integration/clientv3/{util,kv_test,main_test,mirror_test,namespace_test,txn_test}.go',
+  'integration/clientv3/connectivity/{dial,main}_test.go',
   'integration/clientv3/{concurrency,experimental/recipes,lease,naming,watch}/!(example_*).go',
 ];
 /** The tests of intended differences, and those that would fail before they can be skipped. */
@@ -26,7 +28,12 @@ const SKIPPED = {
     'TestTLSReloadCopy',
     'TestTLSReloadCopyIPOnly',
   ],
-  'It stops a member': ['TestV3HashRestart', 'TestV3LeaseCheckpoint', 'TestV3LeaseFailureOverlap'],
+  'It stops a member': [
+    'TestV3HashRestart',
+    'TestV3KVInflightRangeRequests',
+    'TestV3LeaseCheckpoint',
+    'TestV3LeaseFailureOverlap',
+  ],
   "It cuts a member's connections": [
     'TestV3WatchRestoreSnapshotUnsync',
     'TestWatchOverlapDropConnContextCancel',
@@ -36,9 +43,15 @@ const SKIPPED = {
     'TestWatchWithProgressNotify',
     'TestWatchWithProgressNotifyNoEvent',
   ],
-  'Hashes are not implemented': ['TestV3Hash', 'TestV3HashKV'],
+  'Hashes are not implemented': ['TestEndpointHashKV', 'TestV3Hash', 'TestV3HashKV'],
   'It expects a first chunk of 10 keys, and a keyspace sends 1,000': ['TestV3RangeStreamCount'],
   'The header of a partial backlog has the last revision sent': ['TestV3WatchProgressWaitsForSync'],
+  'It expects a backlog of 10 MiB in one watch response': [
+    'TestWatchFragmentDisable',
+    'TestWatchFragmentDisableWithGRPCLimit',
+    'TestWatchFragmentEnable',
+    'TestWatchFragmentEnableWithGRPCLimit',
+  ],
   'A range that is being read survives a compaction': ['TestV3RangeStreamPartialThenCompacted'],
 };
 const endpoints = await startCluster();
@@ -48,6 +61,7 @@ test("a keyspace passes etcd's integration tests that need only a client", async
   const text = await readFile(join(REPLACEMENTS, 'integration.go'), 'utf8');
   await write({ path: 'framework/integration/keyspace.go', text });
   await copy({ from: join(REPLACEMENTS, 'auth_test.go'), to: 'integration/auth_test.go' });
+  await copy({ from: join(REPLACEMENTS, 'runner_test.go'), to: 'common/runner_test.go' });
   const declarations = text.match(/^func (?:\(.*?\) )?\w+(?=\()/gm) ?? [];
   const renameReplaced = (code: string): string =>
     declarations.reduce((rest, one) => rest.replace(`${one}(`, `${one}OfEtcd(`), code);
@@ -59,6 +73,6 @@ test("a keyspace passes etcd's integration tests that need only a client", async
   const edit = (manifest: string): string => manifest.replace(/^replace \([^)]*\)/m, '');
   await copy({ from: join(source, 'go.mod'), to: 'go.mod', edit });
   // The packages mostly wait, so all run at once.
-  const args = ['-mod=mod', '-p=7', './integration/...'];
+  const args = ['-mod=mod', '-p=9', './common', './integration/...'];
   await runGoTests(t, { endpoints, module: directory, args, skipped: SKIPPED });
 });

@@ -8,6 +8,7 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/testutil"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
 
 	"go.etcd.io/etcd/tests/v3/keyspace"
@@ -23,7 +24,9 @@ func NewCluster(t testutil.TB, cfg *ClusterConfig) *Cluster {
 	switch {
 	case cfg.ClientTLS != nil:
 		t.Skip("It configures the server's certificates")
-	case cfg.MaxTxnOps != 0 || cfg.MaxRequestBytes != 0 || cfg.GRPCAdditionalServerOptions != nil:
+	case cfg.MaxTxnOps != 0 && cfg.MaxTxnOps != embed.DefaultMaxTxnOps,
+		cfg.MaxRequestBytes != 0 && cfg.MaxRequestBytes != embed.DefaultMaxRequestBytes,
+		cfg.GRPCAdditionalServerOptions != nil:
 		t.Skip("It changes the server's request limits")
 	case cfg.WatchProgressNotifyInterval != 0:
 		t.Skip("It changes the server's progress interval")
@@ -73,6 +76,10 @@ func (m *Member) Bridge() Bridge {
 	return nil
 }
 
+func (m *Member) Pause() { current.test.Skip("It cuts a member's connections") }
+
+func (m *Member) InjectPartition(testutil.TB, ...*Member) { m.Pause() }
+
 func (m *Member) Metric(string, ...string) (string, error) {
 	current.test.Skip("It reads etcd's metrics")
 	return "", nil
@@ -80,7 +87,17 @@ func (m *Member) Metric(string, ...string) (string, error) {
 
 func (c *Cluster) AddAndLaunchLearnerMember(t testutil.TB) { t.Skip("It adds a member") }
 
-func (c *Cluster) WaitMembersForLeader(t testing.TB, _ []*Member) int {
-	t.Skip("It addresses the leader or a follower inside the test process")
-	return 0
+// With fewer members than nodes, it returns the first, because none may be the leader.
+func (c *Cluster) WaitMembersForLeader(t testing.TB, members []*Member) int {
+	for {
+		for index, member := range members {
+			status, err := member.Client.Status(t.Context(), member.GRPCURL)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if status.Leader == status.Header.MemberId || len(members) < len(keyspace.Endpoints()) {
+				return index
+			}
+		}
+	}
 }

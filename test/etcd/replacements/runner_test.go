@@ -1,0 +1,14 @@
+// Makes the tests that etcd shares between its frameworks use the integration framework, without TLS.
+package common
+
+import (
+	"go.etcd.io/etcd/tests/v3/framework/config"
+	"go.etcd.io/etcd/tests/v3/framework/integration"
+)
+
+func init() {
+	testRunner = integration.NewIntegrationRunner()
+	clusterTestCases = func() []testCase {
+		return []testCase{{name: "NoTLS", config: config.ClusterConfig{ClusterSize: 3}}}
+	}
+}
