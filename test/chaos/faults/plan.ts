@@ -22,6 +22,8 @@ export interface PlanOptions {
   readonly wipeable: readonly number[];
 }
 
+type FaultOptions = Omit<PlanOptions, 'kinds' | 'durationMs'>;
+
 /** Lets the load reach a steady state before the first fault. */
 const QUIET_MS = 2_000;
 const CALM_MS_MIN = 3_000;
@@ -66,8 +68,9 @@ export function seconds(milliseconds: number): string {
   return `${(milliseconds / 1_000).toFixed(1)} s`;
 }
 
-function drawRound(
-  options: PlanOptions,
+/** Returns faults of different kinds that begin at `atMs` or soon after, in time order. */
+export function drawRound(
+  options: FaultOptions,
   kinds: readonly FaultKind[],
   atMs: number,
 ): readonly PlannedFault[] {
@@ -84,7 +87,7 @@ function drawRound(
   return round.sort((a, b) => a.atMs - b.atMs);
 }
 
-function drawFault(options: PlanOptions, kind: FaultKind): Fault {
+function drawFault(options: FaultOptions, kind: FaultKind): Fault {
   const { random, nodes } = options;
   const forMs = chance(random, 4, 5)
     ? between(random, SHORT_MS_MIN, SHORT_MS_MAX)
@@ -126,13 +129,13 @@ function drawFault(options: PlanOptions, kind: FaultKind): Fault {
 }
 
 /** The disk becomes completely or almost full. */
-function drawFullDisk({ random, fillable }: PlanOptions, forMs: number): Fault {
+function drawFullDisk({ random, fillable }: FaultOptions, forMs: number): Fault {
   const percent = chance(random, 1, 2) ? 100 : between(random, 85, 99);
   return { kind: 'full-disk', forMs, node: drawOne(random, fillable), percent };
 }
 
 /** Usually picks one node, and sometimes several or all. Returns them in ascending order. */
-function drawNodes({ random, nodes }: PlanOptions): readonly number[] {
+function drawNodes({ random, nodes }: FaultOptions): readonly number[] {
   const all = Array.from({ length: nodes }, (_, index) => index);
   if (chance(random, 1, 8)) return all;
   const count = chance(random, 1, 3) ? between(random, Math.min(2, nodes), nodes) : 1;
@@ -140,7 +143,7 @@ function drawNodes({ random, nodes }: PlanOptions): readonly number[] {
 }
 
 /** Either isolates some nodes from all others, or blocks one direction between two groups. */
-function drawPartition({ random, nodes }: PlanOptions, forMs: number): Fault {
+function drawPartition({ random, nodes }: FaultOptions, forMs: number): Fault {
   const all = Array.from({ length: nodes }, (_, index) => index);
   const from = drawSome(random, all, between(random, 1, Math.max(1, nodes - 1)));
   const others = all.filter((node) => !from.includes(node));
