@@ -72,7 +72,7 @@ test("a keyspace passes etcd's integration tests that need only a client", async
   // The module expects etcd's other modules beside it.
   const edit = (manifest: string): string => manifest.replace(/^replace \([^)]*\)/m, '');
   await copy({ from: join(source, 'go.mod'), to: 'go.mod', edit });
-  // The packages mostly wait, so all run at once.
-  const args = ['-mod=mod', '-p=9', './common', './integration/...'];
+  // Some tests allow only 500 ms, so no compiler and no other package may run beside them.
+  const args = ['-mod=mod', '-p=1', './common', './integration/...'];
   await runGoTests(t, { endpoints, module: directory, args, skipped: SKIPPED });
 });
