@@ -16,10 +16,17 @@ import { type Clock, SystemClock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { decode } from '../http/api.ts';
 import { type Target, unreachableError } from '../http/endpoints.ts';
-import { type ApiRequest, attempt, type Failure } from '../http/http-attempt.ts';
+import {
+  type ApiRequest,
+  attempt,
+  explainMissingRoute,
+  type Failure,
+} from '../http/http-attempt.ts';
 
 const PATH = '/v1/snapshots';
 const ATTEMPT_MS_MIN = 500;
+const OLDER_RELEASE =
+  'Cannot take a snapshot: the node runs an older release; upgrade all nodes first';
 
 /** Deadlines are times on `clock`. */
 export function httpSnapshotService(
@@ -34,7 +41,7 @@ export function httpSnapshotService(
       const headers = { [ACCEPT_KEYSPACES_HEADER]: 'true' };
       const response = await nodes
         .call({ method: 'POST', path: PATH, headers, body }, options)
-        .catch(explainMissingRoute);
+        .catch(explainMissingRoute('PRECONDITION_FAILED', OLDER_RELEASE));
       return decode(() => parseSnapshot(view(response).toString('utf8')));
     },
     read: async ({ id, shardId, storeId, start }, options) => {
@@ -91,10 +98,4 @@ class Nodes {
     // Every call may be repeated. A snapshot whose response was lost expires with its lease.
     throw new MatrixError('UNAVAILABLE', sent.text, { cause: sent });
   }
-}
-
-function explainMissingRoute(error: unknown): never {
-  if (!(error instanceof MatrixError) || !error.text.startsWith('No such path')) throw error;
-  const text = 'Cannot take a snapshot: the node runs an older release; upgrade all nodes first';
-  throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
 }

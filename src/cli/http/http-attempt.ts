@@ -82,6 +82,14 @@ export async function attempt(
   return { error, isSent: true, mayRetry: error.retry !== 'no' && isHarmless, isFromNode };
 }
 
+/** For `catch`. Replaces the error of a node that lacks the route, as an older release does. */
+export function explainMissingRoute(code: ErrorCode, text: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof MatrixError) || !error.text.startsWith('No such path')) throw error;
+    throw new MatrixError(code, text, { cause: error });
+  };
+}
+
 function translateFailure(
   error: unknown,
   { endpoint, isRead, timeoutMs }: Omit<Attempt, 'totalMs'> & { readonly isRead: boolean },

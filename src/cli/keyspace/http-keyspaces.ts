@@ -16,7 +16,7 @@ import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
 import type { KeyspaceService, KeyspaceStatus } from '../../kernel/keyspace/keyspace-service.ts';
 import { decode } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
-import type { ApiRequest } from '../http/http-attempt.ts';
+import { type ApiRequest, explainMissingRoute } from '../http/http-attempt.ts';
 import { HttpCaller } from '../http/http-caller.ts';
 
 const PATH = '/v1/keyspaces';
@@ -35,7 +35,7 @@ export function httpKeyspaceService(
     const caller = new HttpCaller({ ...target, endpoints, timeoutMs });
     const { body } = await caller
       .call({ ...request, signal: limit.signal })
-      .catch(explainMissingRoute);
+      .catch(explainMissingRoute('UNSUPPORTED', OLDER_RELEASE));
     // The next call starts where this one succeeded, so that a hanging node delays only one.
     endpoints = [...new Set([caller.lastResponder ?? [], endpoints].flat())];
     return body;
@@ -99,9 +99,4 @@ function jsonOf(body: Uint8Array): JsonObject {
 
 function statusOf(body: Uint8Array): KeyspaceStatus {
   return decode(() => readKeyspaceStatus(jsonOf(body)));
-}
-
-function explainMissingRoute(error: unknown): never {
-  if (!(error instanceof MatrixError) || !error.text.startsWith('No such path')) throw error;
-  throw new MatrixError('UNSUPPORTED', OLDER_RELEASE, { cause: error });
 }
