@@ -231,6 +231,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'client',
     'kernel',
     'node/etcd/etcd-limits.ts',
+    'node/etcd/server/select-keyspace.ts',
     'node/server/routes/input/batch-json.ts',
     'node/storage/buffer-garbage.ts',
     'telemetry/signals.ts',

@@ -31,7 +31,8 @@ export const EXIT_CODE_HELP = `Exit codes:
   6  verify: the history violates a guarantee
   7  verify: undecided, because the checker reached its search limit
   8  the credentials are missing or invalid, or lack a permission
-  9  watch: the cluster no longer has the changes after the token
+  9  watch: the cluster no longer has the changes after the token; scan, export: the keyspace
+     has compacted the revision that was being read
  10  lock: the lock was lost while the command ran`;
 
 /** A command failure. The message states the problem and then the remedy. */

@@ -1,11 +1,37 @@
-// Gives a command its own client library connection. The library is loaded on demand, so that
-// commands that do not use it start faster.
+// Gives a command its own connection to the native keys or to a keyspace. Their clients are loaded
+// on demand, so that commands that do not use them start faster.
 
+import { Option } from 'commander';
 import type { CallOptions, Client, ClientOptions } from '../client/connect.ts';
 import { type ErrorCode, MatrixError } from '../kernel/errors.ts';
+import { checkKeyspaceName } from '../kernel/keyspace/keyspace-name.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from './command-context.ts';
 import { CliError, EXIT_CODES } from './exit-codes.ts';
 import { isHttps, type Target, unreachableRemedy } from './http/endpoints.ts';
+import type { Keys } from './keys.ts';
+
+export interface KeysOptions extends GlobalOptions {
+  readonly keyspace?: string;
+}
+
+export function keyspaceOption(): Option {
+  const description = 'use this keyspace of the etcd API instead of the native keys';
+  return new Option('--keyspace <name>', description).argParser(checkKeyspaceName);
+}
+
+/** Like `withClient`, for a command with `keyspaceOption`. */
+export async function withKeys<Value>(
+  options: KeysOptions & { readonly signal?: AbortSignal },
+  context: CommandContext,
+  work: (kv: Keys, call: CallOptions) => Promise<Value>,
+): Promise<Value> {
+  const { keyspace, timeout: timeoutMs, signal } = options;
+  if (keyspace === undefined) return await withClient(options, context, work);
+  const target = await endpointsOf(options, context);
+  const { KeyspaceKeys } = await import('./keyspace/keyspace-keys.ts');
+  using keys = await KeyspaceKeys.open({ ...target, keyspace, timeoutMs, signal });
+  return await work(keys, {});
+}
 
 /** Calls `work` with a connected client and the remainder of the command's timeout. */
 export async function withClient<Value>(

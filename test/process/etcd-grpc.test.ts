@@ -226,6 +226,25 @@ test('a tenant can use only its own keyspace, with a token in either header', as
   }
 });
 
+test('mkv reads only a keyspace that the token permits and that the port serves', async () => {
+  const get = (name: string, { token = bob.token, port = clientPort }) => {
+    const args = ['get', 'who', '--keyspace', name, '-e', `127.0.0.1:${port}`, '--timeout=60s'];
+    const environment = { MKV_TOKEN: token, MKV_TLS_DIR: adminTls };
+    return runMkv(args, { environment });
+  };
+  for (const [result, code, text] of [
+    [await get('b', {}), 0, /^b$/],
+    [await get('a', { token: '' }), 0, /^a$/],
+    [await get('b', { port: boundPort }), 0, /^b$/],
+    [await get('a', { port: boundPort }), 2, /bound to another keyspace/],
+    [await get('a', {}), 8, /lack the permission for keyspace a/],
+    [await get('b', { token: `${bob.token}0` }), 8, /credentials are missing, invalid/],
+  ] as const) {
+    assert.match(result.out + result.notes, text);
+    assert.equal(result.code, code);
+  }
+});
+
 test('a revocation ends an open watch before its next event', async () => {
   const carol = dial({ headers: { ...alice, token: await addUser('carol', 'a') } });
   const watch = await carol.watch('secret');

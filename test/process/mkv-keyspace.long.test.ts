@@ -1,9 +1,13 @@
-// `mkv keyspace` against a real node. The keyspace `default` plays the etcd of a copy.
+// `mkv keyspace` and `--keyspace` against a real node. The keyspace `default` plays the etcd of a
+// copy.
 
 import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { EtcdClient } from '../../src/cli/keyspace/copy/etcd-client.ts';
 import { httpKeyspaceService } from '../../src/cli/keyspace/http-keyspaces.ts';
+import { runMkv } from '../../src/cli/testing/run-mkv.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import type { KeyspaceCursor, KeyspaceKey } from '../../src/kernel/keyspace/keyspace-service.ts';
@@ -11,6 +15,7 @@ import { findFreeAddress } from '../../src/node/transport/testing/free-address.t
 import { KV, Lease } from '../../src/wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel } from '../../src/wire/grpc/unary-channel.ts';
 import { MkvNode } from './mkv-node.ts';
+import { makeDirectory, removeDirectory } from './temporary-directory.ts';
 
 const LEASES = [
   { id: -5n, ttlSeconds: 3600 },
@@ -125,6 +130,9 @@ test('invalid arguments are rejected with their reason', async () => {
     [copy('k', '--from', 'no port'), /one address with a port/],
     [[...from, '--etcd-cacert', 'ca.crt'], /plain text/],
     [[...from, '--etcd-user', 'root'], /given together/],
+    [['scan', '--keyspace', ''], /lowercase/],
+    [['export', 'file', '--keyspace', 'k', '--resume'], /cannot be used with/],
+    [['get', 'a', '--keyspace', 'k', '-e', `${node.url}/proxy`], /must not have a path/],
   ];
   for (const [args, reason] of cases) await fails(args, 2, reason);
   await fails(copy('k', '--from', await findFreeAddress()), 3, /The etcd at .* failed in Range/);
@@ -193,4 +201,74 @@ test('a copy starts above the revisions at which leases of its source end later'
   await node.ok(copy('moved', '--from', node.url));
   for (const id of ids) await revoke(id);
   assert.ok((await statusOf('moved')).compactedRevision > (await etcd.revision()) + 1);
+});
+
+test('get and scan read a keyspace, through the first node that responds', async () => {
+  await fillEtcd();
+  const { revision } = await etcd.summary();
+  const inDefault = (...args: string[]) => node.ok([...args, '--keyspace', 'default']);
+  const dead = await findFreeAddress();
+  assert.equal(await inDefault('get', 'a/1', '-e', `${dead},${node.url}`), 'again');
+  assert.deepEqual(JSON.parse(await inDefault('get', 'b/leased', '-o', 'json')), {
+    ...{ key: 'b/leased', value: 'v', version: 1, leased: true, leaseId: '-5' },
+    ...{ createRevision: revision - 1, modRevision: revision - 1 },
+  });
+  await fails(['get', 'native', '--keyspace', 'default'], 1, /Key not found/);
+  await fails(['scan', '--keyspace', 'none'], 1, /Keyspace none does not exist/);
+  await fails(['scan', '--keyspace', 'default', '-e', dead], 3, /No node is reachable/);
+  await fails(['scan', '--keyspace', 'default', '-e', node.url.replace('http', 'https')], 3, /TLS/);
+  const scan = async (...args: string[]): Promise<string[]> => {
+    const items = JSON.parse(await inDefault('scan', '--keys-only', '-o', 'json', ...args));
+    return items.map(({ key }: { key: string }) => key);
+  };
+  const all = (await contentOf('default')).keys.map(({ key }) => Buffer.from(key).toString());
+  assert.deepEqual(await scan('--limit=0'), all);
+  assert.deepEqual(await scan('--limit=0', '--reverse'), all.toReversed());
+  assert.deepEqual(await scan('c/', '--limit=20'), all.slice(-100, -80));
+  assert.deepEqual(await scan('--start=a/98', '--end=b/1'), ['a/98', 'a/99', 'b/0']);
+  assert.deepEqual(await scan('c/', '--end=b'), []);
+});
+
+test('a scan of a keyspace reads one revision, and fails if that is compacted', async () => {
+  const scanDuring = (change: () => Promise<unknown>) => {
+    let changed: Promise<unknown> | undefined;
+    const flush = async (): Promise<undefined> => {
+      changed ??= change();
+      await changed;
+    };
+    const args = ['scan', 'c/', '--keyspace=default', '--timeout=60s', '-e', node.url];
+    return runMkv(args, { environment: {}, output: { flush } });
+  };
+  assert.match((await scanDuring(() => remove('c/99'))).out, /^c\/99 /m);
+  const { code, notes } = await scanDuring(async () => {
+    const request = { revision: (await remove('c/98')).header?.revision };
+    await channel.call(KV.methods.compact, { ...CALL, service: KV.typeName, request });
+  });
+  assert.match(notes, /Keyspace default has compacted the revision that was being read/);
+  assert.equal(code, 9);
+});
+
+test('an export of a keyspace imports into another one, without its leased keys', async (context) => {
+  const directory = await makeDirectory();
+  context.after(() => removeDirectory(directory));
+  const file = join(directory, 'all.jsonl');
+  await etcd.put([{ ...keyOf('binary', ''), value: Uint8Array.of(0x6b, 0, 0xff) }]);
+  await fails(['export', file, '--keyspace', 'default'], 0, /Skipped 1 leased key/);
+  assert.deepEqual(await readdir(directory), ['all.jsonl']);
+  await node.ok(['keyspace', 'create', 'target', '--quota', '1MiB']);
+  const into = ['import', '--keyspace', 'target'];
+  await fails([...into, file], 5, /reached its quota.*--resume-after/);
+  await node.ok(['keyspace', 'set', 'target', '--quota', '8MiB']);
+  assert.equal(await node.ok([...into, file]), 'Imported 301 keys\n');
+  assert.equal(await node.ok(['export', '--keyspace', 'target']), await readFile(file, 'utf8'));
+
+  await etcd.put([keyOf('c/0', 'changed'), keyOf('c/new', 'v')]);
+  const scanned = await node.ok(['scan', 'c/', '--keyspace', 'default', '-o', 'json']);
+  const kept = await node.ok([...into, '--keep-existing'], scanned);
+  assert.equal(kept, 'Imported 1 key, 98 existing kept\n');
+  assert.equal(await node.ok(['get', 'c/0', '--keyspace', 'target']), 'v');
+  const { code, notes } = await node.mkv(into, '{"key":"a","value":"","ttlMs":5}\n');
+  assert.match(notes, /Line 1 is invalid: .* cannot have a TTL/);
+  assert.equal(code, 2);
+  await fails(['get', 'c/0'], 1, /Key not found/);
 });

@@ -12,11 +12,10 @@ import {
   printJson,
 } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { withClient } from '../key-client.ts';
+import { type KeysOptions, keyspaceOption, withClient, withKeys } from '../key-client.ts';
 import { toKeyTtl, toLeaseId } from '../lifetime-options.ts';
 import { readLimited } from '../limited-input.ts';
-import { bytesToJson } from '../output/byte-json.ts';
-import { lifetimeToJson } from '../output/lifetime-json.ts';
+import { keyToJson } from '../output/key-json.ts';
 import { type DeleteRangeOptions, runDeleteRange } from './delete-range.ts';
 
 interface WriteOptions extends GlobalOptions {
@@ -58,8 +57,9 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .command('get')
     .description('print the raw value of a key')
     .argument('<key>')
+    .addOption(keyspaceOption())
     .addHelpText('after', GET_EXAMPLES)
-    .action((key: string, options: GlobalOptions) => runGet(key, options, context));
+    .action((key: string, options: KeysOptions) => runGet(key, options, context));
 
   const conditions = ['ifVersion', 'ifPresent'];
   const remove = program
@@ -148,19 +148,12 @@ async function runSet(
   else terminal.out(`OK, version ${version}${existed ? '' : ' (new key)'}\n`);
 }
 
-async function runGet(key: string, options: GlobalOptions, context: CommandContext): Promise<void> {
+async function runGet(key: string, options: KeysOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
-  const item = await withClient(options, context, (kv, call) => kv.get(key, call));
+  const item = await withKeys(options, context, (kv, call) => kv.get(key, call));
   if (item === undefined) throw new MatrixError('NOT_FOUND', 'Key not found');
-  const { value, version } = item;
-  if (options.output === 'json') {
-    printJson(terminal, {
-      ...bytesToJson({ key: item.key, value }),
-      version,
-      ...lifetimeToJson(item),
-    });
-    return;
-  }
+  if (options.output === 'json') return printJson(terminal, keyToJson(item));
+  const { value } = item;
   terminal.out(value);
   // In a terminal, the prompt should start on a new line. Scripts get the exact bytes.
   if (terminal.isInteractive && value.at(-1) !== 0x0a) terminal.out('\n');

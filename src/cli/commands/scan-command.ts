@@ -2,13 +2,13 @@
 // pages in memory.
 
 import { type Command, Option } from 'commander';
-import type { CallOptions, Client, Item } from '../../client/connect.ts';
+import type { CallOptions } from '../../client/connect.ts';
 import { describeBytes, intersectRanges, prefixEnd, utf8 } from '../../kernel/bytes.ts';
 import { formatSize } from '../../kernel/quantity.ts';
-import { type CommandContext, type GlobalOptions, parseInteger } from '../command-context.ts';
-import { withClient } from '../key-client.ts';
-import { bytesToJson } from '../output/byte-json.ts';
-import { lifetimeToJson } from '../output/lifetime-json.ts';
+import { type CommandContext, parseInteger } from '../command-context.ts';
+import { type KeysOptions, keyspaceOption, withKeys } from '../key-client.ts';
+import type { Keys, StoredKey } from '../keys.ts';
+import { keyToJson } from '../output/key-json.ts';
 import { formatTable } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
 
@@ -16,7 +16,7 @@ import type { Terminal } from '../output/terminal.ts';
 const TABLE_ROWS_MAX = 1_000;
 const SHOWN_LENGTH_MAX = 60;
 
-interface ScanOptions extends GlobalOptions {
+interface ScanOptions extends KeysOptions {
   readonly start: string;
   readonly end: string;
   readonly limit: number;
@@ -38,6 +38,7 @@ export function addScanCommand(program: Command, context: CommandContext): void 
     )
     .option('--reverse', 'list in descending order')
     .option('--keys-only', 'omit the values')
+    .addOption(keyspaceOption())
     .addHelpText('after', EXAMPLES)
     .action((prefix: string, options: ScanOptions) => runScan(prefix, options, context));
 }
@@ -45,11 +46,12 @@ export function addScanCommand(program: Command, context: CommandContext): void 
 const EXAMPLES = `
 Keys are sorted bytewise. The table shows binary data as 0x... and truncates long values; -o json
 prints them in full, and shows the lifetime of keys that expire. Each page of up to 1000 keys is
-consistent, but a longer scan is not a snapshot.
+consistent, but a longer scan is not a snapshot. A scan of a keyspace reads one revision.
 
 Examples:
   mkv scan user:                          all keys that begin with user:
   mkv scan --start a --end b --keys-only
+  mkv scan /registry/ --keyspace kubernetes --keys-only
   mkv scan --limit 0 -o json > all.json`;
 
 async function runScan(
@@ -61,7 +63,7 @@ async function runScan(
   const keysOnly = options.keysOnly === true;
   const printer =
     options.output === 'json' ? jsonPrinter(terminal, keysOnly) : tablePrinter(terminal, keysOnly);
-  const hasMore = await withClient(options, context, (kv, call) =>
+  const hasMore = await withKeys(options, context, (kv, call) =>
     eachItem({ kv, call, prefix, options }, async (item) => {
       printer.item(item);
       return (await terminal.flush()) === undefined;
@@ -76,7 +78,7 @@ async function runScan(
 }
 
 interface ItemScan {
-  readonly kv: Client;
+  readonly kv: Keys;
   readonly call: CallOptions;
   readonly prefix: string;
   readonly options: ScanOptions;
@@ -85,7 +87,7 @@ interface ItemScan {
 /** Returns whether more keys exist beyond the limit. Stops early if `print` returns false. */
 async function eachItem(
   { kv, call, prefix, options }: ItemScan,
-  print: (item: Item) => Promise<boolean>,
+  print: (item: StoredKey) => Promise<boolean>,
 ): Promise<boolean> {
   const { limit, reverse = false, keysOnly = false } = options;
   const start = utf8(prefix);
@@ -105,7 +107,7 @@ async function eachItem(
 }
 
 interface Printer {
-  item(item: Item): void;
+  item(item: StoredKey): void;
   finish(): void;
 }
 
@@ -114,9 +116,7 @@ function jsonPrinter(terminal: Terminal, keysOnly: boolean): Printer {
   let before = '[\n';
   return {
     item: (item) => {
-      const { key, value, version } = item;
-      const bytes = bytesToJson(keysOnly ? { key } : { key, value });
-      terminal.out(`${before}  ${JSON.stringify({ ...bytes, version, ...lifetimeToJson(item) })}`);
+      terminal.out(`${before}  ${JSON.stringify(keyToJson(item, keysOnly))}`);
       before = ',\n';
     },
     finish: () => terminal.out(before === '[\n' ? '[]\n' : '\n]\n'),

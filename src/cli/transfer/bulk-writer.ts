@@ -1,4 +1,4 @@
-// Writes a stream of entries through the client library, in bounded memory. The stream is cut into
+// Writes a stream of entries to the native keys or a keyspace, in bounded memory. It is cut into
 // windows. A window is sorted, so that its batches mostly lie in one shard each, and the batches
 // are written concurrently while the next window is read.
 //
@@ -6,12 +6,12 @@
 // once. The result therefore equals that of writing the entries one by one.
 
 import type { Entry } from '../../backup/api/entries.ts';
-import type { Client, Write } from '../../client/connect.ts';
 import { compareBytes, equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { BATCH_WRITES_MAX } from '../../kernel/kv/batches.ts';
 import { VALUE_BYTES_DEFAULT } from '../../kernel/kv/kv-limits.ts';
 import { sendSplitting } from '../../kernel/kv/split-batch.ts';
+import type { Keys, Put } from '../keys.ts';
 
 export interface BulkWriterOptions<Item extends Entry> {
   /** Keeps the keys that exist, including those that an earlier entry has written. */
@@ -48,7 +48,7 @@ const BOUNDARIES_TIMEOUT_MS = 1_000;
 const ABSENT = { type: 'absent' } as const;
 
 export class BulkWriter<Item extends Entry = Entry> {
-  readonly #kv: Client;
+  readonly #kv: Keys;
   readonly #options: BulkWriterOptions<Item>;
   readonly #state: { -readonly [Name in keyof BulkState<Item>]: BulkState<Item>[Name] } = {
     written: 0,
@@ -63,7 +63,7 @@ export class BulkWriter<Item extends Entry = Entry> {
   /** Whether a batch of the current window was applied, or has an unknown outcome. */
   #mayHaveChangedKeys = false;
 
-  constructor(kv: Client, options: BulkWriterOptions<Item> = {}) {
+  constructor(kv: Keys, options: BulkWriterOptions<Item> = {}) {
     this.#kv = kv;
     this.#options = options;
   }
@@ -130,7 +130,7 @@ export class BulkWriter<Item extends Entry = Entry> {
 
   async #writeBatch(batch: readonly Item[]): Promise<void> {
     const onlyIf = this.#options.onlyAbsent === true ? ABSENT : undefined;
-    const toWrite = ({ key, value, ttlMs }: Item): Write => ({
+    const toWrite = ({ key, value, ttlMs }: Item): Put => ({
       type: 'put',
       key,
       value,

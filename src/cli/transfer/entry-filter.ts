@@ -7,12 +7,14 @@ import {
   VALUE_BYTES_DEFAULT,
 } from '../../kernel/kv/kv-limits.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
+import { REQUEST_BYTES_MAX } from '../../node/etcd/etcd-limits.ts';
 import type { SourceEntry } from './entry-json.ts';
 import { InputError } from './input-error.ts';
 import { describeSkippedLeased } from './leased-keys.ts';
 
 export interface FilterOptions {
   readonly prefix: string;
+  readonly keyspace?: string;
   readonly skipLeased?: boolean;
   readonly dryRun?: boolean;
 }
@@ -33,7 +35,7 @@ export class EntryFilter {
   }
 
   /** Throws InputError for a chosen entry that no cluster accepts. */
-  accept({ key, value, extra }: SourceEntry): boolean {
+  accept({ key, value, ttlMs, extra }: SourceEntry): boolean {
     if (key.length === 0) throw new InputError('its key is empty');
     if (!rangeContains(this.#range, key) || (extra === 'lease' && this.#options.skipLeased)) {
       this.#counts.skipped += 1;
@@ -44,11 +46,17 @@ export class EntryFilter {
       this.#counts[extra] += 1;
       return false;
     }
+    const isNative = this.#options.keyspace === undefined;
+    if (!isNative && ttlMs !== undefined)
+      throw new InputError('it has "ttlMs", but a key of a keyspace cannot have a TTL');
     checkSize('key', { bytes: key, bytesMax: KEY_BYTES_MAX });
-    checkSize('value', { bytes: value, bytesMax: VALUE_BYTES_CEILING });
+    checkSize('value', {
+      bytes: value,
+      bytesMax: isNative ? VALUE_BYTES_CEILING : REQUEST_BYTES_MAX,
+    });
     this.#counts.accepted += 1;
     if (extra !== undefined) this.#counts[extra] += 1;
-    if (value.length > VALUE_BYTES_DEFAULT) this.#counts.large += 1;
+    if (isNative && value.length > VALUE_BYTES_DEFAULT) this.#counts.large += 1;
     return true;
   }
 

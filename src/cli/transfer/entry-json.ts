@@ -33,6 +33,8 @@ export interface ReaderOptions {
 export const ENTRY_JSON_BYTES_MAX = 6 * (KEY_BYTES_MAX + VALUE_BYTES_CEILING) + 1024;
 
 const MATRIXKV_FIELDS = ['key', 'value', 'encoding', 'version', 'ttlMs', 'leased'];
+/** `mkv scan --keyspace` prints them, and an import ignores them like the version. */
+const KEYSPACE_FIELDS = ['createRevision', 'modRevision', 'leaseId'];
 const ETCD_FIELDS = ['key', 'value', 'create_revision', 'mod_revision', 'version', 'lease'];
 const CONSUL_FIELDS = ['key', 'value', 'flags', 'namespace', 'partition'];
 const NAME_LENGTH_SHOWN = 40;
@@ -53,7 +55,10 @@ export function parseEntryObject(bytes: Uint8Array): JsonObject {
 }
 
 export function matrixKvEntryOf(object: JsonObject, position: number): SourceEntry {
-  checkFields(object, MATRIXKV_FIELDS);
+  checkFields(
+    object,
+    'modRevision' in object ? [...MATRIXKV_FIELDS, ...KEYSPACE_FIELDS] : MATRIXKV_FIELDS,
+  );
   const { encoding = 'text' } = object;
   if (encoding !== 'text' && encoding !== 'base64') {
     throw new InputError('"encoding" is neither "text" nor "base64"');

@@ -1,6 +1,6 @@
 // The file of an export. It has a temporary name until it is complete. That name depends on the
-// prefix, so that an export never continues one that selected other keys. A lock keeps two
-// running exports from sharing it.
+// prefix and the keyspace, so that an export never continues one that selected other keys. A lock
+// keeps two running exports from sharing it.
 
 import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
@@ -14,6 +14,8 @@ import { JsonLinesReader } from './json-lines.ts';
 export interface ExportFileOptions {
   readonly path: string;
   readonly prefix: string;
+  /** Its export cannot be resumed, so an incomplete file is deleted. */
+  readonly keyspace?: string;
   readonly resume?: boolean;
   readonly force?: boolean;
 }
@@ -86,7 +88,12 @@ export class ExportFile implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#handle.close().finally(() => this.#lock.release());
+    try {
+      await this.#handle.close();
+      if (this.#options.keyspace !== undefined) await rm(this.partialPath, { force: true });
+    } finally {
+      await this.#lock.release();
+    }
   }
 }
 
@@ -100,7 +107,7 @@ async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
   }
   if (hasPartial && !resume) {
     const text = `${partial} is an incomplete export: continue it with --resume, or start again with --force`;
-    if (!force) throw new CliError('usage', text);
+    if (!force && options.keyspace === undefined) throw new CliError('usage', text);
     await rm(partial);
   }
   const earlier = resume ? await cutToCompleteLines(partial) : NO_EARLIER_PART;
@@ -108,9 +115,10 @@ async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
   return { handle, earlier };
 }
 
-function partialPathOf({ path, prefix }: ExportFileOptions): string {
-  const hash = createHash('sha256').update(prefix).digest('hex').slice(0, PREFIX_HASH_LENGTH);
-  return prefix === '' ? `${path}.partial` : `${path}.${hash}.partial`;
+function partialPathOf({ path, prefix, keyspace }: ExportFileOptions): string {
+  const selection = keyspace === undefined ? prefix : `${keyspace}\0${prefix}`;
+  const hash = createHash('sha256').update(selection).digest('hex').slice(0, PREFIX_HASH_LENGTH);
+  return selection === '' ? `${path}.partial` : `${path}.${hash}.partial`;
 }
 
 async function checkReplaceable({ path, force }: ExportFileOptions): Promise<void> {

@@ -1,19 +1,19 @@
 // `mkv export`: scans a prefix and writes it as JSON Lines. Until the scan is complete, the output
 // ends in the middle of a line, so that whoever reads it from a pipe notices a failure too.
 
-import type { Client } from '../../client/connect.ts';
 import { keyAfter, prefixEnd, utf8 } from '../../kernel/bytes.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
-import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { withClient } from '../key-client.ts';
+import { type KeysOptions, withKeys } from '../key-client.ts';
+import type { Keys } from '../keys.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { type EarlierPart, ExportFile, NO_EARLIER_PART } from './export-file.ts';
 import { describeSkippedLeased } from './leased-keys.ts';
 
-export interface ExportOptions extends GlobalOptions {
+export interface ExportOptions extends KeysOptions {
   /** `-` is standard output. */
   readonly file: string;
   readonly prefix: string;
@@ -47,7 +47,7 @@ async function exportToFile(options: ExportOptions, context: CommandContext): Pr
   if (/\.gz$/i.test(path)) {
     throw new CliError('usage', 'An export is not compressed: run `mkv export | gzip > FILE`');
   }
-  const totals = await withClient(options, context, async (kv) => {
+  const totals = await withKeys(options, context, async (kv) => {
     await using file = await ExportFile.open({ ...options, path }).catch((error: unknown) => {
       if (error instanceof CliError) throw error;
       throw new CliError('failed', `Cannot write ${path}: ${CliError.from(error).message}`);
@@ -57,8 +57,11 @@ async function exportToFile(options: ExportOptions, context: CommandContext): Pr
       await file.complete();
       return written;
     } catch (error) {
-      const advice = `The export in ${file.partialPath} is incomplete. To continue, run the command with --resume`;
-      throw failureOf(error, { advice, signal: options.signal });
+      const advice =
+        options.keyspace === undefined
+          ? `The export in ${file.partialPath} is incomplete. To continue, run the command with --resume`
+          : `${path} was not written`;
+      throw failureOf(error, { ...options, advice });
     }
   });
   if (options.output === 'json') printJson(terminal, { file: path, ...totals });
@@ -78,7 +81,7 @@ async function exportToOutput(options: ExportOptions, context: CommandContext): 
   // A bar would garble the lines on the same screen.
   const quiet = terminal.isInteractive ? { ...terminal, progressStream: undefined } : terminal;
   try {
-    const totals = await withClient(options, context, (kv) =>
+    const totals = await withKeys(options, context, (kv) =>
       writeLines({ earlier: NO_EARLIER_PART, append }, { kv, options, terminal: quiet }),
     );
     terminal.note(options.output === 'json' ? JSON.stringify(totals) : describe(totals));
@@ -87,12 +90,12 @@ async function exportToOutput(options: ExportOptions, context: CommandContext): 
     if (error === (await terminal.flush())) return;
     // Empty output would be the complete export of no keys.
     if (!hasOutput && !terminal.isInteractive) terminal.out('{');
-    throw failureOf(error, { advice: 'The export is incomplete', signal: options.signal });
+    throw failureOf(error, { ...options, advice: 'The export is incomplete' });
   }
 }
 
 interface LineSource {
-  readonly kv: Client;
+  readonly kv: Keys;
   readonly options: ExportOptions;
   readonly terminal: Terminal;
 }
@@ -143,10 +146,11 @@ function describe({ keys, bytes }: Totals): string {
 
 function failureOf(
   error: unknown,
-  { advice, signal }: { readonly advice: string; readonly signal: AbortSignal },
+  { advice, signal, keyspace }: ExportOptions & { readonly advice: string },
 ): CliError {
   if (signal.aborted) return new CliError('failed', `Interrupted. ${advice}`, 'CANCELLED');
   const { kind, message, code } = CliError.from(error);
-  const hint = code === 'PERMISSION_DENIED' ? '. To export only some keys, pass --prefix' : '';
+  const mayNarrow = code === 'PERMISSION_DENIED' && keyspace === undefined;
+  const hint = mayNarrow ? '. To export only some keys, pass --prefix' : '';
   return new CliError(kind, `${message}. ${advice}${hint}`, code);
 }

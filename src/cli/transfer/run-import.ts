@@ -4,9 +4,9 @@ import { open } from 'node:fs/promises';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { MatrixError } from '../../kernel/errors.ts';
 import { counted } from '../../kernel/quantity.ts';
-import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { withClient } from '../key-client.ts';
+import { type KeysOptions, withKeys } from '../key-client.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { type BulkState, BulkWriter } from './bulk-writer.ts';
@@ -15,7 +15,7 @@ import type { SourceEntry } from './entry-json.ts';
 import { type ImportFormat, ImportInput } from './import-input.ts';
 import { InputError } from './input-error.ts';
 
-export interface ImportOptions extends GlobalOptions, FilterOptions {
+export interface ImportOptions extends KeysOptions, FilterOptions {
   /** `-` is standard input. */
   readonly file: string;
   readonly format?: ImportFormat;
@@ -88,7 +88,7 @@ class Import {
         throw this.#causeOf(error);
       }
     } else {
-      await withClient(options, this.#context, async (kv) => {
+      await withKeys(options, this.#context, async (kv) => {
         const writer = new BulkWriter<SourceEntry>(kv, {
           onlyAbsent: options.keepExisting === true,
         });

@@ -4,6 +4,7 @@
 import { type Command, Option } from 'commander';
 import { type CommandContext, parseInteger } from '../command-context.ts';
 import { interruptibly } from '../interrupts.ts';
+import { keyspaceOption } from '../key-client.ts';
 import type { ImportFormat } from './import-input.ts';
 import type { ExportOptions } from './run-export.ts';
 import type { ImportOptions } from './run-import.ts';
@@ -16,6 +17,7 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .description('write keys and values as JSON Lines')
     .argument('[file]', 'the file to create, or - for standard output', '-')
     .addOption(prefixOption('export'))
+    .addOption(keyspaceOption().conflicts('resume'))
     .option('--resume', 'continue an incomplete export to this file')
     .option('--force', 'replace the file if it exists')
     .addHelpText('after', EXPORT_EXAMPLES)
@@ -29,6 +31,7 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .description('write the keys of an export from MatrixKV, etcd or Consul')
     .argument('[file]', 'the file to read, or - for standard input', '-')
     .addOption(prefixOption('import'))
+    .addOption(keyspaceOption())
     .addOption(new Option('--format <format>', 'detected if omitted').choices(FORMATS))
     .option('--keep-existing', 'write only keys that do not exist')
     .option('--dry-run', 'only validate the input; needs no cluster')
@@ -53,11 +56,12 @@ function prefixOption(verb: string): Option {
 const EXPORT_EXAMPLES = `
 An export is not a snapshot: it reads the keys page by page while writes continue. For one
 consistent moment, use \`mkv backup create\`. Keys keep their remaining TTL, and leased keys
-are skipped.
+are skipped. An export of a keyspace reads one revision, so it cannot be resumed.
 
 Examples:
   mkv export all.jsonl
   mkv export all.jsonl --resume          continue after a failure or Ctrl-C
+  mkv export shop.jsonl --keyspace shop
   mkv export --prefix user: | gzip > users.jsonl.gz`;
 
 const IMPORT_EXAMPLES = `
@@ -67,5 +71,6 @@ With --keep-existing, the first one wins.
 Examples:
   mkv import all.jsonl --dry-run
   mkv import all.jsonl
+  mkv import shop.jsonl --keyspace shop
   etcdctl get --prefix "" -w json | mkv import
   consul kv export | mkv import --prefix app/`;

@@ -1,13 +1,13 @@
 // The calls of etcd's gRPC API that a copy needs. Its errors name the etcd.
 
-import { keyAfter } from '../../../kernel/bytes.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../../kernel/keyspace/keyspace-service.ts';
 import { Auth, KV, Lease } from '../../../wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel, type UnaryMethod } from '../../../wire/grpc/unary-channel.ts';
 import { CliError } from '../../exit-codes.ts';
-import { type CopySource, type Page, sizeOf } from './copy.ts';
+import { RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
+import type { CopySource, Page } from './copy.ts';
 import type { EtcdTarget } from './etcd-target.ts';
 
 export interface EtcdSummary {
@@ -16,12 +16,6 @@ export interface EtcdSummary {
   readonly keys: number;
 }
 
-const ZERO: Uint8Array = Uint8Array.of(0);
-const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
-/** etcd limits a page only by its number of keys, which therefore follows their size. */
-const PAGE_BYTES = 4 * 1024 * 1024;
-const PAGE_KEYS_FIRST = 16;
-const PAGE_KEYS_MAX = 2000;
 const LEASE_CALLS_AT_ONCE = 64;
 
 export class EtcdClient implements CopySource, Disposable {
@@ -53,25 +47,8 @@ export class EtcdClient implements CopySource, Disposable {
   }
 
   /** Reads the newest revision unless one is given. Fails with HISTORY_GONE if it is compacted. */
-  async *pages(wanted = 0): AsyncGenerator<Page> {
-    let [key, revision, limit] = [ZERO, wanted, PAGE_KEYS_FIRST];
-    for (;;) {
-      const request = { key, rangeEnd: ZERO, revision, limit };
-      const page = await this.#call(KV, KV.methods.range, request).catch((error: unknown) => {
-        if (limit === 1 || !hasCode(error, 'TOO_LARGE')) throw error;
-      });
-      if (page === undefined) {
-        limit = Math.ceil(limit / 8);
-        continue;
-      }
-      revision ||= page.header?.revision ?? 0;
-      yield { revision, keys: page.kvs };
-      const last = page.kvs.at(-1);
-      if (!page.more || last === undefined) return;
-      key = keyAfter(last.key);
-      const bytes = page.kvs.reduce((sum, one) => sum + sizeOf(one), 0);
-      limit = Math.min(Math.ceil((limit * PAGE_BYTES) / bytes), 4 * limit, PAGE_KEYS_MAX);
-    }
+  pages(revision = 0): AsyncGenerator<Page> {
+    return rangePages((request) => this.#call(KV, KV.methods.range, request), { revision });
   }
 
   async leases(): Promise<readonly KeyspaceLease[]> {

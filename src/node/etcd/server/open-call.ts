@@ -8,7 +8,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import { type Headers, headerOf } from '../../server/routes/route.ts';
 import type { EtcdCall } from '../etcd-call.ts';
 import { CODE, EtcdError } from '../etcd-error.ts';
-import { KEYSPACE_HEADER, selectKeyspace } from './select-keyspace.ts';
+import { KEYSPACE_HEADER, STRICT_HEADER, selectKeyspace } from './select-keyspace.ts';
 
 export interface CallOpenerOptions {
   readonly access: AccessControl;
@@ -60,7 +60,8 @@ export class CallOpener {
   open({ socket, headers, credential }: IncomingRequest): OpenedCall {
     const { scheme, address, bound, checkToken, rejectExposed } = this.#connectionOf(socket);
     const host = headerOf(headers, ':authority') ?? headerOf(headers, 'host');
-    const keyspace = selectKeyspace({ bound, header: headerOf(headers, KEYSPACE_HEADER), host });
+    const [header, strict] = [headerOf(headers, KEYSPACE_HEADER), headerOf(headers, STRICT_HEADER)];
+    const keyspace = selectKeyspace({ bound, header, strict, host });
     const hasLeader = headers['hasleader'] ?? headers['grpc-metadata-hasleader'];
     return {
       keyspace,

@@ -1,0 +1,34 @@
+// What a command needs to work on either the native keys or those of a keyspace.
+
+import type { CallOptions, Item, ScanOptions } from '../client/connect.ts';
+import type { KeyRange } from '../kernel/bytes.ts';
+
+/** The part of the client library that a keyspace offers too. */
+export interface Keys {
+  get(key: string, call: CallOptions): Promise<StoredKey | undefined>;
+  scan(options: KeyRange & ScanOptions): AsyncIterable<StoredKey>;
+  batch(writes: readonly Put[]): Promise<PutResults>;
+  shardStarts(call: CallOptions): Promise<readonly Uint8Array[]>;
+}
+
+/** Only a key of a keyspace has the fields that `Item` lacks. */
+export interface StoredKey extends Omit<Item, 'name' | 'text'> {
+  readonly createRevision?: number;
+  readonly modRevision?: number;
+  /** In hex, as etcdctl takes it. */
+  readonly leaseId?: string;
+}
+
+export interface Put {
+  readonly type: 'put';
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly ttlMs: number | undefined;
+  readonly onlyIf: { readonly type: 'absent' } | undefined;
+}
+
+export interface PutResults {
+  readonly applied: boolean;
+  /** One for each write, if the batch was not applied. */
+  readonly results: readonly { readonly existed: boolean }[];
+}

@@ -1,0 +1,130 @@
+// Sends etcd's KV calls for one keyspace to the first node that responds. A write is retried only
+// if it certainly had no effect.
+
+import { SystemClock, sleep } from '../../kernel/clock.ts';
+import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
+import { headersFor } from '../../node/etcd/server/select-keyspace.ts';
+import { KV } from '../../wire/gen/etcd/rpc_pb.ts';
+import { UnaryChannel, type UnaryMethod } from '../../wire/grpc/unary-channel.ts';
+import { NotTlsError } from '../../wire/tcp/connector.ts';
+import { trustOnly } from '../../wire/tcp/server-trust.ts';
+import { CliError } from '../exit-codes.ts';
+import { isHttps, type Target, unreachableError } from '../http/endpoints.ts';
+import { RESPONSE_BYTES_MAX } from './range-pages.ts';
+
+export interface ConnectionOptions extends Target {
+  readonly keyspace: string;
+  /** For each call, including its retries. */
+  readonly timeoutMs: number;
+  /** Stops before the next attempt of a read. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const ROUND_PAUSE_MS = 200;
+const ATTEMPT_MS_MIN = 500;
+/** How grpc-js reports a call that it has not sent. */
+const NOT_CONNECTED = /^No connection established\. Last error: (?:Error: )?|^(?=Name resolution)/;
+/** A node has rejected the call before it started. */
+const REJECTED = /^etcdserver: (?:no leader|too many requests)$/;
+const TRANSIENT: readonly ErrorCode[] = ['UNAVAILABLE', 'TIMEOUT'];
+
+export class KeyspaceConnection implements Disposable {
+  readonly #options: ConnectionOptions;
+  readonly #clock = new SystemClock();
+  /** In the order in which they are tried. One that fails moves to the end. */
+  #channels: readonly UnaryChannel[] = [];
+
+  private constructor(options: ConnectionOptions) {
+    this.#options = options;
+  }
+
+  static async open(options: ConnectionOptions): Promise<KeyspaceConnection> {
+    const { endpoints, ca, keyPair } = options;
+    const addresses = endpoints.map(addressOf);
+    const trust = endpoints.some(isHttps) ? trustOnly(await ca?.(), await keyPair?.()) : undefined;
+    const connection = new KeyspaceConnection(options);
+    connection.#channels = addresses.map((address) => {
+      const target = { address, secureContext: trust, responseBytesMax: RESPONSE_BYTES_MAX };
+      return new UnaryChannel(target, connection.#clock);
+    });
+    return connection;
+  }
+
+  async call<Init, Response>(
+    method: UnaryMethod<Init, Response>,
+    request: NoInfer<Init>,
+  ): Promise<Response> {
+    const { keyspace, endpoints, signal } = this.#options;
+    const isRead = method.name === KV.methods.range.name;
+    const token = await this.#options.token?.();
+    const headers = { ...headersFor(keyspace), ...(token && { token }) };
+    const deadline = this.#clock.now() + this.#options.timeoutMs;
+    for (;;) {
+      const channels = this.#channels;
+      const unreachable: { error: MatrixError }[] = [];
+      let last: MatrixError | undefined;
+      for (const channel of channels) {
+        if (isRead) signal?.throwIfAborted();
+        // A read leaves time for the next node if this one hangs.
+        const share = isRead && channel !== channels.at(-1) ? 0.5 : 1;
+        const timeoutMs = Math.max(ATTEMPT_MS_MIN, share * (deadline - this.#clock.now()));
+        try {
+          return await channel.call(method, { service: KV.typeName, request, headers, timeoutMs });
+        } catch (thrown) {
+          const error = MatrixError.from(thrown);
+          const { code, text } = error;
+          if (NOT_CONNECTED.test(text)) unreachable.push({ error: connectFailure(text) });
+          else if (REJECTED.test(text) || (isRead && TRANSIENT.includes(code))) last = error;
+          else throw explain(error, keyspace);
+        }
+        this.#channels = [...this.#channels.filter((other) => other !== channel), channel];
+        if (this.#clock.now() >= deadline) break;
+      }
+      if (last === undefined) throw unreachableError(endpoints, unreachable);
+      if (this.#clock.now() + ROUND_PAUSE_MS >= deadline) {
+        const text = `Keyspace ${keyspace} is unavailable (${last.text})`;
+        throw new MatrixError('UNAVAILABLE', text, { cause: last });
+      }
+      await sleep(this.#clock, ROUND_PAUSE_MS);
+    }
+  }
+
+  [Symbol.dispose](): void {
+    for (const channel of this.#channels) channel.close();
+  }
+}
+
+function addressOf(endpoint: string): string {
+  const { hostname, port, pathname } = new URL(endpoint);
+  if (pathname === '/') return `${hostname}:${port || (isHttps(endpoint) ? 443 : 80)}`;
+  throw new CliError('usage', `--keyspace uses gRPC, so ${endpoint} must not have a path`);
+}
+
+function connectFailure(text: string): MatrixError {
+  if (text.includes('wrong version number')) return new NotTlsError();
+  return new MatrixError('UNAVAILABLE', text.replace(NOT_CONNECTED, ''));
+}
+
+/** etcd's texts name neither the keyspace nor a remedy. */
+function explain(cause: MatrixError, keyspace: string): MatrixError {
+  const as = (code: ErrorCode, text: string): MatrixError => new MatrixError(code, text, { cause });
+  if (TRANSIENT.includes(cause.code))
+    return as('OUTCOME_UNKNOWN', `Keyspace ${keyspace} did not confirm a write (${cause.text})`);
+  if (cause.text.endsWith('database space exceeded'))
+    return as('DISK_FULL', `Keyspace ${keyspace} has reached its quota, or a disk is full`);
+  switch (cause.code) {
+    case 'HISTORY_GONE':
+      return as(
+        cause.code,
+        `Keyspace ${keyspace} has compacted the revision that was being read: run the command again`,
+      );
+    case 'UNAUTHENTICATED':
+      return as(cause.code, 'The credentials are missing, invalid or expired');
+    case 'PERMISSION_DENIED':
+      return as(cause.code, `The credentials lack the permission for keyspace ${keyspace}`);
+    case 'UNSUPPORTED':
+      return as(cause.code, `The cluster does not serve keyspaces (${cause.text})`);
+    default:
+      return cause;
+  }
+}

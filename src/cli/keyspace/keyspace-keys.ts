@@ -1,0 +1,83 @@
+// The keys of a keyspace, behind the calls of the client library that `mkv get`, `scan`, `export`
+// and `import` use.
+
+import { utf8 } from '../../kernel/bytes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { KeyspaceKey } from '../../kernel/keyspace/keyspace-service.ts';
+import { TXN_OPERATIONS_MAX } from '../../node/etcd/etcd-limits.ts';
+import { Compare_CompareTarget, KV } from '../../wire/gen/etcd/rpc_pb.ts';
+import type { Keys, Put, PutResults, StoredKey } from '../keys.ts';
+import { type ConnectionOptions, KeyspaceConnection } from './keyspace-connection.ts';
+import { type RangeQuery, rangePages, ZERO } from './range-pages.ts';
+
+const ABSENT = {
+  target: Compare_CompareTarget.VERSION,
+  targetUnion: { case: 'version', value: 0 },
+} as const;
+
+export class KeyspaceKeys implements Keys, Disposable {
+  readonly #connection: KeyspaceConnection;
+
+  private constructor(connection: KeyspaceConnection) {
+    this.#connection = connection;
+  }
+
+  /** Reads once, so that a command fails early, and no write goes to a node that hangs. */
+  static async open(options: ConnectionOptions): Promise<KeyspaceKeys> {
+    const connection = await KeyspaceConnection.open(options);
+    try {
+      await connection.call(KV.methods.range, { key: ZERO, countOnly: true });
+      return new KeyspaceKeys(connection);
+    } catch (error) {
+      connection[Symbol.dispose]();
+      throw error;
+    }
+  }
+
+  async get(key: string): Promise<StoredKey | undefined> {
+    const { kvs } = await this.#connection.call(KV.methods.range, { key: utf8(key) });
+    return kvs.map(toStoredKey)[0];
+  }
+
+  /** Reads one revision. */
+  async *scan(query: RangeQuery): AsyncGenerator<StoredKey> {
+    const pages = rangePages((request) => this.#connection.call(KV.methods.range, request), query);
+    for await (const { keys } of pages) yield* keys.map(toStoredKey);
+  }
+
+  /** The keys must be distinct, and have no TTL. */
+  async batch(writes: readonly Put[]): Promise<PutResults> {
+    if (writes.length > TXN_OPERATIONS_MAX)
+      throw new MatrixError('TOO_LARGE', `A batch can have at most ${TXN_OPERATIONS_MAX} keys`);
+    const compare = writes.filter(({ onlyIf }) => onlyIf).map(({ key }) => ({ ...ABSENT, key }));
+    const puts = writes.map(({ key, value }) => ({ key, value }));
+    // A transaction is a few bytes larger, so it may not fit the largest value.
+    if (puts[0] !== undefined && puts.length === 1 && compare.length === 0) {
+      await this.#connection.call(KV.methods.put, puts[0]);
+      return { applied: true, results: [] };
+    }
+    const { succeeded, responses } = await this.#connection.call(KV.methods.txn, {
+      compare,
+      success: puts.map((value) => ({ request: { case: 'requestPut', value } as const })),
+      failure: (compare.length === 0 ? [] : writes).map(({ key }) => ({
+        request: { case: 'requestRange', value: { key, countOnly: true } } as const,
+      })),
+    });
+    const results = responses.map(({ response }) => ({
+      existed: response.case === 'responseRange' && response.value.count > 0,
+    }));
+    return { applied: succeeded, results };
+  }
+
+  async shardStarts(): Promise<readonly Uint8Array[]> {
+    return [];
+  }
+
+  [Symbol.dispose](): void {
+    this.#connection[Symbol.dispose]();
+  }
+}
+
+function toStoredKey({ lease, ...rest }: KeyspaceKey): StoredKey {
+  return lease === 0n ? rest : { ...rest, isLeased: true, leaseId: lease.toString(16) };
+}

@@ -1,0 +1,60 @@
+// Reads a range of etcd's API at one revision, in pages of a bounded size.
+
+import { EMPTY, type KeyRange, keyAfter } from '../../kernel/bytes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import {
+  RangeRequest_SortOrder,
+  type RangeRequestInit,
+  type RangeResponse,
+} from '../../wire/gen/etcd/rpc_pb.ts';
+import { type Page, sizeOf } from './copy/copy.ts';
+
+/** The default is all keys of the newest revision, in ascending order. */
+export interface RangeQuery extends Partial<KeyRange> {
+  readonly revision?: number;
+  readonly limit?: number;
+  readonly reverse?: boolean;
+  readonly keysOnly?: boolean;
+}
+
+/** As a key it is the lowest one, and as the end of a range it means none. */
+export const ZERO: Uint8Array = Uint8Array.of(0);
+/** `read` must fail with TOO_LARGE for a larger response. */
+export const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
+
+/** etcd limits a page only by its number of keys, which therefore follows their size. */
+const PAGE_BYTES = 4 * 1024 * 1024;
+const PAGE_KEYS_FIRST = 16;
+const PAGE_KEYS_MAX = 2000;
+
+/** Yields at least one page. Fails with HISTORY_GONE if the revision is compacted. */
+export async function* rangePages(
+  read: (request: RangeRequestInit) => Promise<RangeResponse>,
+  query: RangeQuery,
+): AsyncGenerator<Page> {
+  const { start = EMPTY, end = EMPTY, reverse = false, keysOnly } = query;
+  const sortOrder = reverse ? RangeRequest_SortOrder.DESCEND : RangeRequest_SortOrder.NONE;
+  let [key, rangeEnd] = [start.length > 0 ? start : ZERO, end.length > 0 ? end : ZERO];
+  let { revision = 0, limit: left = Number.POSITIVE_INFINITY } = query;
+  let pageKeys = PAGE_KEYS_FIRST;
+  for (;;) {
+    const limit = Math.min(pageKeys, left);
+    const request = { key, rangeEnd, revision, limit, sortOrder, keysOnly };
+    const page = await read(request).catch((error: unknown) => {
+      if (limit === 1 || MatrixError.from(error).code !== 'TOO_LARGE') throw error;
+    });
+    if (page === undefined) {
+      pageKeys = Math.ceil(limit / 8);
+      continue;
+    }
+    revision ||= page.header?.revision ?? 0;
+    yield { revision, keys: page.kvs };
+    left -= page.kvs.length;
+    const last = page.kvs.at(-1);
+    if (!page.more || last === undefined || left <= 0) return;
+    if (reverse) rangeEnd = last.key;
+    else key = keyAfter(last.key);
+    const bytes = page.kvs.reduce((sum, one) => sum + sizeOf(one), 0);
+    pageKeys = Math.min(Math.ceil((limit * PAGE_BYTES) / bytes), 4 * limit, PAGE_KEYS_MAX);
+  }
+}
