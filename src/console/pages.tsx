@@ -8,6 +8,8 @@ import { ShardPage, ShardsPage } from './cluster/shard-pages.tsx';
 import { HealthBanner, useHealth } from './health-banner.tsx';
 import { KeyEditor } from './keys/key-editor.tsx';
 import { KeysPage } from './keys/keys-page.tsx';
+import { KeyspacePage } from './keyspaces/keyspace-page.tsx';
+import { KeyspacesPage } from './keyspaces/keyspaces-page.tsx';
 import type { Access } from './model/access.ts';
 import { OverviewPage } from './overview/overview-page.tsx';
 import { TopBar } from './top-bar.tsx';
@@ -21,6 +23,7 @@ const SECTIONS = new Map([
   ['nodes', 'Nodes'],
   ['shards', 'Shards'],
   ['keys', 'Keys'],
+  ['keyspaces', 'Keyspaces'],
 ]);
 const TOAST_MS = 6_000;
 
@@ -32,7 +35,7 @@ interface PagesProps extends Pick<Session, 'access' | 'edit' | 'setEdit'> {
 export function Pages({ themeSwitch, signOut, ...shared }: PagesProps) {
   const { access, edit } = shared;
   const { canMonitor } = access;
-  const route = useRoute(canMonitor ? '' : 'keys');
+  const route = useRoute([...SECTIONS.keys()].find((path) => mayOpen(access, path)) ?? 'keys');
   const [topology, shards] = [usePoll(TOPOLOGY, canMonitor), usePoll(SHARDS, canMonitor)];
   const [traffic, events] = [usePoll(TRAFFIC, canMonitor), usePoll(EVENTS, canMonitor)];
   const warnings = usePoll(WARNINGS, canMonitor).data ?? [];
@@ -76,9 +79,12 @@ export function Pages({ themeSwitch, signOut, ...shared }: PagesProps) {
 }
 
 function Navigation({ section, signOut }: { section: string; signOut: () => void }) {
-  const { access } = useSession();
+  const { access, shards } = useSession();
   const health = useHealth();
-  const sections = [...SECTIONS].filter(([path]) => mayOpen(access, path));
+  const hasKeyspaces = !access.canMonitor || shards.data?.shards.some(({ keyspace }) => keyspace);
+  const sections = [...SECTIONS].filter(
+    ([path]) => mayOpen(access, path) && (path !== 'keyspaces' || hasKeyspaces),
+  );
   return (
     <>
       <nav aria-label="Sections">
@@ -99,7 +105,8 @@ function Navigation({ section, signOut }: { section: string; signOut: () => void
   );
 }
 
-function mayOpen({ canMonitor, readable, writable }: Access, section: string): boolean {
+function mayOpen({ canMonitor, readable, writable, keyspaces }: Access, section: string): boolean {
+  if (section === 'keyspaces') return canMonitor || keyspaces.length > 0;
   return section === 'keys' ? readable.length + writable.length > 0 : canMonitor;
 }
 
@@ -128,6 +135,8 @@ function Page({ route: { section, id, query } }: { route: Route }) {
   if (title && !mayOpen(session.access, section)) return <Denied section={section} />;
   if (section === '') return <OverviewPage />;
   if (section === 'keys') return <KeysPage query={query} />;
+  if (section === 'keyspaces')
+    return id === '' ? <KeyspacesPage /> : <KeyspacePage name={id} query={query} />;
   if (title === undefined || topology === undefined) {
     return (
       <>

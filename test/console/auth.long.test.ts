@@ -295,6 +295,20 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     await plain.page.close();
   });
 
+  test('shows a tenant only its own keyspace', async () => {
+    for (const name of ['mine', 'theirs']) await api('POST', 'keyspaces', { name });
+    await grant('tenant', [{ type: 'keyspace', name: 'mine' }]);
+    await page.goto(`${origin}/console/#/`);
+    await signIn('tenant');
+    assert.deepEqual(await sections(), ['Keyspaces']);
+    await follow(page, 'mine');
+    await untilText(page, 'The keyspace is empty');
+    await page.goto(`${origin}/console/#/keyspaces/theirs`);
+    await untilText(page, 'You have no permission to read this keyspace');
+    assert.deepEqual(paths(), ['/v1/auth/whoami']);
+    await click(page, 'Sign out');
+  });
+
   test('warns about a node without authentication, and about an expiring certificate', async () => {
     await grant('alice', [{ type: 'monitor' }]);
     await signIn('alice');
@@ -313,6 +327,6 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     ));
     await untilText(page.getByRole('alert'), /node1 is unprotected.*--auth/);
     assert.equal(await page.getByRole('alert').filter({ hasText: '--auth' }).count(), 1);
-    assert.deepEqual(await sections(), ['Overview', 'Nodes', 'Shards', 'Keys']);
+    assert.deepEqual((await sections()).slice(0, 4), ['Overview', 'Nodes', 'Shards', 'Keys']);
   });
 });

@@ -276,6 +276,49 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     await other.page.close();
   });
 
+  test('neither shows nor creates a keyspace in a cluster without one', async () => {
+    const sections = page.getByRole('navigation', { name: 'Sections' }).getByRole('link');
+    assert.deepEqual(await sections.allTextContents(), ['Overview', 'Nodes', 'Shards', 'Keys']);
+    await page.goto(`${cluster.url(0)}/console/#/keyspaces/default`);
+    await untilText(page, 'Keyspace default does not exist');
+    await page.goto(`${cluster.url(0)}/console/#/keyspaces`);
+    await untilText(page, 'No keyspaces');
+  });
+
+  test('lists the keyspaces, and shows their keys with revisions and leases', async () => {
+    const post = async (path: string, body: object): Promise<void> => {
+      const call = { method: 'POST', headers: { 'matrixkv-keyspace': 'kube' } };
+      const response = await fetch(cluster.url(0) + path, { ...call, body: JSON.stringify(body) });
+      assert.ok(response.ok, await response.text());
+    };
+    await post('/v1/keyspaces', { name: 'kube', quotaBytes: 2 ** 20 });
+    const pods = Array.from({ length: 60 }, (_, at) => `/pods/${10 + at}`);
+    const success = [...pods, '/secrets'].map((key) => ({ request_put: { key: btoa(key) } }));
+    await post('/v3/kv/txn', { success });
+    // The id is above 2^53.
+    const lease = String(0x7123456789abcdefn);
+    await post('/v3/lease/grant', { ID: lease, TTL: 3600 });
+    await post('/v3/kv/put', { key: btoa('/pods/60'), value: btoa('k8s\0\n\xff'), lease });
+    await follow(page, 'Overview');
+    await follow(page, 'Keyspaces');
+    await page.getByRole('row', { name: /^kube Open \d+ B of 1 MiB 61 1 3 / }).waitFor();
+    await follow(page, 'kube');
+    await untilText(card(page, 'Browse'), '/pods/59');
+    await page.getByRole('textbox', { name: 'Prefix' }).fill('/pods/6');
+    await click(page, 'List');
+    await follow(page, '/pods/60 v2');
+    await untilText(card(page, 'Value'), '6B 38 73 00 0A FF');
+    const facts = await card(page, 'Value').locator('dd').allTextContents();
+    assert.deepEqual(facts, ['2', '3', '7123456789abcdef']);
+    const listed = card(page, 'Browse').locator('.key');
+    assert.deepEqual(await listed.allTextContents(), pods.slice(50));
+    await assertAccessible(page);
+    await page.goto(`${cluster.url(0)}/console/#/keyspaces/kube`);
+    await click(page, 'Next');
+    await untilText(card(page, 'Browse'), '/secrets');
+    assert.deepEqual(await listed.allTextContents(), [...pods.slice(50), '/secrets']);
+  });
+
   test('remembers the chosen theme', async () => {
     await click(page, 'Switch to the dark theme');
     await page.reload();

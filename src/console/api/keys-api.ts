@@ -22,6 +22,12 @@ export interface KeyPage {
   readonly range: KeyRange;
 }
 
+export interface PageStart {
+  readonly prefix: Bytes;
+  /** Empty for the first page. */
+  readonly start: Bytes;
+}
+
 export interface Put {
   readonly key: Bytes;
   readonly value: Bytes;
@@ -30,11 +36,15 @@ export interface Put {
   readonly ttlMs: number | undefined;
 }
 
-const PAGE_KEYS = 50;
+export const PAGE_KEYS = 50;
 
-export async function listKeys(range: { prefix: Bytes; start: Bytes }): Promise<KeyPage> {
+export async function listKeys(range: PageStart): Promise<KeyPage> {
   const query = `keysOnly=true&prefix=${toPercent(range.prefix)}&start=${toPercent(range.start)}`;
-  const keys = await scan(query, PAGE_KEYS + 1);
+  return pageOf(await scan(query, PAGE_KEYS + 1), range);
+}
+
+/** `keys` includes the first key of the next page, if there is one. */
+export function pageOf(keys: readonly ListedKey[], range: PageStart): KeyPage {
   const next = keys[PAGE_KEYS]?.key;
   return { keys: keys.slice(0, PAGE_KEYS), next, range: rangeOfPage({ ...range, next }) };
 }

@@ -21,6 +21,8 @@ interface Call {
   readonly timeoutMs?: number;
   /** Replaces the stored token. */
   readonly token?: string;
+  /** Calls etcd's JSON gateway for this keyspace. The path then follows `/v3/`. */
+  readonly keyspace?: string;
 }
 
 const TIMEOUT_MS = 10_000;
@@ -39,15 +41,16 @@ export async function request<T>(path: string, call: Call = {}): Promise<T> {
 
 /** Resolves when the headers of a successful response have arrived. */
 export async function send(path: string, call: Call, signal: AbortSignal): Promise<Response> {
-  const { method = 'GET', body, timeoutMs = TIMEOUT_MS, token = storedToken() } = call;
+  const { method = 'GET', body, keyspace, timeoutMs = TIMEOUT_MS, token = storedToken() } = call;
   let status: number | undefined;
-  let failure: { error?: string; code?: string; outcome?: string } | null = null;
+  let failure: { error?: string; code?: string; outcome?: string; message?: string } | null = null;
   try {
-    const response = await fetch(`../v1/${path}`, {
+    const response = await fetch(`../${keyspace === undefined ? 'v1' : 'v3'}/${path}`, {
       method,
       headers: {
         'content-type': 'application/json',
         'x-timeout-ms': String(timeoutMs),
+        ...(keyspace && { 'matrixkv-keyspace': keyspace, 'matrixkv-keyspace-strict': 'true' }),
         ...(IS_ENCRYPTED && token !== undefined && { authorization: `Bearer ${token}` }),
       },
       body: body === undefined ? null : JSON.stringify(body),
@@ -68,6 +71,9 @@ export async function send(path: string, call: Call, signal: AbortSignal): Promi
     const isOutcomeUnknown = method !== 'GET' && failure.outcome !== 'not-applied';
     throw new ApiError(failure.error, { code: failure.code, isOutcomeUnknown });
   }
+  // The poll of the permissions notices a rejected token, and gets a better reason than etcd's.
+  if (keyspace !== undefined && typeof failure?.message === 'string')
+    throw new ApiError(failure.message, { code: 'ETCD', isOutcomeUnknown: false });
   throw unreachable(call, status);
 }
 

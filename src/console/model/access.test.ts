@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Access, accessOf, covers } from './access.ts';
+import { type Access, accessOf, covers, coversKeyspace } from './access.ts';
 import { utf8 } from './bytes.ts';
 import { formatKey } from './key-notation.ts';
 import type { Permission } from './responses.ts';
 
 function accessWith(...permissions: readonly Permission[]): Access {
-  return accessOf({ authEnabled: true, user: 'alice', method: 'token', permissions });
+  return accessOf({
+    authEnabled: true,
+    user: 'alice',
+    method: 'token',
+    roles: ['app'],
+    permissions,
+  });
 }
 
 test('accessOf() sorts the prefixes, and omits those that another one covers', () => {
@@ -28,6 +34,16 @@ test('accessOf() counts a keyspace as a permission that gives no access to keys'
   const { hasPermissions, canMonitor, readable, writable } = accessWith({ type: 'keyspace' });
   assert.deepEqual([hasPermissions, canMonitor, readable, writable], [true, false, [], []]);
   assert.equal(accessWith().hasPermissions, false);
+});
+
+test('coversKeyspace() needs the permission or a superuser, and admin is not enough', () => {
+  const admin = { type: 'admin' } as const;
+  const user = accessWith(admin, { type: 'keyspace', name: 'shop' });
+  const identity = { authEnabled: true, user: 'admin', method: 'certificate' } as const;
+  const superuser = accessOf({ ...identity, roles: [], permissions: [admin] });
+  const covered = (access: Access) =>
+    ['shop', 'other'].filter((one) => coversKeyspace(access, one));
+  assert.deepEqual([covered(user), covered(superuser)], [['shop'], ['shop', 'other']]);
 });
 
 test('covers() accepts only keys that start with a complete prefix', () => {

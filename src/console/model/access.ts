@@ -6,13 +6,15 @@ import type { Identity } from './responses.ts';
 export interface Access {
   /** Absent if authentication is off. */
   readonly user?: { readonly name: string; readonly hasToken: boolean };
-  /** Also true if they are only for keyspaces, which no page shows. */
   readonly hasPermissions: boolean;
   readonly canMonitor: boolean;
   readonly canAdminister: boolean;
   /** In key order. No prefix starts with another one. */
   readonly readable: readonly Bytes[];
   readonly writable: readonly Bytes[];
+  /** The keyspaces that the user's permissions name, in order. They need not exist. */
+  readonly keyspaces: readonly string[];
+  readonly hasAllKeyspaces: boolean;
 }
 
 export function accessOf(identity: Identity): Access {
@@ -24,9 +26,11 @@ export function accessOf(identity: Identity): Access {
       canAdminister: true,
       readable: all,
       writable: all,
+      keyspaces: [],
+      hasAllKeyspaces: true,
     };
   }
-  const { user, method, permissions } = identity;
+  const { user, method, roles, permissions } = identity;
   const has = (wanted: string): boolean => permissions.some(({ type }) => type === wanted);
   const prefixes = (wanted: string): readonly Bytes[] =>
     permissions
@@ -41,7 +45,14 @@ export function accessOf(identity: Identity): Access {
     canAdminister: has('admin'),
     readable: prefixes('read'),
     writable: prefixes('write'),
+    keyspaces: [...new Set(permissions.flatMap(({ name }) => name ?? []))].sort(),
+    // Only a superuser's certificate has this permission without a role.
+    hasAllKeyspaces: has('admin') && roles.length === 0,
   };
+}
+
+export function coversKeyspace({ keyspaces, hasAllKeyspaces }: Access, name: string): boolean {
+  return hasAllKeyspaces || keyspaces.includes(name);
 }
 
 /** True if `key`, which may itself be a prefix, starts with one of the prefixes. */

@@ -72,6 +72,17 @@ export interface Replica {
   readonly role: 'voter' | 'learner';
 }
 
+export interface Keyspace {
+  readonly name: string;
+  readonly phase: 'loading' | 'open' | 'deleting';
+  readonly sizeBytes: number;
+  readonly quotaBytes: number;
+  readonly revision: number;
+  readonly keys: number;
+  readonly leases: number;
+  readonly shardId: number;
+}
+
 export interface ClusterEvent {
   readonly id: string;
   readonly time: string;
@@ -109,11 +120,14 @@ export type Identity =
       readonly authEnabled: true;
       readonly user: string;
       readonly method: 'token' | 'service-account' | 'certificate';
+      readonly roles: readonly string[];
       readonly permissions: readonly Permission[];
     };
 
 export interface Permission {
   readonly type: 'read' | 'write' | 'keyspace' | 'monitor' | 'admin';
+  /** Of a keyspace. */
+  readonly name?: string;
   readonly prefix?: string;
   readonly encoding?: 'base64';
 }

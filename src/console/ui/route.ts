@@ -9,6 +9,13 @@ export interface Route {
   readonly query: URLSearchParams;
 }
 
+interface KeysPlace {
+  /** Absent for the native keys. */
+  readonly keyspace?: string | undefined;
+  readonly prefix?: string;
+  readonly key?: string;
+}
+
 /** `home` is the section for a URL that names none. */
 export function useRoute(home: string): Route {
   const [hash, setHash] = useState(location.hash);
@@ -22,7 +29,8 @@ export function useRoute(home: string): Route {
 }
 
 /** Leaves out empty parameters. */
-export function keysLink(parameters: { prefix?: string; key?: string }): string {
+export function keysLink({ keyspace, ...parameters }: KeysPlace): string {
+  const page = keyspace === undefined ? '#/keys' : `#/keyspaces/${keyspace}`;
   const query = new URLSearchParams(Object.entries(parameters).filter(([, text]) => text !== ''));
-  return query.size === 0 ? '#/keys' : `#/keys?${query}`;
+  return query.size === 0 ? page : `${page}?${query}`;
 }
