@@ -9,13 +9,16 @@ import { type AddressInfo, createServer } from 'node:net';
 import type { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
+import { MatrixError } from '../../src/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
+import { runBudgeted } from '../../src/node/etcd/etcd-call.ts';
 import { addEtcdServices } from '../../src/node/etcd/server/grpc-services.ts';
 import { GrpcSink } from '../../src/node/etcd/server/grpc-sink.ts';
 import { gatewayRoutes } from '../../src/node/etcd/server/json-gateway.ts';
 import { JsonStream } from '../../src/node/etcd/server/json-stream.ts';
 import { CallOpener } from '../../src/node/etcd/server/open-call.ts';
 import { Admission } from '../../src/node/server/admission.ts';
+import { Reservation } from '../../src/node/server/budget/reservation.ts';
 import { DEFAULT_SERVER_LIMITS as limits } from '../../src/node/server/limits.ts';
 import { startTestServer } from '../../src/node/server/testing/memory-services.ts';
 import { openAccess } from '../../src/node/server/testing/open-access.ts';
@@ -26,6 +29,8 @@ import { until } from '../process/until.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 const VALUE_BYTES = 100_000;
+/** Longer than the deadline of a read. */
+const SHORTAGE_MS = 11_000;
 
 const { cluster, create, put } = await startKeyspaces();
 await create('default');
@@ -103,11 +108,38 @@ for (const [name, open, responsesBefore] of [
         }),
     );
     await eventually('it has read', () => pool.waiters > 0 || sent() > responsesBefore);
-    const sentWithoutMemory = sent();
+    await cluster.run(SHORTAGE_MS);
+    const [sentWithoutMemory, { waiters }] = [sent(), pool];
     other.giveBack(pool.bytesMax);
+    assert.equal(waiters, 1, 'It is still waiting');
     await eventually('the value arrives', () => receivedBytes > VALUE_BYTES);
     close();
     await eventually('all is freed', () => admission.watchers + admission.responseBytes === 0);
     assert.equal(sentWithoutMemory, responsesBefore);
   });
 }
+
+test('a stream that has waited for memory reads nothing after a revocation', async (t) => {
+  let isRevoked = false;
+  const call = {
+    keyspace: 'default',
+    origin: '',
+    signal: t.signal,
+    requiresLeader: false,
+    checkToken: undefined,
+    authorize: (): void => {
+      if (isRevoked) throw new MatrixError('PERMISSION_DENIED', 'Revoked');
+    },
+  };
+  const budget = new Reservation(admission.openClient(() => {}));
+  t.after(() => budget.release());
+  other.take(other.pool.bytesMax);
+  const done = runBudgeted(
+    { clock, call, sink: { withBudget: (step) => step(budget) } },
+    async (context) => context.budget?.claim(VALUE_BYTES),
+  );
+  await eventually('it waits', () => other.pool.waiters > 0);
+  isRevoked = true;
+  other.giveBack(other.pool.bytesMax);
+  await assert.rejects(done, { code: 'PERMISSION_DENIED' });
+});

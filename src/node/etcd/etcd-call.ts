@@ -67,16 +67,32 @@ export type EtcdMethod = {
 );
 
 const STEP_MS = 10_000;
+/** Long, because the client sets the pace at which the other streams of its connection finish. */
+const MEMORY_WAIT_MS = 3_600_000;
 
 /** The context of one step of a stream. */
 export function stepOf({ keyspace, signal }: EtcdCall, clock: Clock): KeyspaceContext {
   return { keyspace, signal, deadline: clock.now() + STEP_MS };
 }
 
-/** For a step that sends its own copy of keys, of which thousands of streams may read one each. */
+interface Stream {
+  readonly clock: Clock;
+  readonly call: EtcdCall;
+  readonly sink: Pick<ResponseSink<never>, 'withBudget'>;
+}
+
+/**
+ * For a step that sends its own copy of keys, of which thousands of streams may read one each. It
+ * runs again if its keys do not fit. Each attempt checks the permission, and has its own deadline.
+ */
 export function runBudgeted<Result>(
-  sink: Pick<ResponseSink<never>, 'withBudget'> | undefined,
-  step: (budget: ReadBudget | undefined) => Promise<Result>,
+  { clock, call, sink }: Stream,
+  step: (context: KeyspaceContext) => Promise<Result>,
 ): Promise<Result> {
-  return sink?.withBudget?.(step) ?? step(undefined);
+  const attempt = (budget: ReadBudget | undefined): Promise<Result> => {
+    call.authorize();
+    return step({ ...stepOf(call, clock), budget });
+  };
+  const limit = { deadline: clock.now() + MEMORY_WAIT_MS, signal: call.signal };
+  return sink.withBudget?.((one) => one.run(() => attempt(one), limit)) ?? attempt(undefined);
 }

@@ -20,7 +20,7 @@ import {
 import { budgeted, type KeyspaceContext, type KeyspaceRouter } from '../client/keyspace-router.ts';
 import { RangeCollector, RangeCursor } from '../client/ranges.ts';
 import { runTransaction } from '../client/transactions.ts';
-import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
+import { type EtcdCall, type ResponseSink, runBudgeted } from '../etcd-call.ts';
 import { CODE, EtcdError } from '../etcd-error.ts';
 import { isFiltered, isInKeyOrder } from '../leader/range-page.ts';
 import { checkRange } from '../state/transaction.ts';
@@ -54,10 +54,8 @@ export class KvCalls {
     let summary: Omit<RangeResponse, 'kvs'> | undefined;
     while (!cursor.isDone) {
       await sink.ready();
-      call.authorize();
-      await runBudgeted(sink, async (budget) => {
-        const context = { ...stepOf(call, this.#clock), budget };
-        const { header, value } = await budgeted(context, () => cursor.next(context));
+      await runBudgeted({ clock: this.#clock, call, sink }, async (context) => {
+        const { header, value } = await cursor.next(context);
         summary ??= { header, count: value.count, more: value.more };
         sink.send({ rangeResponse: { kvs: value.kvs, ...(value.isLast && summary) } });
       });

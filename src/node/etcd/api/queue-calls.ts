@@ -32,7 +32,7 @@ import {
   type WatchResponseInit,
 } from '../../../wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
-import { rangeRequest } from '../client/ranges.ts';
+import { RangeCollector, rangeRequest } from '../client/ranges.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError } from '../etcd-error.ts';
 import type { Feeds } from '../watch/feeds.ts';
@@ -131,13 +131,12 @@ export class QueueCalls {
     sink: ResponseSink<object>,
     call: EtcdCall,
   ): Promise<void> {
-    const { clock, kv } = this.#options;
+    const { clock, router } = this.#options;
     const queue = queueOf(name, Order.ASCEND);
     while (!call.signal.aborted) {
       await sink.ready();
-      call.authorize();
-      const { header, key } = await runBudgeted(sink, async (budget) => {
-        const { header, kvs } = await kv.range(queue, { ...stepOf(call, clock), budget });
+      const { header, key } = await runBudgeted({ clock, call, sink }, async (context) => {
+        const { header, kvs } = await new RangeCollector(router, context).read(queue);
         const [first] = kvs;
         if (first !== undefined) sink.send({ header, kv: first });
         // A view of the key could retain the value for as long as the watch lasts.

@@ -12,7 +12,7 @@ import type {
   WatchResponseInit,
 } from '../../../wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceDescription } from '../../../wire/gen/matrixkv/v1/keyspace_pb.ts';
-import { budgeted, type KeyspaceRouter, type Reply } from '../client/keyspace-router.ts';
+import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
@@ -216,9 +216,8 @@ export class WatchStream {
     const lastRevision = feed.header.revision;
     const backlog = { watch: watch.request, firstRevision: watch.next, lastRevision };
     try {
-      await runBudgeted(sink, async (budget) => {
-        const context = { ...stepOf(call, clock), budget };
-        this.#send(feed, watch, await budgeted(context, () => feeds.readBacklog(backlog, context)));
+      await runBudgeted({ clock, call, sink }, async (context) => {
+        this.#send(feed, watch, await feeds.readBacklog(backlog, context));
       });
     } catch (error) {
       if (error instanceof MatrixError) await sleep(clock, RETRY_MS, call.signal);
