@@ -47,7 +47,10 @@ export class Feed {
   #events: FeedEvent[] = [];
   #bytes = 0;
   /** The sorted keys of all events from a revision on. */
-  #newest = { revision: Number.POSITIVE_INFINITY, keys: new Array<string>() };
+  #newest: { revision: number; keys: readonly string[] } = {
+    revision: Number.POSITIVE_INFINITY,
+    keys: [],
+  };
 
   constructor(options: FeedOptions) {
     this.#options = options;
