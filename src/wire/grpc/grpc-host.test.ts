@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect, createServer } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import type { handleUnaryCall } from '@grpc/grpc-js';
@@ -12,7 +13,9 @@ import { toServiceDefinition } from './grpc.ts';
 import { GrpcHost } from './grpc-host.ts';
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
-const [HEADERS, RST_STREAM, END_HEADERS] = [1, 3, 4];
+const [DATA, HEADERS, RST_STREAM] = [0, 1, 3];
+const [END_STREAM, END_HEADERS] = [1, 4];
+const PING = '\0\0\x08\x06\0\0\0\0\0pingping';
 const [INTERNAL_ERROR, CANCEL] = ['\0\0\0\x02', '\0\0\0\x08'];
 
 /** A short frame of stream 1. */
@@ -70,4 +73,25 @@ test('a call finishes during a drain although a keepalive ping is due', async (c
   });
   await once(call.end(Buffer.alloc(5)).resume(), 'close');
   assert.equal(status, '0');
+});
+
+test('a close right after the last call still sends its status', async (context) => {
+  const host = new GrpcHost({});
+  const get: handleUnaryCall<object, object> = (_, respond) => respond(null, {});
+  host.addService(toServiceDefinition(KV), { get }, ({ stream }) => {
+    // The server then encodes the trailers while it handles the ping.
+    stream.on('wantTrailers', () => setImmediate(() => socket.write(PING, 'latin1')));
+    stream.on('close', () => void host.close());
+    return undefined;
+  });
+  const server = createServer((connection) => host.accept(connection));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => server.close());
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1').setNoDelay();
+  const path = `/${KV.typeName}/Get`;
+  const headers = `\x83\x86\x01\x01a\x04${String.fromCharCode(path.length)}${path}\x0f\x10\x10application/grpc`;
+  const call = frame(HEADERS, END_HEADERS, headers) + frame(DATA, END_STREAM, '\0\0\0\0\0');
+  socket.write(PREFACE + call, 'latin1');
+  const trailers = frame(HEADERS, END_HEADERS | END_STREAM, '').slice(3);
+  assert.ok((await buffer(socket)).includes(trailers, 0, 'latin1'));
 });

@@ -3,6 +3,7 @@
 
 import type { Http2Session, Http2Stream, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import type {
   ChannelOptions,
   ConnectionInjector,
@@ -110,8 +111,10 @@ export class GrpcHost implements ServiceHost {
   }
 
   /** Cancels all calls and closes all connections. */
-  close(): Promise<void> {
-    return new Promise((resolve) => {
+  async close(): Promise<void> {
+    // Node can report that a stream has closed before it has written the stream's last frames.
+    await setImmediate();
+    await new Promise<void>((resolve) => {
       this.#server.tryShutdown(() => resolve());
       this.#server.forceShutdown();
       // grpc-js only half-closes a connection, and a paused client never closes the other half.
