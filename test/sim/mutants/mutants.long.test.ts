@@ -10,10 +10,12 @@ import { runTargetedScenario, SCENARIO_NAMES } from './targeted-scenarios.ts';
 
 /** Runs of each targeted scenario without a bug. */
 const HEALTHY_RUNS = 3;
+/** The number of runs bounds a hunt. The longest takes about two minutes on a slow machine. */
+const HUNT = { timeout: 600_000 };
 
 describe('the simulator detects that', { concurrency: 2 }, () => {
   for (const mutant of mutantsInPart(process.env['SIM_MUTANTS'] ?? '1/1')) {
-    test(`${mutant.text} (${mutant.name})`, async ({ signal }) => {
+    test(`${mutant.text} (${mutant.name})`, HUNT, async ({ signal }) => {
       const { failure, runs } = await hunt(mutant, { from: 1, signal });
       assert.ok(failure !== undefined, `Nobody noticed in ${runs} runs`);
     });
