@@ -32,7 +32,7 @@ function operation(
     keyOf: ({ range }) => range.start,
     isWrite: ({ call }) => call.case === 'command',
     run: (leader, request, deadline) => leader.run(request, deadline),
-    encodeRequest: (value) => ({ value }),
+    encodeRequest: ({ name, call }) => ({ value: { name, call } }),
     decodeRequest: (request, { budget }) => {
       // A listing describes the key after each name.
       if (request.call.case !== 'describe') checkKeyspaceName(request.name);
