@@ -146,6 +146,7 @@ test('a copy from an etcd keeps revisions, versions and leases', async () => {
   const status = await statusOf('in');
   assert.ok(status.phase === 'open' && status.compactedRevision > result.revision);
   await fails(copy('in', '--from', node.url), 1, /is complete/);
+  await fails(copy('default', '--from', node.url), 1, /exists already.*keyspace delete default/);
 });
 
 test('a copy continues with a larger quota, although a lease has ended meanwhile', async () => {

@@ -110,8 +110,11 @@ function explain(cause: MatrixError, keyspace: string): MatrixError {
   const as = (code: ErrorCode, text: string): MatrixError => new MatrixError(code, text, { cause });
   if (TRANSIENT.includes(cause.code))
     return as('OUTCOME_UNKNOWN', `Keyspace ${keyspace} did not confirm a write (${cause.text})`);
-  if (cause.text.endsWith('database space exceeded'))
-    return as('DISK_FULL', `Keyspace ${keyspace} has reached its quota, or a disk is full`);
+  if (cause.text.endsWith('database space exceeded')) {
+    const remedy = 'compact it, or raise the quota with `mkv keyspace set`';
+    const text = `Keyspace ${keyspace} has reached its quota, unless a disk is full: ${remedy}`;
+    return as('DISK_FULL', text);
+  }
   switch (cause.code) {
     case 'HISTORY_GONE':
       return as(

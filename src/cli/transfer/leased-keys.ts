@@ -3,5 +3,5 @@
 import { counted } from '../../kernel/quantity.ts';
 
 export function describeSkippedLeased(count: number): string {
-  return `Skipped ${counted(count, 'leased key')}, because a lease cannot be copied`;
+  return `Skipped ${counted(count, 'leased key')}, because a file cannot hold a lease`;
 }

@@ -62,7 +62,7 @@ const FAILURES = {
   ],
   keyspaceNotFound: [
     CODE.notFound,
-    'Keyspace {name} does not exist: create it with `mkv keyspace create {name}`',
+    'Keyspace {name} does not exist: see `mkv keyspace list` and `mkv keyspace create`',
   ],
   keyspaceExists: [CODE.failedPrecondition, 'Keyspace {name} exists already'],
   keyspaceLoading: [

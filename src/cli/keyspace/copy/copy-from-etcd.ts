@@ -76,8 +76,8 @@ async function revisionToCopy({ name, keyspaces }: Copy, summary: EtcdSummary): 
     if (!hasCode(error, 'NOT_FOUND')) throw error;
   });
   const prefix = sourcePrefix(summary);
+  if (found?.phase === 'open') throw alreadyExists(found, prefix);
   if (!found?.source.startsWith(prefix) || found.phase === 'deleting') return summary.revision;
-  if (found.phase === 'open') throw alreadyCopied(found);
   return Number(found.source.slice(prefix.length));
 }
 
@@ -134,7 +134,9 @@ function sourceChanged({ name, etcd }: Copy, revision: number): MatrixError {
   return new MatrixError('PRECONDITION_FAILED', text);
 }
 
-function alreadyCopied({ name, source }: KeyspaceStatus): MatrixError {
-  const text = `Keyspace ${name} exists already: its copy from ${source} is complete`;
-  return new MatrixError('PRECONDITION_FAILED', text);
+function alreadyExists({ name, source }: KeyspaceStatus, prefix: string): MatrixError {
+  const advice = source.startsWith(prefix)
+    ? `its copy from ${source} is complete`
+    : `a copy creates its keyspace, so choose another name, or run \`mkv keyspace delete ${name}\``;
+  return new MatrixError('PRECONDITION_FAILED', `Keyspace ${name} exists already: ${advice}`);
 }
