@@ -3,7 +3,7 @@
 
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
 import { replicaById } from '../shard/model/shard-meta.ts';
-import { isServing, mayHold } from './policies/placement.ts';
+import { hasTarget, isServing } from './policies/placement.ts';
 import type { CorruptReplicaStatus, DamagedReplica } from './protocol.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';
 import { hasQuorum, votersOf } from './view/quorum.ts';
@@ -57,7 +57,6 @@ function blockedByOf(
     return 'its shard has no quorum';
   }
   if (isCircuitOpen) return 'too many stores are down';
-  const hasPlace =
-    isServing(store) || [...cluster.stores.values()].some((other) => mayHold(other, shard));
+  const hasPlace = isServing(store) || hasTarget(cluster, shard, corrupt.replicaId);
   return hasPlace ? '' : 'no store has capacity for a replacement';
 }

@@ -10,7 +10,7 @@ import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';
 import { type ShardInfo, type StoreInfo, shardsOf } from '../view/cluster-info.ts';
 import { isHealthy } from '../view/quorum.ts';
-import { hasRoom, isOpen, isServing } from './placement.ts';
+import { eligibleFor, isOpen, isServing } from './placement.ts';
 import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
@@ -118,18 +118,17 @@ function targetCountMax(sourceCount: number): number {
   return sourceCount - Math.max(DIFFERENCE_MIN, (sourceCount * TOLERANCE_PERCENT) / 100);
 }
 
-/** The target must have room for the shard, not hold it yet, and not worsen its spread. */
+/** The target must be eligible, and must not worsen the shard's spread. */
 function acceptsReplica(
   { shard, from }: Omit<Move, 'to'>,
   { cluster, ledger }: PolicyContext,
 ): StoreTest {
   if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return () => false;
-  const others = placesOf(cluster, shard, replicaOf(shard, from).replicaId);
+  const { replicaId } = replicaOf(shard, from);
+  const others = placesOf(cluster, shard, replicaId);
   const before = countSiblings(from, others);
-  return (to) =>
-    compareSiblings(countSiblings(to, others), before) <= 0 &&
-    !others.includes(to) &&
-    hasRoom(to, shard);
+  const mayHold = eligibleFor(cluster, shard, replicaId);
+  return (to) => compareSiblings(countSiblings(to, others), before) <= 0 && mayHold(to);
 }
 
 function replicaOf({ meta }: ShardInfo, store: StoreInfo): ReplicaDescriptor {

@@ -5,7 +5,7 @@
 
 import { rejectsWrites } from '../../../kernel/cluster/disk-level.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
-import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
+import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
 import { describeTooFew } from '../state/command-checks.ts';
 import {
   type ClusterInfo,
@@ -14,7 +14,7 @@ import {
   shardsOf,
 } from '../view/cluster-info.ts';
 import { hasQuorum, isCaughtUp, votersOf } from '../view/quorum.ts';
-import { chooseStore, isOpen, isServing, mayHold } from './placement.ts';
+import { chooseStore, hasTarget, isOpen, isServing } from './placement.ts';
 import type { Policy, PolicyContext, Verdict } from './policy.ts';
 
 export const DRAIN_CHAIN: readonly Policy[] = evictionChain({
@@ -110,7 +110,9 @@ export function describeBlockedDrain(cluster: ClusterInfo, storeId: StoreId): st
   );
   if (withoutQuorum.length > 0) return `${shardsHave(withoutQuorum)} no leader or no quorum`;
   const withoutTarget = held.filter(
-    (shard) => !isReplaced(cluster, shard, storeId) && !open.some((store) => mayHold(store, shard)),
+    (shard) =>
+      !isReplaced(cluster, shard, storeId) &&
+      !hasTarget(cluster, shard, replicaOn(shard.meta, storeId)?.replicaId),
   );
   return withoutTarget.length > 0 ? `${shardsHave(withoutTarget)} no eligible target store` : '';
 }

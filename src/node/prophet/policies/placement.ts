@@ -1,12 +1,12 @@
-// Selects the store for a new replica. A candidate is up, has free space, does not hold the shard
-// yet and is within its snapshot limits. Candidates are ranked by the fewest replicas of the shard
-// in the same zone, then on the same host, and then by the lowest load.
+// Selects the store for a new replica. A candidate is up, has free space, is within its snapshot
+// limits, and neither it nor its host holds the shard yet. Candidates are ranked by the fewest
+// replicas of the shard in the same zone, then on the same host, and then by the lowest load.
 
 import { DEFAULT_DISK_THRESHOLDS, usedPercent } from '../../../kernel/cluster/disk-level.ts';
-import type { ReplicaId } from '../../../kernel/ids.ts';
+import type { ReplicaId, StoreId } from '../../../kernel/ids.ts';
 import { isKeyspaceShard } from '../../../kernel/keyspace/keyspace-name.ts';
 import { replicaOn } from '../../shard/model/shard-meta.ts';
-import type { ShardInfo, StoreInfo } from '../view/cluster-info.ts';
+import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
@@ -22,9 +22,10 @@ export function chooseStore(
   const { cluster, ledger } = context;
   if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return undefined;
   const others = placesOf(cluster, shard, leavingId);
+  const mayHold = eligibleFor(cluster, shard, leavingId);
   let best: StoreInfo | undefined;
   for (const store of cluster.stores.values()) {
-    if (!mayHold(store, shard) || !ledger.canReceive(store.id)) continue;
+    if (!mayHold(store) || !ledger.canReceive(store.id)) continue;
     if (best === undefined || isBetter(store, best)) best = store;
   }
   return best;
@@ -40,16 +41,44 @@ export function chooseStore(
 }
 
 /**
- * True if the store can hold the shard, regardless of snapshot limits. A store cannot while it
- * still has data of a corrupt replica of the shard.
+ * Tests whether a store can take a new replica, regardless of snapshot limits. A store cannot while
+ * it still has data of a corrupt replica of the shard.
  */
-export function mayHold(store: StoreInfo, shard: ShardInfo): boolean {
-  const isTaken = replicaOn(shard.meta, store.id) !== undefined || store.corrupt.has(shard.meta.id);
-  return isOpen(store) && !isTaken && hasRoom(store, shard);
+export function eligibleFor(
+  cluster: ClusterInfo,
+  shard: ShardInfo,
+  leavingId?: ReplicaId,
+): (store: StoreInfo) => boolean {
+  const { meta } = shard;
+  const others = hasEnoughHosts(cluster) ? placesOf(cluster, shard, leavingId) : [];
+  return (store) =>
+    isOpen(store) &&
+    replicaOn(meta, store.id) === undefined &&
+    !store.corrupt.has(meta.id) &&
+    countSiblings(store, others).host === 0 &&
+    hasRoom(store, shard);
+}
+
+/** True if any store could take the replica, now or once it has received other ones. */
+export function hasTarget(cluster: ClusterInfo, shard: ShardInfo, leavingId?: ReplicaId): boolean {
+  return cluster.stores.values().some(eligibleFor(cluster, shard, leavingId));
+}
+
+/**
+ * A host counts while it is down. Otherwise a repair would put a quorum on one of the remaining
+ * hosts, and that host alone could then acknowledge writes and lose them.
+ */
+function hasEnoughHosts({ stores, maxReplicas }: ClusterInfo): boolean {
+  const hosts = new Set<string | StoreId>();
+  for (const { id, host, state, isReplaced } of stores.values()) {
+    if (state === 'serving' && !isReplaced) hosts.add(host || id);
+    if (hosts.size >= maxReplicas) return true;
+  }
+  return false;
 }
 
 /** A keyspace is never split, so one replica of it can fill a store that is not even crowded. */
-export function hasRoom(store: StoreInfo, { meta, sizeBytes }: ShardInfo): boolean {
+function hasRoom(store: StoreInfo, { meta, sizeBytes }: ShardInfo): boolean {
   if (!isKeyspaceShard(meta)) return true;
   const after = { capacityBytes: store.capacityBytes, freeBytes: store.freeBytes - sizeBytes };
   return usedPercent(after) < DEFAULT_DISK_THRESHOLDS.fullPercent;

@@ -14,7 +14,7 @@ import {
   learnersOf,
   votersOf,
 } from '../view/quorum.ts';
-import { chooseStore, isServing, mayHold } from './placement.ts';
+import { chooseStore, hasTarget, isServing } from './placement.ts';
 import { candidates, type Policy, type PolicyContext, type Verdict } from './policy.ts';
 import { countSiblings, placesOf } from './siblings.ts';
 
@@ -140,9 +140,9 @@ function removeCorruptVoter(shard: ShardInfo, { cluster, isCircuitOpen }: Policy
   if (corrupt === undefined || isCircuitOpen) return undefined;
   const home = cluster.stores.get(corrupt.storeId);
   if (home === undefined || !isServing(home)) return undefined;
-  // Another store has capacity and is only temporarily busy.
-  if ([...cluster.stores.values()].some((store) => mayHold(store, shard))) return undefined;
   const { replicaId } = corrupt;
+  // Another store has capacity and is only temporarily busy.
+  if (hasTarget(cluster, shard, replicaId)) return undefined;
   if (!keepsQuorum(cluster, shard, { type: 'remove', replicaId })) return undefined;
   return removal(
     shard,

@@ -60,6 +60,27 @@ describe('a new replica', () => {
     world.setStore(3, { liveness: 'down' });
     assert.equal(planned(world)[0], 'replace to 5');
   });
+
+  test('waits for a failed host, until its stores are drained', () => {
+    const world = worldIn(['/x', '/y', '/z', '/x', '/y'], [[1, 2, 3]]);
+    world.setStore(3, { liveness: 'down' });
+    assert.deepEqual(planned(world), []);
+    world.setStore(3, { state: 'draining' });
+    assert.deepEqual(planned(world), ['replace to 4']);
+  });
+
+  test('goes to another store on the host of the replica that it replaces', () => {
+    const world = worldIn(['/x', '/y', '/z', '/x', '/z'], [[1, 2, 3]]);
+    world.setStore(3, { liveness: 'down' });
+    assert.deepEqual(planned(world), ['replace to 5']);
+  });
+
+  test('replaces a corrupt one in place if all spare stores are on the other hosts', () => {
+    const world = worldIn(['/x', '/y', '/z', '/x'], [[1, 2, 3]]);
+    world.damage(3, 1);
+    world.settle();
+    assert.deepEqual([world.storesOf(1), world.stores.get(3)?.corrupt.size], [[1, 2, 3], 0]);
+  });
 });
 
 describe('a replica of a healthy shard', () => {
