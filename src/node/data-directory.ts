@@ -7,7 +7,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import type { Random } from '../kernel/random.ts';
 import type { Config } from './config/config.ts';
 import { BallastFile } from './disk/ballast-file.ts';
-import { diskSpaceOf } from './disk/disk-space.ts';
+import { diskSpaceOf, shareOf } from './disk/disk-space.ts';
 import { freeSpaceToOpen } from './disk/disk-watch.ts';
 import type { Engine } from './storage/engine.ts';
 import { isRecentlyUpgraded, openStorage, type StorageOptions } from './storage/open-storage.ts';
@@ -26,11 +26,12 @@ type Options = Pick<StorageOptions, 'clock' | 'observer' | 'v8Version' | 'onFail
 };
 
 export async function openDataDirectory(
-  { dataDirectory, diskThresholds }: Config,
+  { dataDirectory, diskThresholds, storesPerVolume }: Config,
   { random, ...options }: Options,
 ): Promise<DataDirectory> {
   await makeDirectory(dataDirectory);
-  const diskSpace = diskSpaceOf(dataDirectory);
+  const volume = diskSpaceOf(dataDirectory);
+  const diskSpace = async (): Promise<DiskSpace> => shareOf(await volume(), storesPerVolume);
   const ballast = new BallastFile({ path: join(dataDirectory, 'ballast'), random });
   const { observer } = options;
   await freeSpaceToOpen({ diskSpace, thresholds: diskThresholds, ballast, observer });

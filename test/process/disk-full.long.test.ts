@@ -148,6 +148,19 @@ describe('full disks', { timeout: 300_000, skip }, () => {
       return freeBytes > 30 * MIB ? '' : `${freeBytes} bytes are free`;
     });
   });
+
+  test('a node that shares its volume uses only its share of it', async () => {
+    const flags = [...USUAL, '--stores-per-volume', '4'];
+    const lone = await PlainNodes.prepare({ nodes: 1, flags });
+    nodes = lone;
+    await mount(lone.dataDirectory(0), 512 * MIB);
+    await lone.start(0);
+    await lone.untilReady([0], PATIENCE_MS);
+    await until({ what: 'the store reports its share', withinMs: PATIENCE_MS }, async () => {
+      const [{ capacityBytes }] = JSON.parse((await call(`${lone.url(0)}/v1/stores`)).body).stores;
+      return capacityBytes > 0 && capacityBytes <= 128 * MIB ? '' : `${capacityBytes} bytes`;
+    });
+  });
 });
 
 async function reasonToSkip(): Promise<string | false> {

@@ -150,6 +150,11 @@ export const OPTIONS = {
     default: '97',
     help: 'disk usage (%) at which the node releases its ballast and transfers its leaderships',
   },
+  'stores-per-volume': {
+    value: 'N',
+    default: '1',
+    help: "number of nodes whose data directories share this node's volume; each uses an equal share of the free space",
+  },
   ballast: {
     value: 'SIZE',
     default: 'auto',

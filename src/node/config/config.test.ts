@@ -55,6 +55,7 @@ test('parseConfig() fills in defaults, sorts the Prophet members and freezes the
     shardCapacityBytes: 64 * 2 ** 20,
     replicaLimits: { logEntriesMax: 10_000 },
     diskThresholds: { crowdedPercent: 80, fullPercent: 90, exhaustedPercent: 97 },
+    storesPerVolume: 1,
     ballastBytes: undefined,
     storeDownAfterMs: 300_000,
     prepareAfterMs: 300_000,

@@ -55,6 +55,7 @@ export interface Config extends SecurityConfig {
     readonly logEntriesMax: number;
   };
   readonly diskThresholds: DiskThresholds;
+  readonly storesPerVolume: number;
   /** If undefined, a fraction of the disk size. */
   readonly ballastBytes: number | undefined;
   readonly storeDownAfterMs: number;
@@ -128,6 +129,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
       logEntriesMax: source.integer('log-entries-max', { min: 10, max: 1_000_000 }),
     },
     diskThresholds: readDiskThresholds(source),
+    storesPerVolume: source.integer('stores-per-volume', { min: 1, max: 1_000 }),
     ballastBytes:
       source.text('ballast') === 'auto'
         ? undefined

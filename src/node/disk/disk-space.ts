@@ -29,6 +29,14 @@ export function diskSpaceOf(directory: string): () => Promise<DiskSpace> {
   };
 }
 
+/** With an equal share of the free space, stores that write at once cannot overfill a volume. */
+export function shareOf({ capacityBytes, freeBytes }: DiskSpace, stores: number): DiskSpace {
+  return {
+    capacityBytes: Math.floor(capacityBytes / stores),
+    freeBytes: Math.floor(freeBytes / stores),
+  };
+}
+
 /** Blocks reserved for root count as neither used nor free. */
 export function spaceIn({ blocks, bfree, bavail, bsize, frsize = 0 }: MountStats): DiskSpace {
   // Some file systems leave `frsize` at 0 and count in `bsize`.
