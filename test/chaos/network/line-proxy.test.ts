@@ -6,7 +6,7 @@ import { must } from '../../../src/kernel/assert.ts';
 import { isObject } from '../../../src/kernel/json-reader.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
 import { HandClock } from '../../operator/hand-clock.ts';
-import { until } from '../../process/until.ts';
+import { pause, until } from '../../process/until.ts';
 import { LineProxy } from './line-proxy.ts';
 import { Gate } from './link-shaper.ts';
 
@@ -123,6 +123,22 @@ describe('a link through a proxy', () => {
     assert.equal(far.ending, '');
     world.there.set(true);
     await until({ what: 'the end', withinMs: WITHIN_MS }, () => (far.ending === '' ? 'none' : ''));
+  });
+
+  test('closes a connection that was ended and then reset while it was cut', async () => {
+    const world = await build();
+    const { near, far } = await connected(world);
+    world.there.set(false);
+    await new Promise<void>((resolve) => near.socket.end(resolve));
+    near.socket.destroy();
+    // The proxy notices the reset only when it writes.
+    const write = () => new Promise((resolve) => far.socket.write('x', resolve));
+    for (let count = 0; count < 10; count += 1) await write().then(() => pause(2));
+    world.there.set(true);
+    await until({ what: 'the reset', withinMs: WITHIN_MS }, async () => {
+      await write();
+      return far.ending === 'reset' ? '' : far.ending || 'no end';
+    });
   });
 
   test('serves no new connection until both directions are open', async () => {

@@ -105,7 +105,9 @@ export class Passage {
   }
 
   #hand(news: News): void {
-    if (news.type === 'reset') this.#to.resetAndDestroy();
+    // Node leaks a socket that is reset while it sends its FIN, and then spins instead of exiting.
+    if (news.type === 'reset' && this.#to.writableEnded) this.#to.destroy();
+    else if (news.type === 'reset') this.#to.resetAndDestroy();
     else if (news.type === 'end') this.#to.end();
     else {
       this.#waitingBytes -= news.bytes.length;
