@@ -14,7 +14,7 @@ import {
   shardsOf,
 } from '../view/cluster-info.ts';
 import { hasQuorum, isCaughtUp, votersOf } from '../view/quorum.ts';
-import { chooseStore, hasTarget, isOpen, isServing } from './placement.ts';
+import { chooseReplacement, hasTarget, isOpen, isServing } from './placement.ts';
 import type { Policy, PolicyContext, Verdict } from './policy.ts';
 
 export const DRAIN_CHAIN: readonly Policy[] = evictionChain({
@@ -71,11 +71,11 @@ function moveReplica(
   { isEvicted, reason }: Eviction,
 ): Verdict {
   const { cluster, isCircuitOpen } = context;
-  const leaving = votersOf(shard).find((voter) => isOn(cluster, voter, isEvicted));
-  if (leaving === undefined || shard.leader === undefined || isCircuitOpen) return undefined;
-  if (!hasQuorum(cluster, shard, votersOf(shard))) return undefined;
-  const store = chooseStore(shard, context, leaving.replicaId);
-  if (store === undefined) return undefined;
+  if (isCircuitOpen || !hasQuorum(cluster, shard, votersOf(shard))) return undefined;
+  const evicted = votersOf(shard).filter((voter) => isOn(cluster, voter, isEvicted));
+  const chosen = chooseReplacement(shard, context, evicted);
+  if (chosen === undefined) return undefined;
+  const { leaving, store } = chosen;
   return {
     type: 'move',
     shardId: shard.meta.id,

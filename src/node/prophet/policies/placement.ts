@@ -3,9 +3,9 @@
 // replicas of the shard in the same zone, then on the same host, and then by the lowest load.
 
 import { DEFAULT_DISK_THRESHOLDS, usedPercent } from '../../../kernel/cluster/disk-level.ts';
-import type { ReplicaId, StoreId } from '../../../kernel/ids.ts';
+import { NO_ID, type ReplicaId, type StoreId } from '../../../kernel/ids.ts';
 import { isKeyspaceShard } from '../../../kernel/keyspace/keyspace-name.ts';
-import { replicaOn } from '../../shard/model/shard-meta.ts';
+import { type ReplicaDescriptor, replicaById, replicaOn } from '../../shard/model/shard-meta.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
@@ -40,9 +40,22 @@ export function chooseStore(
   }
 }
 
+/** The first of these replicas for which a store qualifies. The others may wait for their host. */
+export function chooseReplacement(
+  shard: ShardInfo,
+  context: PolicyContext,
+  replicas: readonly ReplicaDescriptor[],
+): { readonly leaving: ReplicaDescriptor; readonly store: StoreInfo } | undefined {
+  for (const leaving of replicas) {
+    const store = chooseStore(shard, context, leaving.replicaId);
+    if (store !== undefined) return { leaving, store };
+  }
+  return undefined;
+}
+
 /**
  * Tests whether a store can take a new replica, regardless of snapshot limits. A store cannot while
- * it still has data of a corrupt replica of the shard.
+ * it still has data of a corrupt replica of the shard. Replicas that share a host may go on so.
  */
 export function eligibleFor(
   cluster: ClusterInfo,
@@ -51,11 +64,13 @@ export function eligibleFor(
 ): (store: StoreInfo) => boolean {
   const { meta } = shard;
   const others = hasEnoughHosts(cluster) ? placesOf(cluster, shard, leavingId) : [];
+  const leaving = cluster.stores.get(replicaById(meta, leavingId ?? NO_ID)?.storeId ?? NO_ID);
+  const siblingsMax = leaving === undefined ? 0 : countSiblings(leaving, others).host;
   return (store) =>
     isOpen(store) &&
     replicaOn(meta, store.id) === undefined &&
     !store.corrupt.has(meta.id) &&
-    countSiblings(store, others).host === 0 &&
+    countSiblings(store, others).host <= siblingsMax &&
     hasRoom(store, shard);
 }
 
@@ -65,13 +80,14 @@ export function hasTarget(cluster: ClusterInfo, shard: ShardInfo, leavingId?: Re
 }
 
 /**
- * A host counts while it is down. Otherwise a repair would put a quorum on one of the remaining
- * hosts, and that host alone could then acknowledge writes and lose them.
+ * A host that is down counts while it holds replicas. Otherwise a repair would put a quorum on one
+ * of the remaining hosts, and that host alone could then acknowledge writes and lose them.
  */
-function hasEnoughHosts({ stores, maxReplicas }: ClusterInfo): boolean {
+function hasEnoughHosts({ stores, shards, maxReplicas }: ClusterInfo): boolean {
   const hosts = new Set<string | StoreId>();
-  for (const { id, host, state, isReplaced } of stores.values()) {
-    if (state === 'serving' && !isReplaced) hosts.add(host || id);
+  for (const { id, host, state, isReplaced, liveness } of stores.values()) {
+    const isGone = isReplaced || (liveness === 'down' && shards.heldBy(id).size === 0);
+    if (state === 'serving' && !isGone) hosts.add(host || id);
     if (hosts.size >= maxReplicas) return true;
   }
   return false;

@@ -14,7 +14,7 @@ import {
   learnersOf,
   votersOf,
 } from '../view/quorum.ts';
-import { chooseStore, hasTarget, isServing } from './placement.ts';
+import { chooseReplacement, chooseStore, hasTarget, isServing } from './placement.ts';
 import { candidates, type Policy, type PolicyContext, type Verdict } from './policy.ts';
 import { countSiblings, placesOf } from './siblings.ts';
 
@@ -116,10 +116,11 @@ function addMissingVoter(shard: ShardInfo, context: PolicyContext): Verdict {
 
 function replaceDeadVoter(shard: ShardInfo, context: PolicyContext): Verdict {
   const { cluster, isCircuitOpen } = context;
-  const dead = votersOf(shard).find((voter) => isDead(cluster, shard, voter));
-  if (dead === undefined || isCircuitOpen) return undefined;
-  const store = chooseStore(shard, context, dead.replicaId);
-  if (store === undefined) return undefined;
+  if (isCircuitOpen) return undefined;
+  const lost = votersOf(shard).filter((voter) => isDead(cluster, shard, voter));
+  const chosen = chooseReplacement(shard, context, lost);
+  if (chosen === undefined) return undefined;
+  const { leaving: dead, store } = chosen;
   return {
     type: 'replace',
     shardId: shard.meta.id,

@@ -75,6 +75,33 @@ describe('a new replica', () => {
     assert.deepEqual(planned(world), ['replace to 5']);
   });
 
+  test('does not wait for a failed host that holds nothing', () => {
+    const world = worldIn(['/x', '/y', '/z', '/x'], [[1, 2]]);
+    world.setStore(3, { liveness: 'down' });
+    assert.deepEqual(planned(world), ['add to 4']);
+  });
+
+  test('may share a host if the replica that it replaces did', () => {
+    const world = worldIn(['/x', '/x', '/y', '/y', '/z'], [[3, 1, 2]]);
+    world.setStore(5, { diskLevel: 'crowded' });
+    world.setStore(2, { liveness: 'down' });
+    assert.deepEqual(planned(world), ['replace to 4']);
+  });
+
+  test('replaces a second replica although the first one waits for its host', () => {
+    const world = worldIn(['/v', '/w', '/x', '/y', '/z', '/z'], [[1, 2, 3, 4, 5]]);
+    world.maxReplicas = 5;
+    world.setStore(4, { liveness: 'down' });
+    world.damage(5, 1);
+    assert.deepEqual(planned(world), ['replace to 6']);
+  });
+
+  test('relieves a second full store although the first one has no target', () => {
+    const world = worldIn(['/x', '/y', '/z', '/z'], [[1, 2, 3]]);
+    for (const id of [2, 3]) world.setStore(id, { diskLevel: 'full' });
+    assert.deepEqual(planned(world), ['move to 4']);
+  });
+
   test('replaces a corrupt one in place if all spare stores are on the other hosts', () => {
     const world = worldIn(['/x', '/y', '/z', '/x'], [[1, 2, 3]]);
     world.damage(3, 1);
