@@ -76,7 +76,7 @@ export function eligibleFor(
 
 /** True if any store could take the replica, now or once it has received other ones. */
 export function hasTarget(cluster: ClusterInfo, shard: ShardInfo, leavingId?: ReplicaId): boolean {
-  return cluster.stores.values().some(eligibleFor(cluster, shard, leavingId));
+  return [...cluster.stores.values()].some(eligibleFor(cluster, shard, leavingId));
 }
 
 /**
