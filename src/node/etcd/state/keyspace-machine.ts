@@ -46,7 +46,7 @@ import { deadlineOf, type Lease, Leases } from './leases.ts';
 import { checkRevision, type KeyspaceView, planTransaction } from './plan-transaction.ts';
 import { Records } from './records.ts';
 import { type Change, Revisions, type Usage } from './revisions.ts';
-import { type KeyOperation, parseTransaction } from './transaction.ts';
+import { type KeyOperation, parseTransaction, type Transaction } from './transaction.ts';
 
 type Result = Omit<KeyspaceOutcomeInit, 'revision'>;
 
@@ -215,7 +215,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     try {
       return this.#execute(action, batch);
     } catch (error) {
-      const failure = error instanceof MatrixError ? 'badCommand' : failureOf(error);
+      const failure = failureOf(error);
       if (failure === undefined) throw error;
       return { failure };
     }
@@ -276,7 +276,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   // ---- keys and leases -------------------------------------------------------------------------
 
   #transact(request: Uint8Array, batch: ApplyBatch): Result {
-    const transaction = parseTransaction(TxnRequest.decode(request));
+    const transaction = decodeTransaction(request);
     const { branches, operations, added } = planTransaction(transaction, this, batch);
     if (added.sizeBytes > 0) this.#requireSpace(added);
     const changes = operations.map((operation) => {
@@ -415,5 +415,14 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     if (revisions.stored.sizeBytes + this.leases.size === 0)
       this.state = { ...KeyspaceState.decode(EMPTY), revision: state.revision };
     return DONE;
+  }
+}
+
+/** Only this MatrixError is a result. That of a failed read would differ between replicas. */
+function decodeTransaction(request: Uint8Array): Transaction {
+  try {
+    return parseTransaction(TxnRequest.decode(request));
+  } catch (error) {
+    throw error instanceof MatrixError ? etcdError('badCommand') : error;
   }
 }

@@ -8,10 +8,12 @@ import { SeededRandom } from '../../../kernel/random.ts';
 import { TxnRequest } from '../../../wire/gen/etcd/rpc_pb.ts';
 import {
   type KeyspaceCommandInit,
+  KeyspaceOutcome,
   KeyspacePhase,
   KeyspaceState,
 } from '../../../wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { contentOf, engineReader, stampOf } from '../../kv/testing/machine-harness.ts';
+import { readFailure } from '../../storage/engine-errors.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { encodeKeyspaceCommand } from './commands.ts';
@@ -114,4 +116,28 @@ test('a keyspace that restarts has the same results, memory and records as one t
     assert.deepEqual(await contentOf(restarting.engine), await contentOf(steady.engine));
   }
   assert.equal(phases.size, 4);
+});
+
+test('a malformed transaction is a result, but a failed read is not', async () => {
+  const machine = new KeyspaceMachine(7, { now: () => 0 });
+  const engine = new MemoryEngine();
+  const batch = new OverlayBatch(engine);
+  const apply = (action: Action) => {
+    const result = machine.apply({ term: 1, index: 1 }, encodeKeyspaceCommand({ action }), batch);
+    return KeyspaceOutcome.decode(result).failure;
+  };
+  const put = (fields: object): Action => {
+    const request = { case: 'requestPut', value: { key: utf8('a'), ...fields } } as const;
+    return { case: 'txn', value: TxnRequest.encode({ success: [{ request }] }) };
+  };
+  assert.equal(apply({ case: 'create', value: { id: 1n, quotaBytes: 100_000 } }), '');
+  assert.equal(apply(put({ value: utf8('v') })), '');
+  assert.equal(apply({ case: 'txn', value: Uint8Array.of(0xff) }), 'badCommand');
+  machine.flush(batch);
+  await engine.write(batch.operations());
+  await machine.load(engineReader(engine));
+  batch.get = () => {
+    throw readFailure('disk', new Error('EIO'));
+  };
+  assert.throws(() => apply(put({ ignoreValue: true })), { code: 'INTERNAL' });
 });
