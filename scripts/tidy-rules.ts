@@ -92,6 +92,15 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/transport/transport.ts',
     'node/prophet-client',
   ],
+  'node/load': [
+    'kernel',
+    'node/shard/model/shard-meta.ts',
+    'node/shard/split.ts',
+    'node/store/local-store.ts',
+    'node/store/shard-access.ts',
+    'node/routing/shard-operation.ts',
+    'node/prophet/protocol.ts',
+  ],
   'node/kv': [
     'kernel',
     'auth/credential.ts',
@@ -215,6 +224,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/consistency-check',
     'node/stale-replicas',
     'node/routing',
+    'node/load',
     'node/kv',
     'node/etcd',
     'node/admin',

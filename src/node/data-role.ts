@@ -8,6 +8,7 @@ import type { OwnIdentity } from './disk-identity/own-identity.ts';
 import type { NodeConfig } from './node-config.ts';
 import type { NodePorts } from './node-ports.ts';
 import type { NodeStore } from './node-store.ts';
+import type { LoadReport } from './prophet/protocol.ts';
 import type { ProphetService } from './prophet-client/prophet-calls.ts';
 import { ProphetLink } from './prophet-client/prophet-link.ts';
 import { StaleReplicas, type StaleReplicasOptions } from './stale-replicas/stale-replicas.ts';
@@ -20,6 +21,8 @@ export interface DataRoleOptions extends Omit<StaleReplicasOptions, 'prophet'> {
   readonly identity: OwnIdentity;
   readonly storage: NodeStore;
   readonly supportedVersion: number;
+  readonly loads: () => readonly LoadReport[];
+  readonly onSplitParts: (splitParts: number) => void;
   readonly onDraining: (isDraining: boolean) => void;
   /** Prophet has rejected the store permanently. */
   readonly onEnded: (error: unknown) => void;
@@ -52,11 +55,12 @@ export class DataRole {
         labels: config.labels,
         isProphetMember: config.roles.isProphet,
       },
-      measure: async () => storage.measure(),
-      onStoreUpdates: ({ stores, fullStoreIds, isDraining }) => {
+      measure: async () => ({ ...(await storage.measure()), loads: options.loads() }),
+      onStoreUpdates: ({ stores, fullStoreIds, isDraining, splitParts = 0 }) => {
         ports.transport.learn(stores);
         storage.store.learnFullStores(fullStoreIds);
         options.onDraining(isDraining);
+        options.onSplitParts(splitParts);
       },
       onFatal: options.onEnded,
     });

@@ -25,6 +25,10 @@ export interface NodeConfig {
   readonly shardCapacityBytes: number;
   /** How long a shard stays empty before it merges. Without it, or with 0, no merge begins. */
   readonly mergeAfterMs?: number;
+  /** The requests per second from which a shard can split by load. Without it, none does. */
+  readonly splitLoad?: number;
+  /** Overrides the time over which the load is measured. */
+  readonly loadWindowMs?: number | undefined;
   /** Overrides the number of idle 50 ms ticks after which a shard hibernates. */
   readonly quietTicks?: number;
   /** Overrides the default limits of the Raft logs. */

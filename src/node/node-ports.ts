@@ -18,6 +18,8 @@ export interface NodePorts extends Pick<AccessControlOptions, 'auditLog' | 'veri
   readonly transport: Transport;
   /** Measures the volume that holds the data directory. */
   readonly diskSpace: () => Promise<DiskSpace>;
+  /** The total time for which the event loop has not been idle. Without it, no shard is hot. */
+  readonly busyMs?: (() => number) | undefined;
   /** An optional ballast file on the same volume. */
   readonly ballast?: Ballast;
   /** Absent with `--tls off`. */

@@ -26,6 +26,7 @@ import { checkProphetMembers } from './disk-identity/recovery-record.ts';
 import { type InstalledEtcd, installEtcd } from './etcd/install-etcd.ts';
 import { installKv } from './kv/install-kv.ts';
 import type { KvRouter } from './kv/kv-router.ts';
+import { StoreLoad } from './load/store-load.ts';
 import type { NodeConfig } from './node-config.ts';
 import { NodeHealth } from './node-health.ts';
 import type { NodePorts } from './node-ports.ts';
@@ -182,6 +183,8 @@ export class Node {
       identity,
       storage,
       supportedVersion: supportedBy(config),
+      loads: () => load.reports(),
+      onSplitParts: (splitParts) => load.requestSplit(splitParts),
       onDraining: (isDraining) => this.#health.draining(isDraining),
       onEnded: (error) => this.#storeEnded(error),
     });
@@ -207,6 +210,14 @@ export class Node {
     // The features.
     const committedVersion = async (deadline: number): Promise<number> =>
       (await prophet.cluster({}, deadline)).clusterVersion;
+    const load: StoreLoad = new StoreLoad({
+      ...cluster,
+      busyMs: ports.busyMs ?? ((): number => 0),
+      splitLoad: config.splitLoad ?? 0,
+      windowMs: config.loadWindowMs,
+      split: (shardId, keys) => kv.leader.splitHot(shardId, keys),
+    });
+    router.operations.listener = load.meter;
     const kv = installKv({
       ...cluster,
       store,
@@ -220,6 +231,7 @@ export class Node {
       clusterVersion,
       committedVersion,
       isBackingUp: (): boolean => backup.participant.isActive,
+      isCrowded: () => storage.disk.level !== 'roomy',
       onFatal,
     });
     const backup = installBackup({
@@ -241,6 +253,7 @@ export class Node {
       createsDefault: config.createsDefaultKeyspace === true,
     });
     this.#data.addJob(kv.merger);
+    this.#data.addJob(load);
     this.kv = kv.router;
     this.snapshots = backup.snapshots;
     this.restore = backup.restore;

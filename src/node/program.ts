@@ -112,6 +112,7 @@ export async function runNode(
     {
       ...ports,
       onRestoredBytes,
+      busyMs: () => performance.eventLoopUtilization().active,
       verifiers,
       auditLog: observed.auditLog,
       tlsHealth: tls && (() => tls.health()),

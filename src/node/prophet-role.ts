@@ -90,6 +90,7 @@ function prophetConfigOf(config: NodeConfig): ProphetConfig {
     bootstrapExpect: config.bootstrapExpect,
     storeDownMs: config.storeDownAfterMs,
     prepareMs: config.prepareAfterMs,
+    loadWindowMs: config.loadWindowMs ?? DEFAULT_PROPHET_CONFIG.loadWindowMs,
     copyBytesPerSecond: config.copyBytesPerSecond ?? DEFAULT_PROPHET_CONFIG.copyBytesPerSecond,
   };
 }

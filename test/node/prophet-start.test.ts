@@ -80,6 +80,7 @@ class Start {
       shard: undefined,
       durableGeneration: 0,
       isBusy: false,
+      isCrowded: false,
       clusterOptions: {},
       supportedVersion: 0,
       clusterVersion: 0,

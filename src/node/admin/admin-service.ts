@@ -2,7 +2,12 @@
 
 import type { SplitOutcome } from '../kv/resizing/split-operation.ts';
 import type { ClusterEvent, EventQuery } from '../prophet/events/event-log.ts';
-import type { ClusterStatus, SafetyResponse, StoreStatus } from '../prophet/protocol.ts';
+import type {
+  ClusterStatus,
+  LoadReport,
+  SafetyResponse,
+  StoreStatus,
+} from '../prophet/protocol.ts';
 import type { CallContext } from '../routing/call-context.ts';
 import type { Epoch, ReplicaDescriptor } from '../shard/model/shard-meta.ts';
 
@@ -16,6 +21,8 @@ export interface ShardView {
   readonly leaderStoreId: number;
   readonly sizeBytes: number;
   readonly keys: number;
+  /** Absent for a shard without recent requests, and in a list of local replicas. */
+  readonly load?: Omit<LoadReport, 'shardId'> | undefined;
 }
 
 export interface ShardQuery {

@@ -252,8 +252,9 @@ function viewOfLocal({ meta, leaderReplicaId, sizeBytes, keys }: LocalShard): Sh
   return { ...meta, leaderStoreId, sizeBytes, keys };
 }
 
-function viewOfRoute({ shard, leader, sizeBytes, keys }: Route): ShardView {
-  return { leaderStoreId: leader?.storeId ?? NO_ID, sizeBytes, keys, ...shard };
+function viewOfRoute({ shard, leader, sizeBytes, keys, load }: Route): ShardView {
+  const leaderStoreId = leader?.storeId ?? NO_ID;
+  return { leaderStoreId, sizeBytes, keys, ...shard, ...(load && { load }) };
 }
 
 function viewOfMember(member: Member, replicas: readonly MemberHealth[]): MemberView {

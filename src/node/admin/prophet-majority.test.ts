@@ -15,6 +15,7 @@ const NOTHING_ELSE = {
   shard: undefined,
   durableGeneration: 0,
   isBusy: false,
+  isCrowded: false,
   clusterOptions: {},
 };
 

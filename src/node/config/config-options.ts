@@ -130,6 +130,11 @@ export const OPTIONS = {
     help: 'number of stores that must register before the first shard is created',
   },
   'shard-capacity': { value: 'SIZE', default: '64MiB', help: 'size above which a shard is split' },
+  'split-load': {
+    value: 'N',
+    default: '100',
+    help: 'requests per second from which a shard is split if it keeps its node busy; 0 disables splits by load',
+  },
   'log-entries-max': {
     value: 'N',
     default: '10000',

@@ -60,6 +60,7 @@ test('parseConfig() fills in defaults, sorts the Prophet members and freezes the
     storeDownAfterMs: 300_000,
     prepareAfterMs: 300_000,
     copyBytesPerSecond: 128 * 2 ** 20,
+    splitLoad: 100,
     mergeAfterMs: 600_000,
     hashCheckIntervalMs: 86_400_000,
     labels: {},

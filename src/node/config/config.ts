@@ -63,6 +63,7 @@ export interface Config extends SecurityConfig {
   readonly prepareAfterMs: number;
   readonly copyBytesPerSecond: number;
   readonly hashCheckIntervalMs: number;
+  readonly splitLoad: number;
   readonly mergeAfterMs: number;
   readonly labels: Readonly<Record<string, string>>;
   readonly valueBytesMax: number;
@@ -137,6 +138,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     storeDownAfterMs: source.duration('store-down-after', { min: 1_000 }),
     prepareAfterMs: source.duration('prepare-after', { min: 0 }),
     copyBytesPerSecond: source.size('copy-rate', { min: 2 ** 20, max: 2 ** 40 }),
+    splitLoad: source.integer('split-load', { min: 0, max: 1_000_000_000 }),
     mergeAfterMs: source.duration('merge-after', { min: 0 }),
     hashCheckIntervalMs: source.duration('hash-check-interval', { min: 0 }),
     labels: readLabels(source),

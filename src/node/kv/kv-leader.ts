@@ -4,6 +4,7 @@
 import type { Timer } from '../../kernel/clock.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { ShardId } from '../../kernel/ids.ts';
+import { isReserved } from '../../kernel/kv/native-range.ts';
 import type { Router } from '../routing/router.ts';
 import type { ShardKind } from '../shard/model/state-machine.ts';
 import type { WriteOperation } from '../storage/engine.ts';
@@ -39,6 +40,8 @@ export interface KvLeaderOptions {
   readonly clusterVersion: () => number;
   /** True while the store takes part in a cluster snapshot. */
   readonly isBackingUp: () => boolean;
+  /** True unless the disk is `roomy`. */
+  readonly isCrowded?: (() => boolean) | undefined;
   /** Reaches other shards. Absent in tests of a store without routing. */
   readonly routing?: Pick<KvRouter, 'resolver' | 'leases' | 'priority'> & Pick<Router, 'known'>;
 }
@@ -104,6 +107,14 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     this.histories = new HistoryRequests({ ...requests, keeper: this.#keeper });
     this.#recounter = new Recounter(requests);
     this.merges = new LocalMerges(requests);
+  }
+
+  /** Starts a split, unless the shard is of another kind. A restore needs none. */
+  splitHot(shardId: ShardId, keys: readonly Uint8Array[]): void {
+    const replica = this.shards.get(shardId);
+    // The last shard also gets the calls for keyspaces that do not exist.
+    if (replica === undefined || keys.some(isReserved)) return;
+    if (!this.shards.isClosed(replica)) void this.splitter.splitAt(replica, keys);
   }
 
   start(): readonly Timer[] {

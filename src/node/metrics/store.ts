@@ -33,6 +33,15 @@ export const STORE_METRICS: MetricTable = {
     type: 'gauge',
     help: 'Number of replicas on this node that hibernate because their shards are idle.',
   },
+  matrixkv_store_hottest_shard_requests: {
+    type: 'gauge',
+    help: 'Requests per second of the busiest shard that this node leads, by kind.',
+    labels: { kind: ['read', 'write'] },
+  },
+  matrixkv_store_unsplittable_hot_shards: {
+    type: 'gauge',
+    help: 'Number of shards that cause most of the load of this busy node, and that no split would divide.',
+  },
   matrixkv_store_quarantined: {
     type: 'gauge',
     help: 'Number of corrupt replicas on this node, which are quarantined until they are replaced.',

@@ -103,6 +103,7 @@ const HEARTBEAT: protocol.StoreHeartbeatRequest = {
   reports: [REPORT],
   prophetTerm: 2,
   storesRevision: 8,
+  loads: [{ shardId: 4, reads: 900, writes: 30, isUnsplittable: true }],
   isComplete: true,
 };
 
@@ -120,6 +121,7 @@ const HEARD: protocol.StoreHeartbeatResponse = {
   stores: [1, 2].map((id) => ({ ...descriptorOf(id), incarnation: 7 })),
   storesRevision: 9,
   fullStoreIds: [1, 5],
+  splitParts: 3,
   isDraining: true,
 };
 

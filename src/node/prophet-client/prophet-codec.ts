@@ -129,8 +129,8 @@ export function toRoute(route: Route): RouteInit {
   return { ...route, shard: toShard(route.shard) };
 }
 
-export function fromRoute({ shard, leader, sizeBytes, keys }: WireRoute): Route {
-  const fields = { shard: readShard(shard), sizeBytes, keys };
+export function fromRoute({ shard, leader, sizeBytes, keys, load }: WireRoute): Route {
+  const fields = { shard: readShard(shard), sizeBytes, keys, ...(load && { load }) };
   return leader === undefined ? fields : { ...fields, leader };
 }
 

@@ -17,6 +17,7 @@ import type { Random } from '../../kernel/random.ts';
 import { nextBackoffMs } from '../../retry/backoff.ts';
 import type {
   DamagedReplica,
+  LoadReport,
   RegisterStoreResponse,
   ShardStep,
   StoreDescriptor,
@@ -35,10 +36,14 @@ export interface StoreStats {
   readonly diskLevel: DiskLevel;
   readonly snapshotsSending: number;
   readonly snapshotsReceiving: number;
+  readonly loads?: readonly LoadReport[];
 }
 
 /** The state of the stores, as of the last heartbeat response. */
-export type StoreUpdates = Pick<StoreHeartbeatResponse, 'stores' | 'fullStoreIds' | 'isDraining'>;
+export type StoreUpdates = Pick<
+  StoreHeartbeatResponse,
+  'stores' | 'fullStoreIds' | 'isDraining' | 'splitParts'
+>;
 
 /** The incarnation and the disk that identify the store. See disk-identity/own-identity.ts. */
 export interface LinkIdentity {

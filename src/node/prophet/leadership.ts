@@ -14,8 +14,12 @@ import { EventRecorder } from './events/event-recorder.ts';
 import { LeaderGauges, publishCircuitBreaker } from './gauges.ts';
 import { MemberManager, type MemberManagerOptions } from './members/member-manager.ts';
 import { MemberOptions } from './members/member-options.ts';
+import { Ledger } from './operators/ledger.ts';
+import { LoadHistory } from './operators/load-history.ts';
+import { loadShares } from './operators/load-ledger.ts';
 import { Operators } from './operators/operators.ts';
 import { addedTo } from './operators/plan.ts';
+import { splitParts } from './policies/balance-load.ts';
 import type { CircuitBreakerState } from './policies/circuit-breaker.ts';
 import { CLOSED, isCircuitOpen, watchForMassFailure } from './policies/circuit-breaker.ts';
 import { schedule } from './policies/scheduler.ts';
@@ -65,6 +69,8 @@ export class Leadership {
   #pool = { next: 0, end: 0 };
   #isShortOfIds = false;
   #round = 0;
+  readonly #loadHistory: LoadHistory;
+  #splitParts: ReadonlyMap<StoreId, number> = new Map();
   #breaker: CircuitBreakerState = CLOSED;
   readonly #gauges: LeaderGauges;
 
@@ -88,6 +94,7 @@ export class Leadership {
     });
     this.#machine = machine;
     this.#config = config;
+    this.#loadHistory = new LoadHistory(config);
     this.#observer = observer;
     const record = (event: NewEvent): void => options.eventLog.record(term, event);
     this.#events = new EventRecorder({ machine, config, record });
@@ -151,6 +158,7 @@ export class Leadership {
   takeHeartbeat(request: StoreHeartbeatRequest, now: number): boolean {
     if (!this.heartbeats.takeStore(request, now)) return false;
     for (const report of request.reports) this.#takeReport(request.storeId, report);
+    this.heartbeats.takeLoads(request, now);
     const store = must(this.#machine.state.stores.get(request.storeId), 'The store is registered');
     const reported = request.reports.map(({ shard }) => shard.id);
     this.#operators.advance(this.#view.afterHeartbeat(store, now), reported);
@@ -226,6 +234,10 @@ export class Leadership {
     return this.#operators.stepsFor(storeId);
   }
 
+  splitPartsFor(storeId: StoreId): number {
+    return this.#splitParts.get(storeId) ?? 0;
+  }
+
   /**
    * The bootstrap shards that this store must create: those that have not reported yet, and those
    * whose leader reports the store's replica as down.
@@ -245,6 +257,7 @@ export class Leadership {
 
   /** Runs one scheduling round: advances the operators, starts new ones and updates the gauges. */
   runRound(now: number): void {
+    this.heartbeats.loads.expire(now);
     const cluster = this.cluster(now);
     this.#events.compareStores(cluster);
     this.#operators.advance(cluster);
@@ -291,8 +304,10 @@ export class Leadership {
       operators: this.#operators.all(),
       addBytesPerStore: this.#operators.addBytesPerStore(now),
       addBytesMax: this.#config.copyBytesPerSecond * MINUTE_SECONDS,
+      loadHistory: this.#loadHistory,
     };
     this.#round += 1;
+    this.#loadHistory.add(loadShares(cluster));
     const under = { running, round: this.#round, isCircuitOpen: this.isCircuitOpen(now) };
     for (const plan of schedule(cluster, under)) {
       const shard = cluster.shards.get(plan.shardId);
@@ -302,6 +317,8 @@ export class Leadership {
       this.#operators.start(plan, { unusedId, shard, now });
     }
     this.#operators.advance(cluster);
+    const ledger = new Ledger(cluster, { ...running, operators: this.#operators.all() });
+    this.#splitParts = splitParts({ cluster, ledger });
   }
 
   /**

@@ -1,5 +1,7 @@
 // Prophet's configurable settings and fixed limits.
 
+import { LOAD_WINDOW_MS } from '../../kernel/cluster/shard-load.ts';
+
 export interface ProphetConfig {
   /** The number of voters per shard. */
   readonly maxReplicas: number;
@@ -17,6 +19,8 @@ export interface ProphetConfig {
   readonly prepareMs: number;
   /** The time between two scheduling rounds. */
   readonly scheduleIntervalMs: number;
+  /** The time over which a store measures the load. */
+  readonly loadWindowMs: number;
   /** How long a mass failure pauses re-replication (lesson 13). */
   readonly circuitBreakerMs: number;
   /**
@@ -36,6 +40,7 @@ export const DEFAULT_PROPHET_CONFIG: ProphetConfig = {
   storeDownMs: 300_000,
   prepareMs: 300_000,
   scheduleIntervalMs: 500,
+  loadWindowMs: LOAD_WINDOW_MS,
   circuitBreakerMs: 1_800_000,
   copyBytesPerSecond: 128 * MIB,
 };

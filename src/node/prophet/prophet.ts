@@ -162,6 +162,7 @@ export class Prophet {
       stores: stores.map((one) => ({ incarnation: one.incarnation, ...descriptorOf(one) })),
       fullStoreIds: leadership.heartbeats.fullStoreIds(),
       isDraining: store.state === 'draining',
+      splitParts: leadership.splitPartsFor(storeId),
     };
   }
 
@@ -201,6 +202,7 @@ export class Prophet {
           ...(status && leader ? { leader: { replicaId, storeId, term: status.term } } : {}),
           sizeBytes: status?.sizeBytes ?? 0,
           keys: status?.keys ?? 0,
+          load: leadership.heartbeats.loads.get(shard.id),
         };
       });
     return { routes };

@@ -6,6 +6,7 @@ import type { Policy } from '../../auth/policy.ts';
 import type { PolicyChange } from '../../auth/policy-service.ts';
 import type { DiskLevel } from '../../kernel/cluster/disk-level.ts';
 import type { MemberAddress, Membership } from '../../kernel/cluster/membership.ts';
+import type { ShardLoad } from '../../kernel/cluster/shard-load.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
@@ -62,6 +63,12 @@ export interface ShardReport {
   readonly keys: number;
 }
 
+export interface LoadReport extends ShardLoad {
+  readonly shardId: ShardId;
+  /** The shard causes most of the load of a busy store, and no split would divide it. */
+  readonly isUnsplittable: boolean;
+}
+
 /** A replica that is permanently quarantined because of a corrupt record (lesson 23). */
 export interface DamagedReplica {
   readonly shardId: ShardId;
@@ -91,6 +98,8 @@ export interface StoreHeartbeatRequest {
   /** From the last response. Together they identify the list of stores that the caller has. */
   readonly prophetTerm?: Term;
   readonly storesRevision?: number;
+  /** The busiest shards that this store leads. */
+  readonly loads?: readonly LoadReport[];
 }
 
 export type Step =
@@ -118,6 +127,8 @@ export interface StoreHeartbeatResponse {
   readonly fullStoreIds: readonly StoreId[];
   /** True if the requesting store is draining. */
   readonly isDraining: boolean;
+  /** Unless 0, the store should split its busiest shard into this many parts. */
+  readonly splitParts?: number;
 }
 
 /** The decision of an offline recovery after a loss of quorum (ADR 0017). */
@@ -168,6 +179,7 @@ export interface Route {
   };
   readonly sizeBytes: number;
   readonly keys: number;
+  readonly load?: LoadReport | undefined;
 }
 
 export interface RoutesResponse {

@@ -40,6 +40,10 @@ export interface Operation<Request, Result, Leader = unknown> {
   readonly isBudgeted?: boolean;
   /** True for a rejection that an attempt at a newer generation may not get. */
   dependsOnRange?(result: Result): boolean;
+  /** Every request adds to the log, even one for which `isWrite` is false. */
+  readonly isLogged?: boolean;
+  /** The further keys of a request that a split between them would make more expensive. */
+  keysOf?(request: Request): readonly Uint8Array[];
 }
 
 /** The type for declaring an operation, which ties its messages to its name. */
@@ -66,8 +70,14 @@ export interface IncomingOperation<Leader> {
   readonly leader: Leader;
 }
 
+export interface RequestListener {
+  record<Request>(operation: Operation<Request, unknown>, request: Request & ShardAddress): void;
+}
+
 /** The operations that this node runs on its own replicas. */
 export class OperationTable {
+  /** Sees every request that reaches this node's replicas. */
+  listener: RequestListener | undefined;
   readonly #byName = new Map<
     Name | undefined,
     { readonly operation: Operation<object, unknown>; readonly leader: unknown }
@@ -83,6 +93,7 @@ export class OperationTable {
     deadline: number,
   ): Promise<Result> {
     const { leader } = must(this.#byName.get(operation.name), 'An operation must be registered');
+    this.listener?.record(operation, request);
     return operation.run(leader, request, deadline);
   }
 
@@ -96,8 +107,9 @@ export class OperationTable {
     }
     const { budget, deadline } = call;
     const request = operation.decodeRequest(wanted.value, { message, budget, leader });
-    const run = (): Promise<unknown> =>
-      operation.run(leader, { ...request, shardId, generation }, deadline);
+    const addressed = { ...request, shardId, generation };
+    this.listener?.record(operation, addressed);
+    const run = (): Promise<unknown> => operation.run(leader, addressed, deadline);
     const result = await (operation.isBudgeted && budget ? budget.run(run, call) : run());
     return { result: operation.encodeResult(result, request) };
   }

@@ -78,6 +78,7 @@ const ZONES = [2, MAX_REPLICAS];
 export const USUAL_SETTINGS: ClusterSettings = {
   shardCapacityBytes: 2 ** 20,
   mergeAfterMs: 0,
+  loadWindowMs: undefined,
   logEntriesMax: 10_000,
   drains: false,
   rolesApart: false,

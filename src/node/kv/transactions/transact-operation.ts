@@ -48,6 +48,8 @@ export const TRANSACT: ShardOperation<'transact', TransactLeader, Transact, Comm
   name: 'transact',
   keyOf: ({ command }) => routingKeyOf({ ...command, generation: 0 }),
   isWrite: ({ command }) => DECIDING.has(command.type),
+  isLogged: true,
+  keysOf: ({ command }) => entriesOf({ ...command, generation: 0 }).map(({ key }) => key),
   dependsOnRange: ({ type }) => type === 'keys-apart',
   run: ({ writes }, { shardId, generation, command }, deadline) =>
     writes.transact({ shardId, command: { ...command, generation } }, deadline),

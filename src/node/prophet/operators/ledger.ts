@@ -1,4 +1,4 @@
-// Projects each store's load after all running operators have finished (operator influence in
+// Projects each store's work after all running operators have finished (operator influence in
 // TiKV's PD). Each new plan is added immediately, so the next plan of the same round accounts for
 // it. Otherwise every shard in a round would choose the same least loaded store.
 
@@ -6,6 +6,8 @@ import type { StoreId } from '../../../kernel/ids.ts';
 import { replicaById } from '../../shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
+import type { LoadHistory } from './load-history.ts';
+import { LoadLedger } from './load-ledger.ts';
 import type { Operator } from './operator-progress.ts';
 import type { Plan } from './plan.ts';
 import { addedTo, removedReplica } from './plan.ts';
@@ -16,12 +18,15 @@ export interface Running {
   readonly addBytesPerStore: ReadonlyMap<StoreId, number>;
   /** A store that was assigned this many bytes in the last minute gets no new replicas. */
   readonly addBytesMax: number;
+  /** Without it, no load moves. */
+  readonly loadHistory?: LoadHistory;
 }
 
 /** The assumed size of a snapshot that no operator requested. Deliberately large. */
 const REPORTED_COPY_BYTES = LIMITS.copyBytesPerStore / 2;
 
 export class Ledger {
+  readonly loads: LoadLedger;
   readonly #replicas = new Map<StoreId, number>();
   readonly #leaders = new Map<StoreId, number>();
   /** Snapshot bytes in flight to and from each store. */
@@ -36,6 +41,7 @@ export class Ledger {
   #balancing = 0;
 
   constructor(cluster: ClusterInfo, running: Running) {
+    this.loads = new LoadLedger(cluster, running.loadHistory);
     this.#adds = new Map(running.addBytesPerStore);
     this.#addBytesMax = running.addBytesMax;
     for (const id of cluster.stores.keys()) {
@@ -101,6 +107,7 @@ export class Ledger {
     const goneId = removedReplica(plan);
     const gone = goneId === undefined ? undefined : replicaById(shard.meta, goneId);
     if (gone !== undefined) change(this.#replicas, gone.storeId, -1);
+    this.loads.enter(plan, shard);
     if (plan.isBalance) this.#balancing += 1;
     if (plan.type === 'transfer-leader') this.#moveLeader(plan, shard);
   }

@@ -25,7 +25,13 @@ export type Plan =
       readonly learnerId: ReplicaId;
     })
   /** Moves a live replica to another store. */
-  | (PlanBase & { readonly type: 'move'; readonly fromId: ReplicaId; readonly storeId: StoreId })
+  | (PlanBase & {
+      readonly type: 'move';
+      readonly fromId: ReplicaId;
+      readonly storeId: StoreId;
+      /** The new replica becomes the leader. */
+      readonly movesLeader?: boolean;
+    })
   | (PlanBase & { readonly type: 'promote'; readonly replicaId: ReplicaId })
   | (PlanBase & { readonly type: 'remove'; readonly replicaId: ReplicaId })
   | (PlanBase & { readonly type: 'transfer-leader'; readonly replicaId: ReplicaId });
@@ -65,6 +71,7 @@ export function stepsOf(plan: Plan, newId: ReplicaId): readonly Step[] {
       return [
         { type: 'add-learner', replicaId: newId, storeId: plan.storeId },
         { type: 'promote', replicaId: newId },
+        ...(plan.movesLeader ? [{ type: 'transfer-leader', replicaId: newId } as const] : []),
         { type: 'remove', replicaId: plan.fromId },
       ];
     case 'promote':

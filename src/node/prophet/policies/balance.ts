@@ -1,18 +1,19 @@
 // Balances the numbers of replicas and leaders across stores. Only healthy shards move, and only if
 // the source store has at least two more than the target. Each move then lowers the sum of squares,
-// so balancing converges and never oscillates.
+// so balancing converges and never oscillates. A hot shard moves only if that also evens the load.
 
 import type { ReadonlyIdSet } from '../../../collections/id-set.ts';
-import { must } from '../../../kernel/assert.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
-import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
+import { replicaOn } from '../../shard/model/shard-meta.ts';
+import { leadershipCost, replicaCost } from '../operators/load-ledger.ts';
 import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';
 import { type ShardInfo, type StoreInfo, shardsOf } from '../view/cluster-info.ts';
 import { isHealthy } from '../view/quorum.ts';
-import { eligibleFor, isOpen, isServing } from './placement.ts';
+import { isHot } from '../view/shard-conditions.ts';
+import { LIGHT_LOAD } from './balance-load.ts';
+import { acceptsReplica, isOpen, isServing, replicaOf } from './placement.ts';
 import type { PolicyContext } from './policy.ts';
-import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
 const DIFFERENCE_MIN = 2;
 /** With many replicas, a difference of a few percent does not justify a snapshot. */
@@ -29,6 +30,11 @@ export function balanceReplicas(isFree: IsFree, context: PolicyContext): Plan | 
     shardsOn: (id) => cluster.shards.heldBy(id),
     isTarget: (store) => isOpen(store) && ledger.canReceive(store.id),
     accepts: (shard, from) => acceptsReplica({ shard, from }, context),
+    // Any other replica may become the leader, so the effect is unknown.
+    costOf: (shard, from) =>
+      isHot(shard) && shard.leader?.storeId === from.id
+        ? Number.POSITIVE_INFINITY
+        : replicaCost(shard, 'follower'),
   });
   if (move === undefined) return undefined;
   const { shard, from, to } = move;
@@ -51,6 +57,7 @@ export function balanceLeaders(isFree: IsFree, context: PolicyContext): Plan | u
     shardsOn: (id) => cluster.shards.ledBy(id),
     isTarget: isOpen,
     accepts: (shard) => (to) => replicaOn(shard.meta, to.id) !== undefined,
+    costOf: leadershipCost,
   });
   if (move === undefined) return undefined;
   const { shard, from, to } = move;
@@ -71,6 +78,8 @@ interface Resource {
   readonly isTarget: StoreTest;
   /** Tests the targets for one shard. */
   readonly accepts: (shard: ShardInfo, from: StoreInfo) => StoreTest;
+  /** The load that the move takes along. */
+  readonly costOf: (shard: ShardInfo, from: StoreInfo) => number;
 }
 
 type StoreTest = (store: StoreInfo) => boolean;
@@ -102,7 +111,7 @@ function findMove(context: PolicyContext, resource: Resource): Move | undefined 
     for (const shard of shardsOf(cluster, resource.shardsOn(from.id).window({ round, size }))) {
       if (countMax < lowest) break;
       if (!resource.isFree(shard) || !isHealthy(cluster, shard)) continue;
-      const accepts = resource.accepts(shard, from);
+      const accepts = targetTest({ shard, from }, resource, context);
       const target = targets.find((one) => one.count > countMax || accepts(one.store));
       if (target === undefined || target.count > countMax) continue;
       best = { shard, from, to: target.store };
@@ -113,24 +122,22 @@ function findMove(context: PolicyContext, resource: Resource): Move | undefined 
   return undefined;
 }
 
+/** `balanceLoad` would undo a move that makes the loads less even. */
+function targetTest(
+  { shard, from }: Omit<Move, 'to'>,
+  resource: Resource,
+  { ledger: { loads } }: PolicyContext,
+): StoreTest {
+  const accepts = resource.accepts(shard, from);
+  const cost = resource.costOf(shard, from);
+  if (cost === 0) return accepts;
+  const least = loads.atLeast(from.id);
+  const hasRoom = ({ id }: StoreInfo): boolean =>
+    loads.of(id) + cost <= LIGHT_LOAD || loads.atMost(id) + cost <= least;
+  return (to) => accepts(to) && hasRoom(to);
+}
+
 /** The highest count at which a store still receives from a source with this count. */
 function targetCountMax(sourceCount: number): number {
   return sourceCount - Math.max(DIFFERENCE_MIN, (sourceCount * TOLERANCE_PERCENT) / 100);
-}
-
-/** The target must be eligible, and must not worsen the shard's spread. */
-function acceptsReplica(
-  { shard, from }: Omit<Move, 'to'>,
-  { cluster, ledger }: PolicyContext,
-): StoreTest {
-  if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return () => false;
-  const { replicaId } = replicaOf(shard, from);
-  const others = placesOf(cluster, shard, replicaId);
-  const before = countSiblings(from, others);
-  const mayHold = eligibleFor(cluster, shard, replicaId);
-  return (to) => compareSiblings(countSiblings(to, others), before) <= 0 && mayHold(to);
-}
-
-function replicaOf({ meta }: ShardInfo, store: StoreInfo): ReplicaDescriptor {
-  return must(replicaOn(meta, store.id), 'The store must hold the shard');
 }

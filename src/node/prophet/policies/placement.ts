@@ -2,6 +2,7 @@
 // limits, and neither it nor its host holds the shard yet. Candidates are ranked by the fewest
 // replicas of the shard in the same zone, then on the same host, and then by the lowest load.
 
+import { must } from '../../../kernel/assert.ts';
 import { DEFAULT_DISK_THRESHOLDS, usedPercent } from '../../../kernel/cluster/disk-level.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../../kernel/ids.ts';
 import { isKeyspaceShard } from '../../../kernel/keyspace/keyspace-name.ts';
@@ -57,7 +58,7 @@ export function chooseReplacement(
  * Tests whether a store can take a new replica, regardless of snapshot limits. A store cannot while
  * it still has data of a corrupt replica of the shard. Replicas that share a host may go on so.
  */
-export function eligibleFor(
+function eligibleFor(
   cluster: ClusterInfo,
   shard: ShardInfo,
   leavingId?: ReplicaId,
@@ -72,6 +73,23 @@ export function eligibleFor(
     !store.corrupt.has(meta.id) &&
     countSiblings(store, others).host <= siblingsMax &&
     hasRoom(store, shard);
+}
+
+/** For rebalancing: the target must be eligible, and must not worsen the shard's spread. */
+export function acceptsReplica(
+  { shard, from }: { readonly shard: ShardInfo; readonly from: StoreInfo },
+  { cluster, ledger }: PolicyContext,
+): (to: StoreInfo) => boolean {
+  if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return () => false;
+  const { replicaId } = replicaOf(shard, from);
+  const others = placesOf(cluster, shard, replicaId);
+  const before = countSiblings(from, others);
+  const mayHold = eligibleFor(cluster, shard, replicaId);
+  return (to) => compareSiblings(countSiblings(to, others), before) <= 0 && mayHold(to);
+}
+
+export function replicaOf({ meta }: ShardInfo, store: StoreInfo): ReplicaDescriptor {
+  return must(replicaOn(meta, store.id), 'The store must hold the shard');
 }
 
 /** True if any store could take the replica, now or once it has received other ones. */

@@ -6,11 +6,14 @@ import { EMPTY } from '../../../kernel/bytes.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
+import { LoadHistory } from '../operators/load-history.ts';
+import { loadShares } from '../operators/load-ledger.ts';
 import { Operators } from '../operators/operators.ts';
 import type { Plan } from '../operators/plan.ts';
 import { addedTo } from '../operators/plan.ts';
 import { CLOSED, isCircuitOpen, watchForMassFailure } from '../policies/circuit-breaker.ts';
 import { schedule } from '../policies/scheduler.ts';
+import { DEFAULT_PROPHET_CONFIG } from '../prophet-config.ts';
 import type { ShardStep } from '../protocol.ts';
 import type { ClusterInfo, StoreInfo } from '../view/cluster-info.ts';
 import { NO_STATS } from '../view/heartbeats.ts';
@@ -35,6 +38,7 @@ export class World {
   operators = new Operators(NOOP_OBSERVER);
   #breaker = CLOSED;
   #rounds = 0;
+  readonly #loadHistory = new LoadHistory(DEFAULT_PROPHET_CONFIG);
   #nextId = 100_000;
 
   addStore(id: number, changes: Partial<StoreInfo> = {}): void {
@@ -123,7 +127,9 @@ export class World {
       operators: this.operators.all(),
       addBytesPerStore: this.operators.addBytesPerStore(this.now),
       addBytesMax: ADD_BYTES_MAX,
+      loadHistory: this.#loadHistory,
     };
+    this.#loadHistory.add(loadShares(cluster));
     const isPaused = isCircuitOpen(this.#breaker, {
       now: this.now,
       circuitBreakerMs: CIRCUIT_BREAKER_MS,
@@ -156,8 +162,11 @@ export class World {
 
   /** Runs rounds until the scheduler is idle. */
   settle(roundsMax = 400): void {
-    for (let round = 0; round < roundsMax; round += 1) {
-      if (this.round() === 0 && this.operators.size === 0 && !this.#isRateLimited()) return;
+    const idleRoundsMin = this.loads.size === 0 ? 1 : this.#loadHistory.rounds;
+    for (let [round, idle] = [0, 0]; round < roundsMax; round += 1) {
+      const isIdle = this.round() === 0 && this.operators.size === 0 && !this.#isRateLimited();
+      idle = isIdle ? idle + 1 : 0;
+      if (idle >= idleRoundsMin) return;
     }
     assert.fail(`Not settled after ${roundsMax} rounds: ${this.log.slice(-20).join(' ')}`);
   }

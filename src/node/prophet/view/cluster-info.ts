@@ -3,6 +3,7 @@
 
 import type { ReadonlyIdSet } from '../../../collections/id-set.ts';
 import { must } from '../../../kernel/assert.ts';
+import type { ShardLoad } from '../../../kernel/cluster/shard-load.ts';
 import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { ReplicaHealth } from '../protocol.ts';
@@ -31,6 +32,8 @@ export interface ShardInfo {
   readonly health: ReadonlyMap<ReplicaId, ReplicaHealth>;
   /** The size in the leader's last report, or 0 before the first one. */
   readonly sizeBytes: number;
+  /** Undefined unless a leader has recently reported it among its busiest shards. */
+  readonly load?: ShardLoad | undefined;
 }
 
 /** The collections are updated in place, so they are valid only within one synchronous step. */
@@ -57,7 +60,8 @@ export type ShardCondition =
   | 'under-replicated'
   | 'needs-repair'
   | 'needs-eviction'
-  | 'colocated';
+  | 'colocated'
+  | 'hot';
 
 /** Looks up ids that one of the cluster's sets has listed. */
 export function shardsOf({ shards }: ClusterInfo, ids: Iterable<ShardId>): ShardInfo[] {

@@ -86,7 +86,8 @@ export class ClusterView {
     if (meta === undefined) return undefined;
     const { leader, health, sizeBytes } = this.#heartbeats.status(id) ?? UNREPORTED;
     const isUp = leader !== undefined && this.#stores.get(leader.storeId)?.liveness === 'up';
-    return { meta, leader: isUp ? leader : undefined, health, sizeBytes };
+    const load = this.#heartbeats.loads.get(id);
+    return { meta, leader: isUp ? leader : undefined, health, sizeBytes, load };
   }
 
   #invalidateAll(ids: Iterable<ShardId>): void {

@@ -13,6 +13,7 @@ import { isNewerEpoch, replicaById, sameMeta } from '../../shard/model/shard-met
 import { LIMITS } from '../prophet-config.ts';
 import type { ReplicaHealth, ShardReport, StoreHeartbeatRequest } from '../protocol.ts';
 import { checkShard } from '../state/command-checks.ts';
+import { ShardLoads } from './shard-loads.ts';
 
 /** A `disconnected` store receives no new replicas. A `down` store's replicas are re-replicated. */
 export type Liveness = 'up' | 'disconnected' | 'down';
@@ -68,6 +69,7 @@ export const NO_STATS: StoreStats = {
 };
 
 export class Heartbeats {
+  readonly loads: ShardLoads;
   readonly #options: HeartbeatsOptions;
   readonly #contactAt = new Map<StoreId, number>();
   readonly #stats = new Map<StoreId, StoreStats>();
@@ -85,6 +87,7 @@ export class Heartbeats {
 
   constructor(options: HeartbeatsOptions) {
     this.#options = options;
+    this.loads = new ShardLoads(options.onStatusChanged);
   }
 
   /** Marks a store as up when it registers, before it has sent any statistics. */
@@ -143,6 +146,13 @@ export class Heartbeats {
       keys: report.keys,
     });
     return true;
+  }
+
+  /** A store repeats its last measurement, even of a shard that it has stopped leading. */
+  takeLoads({ storeId, loads = [] }: StoreHeartbeatRequest, now: number): void {
+    for (const load of loads) {
+      if (this.#statuses.get(load.shardId)?.leader?.storeId === storeId) this.loads.take(load, now);
+    }
   }
 
   /** Treats a merged shard as unknown, even while it is still persisted. */

@@ -2,6 +2,7 @@
 // condition, so it never has to visit the others.
 
 import { rejectsWrites } from '../../../kernel/cluster/disk-level.ts';
+import { costOf } from '../../../kernel/cluster/shard-load.ts';
 import type { ClusterInfo, ShardCondition, ShardInfo, StoreInfo } from './cluster-info.ts';
 import { isDead, isFullyReplicated } from './quorum.ts';
 
@@ -13,7 +14,15 @@ export const SHARD_CONDITIONS: ReadonlyMap<ShardCondition, Test> = new Map<Shard
   ['needs-repair', needsRepair],
   ['needs-eviction', needsEviction],
   ['colocated', isColocated],
+  ['hot', (_, shard) => isHot(shard)],
 ]);
+
+/** In reads per second. Balancing ignores the load of a shard below it. */
+const HOT_COST_MIN = 20;
+
+export function isHot({ load }: ShardInfo): boolean {
+  return load !== undefined && costOf(load, 'leader') >= HOT_COST_MIN;
+}
 
 /** Compares the fields of a store that the conditions read, except for its corrupt replicas. */
 export function affectsConditions(before: StoreInfo | undefined, after: StoreInfo): boolean {

@@ -143,7 +143,12 @@ async function transferLeader(admin: AdminService, request: RouteRequest): Promi
 
 function shardToJson(shard: ShardView): unknown {
   const { id, epoch, replicas, leaderStoreId, sizeBytes, keys } = shard;
-  return { id, epoch, replicas, leaderStoreId, sizeBytes, keys, ...boundsToJson(shard) };
+  const load = shard.load && {
+    readsPerSecond: shard.load.reads,
+    writesPerSecond: shard.load.writes,
+    isUnsplittable: shard.load.isUnsplittable,
+  };
+  return { id, epoch, replicas, leaderStoreId, sizeBytes, keys, ...boundsToJson(shard), load };
 }
 
 function idOf(request: RouteRequest, what: string): number {

@@ -1,0 +1,135 @@
+// Balances the load of hot shards across stores (ADR 0061). A move takes at most about half of the
+// difference between two stores, so it lowers the sum of squares, and a steady load comes to rest.
+
+import type { StoreId } from '../../../kernel/ids.ts';
+import { replicaOn } from '../../shard/model/shard-meta.ts';
+import { leadershipCost, replicaCost } from '../operators/load-ledger.ts';
+import type { Plan } from '../operators/plan.ts';
+import { LIMITS } from '../prophet-config.ts';
+import type { ShardInfo, StoreInfo } from '../view/cluster-info.ts';
+import { isHealthy } from '../view/quorum.ts';
+import { acceptsReplica, isOpen, isServing, replicaOf } from './placement.ts';
+import type { PolicyContext } from './policy.ts';
+
+/** In reads per second. Balancing by count may fill a store up to it. A source has twice that. */
+export const LIGHT_LOAD = 250;
+/** Smaller differences are not worth a move. */
+const TOLERANCE_PERCENT = 20;
+/** Afterwards the target exceeds the source by at most a third of the old difference. */
+const MOVED_SHARE_MAX = 2 / 3;
+/** Beside one very hot shard, moving the lukewarm ones would gain nothing. */
+const MOVED_SHARE_MIN = 1 / 200;
+
+/** What one store can give up of a shard. */
+interface Offer {
+  readonly shard: ShardInfo;
+  readonly cost: number;
+  readonly accepts: (to: StoreInfo) => boolean;
+}
+
+interface Move {
+  readonly shard: ShardInfo;
+  readonly to: StoreInfo;
+}
+
+/** The next move that relieves a busy store, among shards without an operator. */
+export function balanceLoad(
+  isFree: (shard: ShardInfo) => boolean,
+  context: PolicyContext,
+): Plan | undefined {
+  const { cluster, ledger } = context;
+  const { loads } = ledger;
+  if (!ledger.canBalance()) return undefined;
+  const stores = [...cluster.stores.values()].filter(isServing);
+  const sources = stores.map((store) => ({ store, least: loads.atLeast(store.id) }));
+  const open = stores.filter(isOpen).map((store) => ({ store, most: loads.atMost(store.id) }));
+  sources.sort((a, b) => b.least - a.least);
+  open.sort((a, b) => a.most - b.most);
+  let examined = 0;
+  for (const { store: from, least: load } of sources) {
+    if (load < 2 * LIGHT_LOAD || examined >= LIMITS.shardsPerSearch) break;
+    const targetMax = load - (load * TOLERANCE_PERCENT) / 100;
+    const targets = open.filter(({ most }) => most <= targetMax).map(({ store }) => store);
+    if (targets.length === 0) break;
+    const shards = loads.hotOn(from.id).filter((one) => isFree(one) && isHealthy(cluster, one));
+    examined += shards.length;
+    const plan = relieve({ from, shards, targets }, context);
+    if (plan !== undefined) return plan;
+  }
+  return undefined;
+}
+
+/**
+ * For each store that stays overloaded after all planned moves, the parts for its busiest shard.
+ * Other stores do not split by load, because more shards make smaller batches and cost CPU time.
+ */
+export function splitParts({
+  cluster,
+  ledger: { loads },
+}: Pick<PolicyContext, 'cluster' | 'ledger'>): ReadonlyMap<StoreId, number> {
+  const stores = [...cluster.stores.values()].filter(isServing);
+  const loadMax = ((100 + TOLERANCE_PERCENT) * loads.total) / stores.length / 100;
+  const overloaded = stores.filter(({ id }) => loads.atLeast(id) > loadMax);
+  const partsOn = (id: StoreId): number => {
+    const led = loads.hotOn(id).filter(({ leader }) => leader?.storeId === id);
+    const busiest = Math.max(0, ...led.map((shard) => replicaCost(shard, 'leader')));
+    return Math.max(2, Math.round((busiest * stores.length) / loads.led));
+  };
+  return new Map(overloaded.map(({ id }) => [id, partsOn(id)]));
+}
+
+interface Relief {
+  readonly from: StoreInfo;
+  readonly shards: readonly ShardInfo[];
+  /** In ascending order of load. */
+  readonly targets: readonly StoreInfo[];
+}
+
+/** Prefers a leader transfer, which copies no data. */
+function relieve(relief: Relief, context: PolicyContext): Plan | undefined {
+  const { from, shards } = relief;
+  const { ledger } = context;
+  const isLeader = (shard: ShardInfo): boolean => shard.leader?.storeId === from.id;
+  const leaderships = shards.filter(isLeader).map((shard): Offer => {
+    const accepts = (to: StoreInfo): boolean => replicaOn(shard.meta, to.id) !== undefined;
+    return { shard, cost: leadershipCost(shard), accepts };
+  });
+  const replicas = (): readonly Offer[] =>
+    shards.map((shard) => {
+      const mayHold = acceptsReplica({ shard, from }, context);
+      const cost = replicaCost(shard, isLeader(shard) ? 'leader' : 'follower');
+      return { shard, cost, accepts: (to) => ledger.canReceive(to.id) && mayHold(to) };
+    });
+  const move = bestMove(leaderships, relief, context) ?? bestMove(replicas(), relief, context);
+  if (move === undefined) return undefined;
+  const { shard, to } = move;
+  const [before, after] = [from, to].map(({ id }) => Math.round(ledger.loads.of(id)));
+  const reason = `Store ${from.id} has a load of ${before}, store ${to.id} of ${after}`;
+  const common = { shardId: shard.meta.id, reason, isBalance: true };
+  const follower = replicaOn(shard.meta, to.id);
+  if (follower !== undefined)
+    return { ...common, type: 'transfer-leader', replicaId: follower.replicaId };
+  const fromId = replicaOf(shard, from).replicaId;
+  return { ...common, type: 'move', fromId, storeId: to.id, movesLeader: isLeader(shard) };
+}
+
+/** The one that lowers the sum of squares the most. */
+function bestMove(
+  offers: readonly Offer[],
+  { from, targets }: Relief,
+  { ledger: { loads } }: PolicyContext,
+): Move | undefined {
+  let best: Move | undefined;
+  let bestGain = 0;
+  for (const { shard, cost, accepts } of offers) {
+    const to = targets.find(accepts);
+    if (to === undefined) continue;
+    const difference = loads.atLeast(from.id) - loads.atMost(to.id);
+    const gain = cost * (difference - cost);
+    const share = cost / difference;
+    if (share < MOVED_SHARE_MIN || share > MOVED_SHARE_MAX || gain <= bestGain) continue;
+    best = { shard, to };
+    bestGain = gain;
+  }
+  return best;
+}
