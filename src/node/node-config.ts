@@ -23,8 +23,10 @@ export interface NodeConfig {
   readonly isMaxReplicasDefault?: boolean;
   readonly bootstrapExpect: number;
   readonly shardCapacityBytes: number;
-  /** How long a shard stays empty before it merges. Without it, or with 0, no merge begins. */
+  /** How long a shard is empty or cold before it merges. Without it, or with 0, none does. */
   readonly mergeAfterMs?: number;
+  /** The share of the capacity that a merge may fill. Without it, only empty shards merge. */
+  readonly mergePercent?: number;
   /** The requests per second from which a shard can split by load. Without it, none does. */
   readonly splitLoad?: number;
   /** Overrides the time over which the load is measured. */

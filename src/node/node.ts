@@ -225,6 +225,8 @@ export class Node {
       kind: kinds.kv,
       capacityBytes: config.shardCapacityBytes,
       mergeAfterMs: config.mergeAfterMs ?? 0,
+      mergedBytesMax: (config.shardCapacityBytes * (config.mergePercent ?? 0)) / 100,
+      rateOf: (shardId) => load.rateOf(shardId),
       limits: config.replicaLimits,
       awaitsRestore: config.awaitsRestore === true,
       stale: this.#data.staleReplicas,

@@ -1,6 +1,7 @@
 // The node program: opens the real storage and network, builds the node, and serves until a
 // shutdown is requested. main.ts provides the process around it.
 
+import { performance } from 'node:perf_hooks';
 import { SystemClock } from '../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../kernel/cluster/node-exit-codes.ts';
 import type { Metrics } from '../kernel/observer.ts';

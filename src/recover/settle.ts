@@ -2,10 +2,10 @@
 // and writes. A sole survivor treats its entire log as committed, because the real commit index can
 // no longer be determined.
 
-import { assert } from '../kernel/assert.ts';
+import { must } from '../kernel/assert.ts';
 import { DecodeError } from '../kernel/byte-codec.ts';
 import type { EntryId, ReplicaId } from '../kernel/ids.ts';
-import { decodeMaintenanceCommand } from '../node/kv/state/resizing/maintenance-commands.ts';
+import { mergeIn } from '../node/kv/state/resizing/maintenance-commands.ts';
 import type { Entry } from '../node/raft/messages.ts';
 import { Applier } from '../node/shard/applier.ts';
 import { decodeConfChange } from '../node/shard/conf-change.ts';
@@ -75,8 +75,7 @@ export async function settle(draft: Draft, record: MetaRecord): Promise<SettledR
 }
 
 function absorbedBy({ data }: Entry): AbsorbedRange {
-  const command = decodeMaintenanceCommand(data);
-  assert(command.type === 'merge', 'Only a merge waits for admission');
+  const command = must(mergeIn(data), 'Only a merge waits for admission');
   const { start, generation } = command.source;
   return { start, end: command.key, generation };
 }

@@ -41,6 +41,8 @@ export interface TestMember {
 }
 
 export interface NodeClusterOptions {
+  /** The share of the time for which each node's event loop is busy. Defaults to 0. */
+  readonly busyShare?: number;
   /** The size of the ballast, as a percentage of each disk. */
   readonly ballastPercent?: number;
   readonly storeDownAfterMs?: number;
@@ -287,6 +289,7 @@ export class NodeCluster {
           };
         },
         ballast: ballastOn(space),
+        busyMs: () => clock.now() * (this.#options.busyShare ?? 0),
         onFatal: (error) => this.failures.push(error),
       },
       {

@@ -248,6 +248,7 @@ function logMerge(batch: OverlayBatch, left: ShardMeta): void {
     lastVersion: 12,
     historyBytesMax: 0,
     sessions: { floor: clientId(0), sessions: [] },
+    keys: [],
   };
   const entries = [
     { type: 'merge', generation: 2, key: left.end, source } as const,

@@ -75,10 +75,12 @@ const TRANSACTION_KEYS_MIN = 5;
 const DRAWN_ADDITIONS = [
   { name: 'watches', salt: 0x5a7c4e5, oneIn: 5, add: withWatches },
   { name: 'merges', salt: 0x3e26e5, oneIn: 3, add: withMerges },
+  { name: 'load', salt: 0x10ad, oneIn: 4, add: withLoad },
 ] as const;
 const WATCHES_CLIENTS = 4;
 const MERGES_CLIENTS = 3;
 const MERGES_KEYS_MIN = 5;
+const LOAD_KEYS = 12;
 const KEYSPACES_CLIENTS = 2;
 const KEYSPACES_SALT = 0xe7cd;
 /** Frequent faults prevent any keyspace from being created, so most runs delay theirs. */
@@ -306,11 +308,21 @@ function withMerges(run: DrawnRun, random: Random): DrawnRun {
     ...run,
     keys,
     clients: Math.min(run.clients, MERGES_CLIENTS),
-    settings: { ...run.settings, mergeAfterMs: between(random, 20, 200) },
+    settings: {
+      ...run.settings,
+      mergeAfterMs: between(random, 20, 200),
+      mergesKeys: chance(random, 2, 3),
+    },
     errands: { ...run.errands, splitsAmongKeys, pauseMsMax: between(random, 200, 1_000) },
     load: { ...run.load, deletePercent: 25 },
     watches: run.watches && { ...run.watches, limits },
   };
+}
+
+/** The windows are short, so that a shard is hot for three of them between two faults. */
+function withLoad(run: DrawnRun, random: Random): DrawnRun {
+  const settings = { ...run.settings, loadWindowMs: between(random, 200, 800) };
+  return { ...run, settings, keys: Math.max(run.keys, LOAD_KEYS) };
 }
 
 /** Keyspaces need the current cluster version. The native workload has fewer clients. */

@@ -18,7 +18,8 @@ import type { Lossiness } from './world/lossy-transport.ts';
 import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
 import { THREE } from './world/topologies.ts';
 
-export interface Scene extends Omit<Additions, 'wipes' | 'watches' | 'merges' | 'keyspaces'> {
+export interface Scene
+  extends Omit<Additions, 'wipes' | 'watches' | 'merges' | 'load' | 'keyspaces'> {
   /** The seed for all delays. Defaults to 1. */
   readonly seed?: number;
   readonly nodes?: readonly string[];
@@ -26,6 +27,8 @@ export interface Scene extends Omit<Additions, 'wipes' | 'watches' | 'merges' | 
   readonly splits?: boolean;
   /** See ClusterSettings. */
   readonly mergeAfterMs?: number;
+  /** See ClusterSettings. */
+  readonly mergesKeys?: boolean;
   /** See Load. */
   readonly deletePercent?: number;
   /** The number of entries that the log retains. */
@@ -135,6 +138,7 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
       ...(scene.logEntriesMax !== undefined && { logEntriesMax: scene.logEntriesMax }),
       hashCheckIntervalMs: scene.hashCheckIntervalMs ?? 0,
       mergeAfterMs: scene.mergeAfterMs ?? 0,
+      mergesKeys: scene.mergesKeys,
       drains,
       rolesApart: scene.rolesApart ?? false,
       zones: scene.zones ?? 0,

@@ -17,7 +17,7 @@ export function prefixOf(runId: string): string {
 }
 
 /**
- * The invariant workloads need keys in several shards. Splits are permanent, so all runs use these
+ * The invariant workloads need keys in several shards. Splits outlast a run, so all runs use these
  * two borders. They sort after every run id.
  */
 export const SHARD_BORDERS = [`${RESERVED_PREFIX}x/`, `${RESERVED_PREFIX}y/`] as const;

@@ -25,8 +25,11 @@ export const MERGE_VERSION = 7;
 /** Shards hold keyspaces, and roles grant access to them. */
 export const KEYSPACE_VERSION = 8;
 
+/** A merge carries keys, so shards that are not empty merge too. */
+export const COLD_MERGE_VERSION = 9;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 8;
+export const SUPPORTED_CLUSTER_VERSION = 9;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

@@ -183,7 +183,12 @@ export const OPTIONS = {
   'merge-after': {
     value: 'TIME',
     default: '10m',
-    help: 'time after which an empty shard merges into the next one; 0s disables merges',
+    help: 'time after which an empty or cold shard merges into the next one; 0s disables merges',
+  },
+  'merge-percent': {
+    value: 'N',
+    default: '75',
+    help: 'share (%) of --shard-capacity that two shards may fill together to be merged; 0 merges only empty shards',
   },
   'hash-check-interval': {
     value: 'TIME',

@@ -62,6 +62,7 @@ test('parseConfig() fills in defaults, sorts the Prophet members and freezes the
     copyBytesPerSecond: 128 * 2 ** 20,
     splitLoad: 100,
     mergeAfterMs: 600_000,
+    mergePercent: 75,
     hashCheckIntervalMs: 86_400_000,
     labels: {},
     valueBytesMax: 2 ** 20,

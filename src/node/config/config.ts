@@ -65,6 +65,7 @@ export interface Config extends SecurityConfig {
   readonly hashCheckIntervalMs: number;
   readonly splitLoad: number;
   readonly mergeAfterMs: number;
+  readonly mergePercent: number;
   readonly labels: Readonly<Record<string, string>>;
   readonly valueBytesMax: number;
   /** The limit on in-flight requests, above which this node returns OVERLOADED. */
@@ -140,6 +141,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     copyBytesPerSecond: source.size('copy-rate', { min: 2 ** 20, max: 2 ** 40 }),
     splitLoad: source.integer('split-load', { min: 0, max: 1_000_000_000 }),
     mergeAfterMs: source.duration('merge-after', { min: 0 }),
+    mergePercent: source.integer('merge-percent', { min: 0, max: 90 }),
     hashCheckIntervalMs: source.duration('hash-check-interval', { min: 0 }),
     labels: readLabels(source),
     valueBytesMax: source.size('value-bytes-max', { min: 1, max: 8 * 2 ** 20 }),

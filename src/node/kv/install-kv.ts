@@ -1,5 +1,5 @@
 // Adds the key-value store to a node: its service on the store, its operations on the router, and
-// the job that merges empty shards.
+// the job that merges shards.
 
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { KEY_OPERATIONS } from './keys/key-operations.ts';
@@ -13,7 +13,7 @@ import { WATCH_OPERATIONS } from './watch/history-operations.ts';
 export interface KvOptions
   extends KvRouterOptions,
     Omit<KvLeaderOptions, 'routing'>,
-    Omit<MergerOptions, 'merges' | 'historyMs' | 'send'> {}
+    Omit<MergerOptions, 'merges' | 'splitter' | 'historyMs' | 'send'> {}
 
 export interface InstalledKv {
   readonly router: KvRouter;
@@ -43,6 +43,7 @@ export function installKv(options: KvOptions): InstalledKv {
   const merger = new Merger({
     ...options,
     merges,
+    splitter,
     historyMs: limits.historyMs,
     send: (command, deadline) => router.propose(command, { deadline }),
   });

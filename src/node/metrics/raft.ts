@@ -76,7 +76,7 @@ export const RAFT_METRICS: MetricTable = {
   },
   matrixkv_shard_merges_total: {
     type: 'counter',
-    help: 'Merges of empty shards that this node started.',
+    help: 'Shard merges that this node started.',
   },
   matrixkv_shard_hash_checks_total: {
     type: 'counter',

@@ -23,6 +23,7 @@ const source = {
   lastVersion: 12,
   historyBytesMax: 100,
   sessions: { floor: clientId(1), sessions: [{ clientId: clientId(2), results }] },
+  keys: [{ key: utf8('b'), value: utf8('value'), version: 5, isLeased: false, ttlMs: 9 }],
 };
 const STEPS: readonly MaintenanceStep[] = [
   { type: 'start-count' },

@@ -119,7 +119,8 @@ function command(): Command {
       .default(false)
       .conflicts(['auth', 'backups']),
   );
-  program.option('--merges', 'merge empty shards and split them again in every run', false);
+  program.option('--merges', 'merge shards and split them again in every run', false);
+  program.option('--load', 'split and balance shards by load in every run', false);
   program.addOption(
     new Option('--watches', 'use watches, TTLs, leases and locks in every run')
       .default(false)

@@ -11,6 +11,7 @@ const drawn: DrawnRun = {
     ...USUAL_SETTINGS,
     shardCapacityBytes: 30,
     mergeAfterMs: 20,
+    loadWindowMs: 300,
     logEntriesMax: 4,
     drains: true,
     oneByOne: true,

@@ -17,7 +17,8 @@ import type { Fault } from './faults.ts';
  * - `restores`: the cluster is restored from a backup of another one.
  * - `transactions`: clients send many batches with checks, while shards split between their keys.
  * - `watches`: further clients watch, write keys with TTLs and leases, and take locks.
- * - `merges`: clients delete often, and empty shards merge while an administrator splits them.
+ * - `merges`: clients delete often, and shards merge while an administrator splits them.
+ * - `load`: shards split by load, and Prophet balances it.
  * - `keyspaces`: further clients use the etcd API, while keyspaces are created and deleted.
  */
 export const ADDITIONS = [
@@ -28,6 +29,7 @@ export const ADDITIONS = [
   'transactions',
   'watches',
   'merges',
+  'load',
   'keyspaces',
 ] as const;
 export type Additions = { readonly [Name in (typeof ADDITIONS)[number]]?: boolean };
@@ -80,6 +82,7 @@ const MOVES = {
   drains: (run) => withSetting({ ...run, errands: { ...run.errands, drains: false } }, 'drains'),
   splits: (run) => withSetting(run, 'shardCapacityBytes'),
   merges: (run) => withSetting(run, 'mergeAfterMs'),
+  load: (run) => withSetting(run, 'loadWindowMs'),
   'short-logs': (run) => withSetting(run, 'logEntriesMax'),
   'uneven-load': (run) => ({ ...run, load: STEADY }),
   programs: (run) => ({ ...run, programs: false }),

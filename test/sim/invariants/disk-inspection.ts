@@ -15,6 +15,7 @@ import {
 } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ReplicaId, type ShardId } from '../../../src/kernel/ids.ts';
 import { isKeyspaceShard } from '../../../src/kernel/keyspace/keyspace-name.ts';
+import { mergeIn } from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
 import type { ProphetState } from '../../../src/node/prophet/state/command-checks.ts';
 import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
 import type { StoreRecord } from '../../../src/node/prophet/state/records.ts';
@@ -45,7 +46,7 @@ import type { Inspect, Inspection } from '../simulation.ts';
 import { findLeftover, readAll, readKeys } from './disk-leftovers.ts';
 import { inspectKeyspace } from './keyspace-records.ts';
 import { inspectMachineRecord } from './machine-records.ts';
-import { mergeIn } from './merges.ts';
+import { dataOf } from './stored-machine.ts';
 
 /** One replica as stored on its disk. */
 interface StoredReplica {
@@ -175,7 +176,7 @@ async function readReplica(
   const entries = new Map(log.map((entry) => [indexOfLogKey(entry.key), entry.value]));
   const unapplied = await readAll(disk, logRange(meta.id, applied + 1, Number.MAX_SAFE_INTEGER));
   const merging = unapplied.flatMap(({ value: record }) => {
-    const merge = meta.id === PROPHET_SHARD ? undefined : mergeIn({ record });
+    const merge = meta.id === PROPHET_SHARD ? undefined : mergeIn(dataOf({ record }));
     return merge === undefined ? [] : [{ start: merge.source.start, end: merge.key }];
   });
   return { machine, replicaId, meta, applied, stateHash: state.digest('hex'), entries, merging };

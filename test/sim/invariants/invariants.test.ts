@@ -286,6 +286,7 @@ describe('the removal of a replica whose shard merges', () => {
       lastVersion: 0,
       historyBytesMax: 0,
       sessions: { floor: new Uint8Array(16), sessions: [] },
+      keys: [],
     },
   });
   const entries = [{ term: TERM, index: 6, kind: 'normal', data }] as const;

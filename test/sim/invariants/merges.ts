@@ -5,9 +5,8 @@
 import { compareBytes, rangesOverlap } from '../../../src/kernel/bytes.ts';
 import type { ShardId } from '../../../src/kernel/ids.ts';
 import {
-  decodeMaintenanceCommand,
   type MergeCommand,
-  maintenanceTypeOf,
+  mergeIn,
 } from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import type { ReplicatedLogs } from './replicated-logs.ts';
@@ -44,7 +43,7 @@ export class Merges {
   }
 
   #noteEntry(entry: StoredEntrySeen): void {
-    const command = mergeIn(entry);
+    const command = mergeIn(dataOf(entry));
     if (command === undefined || this.#applied.has(command.source.shardId)) return;
     const earlier = this.#pending.get(command.source.shardId)?.entries ?? [];
     this.#pending.set(command.source.shardId, { command, entries: [...earlier, entry] });
@@ -60,11 +59,4 @@ export class Merges {
       this.#applied.add(shardId);
     }
   }
-}
-
-export function mergeIn(entry: Pick<StoredEntrySeen, 'record'>): MergeCommand | undefined {
-  const data = dataOf(entry);
-  if (maintenanceTypeOf(data) !== 'merge') return undefined;
-  const command = decodeMaintenanceCommand(data);
-  return command.type === 'merge' ? command : undefined;
 }

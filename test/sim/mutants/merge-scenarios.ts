@@ -75,4 +75,38 @@ export const MERGE_SCENARIOS = {
     strikes: DISCONNECTS,
     gapMsMax: 5_000,
   },
+  'cold-merges': {
+    scene: { ...MERGING, mergesKeys: true, deletePercent: 10, batchPercent: 20 },
+    strikes: DISCONNECTS,
+    gapMsMax: 3_000,
+  },
+  'distant-cold-merges': {
+    scene: { ...MERGING, mergesKeys: true, deletePercent: 10, nodes: SIX, keys: 12 },
+    strikes: DISCONNECTS,
+    gapMsMax: 8_000,
+  },
+  /** Keys with TTLs move between shards whose clocks differ. */
+  'expiring-cold-merges': {
+    scene: {
+      ...MERGING,
+      mergesKeys: true,
+      keys: 1,
+      clients: 1,
+      watches: { ...NOBODY, ttlWriters: 2 },
+      errands: { splitsAmongKeys: 1 + EXTRA_KEYS, pauseMsMax: 100 },
+    },
+    strikes: DISCONNECTS,
+    gapMsMax: 5_000,
+  },
+  'watched-cold-merges': {
+    scene: {
+      ...MERGING,
+      mergesKeys: true,
+      clients: 1,
+      pauseMsMax: 250,
+      watches: { ...NOBODY, watchers: 2, limits: { historyMs: 1_000 } },
+    },
+    strikes: DISCONNECTS,
+    gapMsMax: 5_000,
+  },
 } satisfies Readonly<Record<string, TargetedScenario>>;

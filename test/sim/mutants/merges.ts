@@ -2,6 +2,7 @@
 
 import type { Mutant } from './mutant.ts';
 
+const VALUES = 'node/kv/state/shard-values.ts';
 const PARTICIPANT = 'node/kv/state/resizing/merge-participant.ts';
 
 export const MERGES: readonly Mutant[] = [
@@ -37,8 +38,8 @@ export const MERGES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/kv/resizing/local-merges.ts',
-        replace: 'leases.entries.length > 0 || ',
-        by: '',
+        replace: 'leases.entries.length > 0',
+        by: 'false',
       },
     ],
     scenario: 'leased-merges',
@@ -132,7 +133,7 @@ export const MERGES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/store/replicas/lifecycle.ts',
-        replace: 'replica?.isFrozen === true',
+        replace: 'replica?.isFrozen === true && replica.machine.counters?.keys === 0',
         by: 'true',
       },
     ],
@@ -176,6 +177,74 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-drops-keys',
+    text: 'The target does not store the keys of the source',
+    edits: [{ file: PARTICIPANT, replace: 'values.adopt(key)', by: 'void key' }],
+    scenario: 'cold-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-renumbers-keys',
+    text: 'A key gets a new version in a merge',
+    edits: [
+      {
+        file: VALUES,
+        replace: '{ version, value, ...lifetime }',
+        by: '{ version: this.#lastVersion, value, ...lifetime }',
+      },
+    ],
+    scenario: 'cold-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-keeps-deadline',
+    text: 'The deadline of a moved key stays on the clock of the source',
+    edits: [
+      {
+        file: 'node/kv/resizing/local-merges.ts',
+        replace: 'replica.machine.clock.remainingMs(deadline)',
+        by: 'deadline',
+      },
+    ],
+    scenario: 'expiring-cold-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-without-time',
+    text: 'The TTL of a moved key counts from an old timestamp of the target',
+    edits: [
+      {
+        file: 'node/kv/state/resizing/kv-resizing.ts',
+        replace: 'clock.advance(timestamp)',
+        by: 'clock.advance(0)',
+      },
+    ],
+    scenario: 'expiring-cold-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'merge-reports-keys',
+    text: 'A watch sees the moved keys as changes',
+    edits: [
+      { file: VALUES, replace: 'this.#store(key, { version,', by: 'this.put(key, { version,' },
+    ],
+    scenario: 'watched-cold-merges',
+    runsMax: 15,
+  },
+  {
+    name: 'cold-source-unswept',
+    text: 'A frozen replica is deleted without its keys',
+    edits: [
+      {
+        file: 'node/store/replicas/lifecycle.ts',
+        replace: ' && replica.machine.counters?.keys === 0',
+        by: '',
+      },
+    ],
+    scenario: 'distant-cold-merges',
     runsMax: 15,
   },
 ];

@@ -26,8 +26,12 @@ import { watchedTransport } from './watched-transport.ts';
 /** The node settings that a seed chooses. */
 export interface ClusterSettings {
   readonly shardCapacityBytes: number;
-  /** How long a shard stays empty before it merges. 0 disables merges. */
+  /** How long a shard stays empty or cold before it merges. 0 disables merges. */
   readonly mergeAfterMs: number;
+  /** Shards with keys merge too. Unless `loadWindowMs` is set, they do so under any load. */
+  readonly mergesKeys?: boolean | undefined;
+  /** Every node is busy, and splits its hot shards after three such windows. */
+  readonly loadWindowMs?: number | undefined;
   /** A follower that lags further behind needs a snapshot. */
   readonly logEntriesMax: number;
   /** Whether stores are drained. A fully drained store is removed, and its process must exit. */
@@ -64,6 +68,10 @@ const STORE_DOWN_AFTER_MS = 10_000;
 const PREPARE_AFTER_MS = 10_000;
 /** Short enough that a run includes many renewals. */
 const RENEW_EVERY_MS = 5_000;
+
+const MERGE_PERCENT = 75;
+/** Longer than any run. */
+const NEVER_MS = 2 ** 30;
 
 /** Shards so small that a few keys split them. */
 const SPLITTING_BYTES = [30, 60, 100];
@@ -178,6 +186,7 @@ class RealNode implements SimulatedNode {
           this.#ports,
         ),
         diskSpace: async () => diskSpace(),
+        busyMs: () => clock.now(),
         onFatal: (error) => this.#end(error),
       },
       config,
@@ -272,6 +281,9 @@ function configOf(
     bootstrapExpect: MAX_REPLICAS,
     shardCapacityBytes: settings.shardCapacityBytes,
     mergeAfterMs: settings.mergeAfterMs,
+    mergePercent: settings.mergesKeys === true ? MERGE_PERCENT : 0,
+    splitLoad: 1,
+    loadWindowMs: settings.loadWindowMs ?? NEVER_MS,
     replicaLimits: {
       logEntriesMax: settings.logEntriesMax,
       // About the size of three full logs, so that runs with short logs also have little memory.

@@ -178,13 +178,16 @@ export class WriteRequests {
   ): Promise<void> | undefined {
     const { shards, lockWaits } = this.#options;
     const { command, address, deadline } = call;
+    if (!replica.hasAppliedOwnTerm && needsTime(command)) {
+      return shards.whenReadable(address, { deadline, wantsEngine: true }, () => {});
+    }
+    // Each retry would add the keys to a log that cannot be compacted meanwhile.
+    if (command.type === 'merge' && replica.pendingMerge !== undefined)
+      throw new MatrixError('OVERLOADED', `Shard ${replica.shardId} waits to apply a merge`);
     // A restore visits every shard, and would wait for the frozen one.
     if (command.type === 'merge') return undefined;
     // Only a read proves it, because a new leader may not have applied the end of the restore.
     if (shards.isClosed(replica)) return shards.whenOpen(address, { deadline }, () => {});
-    if (!replica.hasAppliedOwnTerm && needsTime(command)) {
-      return shards.whenOpen(address, { deadline, wantsEngine: true }, () => {});
-    }
     const entries = entriesOf(command);
     const transaction = transactionOf(command);
     const takesLocks = command.type === 'prepare';

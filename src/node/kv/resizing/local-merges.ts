@@ -2,18 +2,25 @@
 
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import { CorruptRecordError } from '../../storage/checksum.ts';
 import { leaseRange } from '../../storage/keys.ts';
 import { addressOf } from '../../store/shard-access.ts';
 import type { StoreContext } from '../../store/store-context.ts';
 import type { WriteRequests } from '../keys/write-requests.ts';
 import type { KvReplica, KvShards } from '../kv-shards.ts';
 import type { MergeSource } from '../state/resizing/maintenance-commands.ts';
+import type { MovedKey } from '../state/resizing/moved-keys.ts';
+import { visitKeys } from './key-sizes.ts';
 
-export interface LocalMergesOptions extends Pick<StoreContext, 'host' | 'engine' | 'flushed'> {
+export interface LocalMergesOptions
+  extends Pick<StoreContext, 'host' | 'engine' | 'flushed'>,
+    Pick<StoreContext, 'enqueue' | 'nextTurn' | 'recordCorrupted'> {
   readonly shards: KvShards;
   readonly writes: WriteRequests;
   /** True while the store takes part in a cluster snapshot. */
   readonly isBackingUp: () => boolean;
+  /** Absent in tests without a disk level. */
+  readonly isCrowded?: (() => boolean) | undefined;
 }
 
 export interface MergeReadiness {
@@ -21,6 +28,8 @@ export interface MergeReadiness {
   readonly durableGeneration: number;
   /** A merge that began now would have to wait, or would disturb a backup or restore. */
   readonly isBusy: boolean;
+  /** A merge cannot be rejected once its source is frozen, so it needs space to spare. */
+  readonly isCrowded: boolean;
 }
 
 export class LocalMerges {
@@ -41,10 +50,11 @@ export class LocalMerges {
     const { host, shards, isBackingUp } = this.#options;
     const durableGeneration = host.userShard(shardId)?.durableGeneration ?? 0;
     const replica = shards.get(shardId);
-    if (replica === undefined) return { durableGeneration, isBusy: true };
+    const isCrowded = this.#options.isCrowded?.() === true;
+    if (replica === undefined) return { durableGeneration, isBusy: true, isCrowded };
     const isShardBusy = this.isLeaving(replica) || shards.isClosed(replica);
     const isBusy = isShardBusy || isBackingUp() || host.hasRangeToDelete();
-    return { durableGeneration, isBusy };
+    return { durableGeneration, isBusy, isCrowded };
   }
 
   /** True if the shard is frozen, or may be soon. */
@@ -52,13 +62,18 @@ export class LocalMerges {
     return replica.isFrozen || this.#freezing.has(replica.shardId);
   }
 
-  /** Does nothing if the shard has a lease, or has changed since this version. */
-  async freeze(meta: ShardMeta, lastVersion: number, deadline: number): Promise<void> {
-    const { engine, shards, writes, isBackingUp } = this.#options;
+  async hasLease(meta: ShardMeta, deadline: number): Promise<boolean> {
+    const { engine, shards } = this.#options;
     const leases = await shards.whenOpen(addressOf(meta), { deadline, wantsEngine: true }, () =>
       engine.scan({ ...leaseRange(meta), limit: 1, bytesMax: 1, keysOnly: true }),
     );
-    if (leases.entries.length > 0 || isBackingUp()) return;
+    return leases.entries.length > 0;
+  }
+
+  /** Does nothing if the shard has a lease, or has changed since this version. */
+  async freeze(meta: ShardMeta, lastVersion: number, deadline: number): Promise<void> {
+    const { writes, isBackingUp } = this.#options;
+    if ((await this.hasLease(meta, deadline)) || isBackingUp()) return;
     this.#freezing.add(meta.id);
     try {
       await writes.maintain(meta, { type: 'freeze', lastVersion }, deadline);
@@ -68,11 +83,38 @@ export class LocalMerges {
   }
 
   /** Undefined unless the replica is frozen and in service. */
-  sourceOf(shardId: ShardId): MergeSource | undefined {
+  async sourceOf(replica: KvReplica): Promise<MergeSource | undefined> {
     const { shards, flushed } = this.#options;
-    const replica = shards.get(shardId);
-    if (replica?.isFrozen !== true || replica.isInstalling) return undefined;
-    return shards.checked(shardId, () => replica.machine.merges.toSource(flushed));
+    const { shardId } = replica;
+    const keys = replica.machine.exactKeys === 0 ? [] : await this.#readKeys(replica);
+    if (keys === undefined || !this.#isSource(replica)) return undefined;
+    return shards.checked(shardId, () => replica.machine.merges.toSource(flushed, keys));
+  }
+
+  async #readKeys(replica: KvReplica): Promise<readonly MovedKey[] | undefined> {
+    const { engine, enqueue, nextTurn, recordCorrupted } = this.#options;
+    replica.requestFlush();
+    enqueue(replica);
+    await nextTurn();
+    // Otherwise the store may be deleting or replacing them.
+    if (!this.#isSource(replica)) return undefined;
+    const keys: MovedKey[] = [];
+    try {
+      await visitKeys(engine, replica.meta, (key, { value, version, deadline, isLeased }) => {
+        const ttlMs = deadline === undefined ? 0 : replica.machine.clock.remainingMs(deadline);
+        keys.push({ key, value, version, isLeased: isLeased === true, ttlMs });
+      });
+      return keys;
+    } catch (error) {
+      if (!(error instanceof CorruptRecordError)) throw error;
+      recordCorrupted(replica.shardId, error);
+      return undefined;
+    }
+  }
+
+  #isSource(replica: KvReplica): boolean {
+    const isOpen = this.#options.shards.get(replica.shardId) === replica;
+    return isOpen && replica.isFrozen && !replica.isInstalling;
   }
 
   confirm(meta: ShardMeta, deadline: number): Promise<void> {

@@ -1,9 +1,10 @@
-// Merges the empty shards that this store leads into their right neighbours (ADR 0053). The next
-// step always follows from replicated state, so any leader can take it, and can repeat it.
+// Merges the empty and the cold shards that this store leads into their right neighbours (ADR
+// 0053). The next step follows from replicated state, so any leader can take it, and repeat it.
 
 import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
 import { every, type Timer } from '../../../kernel/clock.ts';
-import { MERGE_VERSION } from '../../../kernel/cluster/cluster-version.ts';
+import { COLD_MERGE_VERSION, MERGE_VERSION } from '../../../kernel/cluster/cluster-version.ts';
+import { NO_LOAD } from '../../../kernel/cluster/shard-load.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { Observer } from '../../../kernel/observer.ts';
@@ -18,13 +19,18 @@ import type { StaleReplicas } from '../../stale-replicas/stale-replicas.ts';
 import type { LocalStore } from '../../store/local-store.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import type { MergeCommand } from '../state/resizing/maintenance-commands.ts';
-import { EmptyShards, type EmptyShardsOptions } from './empty-shards.ts';
+import type { ShardSize } from '../state/shard-counters.ts';
+import { ColdShards, type ColdShardsOptions } from './cold-shards.ts';
+import { EmptyShards } from './empty-shards.ts';
 import type { LocalMerges, MergeReadiness } from './local-merges.ts';
+import { TailPlanner } from './split-planners.ts';
+import type { Splitter } from './splitter.ts';
 
-export interface MergerOptions extends ProbeOptions, EmptyShardsOptions {
+export interface MergerOptions extends ProbeOptions, ColdShardsOptions {
   readonly observer: Observer;
   readonly localStore: () => LocalStore | undefined;
   readonly merges: LocalMerges;
+  readonly splitter: Pick<Splitter, 'splitBy'>;
   readonly prophet: Pick<ProphetService, 'routes' | 'cluster'>;
   readonly stale: Pick<StaleReplicas, 'suspect'>;
   /** Delivers the command to the leader of the shard that holds its key. */
@@ -36,10 +42,18 @@ const CHECK_MS = 1000;
 const COMMAND_MS = 5000;
 /** Bounds the probes of one check while a store is down and thousands of shards are empty. */
 const FAILURES_MAX = 16;
+/** A merge pauses its target, and keeps it from splitting. */
+const TARGET_RATE_MAX = 100;
+/** One log entry carries the source's keys, and applying it blocks the store. */
+const MOVED_MAX: ShardSize = { sizeBytes: 2 * 1024 * 1024, keys: 10_000 };
 
 export class Merger {
   readonly #options: MergerOptions;
   readonly #empty: EmptyShards;
+  readonly #cold: ColdShards;
+  readonly #movedMax: ShardSize;
+  /** For the tail of a large shard, the part that merges after it. */
+  readonly #rests = new WeakMap<KvReplica, { shardId: ShardId; lastVersion: number }>();
   /** The shards with a step in progress. */
   readonly #running = new Set<ShardId>();
   /** The shards that were due at the start of the current round and were not tried yet. */
@@ -51,6 +65,9 @@ export class Merger {
   constructor(options: MergerOptions) {
     this.#options = options;
     this.#empty = new EmptyShards(options);
+    this.#cold = new ColdShards(options);
+    const sizeBytes = Math.min(MOVED_MAX.sizeBytes, options.mergedBytesMax / 4);
+    this.#movedMax = { ...MOVED_MAX, sizeBytes };
   }
 
   start(): void {
@@ -67,7 +84,7 @@ export class Merger {
     const { merges, stale } = this.#options;
     const due: KvReplica[] = [];
     for (const replica of merges.replicas()) {
-      const isDue = this.#empty.isDue(replica);
+      const isDue = this.#isDue(replica);
       const { phase } = replica.machine.merges;
       if (phase === 'frozen') stale.suspect(replica.shardId);
       if (!replica.isLeader) continue;
@@ -79,13 +96,23 @@ export class Merger {
     if (!this.#isMerging) void this.#mergeQueued();
   }
 
+  #isDue(replica: KvReplica): boolean {
+    const [isEmpty, isCold] = [this.#empty.isDue(replica), this.#cold.isDue(replica)];
+    return isEmpty || isCold;
+  }
+
+  #isLarge({ machine: { counters } }: KvReplica): boolean {
+    const { sizeBytes, keys } = this.#movedMax;
+    return counters.keys > keys || (counters.keys > 1 && counters.sizeBytes > sizeBytes);
+  }
+
   /** One at a time, because the range of a frozen shard is unavailable. */
   async #mergeQueued(): Promise<void> {
     this.#isMerging = true;
     for (let failures = 0; failures < FAILURES_MAX; ) {
       const replica = this.#queue.shift();
       if (replica === undefined) break;
-      if (!replica.isLeader || !this.#empty.isDue(replica)) continue;
+      if (!replica.isLeader || !this.#isDue(replica)) continue;
       await this.#run(replica, () => this.#merge(replica));
       if (!replica.isFrozen) failures += 1;
     }
@@ -108,39 +135,67 @@ export class Merger {
   }
 
   async #merge(replica: KvReplica): Promise<void> {
-    const { clock, observer, prophet, merges } = this.#options;
+    const { clock, observer, prophet, merges, mergedBytesMax } = this.#options;
     const { meta } = replica;
-    const { lastVersion } = replica.machine.counters;
-    if (!(await this.#isEnabled())) return;
+    const { lastVersion, keys, sizeBytes } = replica.machine.counters;
+    const isLarge = this.#isLarge(replica);
+    if (!(await this.#isEnabled(keys === 0 ? MERGE_VERSION : COLD_MERGE_VERSION))) return;
     const next = { start: meta.end, end: EMPTY, limit: 1 };
-    const target = (await prophet.routes(next, clock.now() + PROBE_TIMEOUT_MS)).routes[0]?.shard;
-    if (target === undefined || !equalBytes(target.start, meta.end)) return;
-    const probed = await Promise.all([this.#probe(meta), this.#probe(target)]);
+    const [route] = (await prophet.routes(next, clock.now() + PROBE_TIMEOUT_MS)).routes;
+    if (route === undefined || !equalBytes(route.shard.start, meta.end)) return;
+    // Prophet knows the size only from the leader.
+    if (keys > 0 && route.leader === undefined) return;
+    const { reads, writes } = route.load ?? NO_LOAD;
+    const fits = sizeBytes + route.sizeBytes <= mergedBytesMax && reads + writes < TARGET_RATE_MAX;
+    if (keys > 0 && !fits) return this.#postpone(replica);
+    const probed = await Promise.all([this.#probe(meta), this.#probe(route.shard)]);
     if (probed.includes('lagging') || probed.includes('busy')) return;
+    if (keys > 0 && probed[1] === 'crowded') return this.#postpone(replica);
+    if (isLarge) return await this.#splitOffTail(replica, lastVersion);
     await merges.freeze(meta, lastVersion, clock.now() + COMMAND_MS);
-    if (!replica.isFrozen) {
-      this.#empty.postpone(replica);
-      return;
-    }
-    observer.log.info({ shard: meta.id, target: target.id }, 'Merging an empty shard');
+    if (!replica.isFrozen) return this.#postpone(replica);
+    observer.log.info({ shard: meta.id, target: route.shard.id, keys }, 'Merging a shard');
     observer.metrics.count('matrixkv_shard_merges_total');
+    // Not earlier, or the rest would merge back into its tail.
+    const rest = this.#rests.get(replica);
+    if (rest !== undefined) this.#cold.inherit(rest.shardId, rest.lastVersion);
     await this.#handOver(replica);
   }
 
+  /** A large shard moves in parts, so that no range is frozen for long. */
+  async #splitOffTail(replica: KvReplica, lastVersion: number): Promise<void> {
+    const { clock, merges, splitter } = this.#options;
+    if (await merges.hasLease(replica.meta, clock.now() + COMMAND_MS))
+      return this.#postpone(replica);
+    const planner = new TailPlanner(replica.machine.counters, this.#movedMax);
+    const attempt = await splitter.splitBy(replica, planner);
+    if (attempt.type !== 'done') return this.#postpone(replica);
+    this.#cold.inherit(replica.shardId, lastVersion);
+    for (const shardId of attempt.created) {
+      this.#cold.defer(shardId);
+      this.#rests.set(replica, { shardId, lastVersion });
+    }
+  }
+
+  #postpone(replica: KvReplica): void {
+    this.#empty.postpone(replica);
+    this.#cold.postpone(replica);
+  }
+
   /** Stores learn a version before Prophet commits it, and only then can it delete a shard. */
-  async #isEnabled(): Promise<boolean> {
-    if (this.#committedVersion >= MERGE_VERSION) return true;
+  async #isEnabled(version: number): Promise<boolean> {
+    if (this.#committedVersion >= version) return true;
     const { clock, prophet } = this.#options;
     const { clusterVersion } = await prophet.cluster({}, clock.now() + PROBE_TIMEOUT_MS);
     this.#committedVersion = clusterVersion;
-    return clusterVersion >= MERGE_VERSION;
+    return clusterVersion >= version;
   }
 
-  async #handOver({ meta }: KvReplica): Promise<void> {
+  async #handOver(replica: KvReplica): Promise<void> {
     const { clock, merges, send } = this.#options;
-    const source = merges.sourceOf(meta.id);
+    const source = await merges.sourceOf(replica);
     if (source === undefined) return;
-    await send({ type: 'merge', key: meta.end, source }, clock.now() + COMMAND_MS);
+    await send({ type: 'merge', key: replica.meta.end, source }, clock.now() + COMMAND_MS);
   }
 
   async #confirm({ meta }: KvReplica): Promise<void> {
@@ -150,10 +205,15 @@ export class Merger {
   }
 
   /** The worst state among all replicas. Rejects if a store does not respond. */
-  async #probe({ id, epoch, replicas }: ShardMeta): Promise<'lagging' | 'busy' | 'ready'> {
+  async #probe({
+    id,
+    epoch,
+    replicas,
+  }: ShardMeta): Promise<'lagging' | 'busy' | 'crowded' | 'ready'> {
     const all = await Promise.all(replicas.map(({ storeId }) => this.#readiness(storeId, id)));
     if (all.some(({ durableGeneration }) => durableGeneration < epoch.generation)) return 'lagging';
-    return all.some(({ isBusy }) => isBusy) ? 'busy' : 'ready';
+    if (all.some(({ isBusy }) => isBusy)) return 'busy';
+    return all.some(({ isCrowded }) => isCrowded) ? 'crowded' : 'ready';
   }
 
   async #readiness(storeId: StoreId, shardId: ShardId): Promise<MergeReadiness> {

@@ -3,6 +3,7 @@
 import { compareBytes } from '../../../kernel/bytes.ts';
 import type { SplitPart } from '../../shard/model/state-machine.ts';
 import { SPLIT_PARTS_MAX } from '../../shard/split.ts';
+import type { ShardSize } from '../state/shard-counters.ts';
 
 /** A key and its size, from the leader's scan for split keys. */
 export interface KeySize {
@@ -114,5 +115,32 @@ export class SplitPlanner implements Planner {
     this.#parts.push({ end, sizeBytes: this.#sizeBytes, keys: this.#keys });
     this.#sizeBytes = 0;
     this.#keys = 0;
+  }
+}
+
+/** Splits off as few of the first keys as are needed for the rest to be within the limits. */
+export class TailPlanner implements Planner {
+  /** What must be split off. */
+  readonly #excess: ShardSize;
+  readonly #head = { sizeBytes: 0, keys: 0 };
+  #part: PlannedPart | undefined;
+  #isDone = false;
+
+  constructor(size: ShardSize, max: ShardSize) {
+    this.#excess = { sizeBytes: size.sizeBytes - max.sizeBytes, keys: size.keys - max.keys };
+  }
+
+  /** If the last key alone exceeds the limit, the rest consists of that key. */
+  add({ key, bytes }: KeySize): void {
+    if (this.#isDone) return;
+    const head = this.#head;
+    if (head.keys > 0) this.#part = { ...head, end: key };
+    this.#isDone = head.sizeBytes >= this.#excess.sizeBytes && head.keys >= this.#excess.keys;
+    head.sizeBytes += bytes;
+    head.keys += 1;
+  }
+
+  parts(): readonly PlannedPart[] {
+    return this.#part === undefined ? [] : [this.#part];
   }
 }

@@ -1,4 +1,4 @@
-// Splits shards that outgrow their capacity, or at the key that an administrator names. The leader
+// Splits shards that outgrow their capacity, or at the keys that a caller chooses. The leader
 // scans the shard, allocates ids from Prophet, and proposes the split. Applying the split validates
 // it again.
 
@@ -99,7 +99,12 @@ export class Splitter {
   }
 
   /** Splits at the given keys. Never rejects. */
-  async splitAt(replica: KvReplica, keys: readonly Uint8Array[]): Promise<SplitAttempt> {
+  splitAt(replica: KvReplica, keys: readonly Uint8Array[]): Promise<SplitAttempt> {
+    return this.splitBy(replica, new KeyPlanner(keys));
+  }
+
+  /** Never rejects. */
+  async splitBy(replica: KvReplica, planner: Planner): Promise<SplitAttempt> {
     const { shardId, meta } = replica;
     if (this.#busy.has(shardId) || this.#busy.size >= SPLITS_MAX) {
       const text = `Cannot split shard ${shardId} yet: another split is in progress`;
@@ -110,7 +115,8 @@ export class Splitter {
       return { type: 'failed', error: new MatrixError('OVERLOADED', text) };
     }
     return await this.#run(replica, async () => {
-      const parts = await this.#measure(replica, new KeyPlanner(keys));
+      const parts = await this.#measure(replica, planner);
+      if (parts.length === 0) return SKIPPED;
       return await this.#propose(replica, { parts, epoch: meta.epoch });
     });
   }

@@ -116,6 +116,7 @@ export function primaryKeyOf(writes: readonly BatchEntry[]): Uint8Array {
 export function needsTime(command: ShardCommand): boolean {
   if ('writes' in command)
     return command.writes.some((write) => write.type === 'put' && write.ttlMs !== undefined);
+  if (command.type === 'merge') return command.source.keys.some(({ ttlMs }) => ttlMs > 0);
   return !('session' in command) && isExpiryCommand(command);
 }
 

@@ -14,6 +14,7 @@ import type { ShardClock } from './expiry/shard-clock.ts';
 import type { Timers } from './expiry/timers.ts';
 import type { History } from './history/history.ts';
 import { decodeValue, encodeValue, type StoredValue } from './record.ts';
+import type { MovedKey } from './resizing/moved-keys.ts';
 import { ShardCounters, type ShardSize } from './shard-counters.ts';
 import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
 
@@ -110,16 +111,29 @@ export class ShardValues {
   }
 
   put(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {
+    this.#store(key, stored, current);
+    const { history } = this.#options;
+    const { version, value } = stored;
+    if (history.state.isKept) history.add({ type: 'put', key, value, version });
+  }
+
+  /** Takes a key from a merged shard. That is no change, so watchers do not see it. */
+  adopt({ key, value, version, isLeased, ttlMs }: MovedKey): void {
+    const deadline = this.#options.clock.timestamp + ttlMs;
+    const lifetime = ttlMs > 0 ? { deadline } : isLeased && { isLeased };
+    this.#store(key, { version, value, ...lifetime }, undefined);
+  }
+
+  #store(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {
     if (current !== undefined) this.size.add(-1, -key.length - current.valueBytes);
     this.size.add(1, key.length + stored.value.length);
-    const { records, timers, history } = this.#options;
+    const { records, timers } = this.#options;
     const engineKey = dataKey(key);
     records.put(engineKey, encodeValue(engineKey, stored));
     this.#metadata.put(key, metadataOf(stored));
-    const { version, value, deadline } = stored;
+    const { deadline } = stored;
     if (deadline !== undefined) timers.set(timerKey(key), deadline);
     else if (current?.deadline !== undefined) timers.delete(timerKey(key));
-    if (history.state.isKept) history.add({ type: 'put', key, value, version });
   }
 
   delete(key: Uint8Array, version: number, current: Omit<ValueMetadata, 'version'>): void {

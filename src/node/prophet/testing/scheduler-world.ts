@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { EMPTY } from '../../../kernel/bytes.ts';
+import type { ShardLoad } from '../../../kernel/cluster/shard-load.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
@@ -31,6 +32,7 @@ export class World {
   readonly stores = new Map<number, StoreInfo>();
   readonly metas = new Map<number, ShardMeta>();
   readonly leaders = new Map<number, number>();
+  readonly loads = new Map<number, ShardLoad>();
   /** Replicas that are still receiving a snapshot. */
   readonly pending = new Set<number>();
   readonly log: string[] = [];
@@ -111,9 +113,10 @@ export class World {
           ] as const,
       );
       const { sizeBytes } = this;
+      const load = this.loads.get(id);
       const healthById = new Map(health);
       shards.set(
-        { meta, leader: isLed ? leader : undefined, health: healthById, sizeBytes },
+        { meta, leader: isLed ? leader : undefined, health: healthById, sizeBytes, load },
         cluster,
       );
     }

@@ -224,7 +224,8 @@ export class Lifecycle {
       const replica = host.get(old.id);
       if (known === undefined || replica?.isRemoved === true) continue;
       // A sweep would find nothing, and the target would wait while it walks the tombstones.
-      const swept = replica?.isFrozen === true ? { ...old, start: old.end } : old;
+      const isEmpty = replica?.isFrozen === true && replica.machine.counters?.keys === 0;
+      const swept = isEmpty ? { ...old, start: old.end } : old;
       this.#destroy(known, { proof: old, swept, reason: 'was merged' }).catch(failed);
       // An earlier process may have deleted the keys, and the target's scans must not pay for it.
       const ranges = replica?.machine.resizing?.sharedRanges() ?? [dataRange(old)];

@@ -12,16 +12,16 @@ import type {
 } from '../../../shard/model/state-machine.ts';
 import { dataRange, timerRange } from '../../../storage/keys.ts';
 import { decodeCommand, isSplit } from '../commands.ts';
-import type { ShardClock } from '../expiry/shard-clock.ts';
+import { readTimestamped, type ShardClock } from '../expiry/shard-clock.ts';
 import { encodeResult } from '../results.ts';
 import type { ShardSize } from '../shard-counters.ts';
 import type { KvCounters } from '../shard-values.ts';
 import type { TransactionTable } from '../transactions/transaction-table.ts';
 import {
-  decodeMaintenanceCommand,
   type MergeCommand,
   type MergeSource,
   maintenanceTypeOf,
+  mergeIn,
 } from './maintenance-commands.ts';
 import type { MergeParticipant } from './merge-participant.ts';
 
@@ -50,17 +50,23 @@ export class KvResizing implements Resizing {
   }
 
   handles(command: Uint8Array): boolean {
-    return isSplit(command) || maintenanceTypeOf(command) !== undefined;
+    return (
+      isSplit(command) ||
+      maintenanceTypeOf(readTimestamped(command)?.command ?? command) !== undefined
+    );
   }
 
   apply(id: EntryId, bytes: Uint8Array, shard: ShardEditor): Uint8Array {
     if (isSplit(bytes)) {
       return encodeResult({ type: this.#split(bytes, shard) ? 'split-done' : 'epoch-not-match' });
     }
-    const command = tryDecode(bytes, decodeMaintenanceCommand);
-    if (command?.type === 'merge') return encodeResult({ type: this.#merge(command, shard) });
-    // The range of a frozen replica is not swept when it is deleted, so it must be empty on disk.
-    if (command?.type === 'freeze') shard.reportChange();
+    const merge = mergeIn(bytes);
+    if (merge !== undefined) {
+      const timestamp = readTimestamped(bytes)?.timestamp;
+      return encodeResult({ type: this.#merge(merge, timestamp, shard) });
+    }
+    // A frozen shard's keys are read from disk, and an empty one is deleted without a sweep.
+    if (maintenanceTypeOf(bytes) === 'freeze') shard.reportChange();
     return this.#state.apply(id, bytes, shard.batch);
   }
 
@@ -88,10 +94,17 @@ export class KvResizing implements Resizing {
     });
   }
 
-  #merge(command: MergeCommand, shard: ShardEditor): 'done' | 'epoch-not-match' {
+  #merge(
+    command: MergeCommand,
+    timestamp: number | undefined,
+    shard: ShardEditor,
+  ): 'done' | 'epoch-not-match' {
     const merged = this.#state.merges.evaluate(command);
     if (typeof merged === 'string') return merged;
-    shard.merge(merged, () => this.#state.absorb(command.source, shard.batch));
+    shard.merge(merged, () => {
+      if (timestamp !== undefined) this.#state.clock.advance(timestamp);
+      this.#state.absorb(command.source, shard.batch);
+    });
     return 'done';
   }
 }

@@ -1,11 +1,13 @@
 // The commands that correct a shard's counters and merge shards. They need cluster version 7.
 
-import { ByteReader, ByteWriter, DecodeError } from '../../../../kernel/byte-codec.ts';
+import { ByteReader, ByteWriter, DecodeError, tryDecode } from '../../../../kernel/byte-codec.ts';
 import { compareBytes } from '../../../../kernel/bytes.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
 import { COMMAND_VERSION } from '../commands.ts';
+import { readTimestamped } from '../expiry/shard-clock.ts';
 import { readSessions, type SessionHandover, writeSessions } from '../sessions/session-records.ts';
 import { readSignedSize, type ShardSize, writeSignedSize } from '../shard-counters.ts';
+import { type MovedKey, readMovedKeys, writeMovedKeys } from './moved-keys.ts';
 
 /** All that remains of a frozen shard. */
 export interface MergeSource {
@@ -17,12 +19,13 @@ export interface MergeSource {
   /** The size limit of its history, or 0 if it is not watched. */
   readonly historyBytesMax: number;
   readonly sessions: SessionHandover;
+  readonly keys: readonly MovedKey[];
 }
 
 export type MaintenanceStep =
   | { readonly type: 'start-count' | 'confirm-merge' }
   | { readonly type: 'finish-count'; readonly correction: ShardSize }
-  /** The leader has found the shard empty at this version. */
+  /** The leader has found the shard small and without a lease at this version. */
   | { readonly type: 'freeze'; readonly lastVersion: number }
   | { readonly type: 'merge'; readonly source: MergeSource };
 
@@ -66,7 +69,8 @@ export function decodeMaintenanceCommand(bytes: Uint8Array): MaintenanceCommand 
   const type = maintenanceTypeOf(bytes);
   if (type === undefined) throw new DecodeError('Unknown maintenance command');
   const reader = new ByteReader(bytes, 3);
-  const command = { generation: reader.u64(), key: reader.bytes(), ...readStep(reader, type) };
+  const [generation, key] = [reader.u64(), reader.bytes()];
+  const command = { generation, key, ...readStep(reader, type, key) };
   reader.end();
   if (command.type === 'merge' && compareBytes(command.source.start, command.key) >= 0) {
     throw new DecodeError('The source of a merge must start before its end');
@@ -74,14 +78,22 @@ export function decodeMaintenanceCommand(bytes: Uint8Array): MaintenanceCommand 
   return command;
 }
 
-function readStep(reader: ByteReader, type: Type): MaintenanceStep {
+/** The merge in a log entry, which has a timestamp if it moves keys with a TTL. */
+export function mergeIn(entry: Uint8Array): MergeCommand | undefined {
+  const bytes = readTimestamped(entry)?.command ?? entry;
+  if (maintenanceTypeOf(bytes) !== 'merge') return undefined;
+  const command = tryDecode(bytes, decodeMaintenanceCommand);
+  return command?.type === 'merge' ? command : undefined;
+}
+
+function readStep(reader: ByteReader, type: Type, key: Uint8Array): MaintenanceStep {
   switch (type) {
     case 'finish-count':
       return { type, correction: readSignedSize(reader) };
     case 'freeze':
       return { type, lastVersion: reader.u64() };
     case 'merge':
-      return { type, source: readSource(reader) };
+      return { type, source: readSource(reader, key) };
     default:
       return { type };
   }
@@ -91,17 +103,21 @@ function writeSource(writer: ByteWriter, source: MergeSource): void {
   writer.u64(source.shardId).bytes(source.start).u64(source.generation);
   writer.u64(source.startGeneration).u64(source.lastVersion).u64(source.historyBytesMax);
   writeSessions(writer, source.sessions);
+  writeMovedKeys(writer, source.keys);
 }
 
-function readSource(reader: ByteReader): MergeSource {
+function readSource(reader: ByteReader, end: Uint8Array): MergeSource {
+  const shardId = reader.u64();
+  // Copied, because it outlives the log entry.
+  const start = Uint8Array.from(reader.bytes());
   return {
-    shardId: reader.u64(),
-    // Copied, because it outlives the log entry.
-    start: Uint8Array.from(reader.bytes()),
+    shardId,
+    start,
     generation: reader.u64(),
     startGeneration: reader.u64(),
     lastVersion: reader.u64(),
     historyBytesMax: reader.u64(),
     sessions: readSessions(reader),
+    keys: readMovedKeys(reader, { start, end }),
   };
 }

@@ -43,7 +43,8 @@ export class MergeParticipant {
   /** Does not cover leases, which only a scan can find. */
   get canFreeze(): boolean {
     const { values, table, meta } = this.#options;
-    if (this.phase !== 'idle' || values.exactKeys !== 0 || meta().end.length === 0) return false;
+    if (this.phase !== 'idle' || values.exactKeys === undefined || meta().end.length === 0)
+      return false;
     return table.allLocks().length + table.allCommits().length === 0;
   }
 
@@ -56,7 +57,7 @@ export class MergeParticipant {
   }
 
   /** The shard must be frozen. Throws CorruptRecordError. */
-  toSource(flushed: RecordReader): MergeSource {
+  toSource(flushed: RecordReader, keys: MergeSource['keys']): MergeSource {
     const { values, sessions, history, meta } = this.#options;
     const { id, start, epoch } = meta();
     return {
@@ -67,6 +68,7 @@ export class MergeParticipant {
       lastVersion: values.lastVersion,
       historyBytesMax: history.state.isKept ? history.state.bytesMax : 0,
       sessions: sessions.handOver(flushed),
+      keys,
     };
   }
 
@@ -92,6 +94,7 @@ export class MergeParticipant {
     sessions.absorb(source.sessions, flushed);
     // It may describe the keys of a lagging replica of the source.
     values.clearCache();
+    for (const key of source.keys) values.adopt(key);
     this.state = { phase: 'unconfirmed', startGeneration };
   }
 
