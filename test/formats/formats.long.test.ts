@@ -52,12 +52,10 @@ async function assertPolicy(cluster: LocalCluster, format: number): Promise<void
     assert.deepEqual(await policyOf(cluster.url(0)), expected);
   }
   const init = { method: 'POST', body: '{"roles":[]}' };
+  const revision = format >= 6 ? 17 : ({ 5: 16 }[format] ?? 1);
   await until({ what: 'the policy accepts a change', withinMs: 60_000 }, async () => {
     const text = await (await fetch(`${cluster.url(0)}/v1/auth/users/new/grant`, init)).text();
-    return JSON.parse(text).revision ===
-      ({ 5: 16, 6: 17, 7: 17, 8: 17, 9: 17, 10: 17 }[format] ?? 1)
-      ? ''
-      : text;
+    return JSON.parse(text).revision === revision ? '' : text;
   });
 }
 
@@ -95,7 +93,7 @@ async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
   assert.deepEqual([header.revision, kvs], ['10', undefined]);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {

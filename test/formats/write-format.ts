@@ -9,7 +9,7 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { encodeEntries } from '../../src/backup/api/entries.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { assert, must } from '../../src/kernel/assert.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { LocalCluster, mkv } from '../process/local-cluster.ts';
 import { PATIENCE_MS, replaceLost, runProphet, untilVoters } from '../process/prophet-members.ts';
@@ -28,21 +28,11 @@ const [format = '', checkout = '', archive = ''] = process.argv.slice(2);
 const KEYS = 60;
 const COMMITTED = { key: 'x-committed', value: 'locked', version: 2 ** 48 };
 /** The names and paths that differ between these releases. */
-const NAMES = must(
-  {
-    1: { tombstone: 'buryReplica', staging: 'node/store/staging.ts' },
-    2: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-    3: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-    4: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-    5: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-    6: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-    7: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-    8: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-    9: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-    10: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
-  }[format],
-  'The format has a number',
-);
+const NAMES =
+  format === '1'
+    ? { tombstone: 'buryReplica', staging: 'node/store/staging.ts' }
+    : { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' };
+assert(Number(format) >= 1, 'The format has a number');
 
 async function ask(url: string, init: RequestInit = {}): Promise<Response> {
   const response = await fetch(url, init);
@@ -163,18 +153,20 @@ async function writeLifetimes(url: string, directory: string): Promise<void> {
   writeFileSync(join(directory, HANDLES_FILE), `${JSON.stringify({ lease, token })}\n`);
 }
 
-/** A range delete empties a shard, which merges into a watched one. */
+/** A shard merges into a watched one: with a key that has a TTL, or emptied by a range delete. */
 async function merge(url: string): Promise<void> {
+  const movesKeys = Number(format) >= 11;
+  if (movesKeys) await ask(`${url}/v1/kv/merged-ttl?ttl=24h`, { method: 'PUT', body: 'moved' });
   for (const key of ['merged', 'more']) {
     await ask(`${url}/v1/kv/${key}`, { method: 'PUT', body: key });
     const { code, output } = await mkv('--endpoint', url, 'shards', 'split', key);
     if (code !== 0) throw new Error(output);
   }
   await (await ask(`${url}/v1/watch?prefix=more`)).body?.cancel();
-  await ask(`${url}/v1/range?prefix=merged`, { method: 'DELETE' });
+  if (!movesKeys) await ask(`${url}/v1/range?prefix=merged`, { method: 'DELETE' });
   await until({ what: 'the shard is merged', withinMs: 60_000 }, async () => {
     const text = await (await ask(`${url}/v1/shards`)).text();
-    return text.includes('"merged"') && !text.includes('"more"') ? '' : text;
+    return text.includes('"more"') ? text : '';
   });
 }
 
