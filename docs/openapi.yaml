@@ -2452,6 +2452,15 @@ components:
           description: 0 if no leader is known.
         sizeBytes: { $ref: '#/components/schemas/Count' }
         keys: { $ref: '#/components/schemas/Count' }
+        load:
+          type: object
+          description: The request rates of the last seconds. Absent for a shard without requests, and in a list of local replicas.
+          required: [readsPerSecond, writesPerSecond, isUnsplittable]
+          unevaluatedProperties: false
+          properties:
+            readsPerSecond: { $ref: '#/components/schemas/Count' }
+            writesPerSecond: { $ref: '#/components/schemas/Count' }
+            isUnsplittable: { type: boolean, description: 'The shard causes most of the load of a busy node, and no split would divide it.' }
     Store:
       type: object
       required: [id, name, address, httpAddress, state, shards, leaders, sizeBytes, lastHeartbeatMs, version, labels, blockedBy, capacityBytes, freeBytes, diskLevel, damagedReplicas, incarnation]

@@ -51,6 +51,7 @@ export function ruleFile(): object {
     ...resourceAlerts(),
     shardLimitAlert(),
     keyspaceAlert(),
+    hotShardAlert(),
     ...integrityAlerts(),
   ];
   const rules = [...alerts, ...securityAlerts(), backupAlert(), operatorAlert()].map(toRule);
@@ -217,6 +218,18 @@ function keyspaceAlert(): Alert {
     for: '5m',
     summary: 'A MatrixKV keyspace is approaching its quota.',
     description: `A keyspace of ${CLUSTER_NAME} uses {{ $value | humanizePercentage }} of its quota.`,
+  };
+}
+
+function hotShardAlert(): Alert {
+  return {
+    name: 'MatrixKVHotShard',
+    severity: 'warning',
+    // An average by cluster, because a new leader needs some seconds to find the shard hot.
+    when: [`sum ${BY_CLUSTER} (avg_over_time(matrixkv_store_unsplittable_hot_shards[5m])) > 0.5`],
+    for: '10m',
+    summary: 'A MatrixKV shard is hot and cannot be split.',
+    description: `One shard of ${CLUSTER_NAME} keeps its leader busy, so more nodes would not help.`,
   };
 }
 

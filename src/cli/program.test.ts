@@ -220,6 +220,10 @@ test('stores and shards print tables, and a store is drained by name', async () 
   const shards = await mkv(['shards', '--local']);
   assert.match(shards.out, /^1 +\(first key\) +0x00ff +1 +1,4 \(learner\) +7 +100 B +2\.3$/m);
   assert.equal(seen.at(-1), 'GET /v1/shards?local=true');
+  const load = { readsPerSecond: 900, writesPerSecond: 30, isUnsplittable: true };
+  respond(200, { shards: [{ ...shard, load }, shard] });
+  const loads = / 2\.3 +900 reads\/s, 30 writes\/s \(hot, cannot be split\)\n.* 2\.3 +-\n$/;
+  assert.match((await mkv(['shards'])).out, loads);
   respond(200, { shards: ['shop', ''].map((keyspace) => ({ ...shard, keyspace })) });
   const listed = (await mkv(['shards'])).out;
   assert.match(listed, /^1 +keyspace: shop +- +1 .*\n1 +\(reserved for keyspaces\) +- +1 /m);

@@ -432,6 +432,23 @@ tests:
       - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95 0.95 0.5x37}
     promql_expr_test: *silent
 
+  - name: MatrixKVHotShard fires although the leader changes
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_store_unsplittable_hot_shards{matrixkv_cluster="a",instance="n0"}', values: 1x5 0x34}
+      - {series: 'matrixkv_store_unsplittable_hot_shards{matrixkv_cluster="a",instance="n1"}', values: 0x6 1x33}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVHotShard",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVHotShard is silent after a short peak
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_store_unsplittable_hot_shards{matrixkv_cluster="a",instance="n0"}', values: 1x4 0x35}
+    promql_expr_test: *silent
+
   - name: MatrixKVCorruptReplica fires while a replica awaits its repair
     interval: 1m
     input_series:

@@ -50,6 +50,23 @@ export async function startCoordinationLoad(
   };
 }
 
+/** Keeps a node busy with reads of one key. Several connections leave it no pause. */
+export async function startHotKey(url: string): Promise<() => Promise<void>> {
+  const endpoints = [new URL(url).host];
+  const clients = await Promise.all([1, 2, 3, 4].map(() => connect({ endpoints })));
+  let isStopped = false;
+  const readers = clients.flatMap((client) =>
+    Array.from({ length: 64 }, async () => {
+      while (!isStopped) await client.get('load-0');
+    }),
+  );
+  return async () => {
+    isStopped = true;
+    await Promise.all(readers);
+    await Promise.all(clients.map((client) => client.close()));
+  };
+}
+
 /** Repeats a request, whatever its result, until the returned function is called. */
 export function repeat(request: (turn: number) => Promise<unknown>): () => Promise<void> {
   let isStopped = false;

@@ -13,7 +13,7 @@ import { storeIdOf } from '../process/cluster-views.ts';
 import { call, callJson } from '../process/http-calls.ts';
 import { pause, until } from '../process/until.ts';
 import { DashboardView } from './dashboard-view.ts';
-import { repeat, startCoordinationLoad, startLoad } from './load.ts';
+import { repeat, startCoordinationLoad, startHotKey, startLoad } from './load.ts';
 import { type MonitoredCluster, startMonitoredCluster } from './monitored-cluster.ts';
 import { ALERT_NAMES, PANELS } from './shipped-files.ts';
 
@@ -277,6 +277,11 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
       /^MatrixKVKeyspaceFilling warning: A keyspace of cluster kv\/demo uses 95% /,
     ]);
     await post('/v1/keyspaces/default/configure', { quotaBytes: 1_000_000 });
+  });
+
+  test('a hot key fires an alert', async (t) => {
+    t.after(await startHotKey(world.solo.url(0)));
+    await untilFiring([/^MatrixKVHotShard warning: One shard of cluster edge /]);
   });
 
   test('every alert has fired, and all resolve when the faults end', async (t) => {

@@ -154,8 +154,20 @@ function shards(): Lines {
       }),
     ],
     [
+      nodeGraph('Hottest shard', {
+        description:
+          'The requests of the busiest shard that each node leads. `mkv shards` names it.',
+        query: sum('matrixkv_store_hottest_shard_requests', PER_NODE),
+        unit: 'reqps',
+      }),
+      nodeGraph('Hot shards that cannot be split', {
+        description: 'Their requests go to one key, to ascending keys, or to a keyspace.',
+        query: sum('matrixkv_store_unsplittable_hot_shards', PER_NODE),
+      }),
+    ],
+    [
       nodeGraph('Splits by node', {
-        description: 'A leader splits its shard when it exceeds --shard-capacity.',
+        description: 'A leader splits a shard that exceeds --shard-capacity or keeps it busy.',
         query: rate('matrixkv_shard_splits_total', PER_NODE),
         unit: 'ops',
       }),

@@ -23,7 +23,9 @@ import { summarizeSecurity } from './security-status.ts';
 export function addClusterCommands(program: Command, context: CommandContext): void {
   const shards = program
     .command('shards')
-    .description('list the shards with their ranges, leaders, replicas and sizes, or split one')
+    .description(
+      'list the shards with their ranges, leaders, replicas, sizes and load, or split one',
+    )
     .option('--local', 'list only the replicas on the node that responds (see --endpoint)')
     .action((options: GlobalOptions & { local?: boolean }) => runShards(options, context));
   shards
@@ -59,8 +61,8 @@ export function addClusterCommands(program: Command, context: CommandContext): v
 }
 
 const SPLIT_HELP = `
-Shards split automatically as they grow. Split one by hand to spread a hot range or a bulk load over
-more nodes. A split is permanent, and a batch cannot write keys on both sides of it.
+Shards split automatically by size and by load. Split one by hand to prepare for a bulk load. Small
+shards merge again once they have been cold for the nodes' --merge-after.
 
 The key is UTF-8 text without escapes. For a binary key, use the web console or the HTTP API.
 
@@ -86,7 +88,14 @@ async function runShards(
   const shards = await api.shards({ isLocal: options.local === true });
   if (options.output === 'json') return printJson(terminal, shards);
   const heads = ['SHARD', 'START', 'END', 'LEADER', 'STORES', 'KEYS', 'SIZE', 'EPOCH'];
-  terminal.out(decode(() => formatTable(heads, shards.map(shardRow))));
+  // Only Prophet knows the load.
+  if (options.local === true)
+    return terminal.out(decode(() => formatTable(heads, shards.map(shardRow))));
+  const withLoad = (shard: JsonObject): (string | number)[] => [
+    ...shardRow(shard),
+    loadCell(shard),
+  ];
+  terminal.out(decode(() => formatTable([...heads, 'LOAD'], shards.map(withLoad))));
 }
 
 async function runSplit(
@@ -122,6 +131,13 @@ function shardRow(shard: JsonObject): (string | number)[] {
     formatSize(numberIn(shard, 'sizeBytes')),
     `${numberIn(epoch, 'generation')}.${numberIn(epoch, 'confVersion')}`,
   ];
+}
+
+function loadCell(shard: JsonObject): string {
+  if (!('load' in shard)) return '-';
+  const load = objectIn(shard, 'load');
+  const rates = `${numberIn(load, 'readsPerSecond')} reads/s, ${numberIn(load, 'writesPerSecond')} writes/s`;
+  return load['isUnsplittable'] === true ? `${rates} (hot, cannot be split)` : rates;
 }
 
 function boundCells(shard: JsonObject): readonly [string, string] {

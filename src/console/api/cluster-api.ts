@@ -2,6 +2,7 @@
 
 import { type Bytes, toBase64 } from '../model/bytes.ts';
 import { mergeEvents } from '../model/events.ts';
+import { type LoadSample, recordLoad } from '../model/heat-map.ts';
 import { type Topology, topologyOf } from '../model/nodes.ts';
 import type { PollSource } from '../model/poller.ts';
 import type {
@@ -22,6 +23,8 @@ export interface ShardList {
   readonly shards: readonly Shard[];
   /** The changes of the last seconds. */
   readonly changes: readonly (ReplicaChange & { readonly timeMs: number })[];
+  /** Oldest first. */
+  readonly loads: readonly LoadSample[];
 }
 
 /** Short, so that the console soon reports a Prophet without a leader. */
@@ -51,7 +54,8 @@ export const SHARDS: PollSource<ShardList> = {
     const fresh = previous ? changesBetween({ before: previous.shards, after: shards }) : [];
     const kept = previous?.changes.filter((old) => old.timeMs > timeMs - CHANGE_SHOWN_MS) ?? [];
     const changes = [...kept, ...fresh.map((change) => ({ ...change, timeMs }))];
-    return { shards, changes: changes.slice(-CHANGES_MAX) };
+    const loads = recordLoad(previous?.loads ?? [], { shards, timeMs });
+    return { shards, changes: changes.slice(-CHANGES_MAX), loads };
   },
   intervalMs: (list) => Math.max(1_000, 2 * (list?.shards.length ?? 0)),
 };

@@ -110,8 +110,8 @@ export function SplitAction({ shard }: { shard?: Shard }) {
       {text !== undefined && (
         <ActionDialog title={title} confirm="Split" run={run} onClose={() => setText(undefined)}>
           <p>
-            The keys before this one go to a new shard. No data moves, but{' '}
-            <strong>only empty shards merge again</strong>.
+            The keys before this one go to a new shard. No data moves. Small shards merge again once
+            they are cold.
           </p>
           {shard && <ShardRange shard={shard} />}
           <label htmlFor="split-key">Key</label>

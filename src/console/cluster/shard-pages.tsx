@@ -21,6 +21,7 @@ import { useSession } from '../ui/session.ts';
 import { type Column, Table } from '../ui/table.tsx';
 import { SplitAction, TransferAction } from './actions.tsx';
 import { EventLog } from './event-log.tsx';
+import { HeatMap } from './heat-map.tsx';
 import { LiveStatus, NodeStatus, StoreLink } from './labels.tsx';
 import { ShardTable } from './shard-table.tsx';
 
@@ -48,6 +49,7 @@ export function ShardsPage({ topology }: { topology: Topology }) {
   return (
     <>
       <PageHeader title="Shards">{canAdminister && <SplitAction />}</PageHeader>
+      {data && <HeatMap list={data} isStale={isStale} />}
       <Card
         title={data ? countOf(shards.length, 'shard') : 'Shards'}
         aside={filters}

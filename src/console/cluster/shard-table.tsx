@@ -1,7 +1,8 @@
 // A paged table of shards. It is also the accessible equivalent of the replica map.
 
 import { formatSize } from '../../kernel/quantity.ts';
-import { formatCount } from '../model/format.ts';
+import { formatCount, formatRate } from '../model/format.ts';
+import { requestRateOf } from '../model/heat-map.ts';
 import { storeName, type Topology } from '../model/nodes.ts';
 import type { Shard } from '../model/responses.ts';
 import { roleOf, stateOf } from '../model/shards.ts';
@@ -32,6 +33,11 @@ export function ShardTable({ shards, topology }: { shards: readonly Shard[]; top
     { title: 'Followers', cell: followersOf, class: 'optional' },
     { title: 'Keys', cell: ({ keys }) => formatCount(keys), class: 'number optional' },
     { title: 'Size', cell: ({ sizeBytes }) => formatSize(sizeBytes), class: 'number secondary' },
+    {
+      title: 'Requests/s',
+      cell: (shard) => formatRate(requestRateOf(shard)),
+      class: 'number optional',
+    },
   ];
   return <Table columns={columns} rows={shards} keyOf={({ id }) => id} />;
 }

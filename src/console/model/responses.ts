@@ -64,6 +64,12 @@ export interface Shard {
   readonly leaderStoreId: number;
   readonly sizeBytes: number;
   readonly keys: number;
+  /** Absent without recent requests. */
+  readonly load?: {
+    readonly readsPerSecond: number;
+    readonly writesPerSecond: number;
+    readonly isUnsplittable: boolean;
+  };
 }
 
 export interface Replica {

@@ -53,6 +53,7 @@ export function stateOf(shard: Shard, { cluster, byStoreId }: Topology): ShardSt
     return { tone: 'warning', label: hasLearner ? 'Repairing' : 'Under-replicated' };
   }
   if (shard.replicas.length > cluster.maxReplicas) return { tone: 'info', label: 'Moving' };
+  if (shard.load?.isUnsplittable === true) return { tone: 'info', label: 'Hot' };
   return { tone: 'good', label: 'Healthy' };
 }
 

@@ -144,6 +144,15 @@ groups:
           summary: A MatrixKV keyspace is approaching its quota.
           description: A keyspace of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} uses {{ $value | humanizePercentage }} of its quota.
           runbook: docs/operate/runbook.md#matrixkvkeyspacefilling
+      - alert: MatrixKVHotShard
+        expr: sum by (namespace, matrixkv_cluster) (avg_over_time(matrixkv_store_unsplittable_hot_shards[5m])) > 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A MatrixKV shard is hot and cannot be split.
+          description: One shard of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} keeps its leader busy, so more nodes would not help.
+          runbook: docs/operate/runbook.md#matrixkvhotshard
       - alert: MatrixKVCorruptReplica
         expr: |-
           max by (namespace, matrixkv_cluster, instance) (matrixkv_store_quarantined) > 0
