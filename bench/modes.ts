@@ -19,6 +19,8 @@ import { formatQueue } from './queue/queue-table.ts';
 import { measureRecovery } from './recover/recovery.ts';
 import { formatRecovery } from './recover/recovery-table.ts';
 import type { Result } from './report/result-file.ts';
+import { measureScaleOut } from './scale-out/scale-out-run.ts';
+import { formatScaleOut } from './scale-out/scale-out-table.ts';
 import { measureScenarios, type ScenariosPlan } from './scenarios/scenario-run.ts';
 import { formatScenarios } from './scenarios/scenario-table.ts';
 import { measureShards } from './shards/many-shards.ts';
@@ -82,6 +84,8 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
         const versions = versionsOf([MATRIXKV, etcd]);
         return { text: formatKeyspaces(keyspaces), data: { versions, keyspaces } };
       });
+    case 'scale-out':
+      return await findScaleOut(options.scaleOut, stop);
     case 'scenarios':
       return await findScenarios(options.scenarios, stop);
     default:
@@ -108,6 +112,15 @@ async function withEtcd(
   } finally {
     await removeDirectory(directory);
   }
+}
+
+function findScaleOut(plan: BenchOptions['scaleOut'], stop: AbortSignal): Promise<Findings> {
+  const measure = async (etcd?: BuiltEtcd): Promise<Findings> => {
+    const scaleOut = await measureScaleOut(plan, { etcd, stop });
+    const versions = versionsOf(etcd === undefined ? [MATRIXKV] : [MATRIXKV, etcd]);
+    return { text: formatScaleOut(scaleOut), data: { versions, scaleOut } };
+  };
+  return plan.withEtcd ? withEtcd({ stop }, measure) : measure();
 }
 
 function findScenarios(plan: ScenariosPlan, stop: AbortSignal): Promise<Findings> {

@@ -11,6 +11,7 @@ import type { KeyspacesPlan } from './keyspaces/keyspace-run.ts';
 import { type ClusterSize, PROPHET_SIZES } from './prophet/prophet-load.ts';
 import type { QueuePlan } from './queue/queue-run.ts';
 import type { RecoveryPlan } from './recover/recovery.ts';
+import type { ScaleOutPlan } from './scale-out/scale-out-run.ts';
 import { isScenario, SCENARIOS, type Scenario } from './scenarios/scenario-plan.ts';
 import type { ScenariosPlan } from './scenarios/scenario-run.ts';
 import type { ShardsPlan } from './shards/many-shards.ts';
@@ -30,6 +31,7 @@ export interface BenchOptions {
   readonly prophet: readonly ClusterSize[];
   readonly queue: QueuePlan;
   readonly keyspaces: KeyspacesPlan;
+  readonly scaleOut: ScaleOutPlan & { readonly withEtcd: boolean };
   readonly scenarios: ScenariosPlan;
 }
 
@@ -48,6 +50,7 @@ const SPECIAL_MODES = [
   'prophet',
   'queue',
   'keyspaces',
+  'scale-out',
   'scenarios',
 ] as const;
 /** The defaults that differ between modes. */
@@ -58,6 +61,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   shards: { seconds: '30' },
   queue: { data: '32MB' },
   keyspaces: { data: '1GiB' },
+  'scale-out': { seconds: '15' },
 };
 const ALL_WORKLOADS = Object.keys(WORKLOADS).filter(isWorkload);
 const CLIENTS_MAX = 4_096;
@@ -92,6 +96,8 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --queue [--data SIZE]      shards, disk and read time of a queue of 32MB that is replaced 100 times (--quick: 5)
   npm run bench -- --keyspaces [--data SIZE]  the etcd API beside etcd, with etcd's benchmark tool; 100 idle keyspaces; and the
                                               restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
+  npm run bench -- --scale-out                YCSB on 3, 6 and 12 nodes with equal CPU quotas, beside etcd with 3 and 5 members.
+                                              Needs root and Go. About 50 minutes (--quick: 3 and 6 nodes, without etcd)
   npm run bench -- --scenarios NAMES          any of these, also with --against etcd:
                                                 txn         64 clients run two-key transactions across 2 shards (10 s)
                                                 watch       the delivery latency from one writer to 1000 watchers (20 s)
@@ -136,12 +142,13 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     max: SHARDS_MAX,
   });
   const api = readApi(values.api, mode);
+  const grid = readGrid(values);
   return {
     mode,
     output,
     api,
     ask: readAsk(values.ask, api),
-    comparison: { ...readGrid(values), rounds, seconds },
+    comparison: { ...grid, rounds, seconds },
     recovery: { rounds, dataBytes: Math.max(...sizes) },
     backup: { rounds, dataBytes: Math.max(...sizes), shards },
     growth: { sizes, seconds },
@@ -149,6 +156,12 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     prophet: values.quick ? PROPHET_SIZES.slice(0, 1) : PROPHET_SIZES,
     queue: { liveBytes: Math.max(...sizes), passes: values.quick ? 5 : 100 },
     keyspaces: { rounds, dataBytes: Math.max(...sizes) },
+    scaleOut: {
+      sizes: values.quick ? [3, 6] : [3, 6, 12],
+      keys: grid.keys,
+      seconds,
+      withEtcd: !values.quick,
+    },
     scenarios: {
       scenarios: readScenarios(values, { shards, seconds }),
       rounds,
@@ -195,7 +208,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --keyspaces and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --keyspaces, --scale-out and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -249,6 +262,7 @@ function parse(argv: readonly string[]) {
       grow: { type: 'boolean', default: false },
       prophet: { type: 'boolean', default: false },
       keyspaces: { type: 'boolean', default: false },
+      'scale-out': { type: 'boolean', default: false },
       queue: { type: 'boolean', default: false },
       shards: { type: 'string' },
       scenarios: { type: 'string' },

@@ -9,6 +9,7 @@ import type { BenchOptions } from '../options.ts';
 import type { ProphetLoad } from '../prophet/prophet-load.ts';
 import type { QueueStage } from '../queue/queue-run.ts';
 import type { Recovery } from '../recover/recovery.ts';
+import type { ScaleOut } from '../scale-out/scale-out-run.ts';
 import type { ScenarioMeasurement } from '../scenarios/scenario-run.ts';
 import type { IdleShards } from '../shards/many-shards.ts';
 
@@ -28,6 +29,7 @@ export interface Result {
   readonly idleShards?: IdleShards;
   readonly queue?: readonly QueueStage[];
   readonly keyspaces?: KeyspaceCosts;
+  readonly scaleOut?: ScaleOut;
   readonly prophetLoads?: readonly ProphetLoad[];
   readonly scenarios?: readonly ScenarioMeasurement[];
 }

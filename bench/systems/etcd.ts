@@ -28,6 +28,7 @@ export interface BuildOptions {
 export interface BuiltEtcd extends BenchSystem {
   /** The binary, whose load generator can also target MatrixKV. */
   readonly program: string;
+  start(members?: number): Promise<RunningSystem>;
   /** Builds etcd's own `benchmark` tool, and returns its path. */
   buildTool(): Promise<string>;
 }
@@ -47,7 +48,7 @@ export async function buildEtcd({ directory, stop, ask }: BuildOptions): Promise
     buildTool: () => build('benchmark', 'go.etcd.io/etcd/v3/tools/benchmark'),
     name: 'etcd',
     version: `${version} (${goVersion})`,
-    start: () => startEtcd(program, ask),
+    start: (count = MEMBERS) => startEtcd(program, ask, count),
   };
 }
 
@@ -63,9 +64,13 @@ async function findGo(): Promise<string> {
   }
 }
 
-async function startEtcd(program: string, ask: Asked | undefined): Promise<RunningSystem> {
-  const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(MEMBERS)]);
-  const members = Array.from({ length: MEMBERS }, (_, index) => ({
+async function startEtcd(
+  program: string,
+  ask: Asked | undefined,
+  count: number,
+): Promise<RunningSystem> {
+  const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(count)]);
+  const members = Array.from({ length: count }, (_, index) => ({
     name: `m${index}`,
     directory: join(directory, `m${index}`),
     clientUrl: `http://127.0.0.1:${port + index}`,

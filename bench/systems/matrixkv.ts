@@ -54,10 +54,10 @@ function underOtherLoad(name: string, start: (plan: LoadPlan) => Started): Bench
   };
 }
 
-/** Starts the first three nodes. Closing the result, or a failed start, closes all of `nodes`. */
-export async function startMembers(nodes: PlainNodes): Promise<RunningSystem> {
+/** Starts the first nodes. Closing the result, or a failed start, closes all of `nodes`. */
+export async function startMembers(nodes: PlainNodes, count = MEMBERS): Promise<RunningSystem> {
   try {
-    const indexes = Array.from({ length: MEMBERS }, (_, index) => index);
+    const indexes = Array.from({ length: count }, (_, index) => index);
     const started = await Promise.all(indexes.map((index) => nodes.start(index)));
     await nodes.untilReady(indexes, READY_MS_MAX);
     await untilReplicated(nodes, { members: indexes, withinMs: READY_MS_MAX });

@@ -1,0 +1,199 @@
+// Measures the throughput of clusters of several sizes whose nodes all have the same CPU quota, and
+// how a cluster follows new nodes and the end of its load.
+
+import { availableParallelism } from 'node:os';
+import { numberIn, objectIn, objectsIn, parseObject } from '../../src/kernel/json-reader.ts';
+import { readShards } from '../../test/process/cluster-views.ts';
+import { call } from '../../test/process/http-calls.ts';
+import { PlainNodes } from '../../test/process/plain-nodes.ts';
+import { pause } from '../../test/process/until.ts';
+import { median } from '../compare/figures.ts';
+import { countOf } from '../load/latencies.ts';
+import type { LoadPlan } from '../load/load-plan.ts';
+import { fillKeys, runLoad } from '../load/load-run.ts';
+import { Progress } from '../progress.ts';
+import { MEMBERS, type RunningSystem } from '../systems/bench-system.ts';
+import type { BuiltEtcd } from '../systems/etcd.ts';
+import { startMembers } from '../systems/matrixkv.ts';
+import { CpuQuota } from './cpu-quota.ts';
+
+export interface ScaleOutPlan {
+  readonly sizes: readonly number[];
+  readonly keys: number;
+  /** The length of one measurement. The other phases are multiples of it. */
+  readonly seconds: number;
+}
+
+export interface Rate {
+  readonly system: string;
+  readonly nodes: number;
+  readonly workload: string;
+  readonly perSecond: number;
+  readonly failures: number;
+}
+
+export interface Adaptation {
+  readonly perSecondBefore: number;
+  readonly perSecondAfter: number;
+  /** From the start of the new nodes until the throughput has reached 90 % of its final value. */
+  readonly seconds: number;
+  readonly failures: number;
+  readonly shardsUnderLoad: number;
+  readonly shardsAfterLoad: number;
+}
+
+export interface ScaleOut {
+  readonly coresPerNode: number;
+  readonly rates: readonly Rate[];
+  readonly adaptation: Adaptation;
+}
+
+interface Run extends ScaleOutPlan {
+  readonly cores: number;
+  readonly progress: Progress;
+  readonly stop: AbortSignal;
+}
+
+/** YCSB's workloads by their share of reads. */
+const READ_SHARES = { A: 0.5, B: 0.95, C: 1 };
+const ETCD_SIZES = [3, 5];
+/** The rest of the machine is for the load generator and the kernel. */
+const MACHINE_SHARE = 0.6;
+const VALUE_BYTES = 128;
+const CLIENTS_PER_NODE = 128;
+const FLAGS = ['--merge-after=30s', '--log-level=warn'];
+const SAMPLE_MS = 5000;
+/** In multiples of `seconds`. */
+const PHASES = { compile: 4, settle: 3, adapt: 10, merge: 15 };
+
+export async function measureScaleOut(
+  plan: ScaleOutPlan,
+  { etcd, stop }: { readonly etcd: BuiltEtcd | undefined; readonly stop: AbortSignal },
+): Promise<ScaleOut> {
+  const cores = (MACHINE_SHARE * availableParallelism()) / Math.max(...plan.sizes, 2 * MEMBERS);
+  const clusters = [
+    ...plan.sizes.map((nodes) => ({ system: 'MatrixKV', nodes, start: () => startNodes(nodes) })),
+    ...(etcd === undefined
+      ? []
+      : ETCD_SIZES.map((nodes) => ({ system: etcd.name, nodes, start: () => etcd.start(nodes) }))),
+  ];
+  const progress = new Progress(clusters.length + 1);
+  const run = { ...plan, cores, progress, stop };
+  try {
+    const rates: Rate[] = [];
+    for (const { system, nodes, start } of clusters) {
+      progress.step(`${system} with ${nodes} nodes`);
+      const measured = await withQuota(await start(), run, (one) => measureRates(one, run));
+      rates.push(...measured.map((rate) => ({ system, nodes, ...rate })));
+    }
+    progress.step('adding three nodes, and ending the load');
+    const nodes = await PlainNodes.prepare({ nodes: 2 * MEMBERS, flags: FLAGS });
+    const adaptation = await withQuota(await startMembers(nodes), run, (system, quota) =>
+      measureAdaptation({ system, nodes, quota }, run),
+    );
+    return { coresPerNode: cores, rates, adaptation };
+  } finally {
+    progress.close();
+  }
+}
+
+async function startNodes(count: number): Promise<RunningSystem> {
+  return await startMembers(await PlainNodes.prepare({ nodes: count, flags: FLAGS }), count);
+}
+
+/** The quota begins after a first load, because the JIT compiler would need minutes within it. */
+async function withQuota<Result>(
+  system: RunningSystem,
+  run: Run,
+  measure: (system: RunningSystem, quota: CpuQuota) => Promise<Result>,
+): Promise<Result> {
+  await using quota = new CpuQuota(run.cores);
+  try {
+    await fillKeys(system, { keys: run.keys, valueBytes: VALUE_BYTES }, run.stop);
+    await runLoad(system, loadOf(system, run, { measured: PHASES.compile }), run.stop);
+    await quota.limit(system.pids);
+    await runLoad(system, loadOf(system, run, { measured: PHASES.settle }), run.stop);
+    return await measure(system, quota);
+  } finally {
+    await system.close();
+  }
+}
+
+function loadOf(
+  { pids }: RunningSystem,
+  { keys, seconds }: Run,
+  { warmup = 0, measured = 1, getShare = READ_SHARES.A, isZipfian = false },
+): Omit<LoadPlan, 'endpoints'> {
+  const time = { warmupMs: warmup * seconds * 1000, measureMs: measured * seconds * 1000 };
+  const workload = { operation: 'point', getShare, isZipfian, size: 1 } as const;
+  const clients = CLIENTS_PER_NODE * pids.length;
+  return { ...workload, ...time, keys, valueBytes: VALUE_BYTES, clients };
+}
+
+async function measureRates(
+  system: RunningSystem,
+  run: Run,
+): Promise<readonly Omit<Rate, 'system' | 'nodes'>[]> {
+  const rates: Omit<Rate, 'system' | 'nodes'>[] = [];
+  for (const isZipfian of [false, true]) {
+    for (const [name, getShare] of Object.entries(READ_SHARES)) {
+      const load = loadOf(system, run, { warmup: PHASES.settle, getShare, isZipfian });
+      const { latencies, seconds, failures } = await runLoad(system, load, run.stop);
+      const workload = `${name}, ${isZipfian ? 'Zipfian' : 'uniform'}`;
+      rates.push({ workload, perSecond: countOf(latencies) / seconds, failures });
+    }
+  }
+  return rates;
+}
+
+async function measureAdaptation(
+  cluster: { readonly system: RunningSystem; readonly nodes: PlainNodes; readonly quota: CpuQuota },
+  run: Run,
+): Promise<Adaptation> {
+  const { system, nodes, quota } = cluster;
+  const url = nodes.url(0);
+  const plan = loadOf(system, run, { measured: 1 + PHASES.adapt });
+  const addNodes = async (): Promise<readonly (readonly number[])[]> => {
+    const before = await sampleRates(url, run.seconds, run.stop);
+    const added = Array.from({ length: MEMBERS }, (_, index) => MEMBERS + index);
+    const started = await Promise.all(added.map((index) => nodes.start(index)));
+    await nodes.untilReady(added, 60_000);
+    await quota.limit(started.map(({ pid }) => pid));
+    return [before, await sampleRates(url, (PHASES.adapt - 1) * run.seconds, run.stop)];
+  };
+  const [{ failures }, [before = [], after = []]] = await Promise.all([
+    runLoad(system, { ...plan, clients: 2 * plan.clients }, run.stop),
+    addNodes(),
+  ]);
+  const perSecondAfter = median(after.slice(-Math.ceil(after.length / 4)));
+  const samples = 1 + after.findIndex((rate) => rate >= 0.9 * perSecondAfter);
+  const shardsUnderLoad = (await readShards(url)).length;
+  const endMs = performance.now() + PHASES.merge * run.seconds * 1000;
+  let shardsAfterLoad = shardsUnderLoad;
+  while (shardsAfterLoad > 1 && performance.now() < endMs && !run.stop.aborted) {
+    await pause(SAMPLE_MS);
+    shardsAfterLoad = (await readShards(url)).length;
+  }
+  const rates = { perSecondBefore: median(before), perSecondAfter };
+  const seconds = (samples * SAMPLE_MS) / 1000;
+  return { ...rates, seconds, failures, shardsUnderLoad, shardsAfterLoad };
+}
+
+/** The requests per second that all nodes count, in consecutive intervals. */
+async function sampleRates(url: string, seconds: number, stop: AbortSignal): Promise<number[]> {
+  const read = async (): Promise<{ readonly requests: number; readonly atMs: number }> => {
+    const nodes = objectsIn(parseObject((await call(`${url}/v1/stats`)).body), 'nodes');
+    const kinds = nodes.flatMap((node) => [objectIn(node, 'reads'), objectIn(node, 'writes')]);
+    const requests = kinds.reduce((sum, kind) => sum + numberIn(kind, 'requests'), 0);
+    return { requests, atMs: performance.now() };
+  };
+  const rates: number[] = [];
+  for (let last = await read(); rates.length * SAMPLE_MS < seconds * 1000; ) {
+    await pause(SAMPLE_MS);
+    stop.throwIfAborted();
+    const next = await read();
+    rates.push((1000 * (next.requests - last.requests)) / (next.atMs - last.atMs));
+    last = next;
+  }
+  return rates;
+}
