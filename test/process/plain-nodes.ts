@@ -116,7 +116,7 @@ export class PlainNodes {
     mkdirSync(this.dataDirectory(index), { recursive: true });
     const options = this.#place(index).start ?? {};
     const program = [...RUNTIME_FLAGS, main];
-    const started = startProgram([...program, ...this.#flagsOf(index), ...flags], options);
+    const started = startProgram([...program, ...this.flagsOf(index), ...flags], options);
     this.#running[index] = started;
     return started;
   }
@@ -186,7 +186,7 @@ export class PlainNodes {
     return must(this.#places[index], `There is a node${index}`);
   }
 
-  #flagsOf(index: number): readonly string[] {
+  flagsOf(index: number): readonly string[] {
     const prophets = Math.min(PROPHETS_MAX, this.count);
     const members = Array.from(
       { length: prophets },

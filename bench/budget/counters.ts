@@ -1,0 +1,79 @@
+// Counts the work of this whole process. Needs Linux.
+
+import { readFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { getHeapStatistics } from 'node:v8';
+import { SystemClock } from '../../src/kernel/clock.ts';
+import type { NodeObserver } from '../../src/node/observer.ts';
+
+export interface Costs {
+  /** On the JavaScript heap, without the contents of buffers. */
+  readonly allocatedBytes: number;
+  readonly messages: number;
+  /** Those that write to a socket or a file. */
+  readonly systemCalls: number;
+  readonly fsyncs: number;
+}
+
+let areClocksStopped = false;
+
+const { after, now } = SystemClock.prototype;
+SystemClock.prototype.after = (delayMs, callback) =>
+  after(delayMs, () => areClocksStopped || callback());
+
+/** Heartbeats and other periodic work would otherwise count for more on a slower machine. */
+export function stopClocks(): void {
+  const stoppedAt = now();
+  SystemClock.prototype.now = () => stoppedAt;
+  areClocksStopped = true;
+}
+
+export class Counters {
+  readonly #nodes: NodeObserver[] = [];
+  #messages = 0;
+
+  constructor() {
+    const { write } = Socket.prototype;
+    const count = (): number => this.#messages++;
+    Socket.prototype.write = function countedWrite(this: Socket, ...args: unknown[]): boolean {
+      count();
+      return Reflect.apply(write, this, args);
+    };
+  }
+
+  watch(node: NodeObserver): void {
+    this.#nodes.push(node);
+  }
+
+  /** The costs of one of the operations. */
+  async measure(work: () => Promise<void>, operations: number): Promise<Costs> {
+    // Reading the metrics has costs of its own, so it surrounds the other readings.
+    const fsyncs = await this.#readFsyncs();
+    const before = this.#read();
+    await work();
+    const later = this.#read();
+    const each = (total: number): number => Number((total / operations).toPrecision(3));
+    return {
+      allocatedBytes: each(later.allocatedBytes - before.allocatedBytes),
+      messages: each(later.messages - before.messages),
+      systemCalls: each(later.systemCalls - before.systemCalls),
+      fsyncs: each((await this.#readFsyncs()) - fsyncs),
+    };
+  }
+
+  #read(): Omit<Costs, 'fsyncs'> {
+    return {
+      allocatedBytes: getHeapStatistics().total_allocated_bytes,
+      messages: this.#messages,
+      systemCalls: Number(/^syscw: (\d+)/m.exec(readFileSync('/proc/self/io', 'utf8'))?.[1]),
+    };
+  }
+
+  async #readFsyncs(): Promise<number> {
+    const texts = await Promise.all(this.#nodes.map((node) => node.metricsText()));
+    const counts = texts.map((text) =>
+      /^matrixkv_storage_wal_fsync_seconds_count (\d+)/m.exec(text),
+    );
+    return counts.reduce((sum, count) => sum + Number(count?.[1]), 0);
+  }
+}

@@ -1,0 +1,110 @@
+// Prints what one operation costs a client and three nodes, in units that do not depend on the
+// machine. All of them run in this process, on real sockets and files.
+
+import { setFlagsFromString } from 'node:v8';
+import { type Client, connect } from '../../src/client/connect.ts';
+import { must } from '../../src/kernel/assert.ts';
+import { numberIn, objectsIn, parseObject } from '../../src/kernel/json-reader.ts';
+import { parseConfig } from '../../src/node/config/config.ts';
+import { createObserver } from '../../src/node/observer.ts';
+import { type Host, runNode } from '../../src/node/program.ts';
+import { openStandardStreams } from '../../src/telemetry/standard-streams.ts';
+import { call as send } from '../../test/process/http-calls.ts';
+import { PlainNodes } from '../../test/process/plain-nodes.ts';
+import { pause, until } from '../../test/process/until.ts';
+import { keyOf } from '../load/key-choice.ts';
+import { MEMBERS } from '../systems/bench-system.ts';
+import { untilReplicated } from '../systems/matrixkv.ts';
+import { type Costs, Counters, stopClocks } from './counters.ts';
+
+const KEYS = 1000;
+const VALUE = new Uint8Array(128);
+const WARMUP_ROUNDS = 20;
+const ROUNDS = 100;
+const READY_MS_MAX = 90_000;
+
+type Operation = (kv: Client, number: number) => Promise<unknown>;
+
+const put: Operation = (kv, number) => kv.put(keyOf(number % KEYS), VALUE);
+const get: Operation = async (kv, number) => must(await kv.get(keyOf(number % KEYS)), 'It exists');
+const scan: Operation = async (kv, number) => {
+  for await (const _ of kv.scan({ start: keyOf(number), limit: 100 }));
+};
+const batch: Operation = (kv, number) =>
+  kv.batch(
+    Array.from({ length: 16 }, (_, at) => ({ type: 'put', key: keyOf(number + at), value: VALUE })),
+  );
+
+/** With the number of calls that start together. */
+const WORKLOADS: readonly (readonly [string, Operation, number])[] = [
+  ['put', put, 1],
+  ['put, 32 at once', put, 32],
+  ['get', get, 1],
+  ['get, 32 at once', get, 32],
+  ['scan of 100', scan, 1],
+  ['batch of 16', batch, 1],
+];
+
+// Optimized code allocates less, and when it is ready depends on the machine.
+setFlagsFromString('--no-turbofan --no-maglev');
+const streams = openStandardStreams();
+const counters = new Counters();
+const nodes = await PlainNodes.prepare({ nodes: MEMBERS });
+try {
+  const members = Array.from({ length: MEMBERS }, (_, index) => index);
+  for (const index of members) void runHere(nodes.flagsOf(index));
+  await untilReplicated(nodes, { members, withinMs: READY_MS_MAX });
+  const kv = await connect({ endpoints: members.map((index) => nodes.peerAddress(index)) });
+  await kv.putMany(Array.from({ length: KEYS }, (_, number) => [keyOf(number), VALUE]));
+  for (const url of nodes.urls()) await untilSettled(url);
+  stopClocks();
+  const costs: Record<string, Costs> = {};
+  for (const [name, operation, calls] of WORKLOADS) {
+    const run = (rounds: number): Promise<void> =>
+      repeat((number) => operation(kv, number), { rounds, calls });
+    await run(WARMUP_ROUNDS);
+    costs[name] = await counters.measure(() => run(ROUNDS), ROUNDS * calls);
+  }
+  console.log(JSON.stringify(costs, undefined, 2));
+} finally {
+  await nodes.close();
+}
+process.exit(0);
+
+function runHere(flags: readonly string[]): Promise<void> {
+  const log = { level: 'error', format: 'json', fields: {}, output: streams.stdout } as const;
+  const observed = createObserver(log);
+  counters.watch(observed);
+  const host: Host = {
+    openFilesMax: Number.POSITIVE_INFINITY,
+    die: (error) => streams.exit(1, String(error)),
+    hasOpened: () => {},
+    stopWanted: new Promise(() => {}),
+    onReloadWanted: () => {},
+  };
+  return runNode(parseConfig(flags, {}), { observed, host });
+}
+
+/** No timer may be needed any more: the node has the keys, and knows the cluster version. */
+async function untilSettled(url: string): Promise<void> {
+  await until({ what: `${url} is settled`, withinMs: READY_MS_MAX }, async () => {
+    const { status, body } = await send(`${url}/v1/kv/probe?ttl=1h`, { method: 'PUT', body: '' });
+    if (status >= 300) return body;
+    await send(`${url}/v1/kv/probe`, { method: 'DELETE' });
+    const local = await send(`${url}/v1/shards?local=true`);
+    const [shard] = objectsIn(parseObject(local.body), 'shards');
+    return shard !== undefined && numberIn(shard, 'keys') >= KEYS ? '' : local.body;
+  });
+}
+
+/** Waits for the slower follower after each round, which could otherwise combine two of them. */
+async function repeat(
+  call: (number: number) => Promise<unknown>,
+  { rounds, calls }: { readonly rounds: number; readonly calls: number },
+): Promise<void> {
+  for (let round = 0; round < rounds; round += 1) {
+    await Promise.all(Array.from({ length: calls }, (_, at) => call(round * calls + at)));
+    do await pause(1);
+    while (process.getActiveResourcesInfo().some((type) => /^(?:FSReq|Immediate)/.test(type)));
+  }
+}
