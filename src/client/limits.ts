@@ -43,7 +43,7 @@ export interface ClientLimits {
   readonly sessionSpan: number;
   /** The number of keys in one page of a scan. */
   readonly scanPage: number;
-  /** How long a node keeps the poll of a watch if there is no change. */
+  /** How long a node keeps the poll of a watch without a change. Nodes allow up to a minute. */
   readonly pollWaitMs: number;
   /** While polls are parked, a node is pinged after one silent interval, and left after three. */
   readonly heartbeatMs: number;
@@ -76,7 +76,7 @@ export const CLIENT_LIMITS: ClientLimits = {
   places: 10_000,
   sessionSpan: 4096,
   scanPage: 1000,
-  pollWaitMs: 10_000,
+  pollWaitMs: 45_000,
   heartbeatMs: 1000,
   watchesStarting: 256,
 };

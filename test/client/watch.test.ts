@@ -187,7 +187,8 @@ test('watch()', async (t) => {
 
 test('idle watches block no call, and stay on their node', async () => {
   const cluster = await startCluster(3);
-  const { kv, sent } = observedClient(cluster, { name: 'client', limits: { callsInFlight: 4 } });
+  const limits = { callsInFlight: 4, pollWaitMs: 10_000 };
+  const { kv, sent } = observedClient(cluster, { name: 'client', limits });
   await cluster.settle(kv.put('a', '0'));
   // The nodes of this cluster take 1,000 calls at a time.
   const watches = Array.from({ length: 1200 }, (_, at) => kv.watch({ key: `key ${at}` }));
