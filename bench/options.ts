@@ -102,7 +102,7 @@ Use an idle machine: check the load average that the benchmark prints first.
                                                 txn         64 clients run two-key transactions across 2 shards (10 s)
                                                 watch       the delivery latency from one writer to 1000 watchers (20 s)
                                                 expiry      100000 keys expire in one second under load (after 30 s)
-                                                idle-watch  whether 100 shards with 10000 idle watchers hibernate (30 s)
+                                                idle-watch  whether 100 shards with 10000 idle watchers hibernate (45 s)
       --size N, --shards N, --seconds N       replace the number of clients, watchers or keys, the shards and the time
 
   --workloads NAMES   any of ${ALL_WORKLOADS.join(',')} (default: all)

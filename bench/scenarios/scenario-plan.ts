@@ -6,7 +6,8 @@ export const SCENARIOS = {
   txn: { size: 64, shards: 2, seconds: 10 },
   watch: { size: 1_000, shards: 1, seconds: 20 },
   expiry: { size: 100_000, shards: 1, seconds: 30 },
-  'idle-watch': { size: 10_000, shards: 100, seconds: 30 },
+  // The client renews an idle poll once in that time.
+  'idle-watch': { size: 10_000, shards: 100, seconds: 45 },
 } as const;
 
 export type ScenarioName = keyof typeof SCENARIOS;
