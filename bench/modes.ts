@@ -114,22 +114,28 @@ async function withEtcd(
   }
 }
 
+/** Builds etcd only if the plan asks for it. */
+function withOptionalEtcd(
+  plan: { readonly withEtcd: boolean },
+  stop: AbortSignal,
+  measure: (etcd: BuiltEtcd | undefined, versions: Result['versions']) => Promise<Findings>,
+): Promise<Findings> {
+  if (!plan.withEtcd) return measure(undefined, versionsOf([MATRIXKV]));
+  return withEtcd({ stop }, (etcd) => measure(etcd, versionsOf([MATRIXKV, etcd])));
+}
+
 function findScaleOut(plan: BenchOptions['scaleOut'], stop: AbortSignal): Promise<Findings> {
-  const measure = async (etcd?: BuiltEtcd): Promise<Findings> => {
+  return withOptionalEtcd(plan, stop, async (etcd, versions) => {
     const scaleOut = await measureScaleOut(plan, { etcd, stop });
-    const versions = versionsOf(etcd === undefined ? [MATRIXKV] : [MATRIXKV, etcd]);
     return { text: formatScaleOut(scaleOut), data: { versions, scaleOut } };
-  };
-  return plan.withEtcd ? withEtcd({ stop }, measure) : measure();
+  });
 }
 
 function findScenarios(plan: ScenariosPlan, stop: AbortSignal): Promise<Findings> {
-  const measure = async (etcd?: BuiltEtcd): Promise<Findings> => {
+  return withOptionalEtcd(plan, stop, async (etcd, versions) => {
     const scenarios = await measureScenarios(plan, { etcd, stop });
-    const versions = versionsOf(etcd === undefined ? [MATRIXKV] : [MATRIXKV, etcd]);
     return { text: formatScenarios(plan.scenarios, scenarios), data: { versions, scenarios } };
-  };
-  return plan.withEtcd ? withEtcd({ stop }, measure) : measure();
+  });
 }
 
 async function findLoad(
