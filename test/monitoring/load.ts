@@ -1,5 +1,6 @@
 // A light, steady load on a cluster over all three protocols.
 
+import { createConnection } from 'node:net';
 import { connect } from '../../src/client/connect.ts';
 import { field, GrpcConnection, http } from '../process/raw-protocols.ts';
 import { pause } from '../process/until.ts';
@@ -50,21 +51,19 @@ export async function startCoordinationLoad(
   };
 }
 
-/** Keeps a node busy with reads of one key. Several connections leave it no pause. */
-export async function startHotKey(url: string): Promise<() => Promise<void>> {
-  const endpoints = [new URL(url).host];
-  const clients = await Promise.all([1, 2, 3, 4].map(() => connect({ endpoints })));
-  let isStopped = false;
-  const readers = clients.flatMap((client) =>
-    Array.from({ length: 64 }, async () => {
-      while (!isStopped) await client.get('load-0');
-    }),
-  );
-  return async () => {
-    isStopped = true;
-    await Promise.all(readers);
-    await Promise.all(clients.map((client) => client.close()));
+/**
+ * Keeps a node busy with reads of one key. The socket's buffers stay full of pipelined requests,
+ * because a node often waits for a client that shares its machine and awaits each response.
+ */
+export function startHotKey(url: string): () => void {
+  const { hostname, port, host } = new URL(url);
+  const requests = `GET /v1/kv/load-0 HTTP/1.1\r\nHost: ${host}\r\n\r\n`.repeat(1_000);
+  const socket = createConnection(Number(port), hostname).resume();
+  const fill = (): void => {
+    while (socket.write(requests));
   };
+  socket.on('connect', fill).on('drain', fill);
+  return () => socket.destroy();
 }
 
 /** Repeats a request, whatever its result, until the returned function is called. */

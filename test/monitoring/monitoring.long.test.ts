@@ -280,7 +280,7 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
   });
 
   test('a hot key fires an alert', async (t) => {
-    t.after(await startHotKey(world.solo.url(0)));
+    t.after(startHotKey(world.solo.url(0)));
     await untilFiring([/^MatrixKVHotShard warning: One shard of cluster edge /]);
   });
 
