@@ -93,15 +93,19 @@ class Generation {
   }
 
   get(key: Uint8Array): Buffer | undefined {
-    const kept = this.#valueOf(key);
-    return kept && Buffer.from(kept);
+    const place = this.#placeOf(key);
+    if (place === NONE) return undefined;
+    const valueAt = place + HEAD_BYTES + key.length;
+    const value = Buffer.allocUnsafe(this.#entries.readUInt32BE(place + 4));
+    this.#entries.copy(value, 0, valueAt, valueAt + value.length);
+    return value;
   }
 
   /** Returns false unless the key is present with a value of the same length. */
   overwrite(key: Uint8Array, value: Uint8Array): boolean {
-    const kept = this.#valueOf(key);
-    if (kept?.length !== value.length) return false;
-    kept.set(value);
+    const place = this.#placeOf(key);
+    if (place === NONE || this.#entries.readUInt32BE(place + 4) !== value.length) return false;
+    this.#entries.set(value, place + HEAD_BYTES + key.length);
     return true;
   }
 
@@ -140,12 +144,9 @@ class Generation {
     this.#slots[slot + 1] = place;
   }
 
-  #valueOf(key: Uint8Array): Buffer | undefined {
+  #placeOf(key: Uint8Array): number {
     const slot = this.#slotOf(key);
-    if (slot === NONE) return undefined;
-    const place = this.#placeIn(slot);
-    const valueAt = place + HEAD_BYTES + key.length;
-    return this.#entries.subarray(valueAt, valueAt + this.#entries.readUInt32BE(place + 4));
+    return slot === NONE ? NONE : this.#placeIn(slot);
   }
 
   #slotOf(key: Uint8Array): number {

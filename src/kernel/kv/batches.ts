@@ -18,10 +18,9 @@ const KEY_BYTES_SHOWN = 64;
 /** The first key that occurs twice. */
 export function repeatedKey(writes: readonly Pick<BatchEntry, 'key'>[]): Uint8Array | undefined {
   const seen = new BytesMap<true>();
-  return writes.find(({ key }) => {
-    const isRepeated = seen.get(key) === true;
+  return writes.find(({ key }, index) => {
     seen.set(key, true);
-    return isRepeated;
+    return seen.size === index;
   })?.key;
 }
 
