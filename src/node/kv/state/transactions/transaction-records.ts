@@ -3,6 +3,7 @@
 
 import { ByteReader, ByteWriter } from '../../../../kernel/byte-codec.ts';
 import { type KeyRange, rangeContains } from '../../../../kernel/bytes.ts';
+import { BytesMap } from '../../../../kernel/bytes-map.ts';
 import type { ShardId } from '../../../../kernel/ids.ts';
 import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { checksummedRecord, readRecord } from '../../../storage/checksum.ts';
@@ -12,7 +13,6 @@ import { encodeWrites, readWrites } from '../commands.ts';
 import {
   type CommitRecord,
   type Locks,
-  nameOf,
   readTransaction,
   type Transaction,
   writeTransaction,
@@ -60,7 +60,7 @@ const RECORD_VERSION = 1;
 export class TransactionRecords<Value extends { readonly transaction: Transaction }> {
   readonly #shardId: ShardId;
   readonly #kind: RecordKind<Value>;
-  readonly #held = new Map<string, Held<Value>>();
+  readonly #held = new BytesMap<Held<Value>>();
   /** The keys of flushed records that have been deleted or replaced since. */
   #staleKeys: Uint8Array[] = [];
   #bytes = 0;
@@ -84,7 +84,7 @@ export class TransactionRecords<Value extends { readonly transaction: Transactio
   }
 
   get(transaction: Transaction): Value | undefined {
-    return this.#held.get(nameOf(transaction))?.value;
+    return this.#held.get(transaction.id)?.value;
   }
 
   /** Returns the copy that is kept. */
@@ -94,10 +94,9 @@ export class TransactionRecords<Value extends { readonly transaction: Transactio
   }
 
   delete(transaction: Transaction): void {
-    const name = nameOf(transaction);
-    const held = this.#held.get(name);
+    const held = this.#held.get(transaction.id);
     if (held === undefined) return;
-    this.#held.delete(name);
+    this.#held.delete(transaction.id);
     this.#bytes -= held.payload.length;
     if (held.isFlushed) this.#staleKeys.push(this.#kind.keyOf(this.#shardId, transaction.id));
   }
@@ -141,7 +140,7 @@ export class TransactionRecords<Value extends { readonly transaction: Transactio
 
   #hold(payload: Uint8Array, { isFlushed }: { readonly isFlushed: boolean }): Value {
     const value = this.#kind.read(new ByteReader(payload));
-    this.#held.set(nameOf(value.transaction), { value, payload, isFlushed });
+    this.#held.set(value.transaction.id, { value, payload, isFlushed });
     this.#bytes += payload.length;
     return value;
   }
