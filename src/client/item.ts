@@ -139,9 +139,9 @@ export function toKeyWrite(write: Write): KeyWrite {
   }
   const { key, onlyIf } = write;
   const condition = onlyIf === undefined ? {} : { precondition: toPrecondition(onlyIf) };
-  const fields = { key: toBytes(key), ...condition };
-  if (write.type === 'delete') return { type: 'delete', ...fields };
-  const put = { type: 'put', value: toValue(write.value), ...fields } as const;
+  const bytes = toBytes(key);
+  if (write.type === 'delete') return { type: 'delete', key: bytes, ...condition };
+  const put = { type: 'put', key: bytes, value: toValue(write.value), ...condition } as const;
   const lifetime = toLifetime(write);
   return lifetime === undefined ? put : { ...put, ...lifetime };
 }

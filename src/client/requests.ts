@@ -45,7 +45,7 @@ export function getRequest(key: Uint8Array): TypedRequest<Item | undefined> {
     read: (result) => {
       if (result.case !== 'get') return unexpected(result);
       const response = fromGetResponse(result.value);
-      return response.found ? new Item({ key, ...response }) : undefined;
+      return response.found ? new Item({ ...response, key }) : undefined;
     },
   };
 }

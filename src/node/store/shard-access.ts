@@ -71,7 +71,7 @@ export class ShardAccess<Machine extends StateMachine> {
   /** Calls `read` in the turn in which the read index is confirmed and applied. */
   whenReadable<Result>(
     address: Address,
-    options: ReadOptions,
+    { deadline, wantsEngine = false }: ReadOptions,
     read: (replica: Replica<Machine>) => Result | Promise<Result>,
   ): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
@@ -81,7 +81,7 @@ export class ShardAccess<Machine extends StateMachine> {
           this.check(address);
           return read(replica);
         });
-      replica.read({ ...options, resolve: go, reject });
+      replica.read({ deadline, wantsEngine, resolve: go, reject });
       this.#options.enqueue(replica);
     });
   }

@@ -83,9 +83,10 @@ export class ReadRequests {
   }
 
   get(request: ShardGet, deadline: number): Promise<GetResult> {
-    const address = { ...request, range: pointRange(request.key) };
+    const { shardId, generation, key } = request;
+    const address = { shardId, generation, range: pointRange(key) };
     return this.#options.shards.whenOpen(address, { deadline }, (replica) => {
-      const lock = replica.machine.transactions.writeLockOn(request.key);
+      const lock = replica.machine.transactions.writeLockOn(key);
       if (lock === undefined) return this.#claimValue(replica, request);
       return this.#getAfter({ lock, replica, request, deadline });
     });
