@@ -41,7 +41,7 @@ const WAIT_MS = 5000;
 const CALL_MS = 2 * WAIT_MS;
 const UNUSED_MS = 15_000;
 /** A feed that fell out of the history would take the watchers of quiet keys with it. */
-const FEED_READ = { waitMs: WAIT_MS, bytesMax: 512 * 1024, mayOmitValues: true } as const;
+const FEED_READ = { bytesMax: 512 * 1024, mayOmitValues: true } as const;
 /** For the tails of all feeds together, which exceed it by at most one page. */
 const TAIL_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -119,7 +119,9 @@ export class Feeds {
     let shardEnd = end;
     while (!signal.aborted && (feed.hasSubscribers || clock.now() - running.usedAt < UNUSED_MS)) {
       const range = { start: feed.start, end: feed.end };
-      const request = { ...FEED_READ, range, after: feed.position, shardEnd };
+      // Idle feeds end their waits together, so that their calls share frames.
+      const waitMs = Math.ceil(WAIT_MS - (clock.now() % (WAIT_MS / 2)));
+      const request = { ...FEED_READ, waitMs, range, after: feed.position, shardEnd };
       try {
         const page = await readHistory(send, request, { deadline: clock.now() + CALL_MS, signal });
         if (signal.aborted) break;
