@@ -11,6 +11,8 @@ const LARGE_HEAP_BYTES = 1024 * MIB;
 const V8_WITH_GLOBAL_LIMIT = '14.';
 /** The allowed growth above the live buffers when memory is limited. */
 const GROWTH_BYTES_MAX = 20 * MIB;
+/** The same for a restore with plenty of memory. With 20 MiB, GCs took a third of its CPU time. */
+const RESTORE_GROWTH_BYTES_MAX = 64 * MIB;
 /** Check after this many written bytes, which produce several times as much garbage. */
 const CHECK_INTERVAL_BYTES = MIB;
 /** During a GC, growth by this much triggers another request, and a drop shows that it is done. */
@@ -45,7 +47,8 @@ export function paceBufferCollection(v8Version: string): (writtenBytes: number) 
  * Its garbage would otherwise drive the node to a peak that depends on how long it runs.
  */
 export function paceRestoreCollection(v8Version: string): (restoredBytes: number) => void {
-  return collectBuffersWithHeap(v8Version) ? collectBuffersEarly() : () => {};
+  if (!collectBuffersWithHeap(v8Version)) return () => {};
+  return collectBuffersEarly(V8, RESTORE_GROWTH_BYTES_MAX);
 }
 
 /**
@@ -65,7 +68,10 @@ export function collectBuffersWithHeap(v8Version: string): boolean {
  * Call the returned function for all bytes written to the WAL and for scan pages of large values.
  * Garbage from other reads is freed by minor GCs and need not be reported.
  */
-export function collectBuffersEarly(memory = V8): (writtenBytes: number) => void {
+export function collectBuffersEarly(
+  memory = V8,
+  growthBytesMax = GROWTH_BYTES_MAX,
+): (writtenBytes: number) => void {
   let lowest = memory.bytes();
   /** Buffer memory at the last GC request. Undefined once that GC has finished. */
   let bytesAtRequest: number | undefined;
@@ -81,8 +87,7 @@ export function collectBuffersEarly(memory = V8): (writtenBytes: number) => void
     }
     lowest = Math.min(lowest, bytes);
     if (
-      bytes <
-      (bytesAtRequest === undefined ? lowest + GROWTH_BYTES_MAX : bytesAtRequest + STEP_BYTES)
+      bytes < (bytesAtRequest === undefined ? lowest + growthBytesMax : bytesAtRequest + STEP_BYTES)
     )
       return;
     bytesAtRequest = bytes;
