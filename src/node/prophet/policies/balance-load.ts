@@ -1,4 +1,4 @@
-// Balances the load of hot shards across stores (ADR 0061). A move takes at most about half of the
+// Balances the load of hot shards across stores (ADR 0061). A move takes only a part of the
 // difference between two stores, so it lowers the sum of squares, and a steady load comes to rest.
 
 import type { StoreId } from '../../../kernel/ids.ts';
