@@ -3,6 +3,7 @@
 
 import { performance } from 'node:perf_hooks';
 import type { Client } from '../../src/client/connect.ts';
+import type { Item } from '../../src/client/item.ts';
 import { pause } from '../../test/process/until.ts';
 import { keyChoice, keyOf } from './key-choice.ts';
 import type { LoadPlan, LoadResult } from './load-plan.ts';
@@ -86,7 +87,8 @@ function operationOf(client: Client, plan: LoadPlan): () => Promise<void> {
   if (plan.operation === 'scan') {
     return async () => {
       let found = 0;
-      for await (const _ of client.scan({ start: keyOf(drawFirst()), limit: size })) found += 1;
+      for await (const item of client.scan({ start: keyOf(drawFirst()), limit: size }))
+        found += countIn(item);
       expectFound(found, size);
     };
   }
@@ -101,9 +103,14 @@ function operationOf(client: Client, plan: LoadPlan): () => Promise<void> {
   }
   return async () => {
     const key = keyOf(drawKey());
-    if (Math.random() < getShare) expectFound((await client.get(key)) === undefined ? 0 : 1, 1);
+    if (Math.random() < getShare) expectFound(countIn(await client.get(key)), 1);
     else await client.put(key, drawValue());
   };
+}
+
+/** Reads the value, so that a client library gains nothing by copying it lazily. */
+function countIn(item: Item | undefined): number {
+  return item?.value.at(-1) === undefined ? 0 : 1;
 }
 
 function expectFound(found: number, expected: number): void {
