@@ -50,6 +50,7 @@ export interface ScaleOut {
 
 interface Run extends ScaleOutPlan {
   readonly cores: number;
+  readonly phases: typeof PHASES;
   readonly progress: Progress;
   readonly stop: AbortSignal;
 }
@@ -65,6 +66,8 @@ const FLAGS = ['--merge-after=30s', '--log-level=warn'];
 const SAMPLE_MS = 5000;
 /** In multiples of `seconds`. */
 const PHASES = { compile: 4, settle: 3, adapt: 10, merge: 15 };
+/** etcd neither compiles nor rebalances. */
+const ETCD_PHASES = { ...PHASES, compile: 0.2, settle: 0.2 };
 
 export async function measureScaleOut(
   plan: ScaleOutPlan,
@@ -78,12 +81,13 @@ export async function measureScaleOut(
       : ETCD_SIZES.map((nodes) => ({ system: etcd.name, nodes, start: () => etcd.start(nodes) }))),
   ];
   const progress = new Progress(clusters.length + 1);
-  const run = { ...plan, cores, progress, stop };
+  const run = { ...plan, cores, phases: PHASES, progress, stop };
   try {
     const rates: Rate[] = [];
     for (const { system, nodes, start } of clusters) {
       progress.step(`${system} with ${nodes} nodes`);
-      const measured = await withQuota(await start(), run, (one) => measureRates(one, run));
+      const own = system === etcd?.name ? { ...run, phases: ETCD_PHASES } : run;
+      const measured = await withQuota(await start(), own, (one) => measureRates(one, own));
       rates.push(...measured.map((rate) => ({ system, nodes, ...rate })));
     }
     progress.step('adding three nodes, and ending the load');
@@ -110,9 +114,9 @@ async function withQuota<Result>(
   await using quota = new CpuQuota(run.cores);
   try {
     await fillKeys(system, { keys: run.keys, valueBytes: VALUE_BYTES }, run.stop);
-    await runLoad(system, loadOf(system, run, { measured: PHASES.compile }), run.stop);
+    await runLoad(system, loadOf(system, run, { measured: run.phases.compile }), run.stop);
     await quota.limit(system.pids);
-    await runLoad(system, loadOf(system, run, { measured: PHASES.settle }), run.stop);
+    await runLoad(system, loadOf(system, run, { measured: run.phases.settle }), run.stop);
     return await measure(system, quota);
   } finally {
     await system.close();
@@ -137,7 +141,7 @@ async function measureRates(
   const rates: Omit<Rate, 'system' | 'nodes'>[] = [];
   for (const isZipfian of [false, true]) {
     for (const [name, getShare] of Object.entries(READ_SHARES)) {
-      const load = loadOf(system, run, { warmup: PHASES.settle, getShare, isZipfian });
+      const load = loadOf(system, run, { warmup: run.phases.settle, getShare, isZipfian });
       const { latencies, seconds, failures } = await runLoad(system, load, run.stop);
       const workload = `${name}, ${isZipfian ? 'Zipfian' : 'uniform'}`;
       rates.push({ workload, perSecond: countOf(latencies) / seconds, failures });
