@@ -3,14 +3,15 @@
 // splits.
 
 import assert from 'node:assert/strict';
-import { describeBytes, type KeyRange, rangeContains } from '../../src/kernel/bytes.ts';
+import { describeBytes, equalBytes, type KeyRange, rangeContains } from '../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
 import { isKeyspaceShard } from '../../src/kernel/keyspace/keyspace-name.ts';
 import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
+import { decodeMachineRecord } from '../../src/node/kv/state/machine-record.ts';
 import { decodeValue } from '../../src/node/kv/state/record.ts';
 import { readMeta } from '../../src/node/shard/shard-records.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
-import { dataKey, dataRange, userKeyOf } from '../../src/node/storage/keys.ts';
+import { dataKey, dataRange, machineStateKey, userKeyOf } from '../../src/node/storage/keys.ts';
 import { OverlayBatch } from '../../src/node/storage/overlay-batch.ts';
 import type { NodeReport } from '../../src/recover/node-report.ts';
 import { settle } from '../../src/recover/settle.ts';
@@ -21,7 +22,7 @@ interface Seen {
   readonly where: string;
 }
 
-/** The state of a replica after it has applied its entire log. */
+/** The state of a replica on its disk, or after it has applied its entire log. */
 interface Outcome {
   readonly range: KeyRange;
   /** The version of its newest write. */
@@ -52,7 +53,11 @@ export class AppliedKeys {
       for (const { meta } of replicas) {
         if (meta.id === PROPHET_SHARD || isKeyspaceShard(meta)) continue;
         const where = `${node}, shard ${meta.id}`;
-        seen.push(...(await versionsIn(engine, meta)).map((found) => ({ ...found, where })));
+        const stored = await versionsIn(engine, meta);
+        seen.push(...stored.map((found) => ({ ...found, where })));
+        // A key may be deleted on the disk, and written again in the log.
+        const has = (wanted: Uint8Array) => stored.some(({ key }) => equalBytes(key, wanted));
+        outcomes.push({ range: meta, counter: storedCounter(engine, meta.id), has });
         outcomes.push(await outcomeOf(engine, meta.id));
       }
     }
@@ -90,6 +95,12 @@ export class AppliedKeys {
       assert.ok(kept >= version, `${text} had version ${version} on ${where}, now it has ${kept}`);
     }
   }
+}
+
+function storedCounter(engine: Engine, shardId: number): number {
+  const key = machineStateKey(shardId);
+  const record = engine.get(key);
+  return record === undefined ? 0 : decodeMachineRecord(key, record).lastVersion;
 }
 
 async function outcomeOf(engine: Engine, shardId: number): Promise<Outcome> {

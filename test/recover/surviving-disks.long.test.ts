@@ -9,6 +9,7 @@ import { MatrixError } from '../../src/kernel/errors.ts';
 import { NO_ID } from '../../src/kernel/ids.ts';
 import { chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
+import { dataRange } from '../../src/node/storage/keys.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import type { NodeReport } from '../../src/recover/node-report.ts';
@@ -23,8 +24,18 @@ import { AppliedKeys } from './applied-keys.ts';
 import { restart } from './restarted-cluster.ts';
 
 const NOW = Date.UTC(2026, 11, 1);
+const FIRST_SEED = Number(process.env['MATRIXKV_SEED'] ?? 1);
 const SEEDS = 8;
-const LOOKS_EVERY_MS = 400;
+const COLD_RECOVERIES = 20;
+const NO_MERGES = { shardCapacityBytes: 60, mergeAfterMs: 0, mergesKeys: false, looksEveryMs: 400 };
+const EMPTY_MERGES = { ...NO_MERGES, mergeAfterMs: 20 };
+/** The shards have room for each other's keys, and a merge is over within a few looks. */
+const COLD_MERGES = {
+  shardCapacityBytes: 1_000,
+  mergeAfterMs: 20,
+  mergesKeys: true,
+  looksEveryMs: 100,
+};
 const FAULTS_MS = 12_000;
 /** Of so many recovered clusters one is started, and must serve every key. */
 const SERVED_OF = 8;
@@ -45,14 +56,10 @@ interface Loss {
 
 test('lesson 17: the surviving data is recovered completely, whichever disks are lost and when', async (t) => {
   const counts = { recovered: 0, restarts: 0, cut: 0, empty: 0, needless: 0, hopeless: 0 };
-  const first = Number(process.env['MATRIXKV_SEED'] ?? 1);
-  const random = new SeededRandom(first);
-  for (let seed = first; seed < first + SEEDS; seed += 1) {
-    for (const loss of await drawLosses(seed)) {
-      const plan = await recover(loss, random).catch((cause: unknown) => {
-        const { atMs, lost } = loss;
-        throw new Error(`Seed ${seed} at ${atMs} ms without ${lost.join()}`, { cause });
-      });
+  const random = new SeededRandom(FIRST_SEED);
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
+    for (const loss of await drawLosses(seed, seed % 2 === 0 ? EMPTY_MERGES : NO_MERGES)) {
+      const plan = await recover(loss, random).catch(failureAt(loss));
       if (typeof plan === 'string') counts[plan] += 1;
       else {
         counts.recovered += 1;
@@ -66,10 +73,41 @@ test('lesson 17: the surviving data is recovered completely, whichever disks are
   assert.ok(counts.recovered > 20 && counts.restarts > 50, JSON.stringify(counts));
 });
 
-async function drawLosses(seed: number): Promise<readonly Loss[]> {
+test('the keys of a shard are recovered if disks are lost while it merges', async () => {
+  const random = new SeededRandom(FIRST_SEED);
+  let recovered = 0;
+  for (let seed = FIRST_SEED; recovered < COLD_RECOVERIES; seed += 1) {
+    assert.ok(seed < FIRST_SEED + COLD_RECOVERIES, `Only ${recovered} recoveries met a merge`);
+    for (const loss of await drawLosses(seed, COLD_MERGES)) {
+      if (!(await hasFrozenKeys(loss))) continue;
+      if (typeof (await recover(loss, random).catch(failureAt(loss))) !== 'string') recovered += 1;
+    }
+  }
+});
+
+function failureAt({ seed, atMs, lost }: Loss): (cause: unknown) => never {
+  return (cause) => {
+    throw new Error(`Seed ${seed} at ${atMs} ms without ${lost.join()}`, { cause });
+  };
+}
+
+async function hasFrozenKeys({ left }: Loss): Promise<boolean> {
+  for (const engine of left.values()) {
+    const [report] = await collectAll(new Map([['', engine]]));
+    for (const { meta } of report?.replicas.filter(({ isFrozen }) => isFrozen) ?? []) {
+      const { entries } = await engine.scan({ ...dataRange(meta), limit: 1, bytesMax: 1 });
+      if (entries.length > 0) return true;
+    }
+  }
+  return false;
+}
+
+async function drawLosses(
+  seed: number,
+  { looksEveryMs, ...merges }: typeof NO_MERGES,
+): Promise<readonly Loss[]> {
   const random = new SeededRandom(seed);
-  const mergeAfterMs = seed % 2 === 0 ? 20 : 0;
-  const settings = { ...drawSettings(random), drains: false, shardCapacityBytes: 60, mergeAfterMs };
+  const settings = { ...drawSettings(random), drains: false, ...merges };
   const losses: Loss[] = [];
   await simulate({
     prophets: EVERY_RUN.prophets,
@@ -80,10 +118,10 @@ async function drawLosses(seed: number): Promise<readonly Loss[]> {
     faultsMs: FAULTS_MS,
     clients: 8,
     keys: 12,
-    ...(mergeAfterMs > 0 && MERGING),
+    ...(merges.mergeAfterMs > 0 && MERGING),
     onBegin: ({ scheduler, world }) => {
       const clock = new SimulatedClock({ scheduler });
-      every(clock, LOOKS_EVERY_MS, () => {
+      every(clock, looksEveryMs, () => {
         const lost = FIVE.filter(() => chance(random, 1, 2));
         if (lost.length === 0 || lost.length === FIVE.length) return;
         const left = new Map([...world.disks()].filter(([name]) => !lost.includes(name)));
