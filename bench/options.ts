@@ -61,7 +61,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   shards: { seconds: '30' },
   queue: { data: '32MB' },
   keyspaces: { data: '1GiB' },
-  'scale-out': { seconds: '15' },
+  'scale-out': { seconds: '10' },
 };
 const ALL_WORKLOADS = Object.keys(WORKLOADS).filter(isWorkload);
 const CLIENTS_MAX = 4_096;
@@ -97,7 +97,7 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --keyspaces [--data SIZE]  the etcd API beside etcd, with etcd's benchmark tool; 100 idle keyspaces; and the
                                               restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
   npm run bench -- --scale-out                YCSB on 3, 6 and 12 nodes with equal CPU quotas, beside etcd with 3 and 5 members.
-                                              Needs root and Go. About 50 minutes (--quick: 3 and 6 nodes, without etcd)
+                                              Needs root and Go. About 30 minutes (--quick: 3 and 6 nodes, without etcd)
   npm run bench -- --scenarios NAMES          any of these, also with --against etcd:
                                                 txn         64 clients run two-key transactions across 2 shards (10 s)
                                                 watch       the delivery latency from one writer to 1000 watchers (20 s)

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { UsageError } from '../../test/usage-error.ts';
 
 const ROOT = '/sys/fs/cgroup';
-/** Short, because a throttled process pauses for the rest of the period. */
-const PERIOD_MICROSECONDS = 10_000;
+/** A throttled process pauses for the rest of a period, and resumes with cold CPU caches. */
+const PERIOD_MICROSECONDS = 50_000;
 /** The kernel accepts no smaller quota. */
 const QUOTA_MICROSECONDS_MIN = 1_000;
 

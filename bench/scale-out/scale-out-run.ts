@@ -59,15 +59,15 @@ interface Run extends ScaleOutPlan {
 const READ_SHARES = { A: 0.5, B: 0.95, C: 1 };
 const ETCD_SIZES = [3, 5];
 /** The rest of the machine is for the load generator and the kernel. */
-const MACHINE_SHARE = 0.6;
+const MACHINE_SHARE = 0.75;
 const VALUE_BYTES = 128;
 const CLIENTS_PER_NODE = 128;
 const FLAGS = ['--merge-after=30s', '--log-level=warn'];
 const SAMPLE_MS = 5000;
-/** In multiples of `seconds`. */
-const PHASES = { compile: 4, settle: 3, adapt: 10, merge: 15 };
+/** In multiples of `seconds`. The nodes share the machine while they compile. */
+const PHASES = { compilePerNode: 1.5, settle: 3, adapt: 10, merge: 15 };
 /** etcd neither compiles nor rebalances. */
-const ETCD_PHASES = { ...PHASES, compile: 0.2, settle: 0.2 };
+const ETCD_PHASES = { ...PHASES, compilePerNode: 0.1, settle: 0.2 };
 
 export async function measureScaleOut(
   plan: ScaleOutPlan,
@@ -114,7 +114,8 @@ async function withQuota<Result>(
   await using quota = new CpuQuota(run.cores);
   try {
     await fillKeys(system, { keys: run.keys, valueBytes: VALUE_BYTES }, run.stop);
-    await runLoad(system, loadOf(system, run, { measured: run.phases.compile }), run.stop);
+    const measured = run.phases.compilePerNode * system.pids.length;
+    await runLoad(system, loadOf(system, run, { measured }), run.stop);
     await quota.limit(system.pids);
     await runLoad(system, loadOf(system, run, { measured: run.phases.settle }), run.stop);
     return await measure(system, quota);
