@@ -62,6 +62,23 @@ test('a result is rendered as a page with the medians of the rounds and their ch
   assert.match(operations?.svg ?? '', /width="500".*>2,000<.*\n.*width="50".*>200</);
 });
 
+test('a scale-out result is rendered as a table, and as lines on axes that start at zero', () => {
+  const rates = [3, 6].flatMap((nodes) => {
+    const rate = { nodes, workload: 'A', isZipfian: false, failures: 0 };
+    return [
+      { ...rate, system: 'MatrixKV', perSecond: (nodes * 1_000) / 3 },
+      { ...rate, system: 'etcd', perSecond: 500 },
+    ];
+  });
+  const speeds = { perSecondBefore: 1_000, perSecondAfter: 2_000, seconds: 40, failures: 0 };
+  const adaptation = { ...speeds, shardsUnderLoad: 6, shardsAfterLoad: 1 };
+  const result = { ...resultOf([]), scaleOut: { coresPerNode: 0.125, rates, adaptation } };
+  const { markdown, charts } = describeResult(result, { chartsAt: 'performance' });
+  assert.match(markdown, /\| A, uniform \| 1,000 \| 500 \| 2,000 \| 500 \|/);
+  // The plot is 170 wide and 160 high, and y grows downwards.
+  assert.match(charts[0]?.svg ?? '', /points="85,80 170,0".*\n.*points="85,120 170,120"/);
+});
+
 test('readResult() rejects an invalid result', () => {
   assert.throws(() => readResult('{"format": 7}'), /not a result in format 1/);
 });

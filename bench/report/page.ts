@@ -8,9 +8,11 @@ import { formatMemory, formatNumber, mediansIn } from '../compare/summary.ts';
 import { type Cell, cellsOf } from '../compare/workloads.ts';
 import { GROWTH_HEADS, growthRows } from '../grow/growth-table.ts';
 import { RECOVERY_HEADS, recoveryRows } from '../recover/recovery-table.ts';
+import { formatScaleOut } from '../scale-out/scale-out-table.ts';
 import { SHARDS_HEADS, shardsRows } from '../shards/shards-table.ts';
 import { barChart } from './bar-chart.ts';
 import type { Result } from './result-file.ts';
+import { scaleOutChart } from './scale-out-chart.ts';
 
 export interface ChartFile {
   readonly name: string;
@@ -45,6 +47,11 @@ export function describeResult(result: Result, { chartsAt }: { readonly chartsAt
   if (growth !== undefined) parts.push(markdownTable(GROWTH_HEADS, growthRows(growth)));
   if (idleShards !== undefined) parts.push(markdownTable(SHARDS_HEADS, shardsRows(idleShards)));
   const charts: ChartFile[] = [];
+  if (result.scaleOut !== undefined) {
+    charts.push({ name: 'scale-out.svg', svg: scaleOutChart(result.scaleOut) });
+    const text = formatScaleOut(result.scaleOut, (...table) => `\n${markdownTable(...table)}\n`);
+    parts.push(`![Throughput against nodes](${chartsAt}/scale-out.svg)`, text.trimEnd());
+  }
   const sizes = measurements.length === 0 ? [] : options.comparison.valueBytes;
   for (const valueBytes of sizes) {
     const cells = cellsOf({ ...options.comparison, valueBytes: [valueBytes] });

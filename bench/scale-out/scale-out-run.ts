@@ -28,6 +28,7 @@ export interface Rate {
   readonly system: string;
   readonly nodes: number;
   readonly workload: string;
+  readonly isZipfian: boolean;
   readonly perSecond: number;
   readonly failures: number;
 }
@@ -56,7 +57,7 @@ interface Run extends ScaleOutPlan {
 }
 
 /** YCSB's workloads by their share of reads. */
-const READ_SHARES = { A: 0.5, B: 0.95, C: 1 };
+export const READ_SHARES = { A: 0.5, B: 0.95, C: 1 };
 const ETCD_SIZES = [3, 5];
 /** The rest of the machine is for the load generator and the kernel. */
 const MACHINE_SHARE = 0.75;
@@ -141,11 +142,10 @@ async function measureRates(
 ): Promise<readonly Omit<Rate, 'system' | 'nodes'>[]> {
   const rates: Omit<Rate, 'system' | 'nodes'>[] = [];
   for (const isZipfian of [false, true]) {
-    for (const [name, getShare] of Object.entries(READ_SHARES)) {
+    for (const [workload, getShare] of Object.entries(READ_SHARES)) {
       const load = loadOf(system, run, { warmup: run.phases.settle, getShare, isZipfian });
       const { latencies, seconds, failures } = await runLoad(system, load, run.stop);
-      const workload = `${name}, ${isZipfian ? 'Zipfian' : 'uniform'}`;
-      rates.push({ workload, perSecond: countOf(latencies) / seconds, failures });
+      rates.push({ workload, isZipfian, perSecond: countOf(latencies) / seconds, failures });
     }
   }
   return rates;
