@@ -4,7 +4,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { KEYSPACE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
+import { LocalMerges } from '../../src/node/kv/resizing/local-merges.ts';
+import { Splitter } from '../../src/node/kv/resizing/splitter.ts';
+import { ShardValues } from '../../src/node/kv/state/shard-values.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
+import { StaleReplicas } from '../../src/node/stale-replicas/stale-replicas.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const MERGED_MS = 12_000;
@@ -131,6 +135,28 @@ test('a cold shard stays while a disk of its target is crowded', async () => {
   cluster.member('n2').usedPercent = 50;
   await cluster.run(MERGED_MS);
   assert.deepEqual(await starts(), ['', 'b']);
+});
+
+test('a source that outlives its merge sends its keys only once', async (t) => {
+  // As if Prophet were down. With one replica, the two shards are on different stores.
+  t.mock.method(StaleReplicas.prototype, 'suspect', () => {});
+  const reads = t.mock.method(LocalMerges.prototype, 'sourceOf');
+  const { cluster, put, keys } = await start({ maxReplicas: 1, mergeAfterMs: 20_000 });
+  await put('b', 'v');
+  await cluster.run(20_000 + MERGED_MS);
+  assert.deepEqual([await keys(), reads.mock.callCount()], [['b'], 1]);
+});
+
+test('a shard with a million keys stays, because each of its parts would cost a scan', async (t) => {
+  const splits = t.mock.method(Splitter.prototype, 'splitBy');
+  const { cluster, put } = await start();
+  await put('b', 'v');
+  splits.mock.resetCalls();
+  t.mock.getter(ShardValues.prototype, 'counters', function (this: ShardValues) {
+    return { lastVersion: this.lastVersion, sizeBytes: 2, keys: 1_000_000 };
+  });
+  await cluster.run(MERGED_MS);
+  assert.equal(splits.mock.callCount(), 0);
 });
 
 for (const [reason, config] of Object.entries({

@@ -25,6 +25,8 @@ interface Seen {
 
 /** Far below the load of the parts of a split, so that merges and splits do not alternate. */
 const COLD_RATE_MAX = 5;
+/** Each part that moves costs two scans of the rest, so the work grows with the square. */
+const KEYS_MAX = 500_000;
 /** A new leader needs this long to measure the load. */
 const MEASURE_MS = 12_000;
 /** Time enough for the tail of a split to be counted and merged. */
@@ -47,7 +49,8 @@ export class ColdShards {
   isDue(replica: KvReplica): boolean {
     const { clock, mergeAfterMs, historyMs, mergedBytesMax } = this.#options;
     const { meta, machine } = replica;
-    const isSmall = machine.counters.sizeBytes < mergedBytesMax;
+    const isSmall =
+      machine.counters.sizeBytes < mergedBytesMax && machine.counters.keys <= KEYS_MAX;
     if (mergeAfterMs === 0 || !isSmall || isReserved(meta.end)) {
       this.#seen.delete(replica);
       return false;

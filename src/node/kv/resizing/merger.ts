@@ -54,6 +54,8 @@ export class Merger {
   readonly #movedMax: ShardSize;
   /** For the tail of a large shard, the part that merges after it. */
   readonly #rests = new WeakMap<KvReplica, { shardId: ShardId; lastVersion: number }>();
+  /** Frozen shards whose merge is committed. They stay for as long as Prophet is unavailable. */
+  readonly #handedOver = new WeakSet<KvReplica>();
   /** The shards with a step in progress. */
   readonly #running = new Set<ShardId>();
   /** The shards that were due at the start of the current round and were not tried yet. */
@@ -193,9 +195,11 @@ export class Merger {
 
   async #handOver(replica: KvReplica): Promise<void> {
     const { clock, merges, send } = this.#options;
+    if (this.#handedOver.has(replica)) return;
     const source = await merges.sourceOf(replica);
     if (source === undefined) return;
     await send({ type: 'merge', key: replica.meta.end, source }, clock.now() + COMMAND_MS);
+    this.#handedOver.add(replica);
   }
 
   async #confirm({ meta }: KvReplica): Promise<void> {
