@@ -50,6 +50,22 @@ test('a single hot shard stays where it is, and so does a lukewarm one beside it
   assert.deepEqual(world.log, []);
 });
 
+test('a store with the mean load keeps it, although another one is idle', () => {
+  // Store 1 cannot give half of its shard to store 4. Moves from store 2 would not relieve it.
+  const world = worldOf(4, [
+    [1, 2, 3],
+    [2, 3, 4],
+    [2, 4, 1],
+    [3, 1, 4],
+    [4, 1, 2],
+    [4, 3, 1],
+  ]);
+  for (const [index, rate] of [2000, 500, 500, 1000].entries())
+    world.loads.set(index + 1, reads(rate));
+  world.settle();
+  assert.deepEqual(world.log, []);
+});
+
 test('a steady load reaches an even placement, which noise does not change', () => {
   for (let seed = 1; seed <= 9; seed += 1) {
     const random = new SeededRandom(seed);

@@ -15,6 +15,8 @@ import type { PolicyContext } from './policy.ts';
 export const LIGHT_LOAD = 250;
 /** Smaller differences are not worth a move. */
 const TOLERANCE_PERCENT = 20;
+/** A source is this far above the mean. Any other would only get its load back later. */
+const EXCESS_PERCENT = 5;
 /** Afterwards the target exceeds the source by at most a third of the old difference. */
 const MOVED_SHARE_MAX = 2 / 3;
 /** Beside one very hot shard, moving the lukewarm ones would gain nothing. */
@@ -45,9 +47,11 @@ export function balanceLoad(
   const open = stores.filter(isOpen).map((store) => ({ store, most: loads.atMost(store.id) }));
   sources.sort((a, b) => b.least - a.least);
   open.sort((a, b) => a.most - b.most);
+  const mean = loads.total / stores.length;
+  const sourceMin = Math.max(2 * LIGHT_LOAD, (1 + EXCESS_PERCENT / 100) * mean);
   let examined = 0;
   for (const { store: from, least: load } of sources) {
-    if (load < 2 * LIGHT_LOAD || examined >= LIMITS.shardsPerSearch) break;
+    if (load < sourceMin || examined >= LIMITS.shardsPerSearch) break;
     const targetMax = load - (load * TOLERANCE_PERCENT) / 100;
     const targets = open.filter(({ most }) => most <= targetMax).map(({ store }) => store);
     if (targets.length === 0) break;
