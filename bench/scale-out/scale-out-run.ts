@@ -63,7 +63,11 @@ const ETCD_SIZES = [3, 5];
 const MACHINE_SHARE = 0.75;
 const VALUE_BYTES = 128;
 const CLIENTS_PER_NODE = 128;
-const FLAGS = ['--merge-after=30s', '--log-level=warn'];
+const NODE_SETUP = {
+  flags: ['--merge-after=30s', '--log-level=warn'],
+  // V8's four threads would take the quota for a second in each full GC, and cause elections.
+  start: { environment: { NODE_OPTIONS: '--v8-pool-size=1' } },
+};
 const SAMPLE_MS = 5000;
 /** In multiples of `seconds`. The nodes share the machine while they compile. */
 const PHASES = { compilePerNode: 1.5, settle: 3, adapt: 10, merge: 15 };
@@ -92,7 +96,7 @@ export async function measureScaleOut(
       rates.push(...measured.map((rate) => ({ system, nodes, ...rate })));
     }
     progress.step('adding three nodes, and ending the load');
-    const nodes = await PlainNodes.prepare({ nodes: 2 * MEMBERS, flags: FLAGS });
+    const nodes = await PlainNodes.prepare({ nodes: 2 * MEMBERS, ...NODE_SETUP });
     const adaptation = await withQuota(await startMembers(nodes), run, (system, quota) =>
       measureAdaptation({ system, nodes, quota }, run),
     );
@@ -103,7 +107,7 @@ export async function measureScaleOut(
 }
 
 async function startNodes(count: number): Promise<RunningSystem> {
-  return await startMembers(await PlainNodes.prepare({ nodes: count, flags: FLAGS }), count);
+  return await startMembers(await PlainNodes.prepare({ nodes: count, ...NODE_SETUP }), count);
 }
 
 /** The quota begins after a first load, because the JIT compiler would need minutes within it. */
