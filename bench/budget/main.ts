@@ -21,6 +21,8 @@ const KEYS = 1000;
 const VALUE = new Uint8Array(128);
 const WARMUP_ROUNDS = 20;
 const ROUNDS = 100;
+/** Over 100 single calls, the allocated bytes vary by more than half of their tolerance. */
+const CALLS_MIN = 600;
 const READY_MS_MAX = 90_000;
 
 type Operation = (kv: Client, number: number) => Promise<unknown>;
@@ -63,7 +65,8 @@ try {
     const run = (rounds: number): Promise<void> =>
       repeat((number) => operation(kv, number), { rounds, calls });
     await run(WARMUP_ROUNDS);
-    costs[name] = await counters.measure(() => run(ROUNDS), ROUNDS * calls);
+    const rounds = Math.max(ROUNDS, CALLS_MIN / calls);
+    costs[name] = await counters.measure(() => run(rounds), rounds * calls);
   }
   console.log(JSON.stringify(costs, undefined, 2));
 } finally {
