@@ -2,7 +2,13 @@
 // how a cluster follows new nodes and the end of its load.
 
 import { availableParallelism } from 'node:os';
-import { numberIn, objectIn, objectsIn, parseObject } from '../../src/kernel/json-reader.ts';
+import {
+  numberIn,
+  objectIn,
+  objectsIn,
+  parseObject,
+  stringIn,
+} from '../../src/kernel/json-reader.ts';
 import { readShards } from '../../test/process/cluster-views.ts';
 import { call } from '../../test/process/http-calls.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
@@ -190,10 +196,15 @@ async function measureAdaptation(
 
 /** The requests per second that all nodes count, in consecutive intervals. */
 async function sampleRates(url: string, seconds: number, stop: AbortSignal): Promise<number[]> {
+  // A busy node may miss a call, and then keeps its last count.
+  const counts = new Map<string, number>();
   const read = async (): Promise<{ readonly requests: number; readonly atMs: number }> => {
     const nodes = objectsIn(parseObject((await call(`${url}/v1/stats`)).body), 'nodes');
-    const kinds = nodes.flatMap((node) => [objectIn(node, 'reads'), objectIn(node, 'writes')]);
-    const requests = kinds.reduce((sum, kind) => sum + numberIn(kind, 'requests'), 0);
+    for (const node of nodes.filter((one) => 'reads' in one)) {
+      const requestsOf = (kind: string): number => numberIn(objectIn(node, kind), 'requests');
+      counts.set(stringIn(node, 'name'), requestsOf('reads') + requestsOf('writes'));
+    }
+    const requests = [...counts.values()].reduce((sum, count) => sum + count, 0);
     return { requests, atMs: performance.now() };
   };
   const rates: number[] = [];
