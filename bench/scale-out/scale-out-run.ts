@@ -85,20 +85,23 @@ export async function measureScaleOut(
   { etcd, stop }: { readonly etcd: BuiltEtcd | undefined; readonly stop: AbortSignal },
 ): Promise<ScaleOut> {
   const cores = (MACHINE_SHARE * availableParallelism()) / Math.max(...plan.sizes, 2 * MEMBERS);
-  const clusters = [
-    ...plan.sizes.map((nodes) => ({ system: 'MatrixKV', nodes, start: () => startNodes(nodes) })),
+  const systems = [
+    { system: 'MatrixKV', sizes: plan.sizes, phases: PHASES, start: startNodes },
     ...(etcd === undefined
       ? []
-      : ETCD_SIZES.map((nodes) => ({ system: etcd.name, nodes, start: () => etcd.start(nodes) }))),
+      : [{ system: etcd.name, sizes: ETCD_SIZES, phases: ETCD_PHASES, start: etcd.start }]),
   ];
+  const clusters = systems.flatMap(({ sizes, ...one }) =>
+    sizes.map((nodes) => ({ ...one, nodes })),
+  );
   const progress = new Progress(clusters.length + 1);
   const run = { ...plan, cores, phases: PHASES, progress, stop };
   try {
     const rates: Rate[] = [];
-    for (const { system, nodes, start } of clusters) {
+    for (const { system, nodes, phases, start } of clusters) {
       progress.step(`${system} with ${nodes} nodes`);
-      const own = system === etcd?.name ? { ...run, phases: ETCD_PHASES } : run;
-      const measured = await withQuota(await start(), own, (one) => measureRates(one, own));
+      const own = { ...run, phases };
+      const measured = await withQuota(await start(nodes), own, (one) => measureRates(one, own));
       rates.push(...measured.map((rate) => ({ system, nodes, ...rate })));
     }
     progress.step('adding three nodes, and ending the load');
