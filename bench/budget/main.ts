@@ -58,7 +58,7 @@ try {
   await untilReplicated(nodes, { members, withinMs: READY_MS_MAX });
   const kv = await connect({ endpoints: members.map((index) => nodes.peerAddress(index)) });
   await kv.putMany(Array.from({ length: KEYS }, (_, number) => [keyOf(number), VALUE]));
-  for (const url of nodes.urls()) await untilSettled(url);
+  await Promise.all(nodes.urls().map(untilSettled));
   stopClocks();
   const costs: Record<string, Costs> = {};
   for (const [name, operation, calls] of WORKLOADS) {
@@ -90,14 +90,29 @@ function runHere(flags: readonly string[]): Promise<void> {
 
 /** No timer may be needed any more: the node has the keys, and knows the cluster version. */
 async function untilSettled(url: string): Promise<void> {
-  await until({ what: `${url} is settled`, withinMs: READY_MS_MAX }, async () => {
-    const { status, body } = await send(`${url}/v1/kv/probe?ttl=1h`, { method: 'PUT', body: '' });
-    if (status >= 300) return body;
-    await send(`${url}/v1/kv/probe`, { method: 'DELETE' });
+  await until({ what: `${url} has all keys`, withinMs: READY_MS_MAX }, async () => {
+    await writeProbe(url);
     const local = await send(`${url}/v1/shards?local=true`);
     const [shard] = objectsIn(parseObject(local.body), 'shards');
     return shard !== undefined && numberIn(shard, 'keys') >= KEYS ? '' : local.body;
   });
+  // A scan costs a fifth more once the keys are in LevelDB. The next checkpoint may predate them.
+  const wanted = (await readCheckpoints(url)) + 2;
+  await until({ what: `${url} has its keys in LevelDB`, withinMs: READY_MS_MAX }, async () => {
+    await writeProbe(url);
+    return (await readCheckpoints(url)) >= wanted ? '' : 'a checkpoint';
+  });
+}
+
+async function writeProbe(url: string): Promise<void> {
+  const { status, body } = await send(`${url}/v1/kv/probe?ttl=1h`, { method: 'PUT', body: '' });
+  if (status >= 300) throw new Error(body);
+  await send(`${url}/v1/kv/probe`, { method: 'DELETE' });
+}
+
+async function readCheckpoints(url: string): Promise<number> {
+  const { body } = await send(`${url}/metrics`);
+  return Number(/^matrixkv_storage_checkpoint_seconds_count (\d+)/m.exec(body)?.[1] ?? 0);
 }
 
 /** Waits for the slower follower after each round, which could otherwise combine two of them. */
