@@ -2,18 +2,9 @@
 // how a cluster follows new nodes and the end of its load.
 
 import { availableParallelism } from 'node:os';
-import {
-  numberIn,
-  objectIn,
-  objectsIn,
-  parseObject,
-  stringIn,
-} from '../../src/kernel/json-reader.ts';
 import { readShards } from '../../test/process/cluster-views.ts';
-import { call } from '../../test/process/http-calls.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
 import { pause } from '../../test/process/until.ts';
-import { median } from '../compare/figures.ts';
 import { countOf } from '../load/latencies.ts';
 import type { LoadPlan } from '../load/load-plan.ts';
 import { fillKeys, runLoad } from '../load/load-run.ts';
@@ -22,6 +13,7 @@ import { MEMBERS, type RunningSystem } from '../systems/bench-system.ts';
 import type { BuiltEtcd } from '../systems/etcd.ts';
 import { startMembers } from '../systems/matrixkv.ts';
 import { CpuQuota } from './cpu-quota.ts';
+import { medianRate, sampleRates } from './rate-samples.ts';
 
 export interface ScaleOutPlan {
   readonly sizes: readonly number[];
@@ -39,11 +31,14 @@ export interface Rate {
   readonly failures: number;
 }
 
-export interface Adaptation {
+interface Growth {
   readonly perSecondBefore: number;
   readonly perSecondAfter: number;
   /** From the start of the new nodes until the throughput has reached 90 % of its final value. */
   readonly seconds: number;
+}
+
+export interface Adaptation extends Growth {
   readonly failures: number;
   readonly shardsUnderLoad: number;
   readonly shardsAfterLoad: number;
@@ -74,9 +69,9 @@ const NODE_SETUP = {
   // V8's four threads would take the quota for a second in each full GC, and cause elections.
   start: { environment: { NODE_OPTIONS: '--v8-pool-size=1' } },
 };
-const SAMPLE_MS = 5000;
+const POLL_MS = 5000;
 /** In multiples of `seconds`. The nodes share the machine while they compile. */
-const PHASES = { compilePerNode: 1.5, settle: 3, adapt: 10, merge: 15 };
+const PHASES = { compilePerNode: 1.5, settle: 3, adapt: 18, merge: 15 };
 /** etcd neither compiles nor rebalances. */
 const ETCD_PHASES = { ...PHASES, compilePerNode: 0.1, settle: 0.2 };
 
@@ -170,53 +165,28 @@ async function measureAdaptation(
 ): Promise<Adaptation> {
   const { system, nodes, quota } = cluster;
   const url = nodes.url(0);
-  const plan = loadOf(system, run, { measured: 1 + PHASES.adapt });
-  const addNodes = async (): Promise<readonly (readonly number[])[]> => {
-    const before = await sampleRates(url, run.seconds, run.stop);
+  const plan = loadOf(system, run, { measured: 2 + PHASES.adapt });
+  const load = runLoad(system, { ...plan, clients: 2 * plan.clients }, run.stop);
+  const addNodes = async (): Promise<Growth> => {
+    const before = await sampleRates(url, pause(2 * run.seconds * 1000));
+    const addedAtMs = performance.now();
     const added = Array.from({ length: MEMBERS }, (_, index) => MEMBERS + index);
     const started = await Promise.all(added.map((index) => nodes.start(index)));
     await nodes.untilReady(added, 60_000);
     await quota.limit(started.map(({ pid }) => pid));
-    return [before, await sampleRates(url, (PHASES.adapt - 1) * run.seconds, run.stop)];
+    const after = await sampleRates(url, load);
+    const perSecondAfter = medianRate(after.slice(-Math.ceil(after.length / 4)));
+    const reached = after.find(({ perSecond }) => perSecond >= 0.9 * perSecondAfter);
+    const seconds = Math.round(((reached?.endMs ?? Number.NaN) - addedAtMs) / 1000);
+    return { perSecondBefore: medianRate(before), perSecondAfter, seconds };
   };
-  const [{ failures }, [before = [], after = []]] = await Promise.all([
-    runLoad(system, { ...plan, clients: 2 * plan.clients }, run.stop),
-    addNodes(),
-  ]);
-  const perSecondAfter = median(after.slice(-Math.ceil(after.length / 4)));
-  const samples = 1 + after.findIndex((rate) => rate >= 0.9 * perSecondAfter);
+  const [{ failures }, growth] = await Promise.all([load, addNodes()]);
   const shardsUnderLoad = (await readShards(url)).length;
   const endMs = performance.now() + PHASES.merge * run.seconds * 1000;
   let shardsAfterLoad = shardsUnderLoad;
   while (shardsAfterLoad > 1 && performance.now() < endMs && !run.stop.aborted) {
-    await pause(SAMPLE_MS);
+    await pause(POLL_MS);
     shardsAfterLoad = (await readShards(url)).length;
   }
-  const rates = { perSecondBefore: median(before), perSecondAfter };
-  const seconds = (samples * SAMPLE_MS) / 1000;
-  return { ...rates, seconds, failures, shardsUnderLoad, shardsAfterLoad };
-}
-
-/** The requests per second that all nodes count, in consecutive intervals. */
-async function sampleRates(url: string, seconds: number, stop: AbortSignal): Promise<number[]> {
-  // A busy node may miss a call, and then keeps its last count.
-  const counts = new Map<string, number>();
-  const read = async (): Promise<{ readonly requests: number; readonly atMs: number }> => {
-    const nodes = objectsIn(parseObject((await call(`${url}/v1/stats`)).body), 'nodes');
-    for (const node of nodes.filter((one) => 'reads' in one)) {
-      const requestsOf = (kind: string): number => numberIn(objectIn(node, kind), 'requests');
-      counts.set(stringIn(node, 'name'), requestsOf('reads') + requestsOf('writes'));
-    }
-    const requests = [...counts.values()].reduce((sum, count) => sum + count, 0);
-    return { requests, atMs: performance.now() };
-  };
-  const rates: number[] = [];
-  for (let last = await read(); rates.length * SAMPLE_MS < seconds * 1000; ) {
-    await pause(SAMPLE_MS);
-    stop.throwIfAborted();
-    const next = await read();
-    rates.push((1000 * (next.requests - last.requests)) / (next.atMs - last.atMs));
-    last = next;
-  }
-  return rates;
+  return { ...growth, failures, shardsUnderLoad, shardsAfterLoad };
 }
