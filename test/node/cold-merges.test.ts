@@ -8,6 +8,7 @@ import { LocalMerges } from '../../src/node/kv/resizing/local-merges.ts';
 import { Splitter } from '../../src/node/kv/resizing/splitter.ts';
 import { ShardValues } from '../../src/node/kv/state/shard-values.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
+import { BEFORE_ALL_EVENTS } from '../../src/node/prophet/events/event-log.ts';
 import { StaleReplicas } from '../../src/node/stale-replicas/stale-replicas.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
@@ -42,6 +43,17 @@ test('cold shards merge with their keys, versions and counters', async () => {
   const sizes = (await shards()).map(({ keys, sizeBytes }) => [keys, sizeBytes]);
   assert.deepEqual(sizes, [[3, 33]]);
   assert.deepEqual(await read(), before);
+});
+
+test('the event of a merge does not call a shard with keys empty', async () => {
+  const { cluster, call, put } = await start();
+  for (const key of ['a', 'b', 'c']) await put(key, 'v');
+  await cluster.run(MERGED_MS);
+  const query = { limit: 1000, after: BEFORE_ALL_EVENTS };
+  const { admin } = cluster.member('n1').node;
+  const { events } = await call((_, context) => admin.events(query, context), 'n1');
+  const reasons = events.filter(({ type }) => type === 'shard-merged').map(({ reason }) => reason);
+  assert.deepEqual(reasons, ['It was cold or empty', 'It was cold or empty']);
 });
 
 test('a shard that is too large for one command moves in parts, without waiting again', async () => {

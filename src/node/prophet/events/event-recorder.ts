@@ -81,7 +81,7 @@ export class EventRecorder implements OperatorListener {
     this.#options.record({
       type: 'shard-merged',
       message,
-      reason: 'It was empty',
+      reason: 'It was cold or empty',
       shardId: target,
     });
   }
