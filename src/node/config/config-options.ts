@@ -188,7 +188,7 @@ export const OPTIONS = {
   'merge-percent': {
     value: 'N',
     default: '75',
-    help: 'share (%) of --shard-capacity that two shards may fill together to be merged; 0 merges only empty shards',
+    help: 'share (%, at most 90) of --shard-capacity that two shards may fill together to be merged; 0 merges only empty shards',
   },
   'hash-check-interval': {
     value: 'TIME',

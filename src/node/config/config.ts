@@ -247,7 +247,7 @@ function readLabels(source: OptionSource): Readonly<Record<string, string>> {
   const pairs = splitPairs(value).map(([key, label]): [string, string] => {
     const isGood = /^[a-z0-9][a-z0-9./_-]{0,62}$/i.test(key);
     if (!isGood || label === undefined || !LABEL.test(label)) {
-      reject(`--labels ${value} is not a list of labels: use KEY=VALUE, such as zone=a,rack=r1`);
+      reject(`--labels ${value} is not a list of labels: use KEY=VALUE, such as zone=a,host=h1`);
     }
     return [key, label];
   });
