@@ -27,7 +27,7 @@ import { measureShards } from './shards/many-shards.ts';
 import { formatShards } from './shards/shards-table.ts';
 import type { BenchSystem } from './systems/bench-system.ts';
 import { type BuildOptions, type BuiltEtcd, buildEtcd } from './systems/etcd.ts';
-import { MATRIXKV, MATRIXKV_HTTP, matrixkvOver } from './systems/matrixkv.ts';
+import { MATRIXKV, MATRIXKV_HTTP, MATRIXKV_UNSPLIT, matrixkvOver } from './systems/matrixkv.ts';
 
 export interface Findings {
   readonly text: string;
@@ -95,8 +95,9 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
 
 function besideEtcd(options: BenchOptions, stop: AbortSignal): Promise<Findings> {
   const { comparison, api, ask } = options;
+  const library = options.splitsByLoad ? MATRIXKV : MATRIXKV_UNSPLIT;
   return withEtcd({ ask, stop }, (etcd) => {
-    const ours = api === 'client' ? MATRIXKV : matrixkvOver(api, etcd.program, ask);
+    const ours = api === 'client' ? library : matrixkvOver(api, etcd.program, ask);
     return findLoad(comparison, [ours, etcd], stop);
   });
 }

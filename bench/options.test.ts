@@ -52,6 +52,7 @@ test('invalid arguments are rejected with the valid alternatives', () => {
     [['--against', 'etcd', '--api', 'rest'], /--api rest is not known: use client, http, grpc/],
     [['--against', 'etcd', '--ask', 'all'], /--ask needs --api http or grpc/],
     [['--against', 'etcd', '--api', 'http', '--ask', 'one'], /--ask one is not known/],
+    [['--grow', '--no-load-splits'], /--no-load-splits needs --against etcd/],
     [['--api', 'http'], /--api needs --against etcd/],
     [['--shards', 'many'], /--shards many is not an integer from 1 to/],
     [['--recover', '--data', '1GB,2GB'], /only --grow accepts a list/],

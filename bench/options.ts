@@ -22,6 +22,7 @@ export interface BenchOptions {
   /** The API that the load uses for MatrixKV in a comparison with etcd. */
   readonly api: Api;
   readonly ask: Asked | undefined;
+  readonly splitsByLoad: boolean;
   readonly output: 'table' | 'json';
   readonly comparison: ComparisonPlan;
   readonly recovery: RecoveryPlan;
@@ -84,6 +85,7 @@ Use an idle machine: check the load average that the benchmark prints first.
       --api http|grpc                         drive MatrixKV with etcd's Go load generator instead of the client
                                               library, over HTTP/1.1 or unary gRPC calls to all nodes
       --ask leader|all                        with --api: send requests of both systems to the leader, or to all members
+      --no-load-splits                        without --api: start the nodes with --split-load 0
   npm run bench -- --http [options]           the HTTP API, driven by autocannon
   npm run bench -- --recover [options]        time to fail over, to restart a node, and to re-replicate a lost node
   npm run bench -- --backup [options]         speed and memory of a backup and a restore, and the size of a second backup.
@@ -148,6 +150,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     output,
     api,
     ask: readAsk(values.ask, api),
+    splitsByLoad: readSplitsByLoad(values, mode),
     comparison: { ...grid, rounds, seconds },
     recovery: { rounds, dataBytes: Math.max(...sizes) },
     backup: { rounds, dataBytes: Math.max(...sizes), shards },
@@ -231,6 +234,12 @@ function readAsk(text: string | undefined, api: Api): Asked | undefined {
   throw new UsageError('--ask needs --api http or grpc: the client library always asks leaders');
 }
 
+function readSplitsByLoad(values: Values, mode: BenchOptions['mode']): boolean {
+  if (!values['no-load-splits']) return true;
+  if (mode === 'etcd' && values.api === undefined) return false;
+  throw new UsageError('--no-load-splits needs --against etcd, without --api or --scenarios');
+}
+
 /** Returns the sizes in ascending order. Only `--grow` accepts more than one. */
 function readData(values: Values, mode: BenchOptions['mode']): readonly number[] {
   const usual = defaultsOf(mode).data;
@@ -256,6 +265,7 @@ function parse(argv: readonly string[]) {
       against: { type: 'string' },
       api: { type: 'string' },
       ask: { type: 'string' },
+      'no-load-splits': { type: 'boolean', default: false },
       http: { type: 'boolean', default: false },
       recover: { type: 'boolean', default: false },
       backup: { type: 'boolean', default: false },

@@ -22,6 +22,13 @@ export const MATRIXKV: BenchSystem = {
   start: async () => await startMembers(await PlainNodes.prepare({ nodes: MEMBERS })),
 };
 
+/** Shows what load-based splits cost nodes that share their cores. */
+export const MATRIXKV_UNSPLIT: BenchSystem = {
+  ...MATRIXKV,
+  start: async () =>
+    await startMembers(await PlainNodes.prepare({ nodes: MEMBERS, flags: ['--split-load=0'] })),
+};
+
 /** MatrixKV with autocannon as the load generator. */
 export const MATRIXKV_HTTP: BenchSystem = underOtherLoad('MatrixKV over HTTP', (plan) =>
   startProgram([HTTP_LOAD_PROGRAM, JSON.stringify(plan)]),
