@@ -13,6 +13,7 @@ import { call as send } from '../../test/process/http-calls.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
 import { pause, until } from '../../test/process/until.ts';
 import { keyOf } from '../load/key-choice.ts';
+import { readMetrics } from '../node-figures.ts';
 import { MEMBERS } from '../systems/bench-system.ts';
 import { untilReplicated } from '../systems/matrixkv.ts';
 import { type Costs, Counters, stopClocks } from './counters.ts';
@@ -111,8 +112,7 @@ async function writeProbe(url: string): Promise<void> {
 }
 
 async function readCheckpoints(url: string): Promise<number> {
-  const { body } = await send(`${url}/metrics`);
-  return Number(/^matrixkv_storage_checkpoint_seconds_count (\d+)/m.exec(body)?.[1] ?? 0);
+  return (await readMetrics(url)).get('matrixkv_storage_checkpoint_seconds_count') ?? 0;
 }
 
 /** Waits for the slower follower after each round, which could otherwise combine two of them. */
