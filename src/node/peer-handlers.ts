@@ -37,7 +37,7 @@ export interface PeerHandlersOptions {
   /** Absent on a node that runs no consistency checks. */
   readonly hashes?: ReplicaHashes;
   /** Absent in tests without merges. */
-  readonly merges?: Pick<LocalMerges, 'readiness'>;
+  readonly merges?: Pick<LocalMerges, 'handleProbe'>;
   /** Absent in tests that take no cluster snapshots. */
   readonly backups?: SnapshotParticipant;
   /** Absent in tests that need neither events nor request statistics. */
@@ -100,12 +100,12 @@ async function dispatch(
  * response can cause the caller to destroy its replica (lesson 9).
  */
 function probeReplica(
-  { shardId }: ProbeReplicaRequest,
+  request: ProbeReplicaRequest,
   { localStore, merges }: PeerHandlersOptions,
 ): PeerResponseBody {
-  const members = localStore()?.membersOf(shardId);
+  const members = localStore()?.membersOf(request.shardId);
   const value =
-    members === undefined ? {} : { shard: toShard(members), ...merges?.readiness(shardId) };
+    members === undefined ? {} : { shard: toShard(members), ...merges?.handleProbe(request) };
   return { case: 'probeReplica', value };
 }
 

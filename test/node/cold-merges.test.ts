@@ -66,6 +66,21 @@ test('a shard that is too large for one command moves in parts, without waiting 
   assert.equal(counts.get('matrixkv_shard_merges_total'), 4);
 });
 
+test('the parts of a large shard do not wait again when the tail gets another leader', async () => {
+  const { cluster, lead, fill, shards, starts } = await start({ mergeAfterMs: 20_000 });
+  await fill('a', 31);
+  await fill('b', 25);
+  await fill('c', 1);
+  while ((await starts()).length === 3) await cluster.run(20);
+  const tail = (await shards()).at(-2);
+  assert.ok(tail);
+  const isLeader = cluster.member('n1').node.admin.storeId === tail.leaderStoreId;
+  await lead(isLeader ? 'n2' : 'n1', textOf(tail.start));
+  // The new leader measures the load first.
+  await cluster.run(19_000);
+  assert.deepEqual(await starts(), ['', 'b']);
+});
+
 test('the rest of a large shard does not merge back into its tail, however short the wait', async () => {
   const { cluster, fill, split, starts } = await start({ mergeAfterMs: 50 });
   await fill('c', 25);

@@ -244,7 +244,9 @@ test('a Prophet member with a corrupt replica still reports that it has a histor
     const never = { incarnation: 0, earlierIncarnations: [] };
     const nobody = { memberName: '', memberNonce: new Uint8Array(), ...never };
     const value = { shardId: 0, replicaId: 0, ...nobody };
-    const request = { request: { case: 'probeReplica', value } } as const;
+    const request = {
+      request: { case: 'probeReplica', value: { ...value, tailSplit: undefined } },
+    } as const;
     const disks = new MemberDisks({
       clusterId: '',
       engine: new MemoryEngine(),

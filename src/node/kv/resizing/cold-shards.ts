@@ -1,12 +1,12 @@
 // Tracks how long the local shards that hold keys have had few requests. Followers do so too, so
 // that a leader change does not restart the time.
 
-import { forgetOldest } from '../../../collections/forget-oldest.ts';
 import { compareBytes } from '../../../kernel/bytes.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import { isReserved } from '../../../kernel/kv/native-range.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import type { EmptyShardsOptions } from './empty-shards.ts';
+import type { TailSplits } from './tail-splits.ts';
 
 export interface ColdShardsOptions extends EmptyShardsOptions {
   /** Two shards merge if together they are no larger. With 0, only empty ones do. */
@@ -29,20 +29,16 @@ const COLD_RATE_MAX = 5;
 const KEYS_MAX = 500_000;
 /** A new leader needs this long to measure the load. */
 const MEASURE_MS = 12_000;
-/** Time enough for the tail of a split to be counted and merged. */
-const DEFER_MS = 10_000;
-const PARTS_MAX = 64;
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 
 export class ColdShards {
   readonly #options: ColdShardsOptions;
   readonly #seen = new WeakMap<KvReplica, Seen>();
-  /** The version at which the shard that they came from was due. */
-  readonly #inherited = new Map<ShardId, number>();
-  readonly #deferredUntil = new Map<ShardId, number>();
+  readonly #tailSplits: TailSplits;
 
-  constructor(options: ColdShardsOptions) {
+  constructor(options: ColdShardsOptions, tailSplits: TailSplits) {
     this.#options = options;
+    this.#tailSplits = tailSplits;
   }
 
   /** Notes the replica's state, and returns true if its shard should merge where it fits. */
@@ -57,25 +53,12 @@ export class ColdShards {
     }
     const { coldSince, changedAt, followedAt } = this.#note(replica);
     const now = clock.now();
-    if (now < (this.#deferredUntil.get(replica.shardId) ?? LONG_AGO)) return false;
+    if (this.#tailSplits.isDeferred(replica.shardId)) return false;
     // A merge discards the history, and a watcher may still need the last change.
     if (machine.history.state.isKept && now - changedAt < historyMs) return false;
     if (now - coldSince < mergeAfterMs) return false;
     if (now - followedAt < Math.min(mergeAfterMs, MEASURE_MS)) return false;
     return (machine.exactKeys ?? 0) > 0 && machine.merges.canFreeze;
-  }
-
-  /** The parts of a split that prepares a merge need not wait again. */
-  inherit(part: ShardId, lastVersion: number): void {
-    this.#inherited.set(part, lastVersion);
-    forgetOldest(this.#inherited, PARTS_MAX);
-    this.#deferredUntil.delete(part);
-  }
-
-  /** The part waits for `inherit`, even if `mergeAfterMs` is short. */
-  defer(part: ShardId): void {
-    this.#deferredUntil.set(part, this.#options.clock.now() + DEFER_MS);
-    forgetOldest(this.#deferredUntil, PARTS_MAX);
   }
 
   /** Restarts the time. */
@@ -101,12 +84,11 @@ export class ColdShards {
     return seen;
   }
 
-  /** A split restarts the time, but a merge does not. */
+  /** A split restarts the time unless it prepares a merge. A merge does not. */
   #before(replica: KvReplica): Seen | undefined {
     const { start } = replica.meta;
-    const lastVersion = this.#inherited.get(replica.shardId);
+    const lastVersion = this.#tailSplits.takeTurn(replica.shardId)?.lastVersion;
     if (lastVersion !== undefined) {
-      this.#inherited.delete(replica.shardId);
       return { start, lastVersion, coldSince: LONG_AGO, changedAt: LONG_AGO, followedAt: LONG_AGO };
     }
     const seen = this.#seen.get(replica);

@@ -11,9 +11,10 @@ import type { KvReplica, KvShards } from '../kv-shards.ts';
 import type { MergeSource } from '../state/resizing/maintenance-commands.ts';
 import type { MovedKey } from '../state/resizing/moved-keys.ts';
 import { visitKeys } from './key-sizes.ts';
+import { type TailSplit, TailSplits } from './tail-splits.ts';
 
 export interface LocalMergesOptions
-  extends Pick<StoreContext, 'host' | 'engine' | 'flushed'>,
+  extends Pick<StoreContext, 'host' | 'clock' | 'engine' | 'flushed'>,
     Pick<StoreContext, 'enqueue' | 'nextTurn' | 'recordCorrupted'> {
   readonly shards: KvShards;
   readonly writes: WriteRequests;
@@ -21,6 +22,11 @@ export interface LocalMergesOptions
   readonly isBackingUp: () => boolean;
   /** Absent in tests without a disk level. */
   readonly isCrowded?: (() => boolean) | undefined;
+}
+
+export interface MergeProbe {
+  readonly shardId: ShardId;
+  readonly tailSplit?: TailSplit | undefined;
 }
 
 export interface MergeReadiness {
@@ -33,12 +39,14 @@ export interface MergeReadiness {
 }
 
 export class LocalMerges {
+  readonly tailSplits: TailSplits;
   readonly #options: LocalMergesOptions;
   /** The shards for which a freeze is in flight. */
   readonly #freezing = new Set<ShardId>();
 
   constructor(options: LocalMergesOptions) {
     this.#options = options;
+    this.tailSplits = new TailSplits(options);
   }
 
   /** In key order. */
@@ -46,7 +54,8 @@ export class LocalMerges {
     return this.#options.shards.all();
   }
 
-  readiness(shardId: ShardId): MergeReadiness {
+  handleProbe({ shardId, tailSplit }: MergeProbe): MergeReadiness {
+    if (tailSplit !== undefined) this.tailSplits.add(tailSplit);
     const { host, shards, isBackingUp } = this.#options;
     const durableGeneration = host.userShard(shardId)?.durableGeneration ?? 0;
     const replica = shards.get(shardId);

@@ -22,9 +22,10 @@ import type { MergeCommand } from '../state/resizing/maintenance-commands.ts';
 import type { ShardSize } from '../state/shard-counters.ts';
 import { ColdShards, type ColdShardsOptions } from './cold-shards.ts';
 import { EmptyShards } from './empty-shards.ts';
-import type { LocalMerges, MergeReadiness } from './local-merges.ts';
+import type { LocalMerges, MergeProbe, MergeReadiness } from './local-merges.ts';
 import { TailPlanner } from './split-planners.ts';
 import type { Splitter } from './splitter.ts';
+import type { TailSplit } from './tail-splits.ts';
 
 export interface MergerOptions extends ProbeOptions, ColdShardsOptions {
   readonly observer: Observer;
@@ -52,8 +53,6 @@ export class Merger {
   readonly #empty: EmptyShards;
   readonly #cold: ColdShards;
   readonly #movedMax: ShardSize;
-  /** For the tail of a large shard, the part that merges after it. */
-  readonly #rests = new WeakMap<KvReplica, { shardId: ShardId; lastVersion: number }>();
   /** Frozen shards whose merge is committed. They stay for as long as Prophet is unavailable. */
   readonly #handedOver = new WeakSet<KvReplica>();
   /** The shards with a step in progress. */
@@ -67,7 +66,7 @@ export class Merger {
   constructor(options: MergerOptions) {
     this.#options = options;
     this.#empty = new EmptyShards(options);
-    this.#cold = new ColdShards(options);
+    this.#cold = new ColdShards(options, options.merges.tailSplits);
     const sizeBytes = Math.min(MOVED_MAX.sizeBytes, options.mergedBytesMax / 4);
     this.#movedMax = { ...MOVED_MAX, sizeBytes };
   }
@@ -158,9 +157,6 @@ export class Merger {
     if (!replica.isFrozen) return this.#postpone(replica);
     observer.log.info({ shard: meta.id, target: route.shard.id, keys }, 'Merging a shard');
     observer.metrics.count('matrixkv_shard_merges_total');
-    // Not earlier, or the rest would merge back into its tail.
-    const rest = this.#rests.get(replica);
-    if (rest !== undefined) this.#cold.inherit(rest.shardId, rest.lastVersion);
     await this.#handOver(replica);
   }
 
@@ -171,12 +167,9 @@ export class Merger {
       return this.#postpone(replica);
     const planner = new TailPlanner(replica.machine.counters, this.#movedMax);
     const attempt = await splitter.splitBy(replica, planner);
-    if (attempt.type !== 'done') return this.#postpone(replica);
-    this.#cold.inherit(replica.shardId, lastVersion);
-    for (const shardId of attempt.created) {
-      this.#cold.defer(shardId);
-      this.#rests.set(replica, { shardId, lastVersion });
-    }
+    const [rest] = attempt.type === 'done' ? attempt.created : [];
+    if (rest === undefined) return this.#postpone(replica);
+    await this.#probe(replica.meta, { tail: replica.shardId, rest, lastVersion });
   }
 
   #postpone(replica: KvReplica): void {
@@ -209,20 +202,20 @@ export class Merger {
   }
 
   /** The worst state among all replicas. Rejects if a store does not respond. */
-  async #probe({
-    id,
-    epoch,
-    replicas,
-  }: ShardMeta): Promise<'lagging' | 'busy' | 'crowded' | 'ready'> {
-    const all = await Promise.all(replicas.map(({ storeId }) => this.#readiness(storeId, id)));
+  async #probe(
+    { id, epoch, replicas }: ShardMeta,
+    tailSplit?: TailSplit,
+  ): Promise<'lagging' | 'busy' | 'crowded' | 'ready'> {
+    const probe = { shardId: id, tailSplit };
+    const all = await Promise.all(replicas.map(({ storeId }) => this.#readiness(storeId, probe)));
     if (all.some(({ durableGeneration }) => durableGeneration < epoch.generation)) return 'lagging';
     if (all.some(({ isBusy }) => isBusy)) return 'busy';
     return all.some(({ isCrowded }) => isCrowded) ? 'crowded' : 'ready';
   }
 
-  async #readiness(storeId: StoreId, shardId: ShardId): Promise<MergeReadiness> {
+  async #readiness(storeId: StoreId, probe: MergeProbe): Promise<MergeReadiness> {
     const { localStore, merges } = this.#options;
-    if (storeId === localStore()?.storeId) return merges.readiness(shardId);
-    return await probeReplica(this.#options, storeId, { shardId });
+    if (storeId === localStore()?.storeId) return merges.handleProbe(probe);
+    return await probeReplica(this.#options, storeId, probe);
   }
 }
