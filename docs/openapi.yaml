@@ -117,7 +117,8 @@ paths:
         The body is stored unchanged as the complete value. Any content type and content encoding is accepted,
         but neither is stored. A partial upload (`Content-Range`) is rejected.
 
-        Every write replaces the TTL or lease of the key. `ttl` and `lease` exclude each other, and need cluster version 6.
+        Without `ttl`, `lease` or `keepTtl`, which exclude each other, the key becomes permanent. The first two need
+        cluster version 6, and `keepTtl` needs version 10.
       parameters:
         - name: ttl
           in: query
@@ -127,6 +128,10 @@ paths:
           in: query
           description: The key is deleted when this lease ends. The caller needs `write` on its name. An ended lease returns 404, and a full one 413.
           schema: { $ref: '#/components/schemas/LeaseId' }
+        - name: keepTtl
+          in: query
+          description: The key keeps its TTL or lease. A key that the request creates has neither.
+          schema: { type: boolean, default: false }
         - $ref: '#/components/parameters/ifMatch'
         - name: If-None-Match
           in: header
@@ -224,6 +229,82 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/increment:
+    post:
+      tags: [keys]
+      operationId: incrementKey
+      x-permission: write
+      summary: Adds to a counter atomically
+      description: |
+        An absent key counts as 0. A value that is no counter, or an overflow, returns 400 and changes nothing.
+        The caller needs `read` on the key too. It needs cluster version 10.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/Increment'
+              unevaluatedProperties: false
+            example: { key: requests/ada, by: 1, ttlMs: 60000 }
+      responses:
+        '200':
+          description: The counter after the increment.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [value, existed, version]
+                unevaluatedProperties: false
+                properties:
+                  value: { $ref: '#/components/schemas/Counter' }
+                  existed: { type: boolean }
+                  version: { $ref: '#/components/schemas/Version' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/touch:
+    post:
+      tags: [keys]
+      operationId: touchKey
+      x-permission: write
+      summary: Sets or removes the TTL of a key
+      description: The key keeps its value, gets a new version, and leaves its lease. It needs cluster version 10.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [key, ttlMs]
+              unevaluatedProperties: false
+              properties:
+                key: { type: string }
+                encoding: { type: string, enum: [text, base64], default: text }
+                ttlMs: { type: [integer, 'null'], minimum: 1, maximum: 315360000000, description: 'With null, the key becomes permanent.' }
+                if: { $ref: '#/components/schemas/BatchCondition' }
+            example: { key: session/1, ttlMs: 1800000 }
+      responses:
+        '200':
+          description: The key has the new TTL.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [version]
+                unevaluatedProperties: false
+                properties:
+                  version: { $ref: '#/components/schemas/Version' }
+        '404': { $ref: '#/components/responses/Error' }
+        '412': { $ref: '#/components/responses/PreconditionFailed' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/batch:
     post:
       tags: [keys]
@@ -235,7 +316,7 @@ paths:
         A check is a precondition on a key that the batch does not write. The keys may be in any shards, and applied
         batches are strictly serializable. Keys and values together may be as large as one value.
 
-        A check needs `read` on its key, and a put or delete needs `write`. Below cluster
+        A check needs `read` on its key, a put or delete `write`, and an increment both. Below cluster
         version 5, a batch across shards fails with `INVALID_ARGUMENT`, and a check with `UNSUPPORTED`.
       parameters:
         - $ref: '#/components/parameters/timeout'
@@ -257,6 +338,7 @@ paths:
                   items:
                     oneOf:
                       - $ref: '#/components/schemas/BatchedWrite'
+                      - $ref: '#/components/schemas/BatchedIncrement'
                       - $ref: '#/components/schemas/BatchedCheck'
             example:
               writes:
@@ -2183,12 +2265,13 @@ components:
             required: [type, key, value, version]
             unevaluatedProperties: false
             properties:
-              type: { type: string, enum: [put, delete], description: An expiry is a delete. }
+              type: { type: string, enum: [put, delete] }
               key: { type: string }
               value: { type: string, description: Empty for a delete. }
               encoding: { $ref: '#/components/schemas/Encoding' }
               version: { $ref: '#/components/schemas/Version' }
               initial: { const: true, description: 'Present if the put reports a key that existed, and not a change.' }
+              expired: { const: true, description: Present if the key was deleted because its TTL or lease expired. }
         token: { type: string, description: Resumes the watch after this result. }
         listing: { type: boolean, description: True while `initial` has not reported all keys yet. }
     Written:
@@ -2210,12 +2293,36 @@ components:
         lease:
           $ref: '#/components/schemas/LeaseId'
           description: Only for a put. All puts of a batch that name a lease must name the same one.
+        keepTtl: { type: boolean, description: Only for a put. The key keeps its TTL or lease. }
         encoding:
           type: string
           enum: [text, base64]
           default: text
           description: The encoding of the key and the value.
         if: { $ref: '#/components/schemas/BatchCondition' }
+    Counter:
+      type: string
+      pattern: '^(0|-?[1-9][0-9]{0,18})$'
+      description: A signed 64-bit integer in decimal. It is a string, because many JSON parsers round numbers above 2^53.
+    Increment:
+      type: object
+      required: [key]
+      properties:
+        key: { type: string }
+        encoding: { type: string, enum: [text, base64], default: text }
+        by:
+          default: 1
+          oneOf:
+            - { type: integer, minimum: -9007199254740991, maximum: 9007199254740991 }
+            - $ref: '#/components/schemas/Counter'
+        ttlMs: { type: integer, minimum: 1, maximum: 315360000000, description: For a new key. An existing key keeps its TTL or lease. }
+    BatchedIncrement:
+      $ref: '#/components/schemas/Increment'
+      type: object
+      required: [type]
+      unevaluatedProperties: false
+      properties:
+        type: { type: string, const: increment }
     BatchedCheck:
       type: object
       description: A precondition on a key that the batch does not write.
@@ -2250,6 +2357,9 @@ components:
             properties:
               conditionHeld: { type: boolean, description: Whether the precondition of this entry held. True if it had none. }
               existed: { type: boolean, description: Whether the key existed before the batch. }
+              value:
+                $ref: '#/components/schemas/Counter'
+                description: For an increment in a batch that was applied, the counter after it.
               version: { $ref: '#/components/schemas/Version' }
     Page:
       type: object

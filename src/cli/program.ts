@@ -20,6 +20,7 @@ import { addProphetCommands } from './commands/prophet-commands.ts';
 import { addRecoverCommand } from './commands/recover-command.ts';
 import { addScanCommand } from './commands/scan-command.ts';
 import { addServerCommand } from './commands/server-command.ts';
+import { addUpdateCommands } from './commands/update-commands.ts';
 import { type CliError, EXIT_CODE_HELP, type ExitCode } from './exit-codes.ts';
 import { addKeyspaceCommands } from './keyspace/keyspace-commands.ts';
 import { addLocalCommand } from './local/local-command.ts';
@@ -92,6 +93,7 @@ function createProgram(argv: readonly string[], { version, ...context }: Program
   addServerCommand(program);
   addLocalCommand(program, context);
   addKeyCommands(program, context);
+  addUpdateCommands(program, context);
   addBatchCommand(program, context);
   addScanCommand(program, context);
   addWatchCommand(program, context);

@@ -7,6 +7,7 @@ import { invalid, MatrixError } from '../kernel/errors.ts';
 import type {
   BatchResult,
   CountResult,
+  IncrementResult,
   Precondition,
   ScanRequest,
   WriteResult,
@@ -24,15 +25,20 @@ import {
   type CallOptions,
   type Check,
   type DeletedRange,
+  type Increment,
+  type IncrementFields,
   type Item,
   type LifetimeOptions,
   type Range,
+  type TouchOptions,
   toBatchEntry,
   toBytes,
   toDeletedRange,
+  toIncrement,
   toKeyRange,
   toKeyWrite,
   toNumber,
+  toTouch,
   type Write,
 } from './item.ts';
 import { type GrantOptions, type Lease, Leases, type Renewal } from './lease.ts';
@@ -48,8 +54,10 @@ import {
   countRequest,
   deleteRangeRequest,
   getRequest,
+  incrementRequest,
   placesRequest,
   scanRequest,
+  touchRequest,
   writeRequest,
 } from './requests.ts';
 import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts';
@@ -120,6 +128,8 @@ export interface WriteOptions extends CallOptions {
 }
 
 export interface PutOptions extends WriteOptions, LifetimeOptions {}
+
+export interface IncrementOptions extends CallOptions, IncrementFields {}
 
 export interface ScanOptions extends CallOptions {
   /** The maximum number of items to return. Default: no limit. */
@@ -237,12 +247,34 @@ export class Client implements AsyncDisposable {
   }
 
   /**
+   * Adds to a counter atomically. A counter is a signed 64-bit integer in decimal, and an absent
+   * key counts as 0. Another value or an overflow changes nothing, and fails with INVALID_ARGUMENT.
+   */
+  async increment(
+    key: Bytes,
+    options: IncrementOptions = {},
+    ...surplus: never[]
+  ): Promise<IncrementResult> {
+    checkOptions(WRITE_CALLS.increment, [options, ...surplus]);
+    return await this.#calls.send(incrementRequest(toIncrement(key, options)), options, true);
+  }
+
+  /**
+   * Sets or removes the TTL of a key. Like every write, it gives the key a new version. If the key
+   * does not exist, the result has `applied: false`.
+   */
+  async touch(key: Bytes, options: TouchOptions, ...surplus: never[]): Promise<WriteResult> {
+    checkOptions(WRITE_CALLS.touch, [options, ...surplus]);
+    return await this.#calls.send(touchRequest(toTouch(key, options)), options, true);
+  }
+
+  /**
    * Applies up to 1,024 writes and checks on distinct keys atomically. If any condition fails,
    * nothing is written and the result has `applied: false`. The result also reports the previous
    * state of each key.
    */
   async batch(
-    writes: readonly (Write | Check)[],
+    writes: readonly (Write | Check | Increment)[],
     options: CallOptions = {},
     ...surplus: never[]
   ): Promise<BatchResult> {
@@ -445,8 +477,8 @@ export class Client implements AsyncDisposable {
   }
 
   #put({ key, value }: { key: Bytes; value: Bytes }, options: PutOptions): Promise<WriteResult> {
-    const { ttlMs, lease } = options;
-    return this.#write({ type: 'put', key, value, ttlMs, lease }, options);
+    const { ttlMs, lease, keepTtl } = options;
+    return this.#write({ type: 'put', key, value, ttlMs, lease, keepTtl }, options);
   }
 
   #write(write: Write, options: WriteOptions): Promise<WriteResult> {

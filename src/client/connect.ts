@@ -13,11 +13,13 @@ export type { ErrorCode, Outcome, RetryAdvice } from '../kernel/errors.ts';
 export type {
   BatchedResult,
   BatchResult,
+  IncrementResult,
   Precondition,
   WriteResult,
 } from '../kernel/kv/kv-types.ts';
 export type {
   ClientOptions,
+  IncrementOptions,
   ParallelScanOptions,
   PutOptions,
   Reloadable,
@@ -31,9 +33,11 @@ export type {
   CallOptions,
   Check,
   DeletedRange,
+  Increment,
   Item,
   LifetimeOptions,
   Range,
+  TouchOptions,
   Write,
 } from './item.ts';
 export type { GrantOptions, Lease, Renewal } from './lease.ts';

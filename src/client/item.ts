@@ -3,9 +3,12 @@
 import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
 import { invalid } from '../kernel/errors.ts';
+import { COUNTER_RULE, isInCounterRange } from '../kernel/kv/counters.ts';
 import { TTL_MS_MAX } from '../kernel/kv/kv-limits.ts';
 import type {
   BatchEntry,
+  KeyIncrement,
+  KeyTouch,
   KeyWrite,
   Lifetime,
   Precondition,
@@ -28,12 +31,14 @@ export interface CallOptions {
  */
 export type Bytes = string | Uint8Array;
 
-/** When a key is deleted automatically. Set at most one field. Any later write replaces it. */
+/** When a key is deleted automatically. Set at most one field. A later put replaces it. */
 export interface LifetimeOptions {
   /** The key is deleted no earlier than this many milliseconds after the call. */
   readonly ttlMs?: number | undefined;
   /** The key is deleted when this lease ends: a lease, or its id. */
   readonly lease?: { readonly id: string } | string | undefined;
+  /** The key keeps its TTL or lease. A key that the put creates has neither. */
+  readonly keepTtl?: boolean | undefined;
 }
 
 /** A key with its value and version. It shares no memory with other items. */
@@ -97,6 +102,26 @@ export interface Check {
   readonly onlyIf: Precondition;
 }
 
+export interface IncrementFields {
+  /** May be negative or 0. Default: 1. */
+  readonly by?: number | bigint | undefined;
+  /** For a key that the increment creates. An existing key keeps its TTL or lease. */
+  readonly ttlMs?: number | undefined;
+}
+
+/** An increment in a batch. */
+export interface Increment extends IncrementFields {
+  readonly type: 'increment';
+  readonly key: Bytes;
+}
+
+export interface TouchOptions extends CallOptions {
+  /** The new TTL, which replaces a TTL or lease. With null, the key becomes permanent. */
+  readonly ttlMs: number | null;
+  /** Write only if the key is at exactly this version. */
+  readonly onlyIf?: Precondition | undefined;
+}
+
 /**
  * Throws INVALID_ARGUMENT unless given a string or bytes. JavaScript callers can pass anything.
  *
@@ -122,11 +147,36 @@ export function toNumber(name: string, value: number): number {
 }
 
 /** Throws INVALID_ARGUMENT for an invalid write or check. */
-export function toBatchEntry(entry: Write | Check): BatchEntry {
+export function toBatchEntry(entry: Write | Check | Increment): BatchEntry {
+  if (entry?.type === 'increment') {
+    checkFields(entry, WRITE_CALLS.increment);
+    return toIncrement(entry.key, entry);
+  }
   checkFields(Object(entry), entry?.type === 'put' ? WRITE_CALLS.putEntry : WRITE_CALLS.otherEntry);
   if (entry?.type !== 'check') return toKeyWrite(entry);
   if ('value' in entry) throw invalid('A check cannot compare a value: check its version instead');
   return { type: 'check', key: toBytes(entry.key), precondition: toPrecondition(entry.onlyIf) };
+}
+
+/** Throws INVALID_ARGUMENT for an invalid amount or TTL. */
+export function toIncrement(key: Bytes, { by = 1, ttlMs }: IncrementFields): KeyIncrement {
+  const isValid = typeof by === 'bigint' ? isInCounterRange(by) : Number.isSafeInteger(by);
+  if (!isValid)
+    throw invalid(`by is ${describe(by)}, but must be ${COUNTER_RULE}: above 2^53, use a bigint`);
+  return { type: 'increment', key: toBytes(key), by: BigInt(by), ...toLifetime({ ttlMs }) };
+}
+
+/** Throws INVALID_ARGUMENT without `ttlMs`, because an unset variable must not remove a TTL. */
+export function toTouch(key: Bytes, options: TouchOptions): KeyTouch {
+  const { ttlMs, onlyIf } = Object(options) as Partial<TouchOptions>;
+  if (ttlMs === undefined) throw invalid('touch needs ttlMs: set it to null to remove the TTL');
+  const condition = onlyIf === undefined ? {} : { precondition: toPrecondition(onlyIf) };
+  return {
+    type: 'touch',
+    key: toBytes(key),
+    ...condition,
+    ...toLifetime({ ttlMs: ttlMs ?? undefined }),
+  };
 }
 
 /** Throws INVALID_ARGUMENT for an invalid write. */
@@ -134,7 +184,7 @@ export function toKeyWrite(write: Write): KeyWrite {
   const type = write?.type;
   if (type !== 'put' && type !== 'delete') {
     const remedy =
-      "use { type: 'put', key, value }, { type: 'delete', key } or { type: 'check', key, onlyIf }";
+      "use { type: 'put', key, value }, { type: 'delete', key }, { type: 'increment', key } or { type: 'check', key, onlyIf }";
     throw invalid(`${describe(write)} is not a valid write: ${remedy}`);
   }
   const { key, onlyIf } = write;
@@ -148,7 +198,11 @@ export function toKeyWrite(write: Write): KeyWrite {
 
 /** Throws INVALID_ARGUMENT for an invalid TTL or lease. Returns undefined if there is neither. */
 export function toLifetime(options: LifetimeOptions): Lifetime | undefined {
-  const { ttlMs, lease } = options;
+  const { ttlMs, lease, keepTtl } = options;
+  if (keepTtl) {
+    if (ttlMs === undefined && lease === undefined) return { keepTtl: true };
+    throw invalid('A put with keepTtl takes neither ttlMs nor a lease');
+  }
   if (lease === undefined) {
     return ttlMs === undefined ? undefined : { ttlMs: toTtl(ttlMs, { min: 1, max: TTL_MS_MAX }) };
   }

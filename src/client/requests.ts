@@ -2,11 +2,14 @@
 
 import { EMPTY, type KeyRange } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import { bytesOf, hasLifetime } from '../kernel/kv/batches.ts';
+import { bytesOf } from '../kernel/kv/batches.ts';
 import type {
   BatchEntry,
   BatchResult,
   CountResult,
+  IncrementResult,
+  KeyIncrement,
+  KeyTouch,
   KeyWrite,
   Place,
   ScanRequest,
@@ -16,12 +19,15 @@ import type {
 import { formatLeaseId, type LeaseId, parseLeaseId } from '../kernel/kv/lease-id.ts';
 import type { WatchRequest, WatchResult } from '../kernel/kv/watch-types.ts';
 import {
+  fromBatchResponse,
   fromCountResponse,
   fromGetResponse,
   fromScanResponse,
+  putCaseOf,
   toBatchRequest,
   toDeleteRequest,
   toPutRequest,
+  toTouchRequest,
 } from '../wire/protobuf/kv-codec.ts';
 import { fromWatchResponse } from '../wire/protobuf/watch-codec.ts';
 import { Item } from './item.ts';
@@ -51,10 +57,9 @@ export function getRequest(key: Uint8Array): TypedRequest<Item | undefined> {
 }
 
 export function writeRequest(write: KeyWrite): TypedRequest<WriteResult> {
-  // An older node rejects `expiringPut`, but would ignore the TTL or lease of a `put`.
   const request: Request =
     write.type === 'put'
-      ? { case: hasLifetime(write) ? 'expiringPut' : 'put', value: toPutRequest(write) }
+      ? { case: putCaseOf(write), value: toPutRequest(write) }
       : { case: 'delete', value: toDeleteRequest(write) };
   return {
     key: write.key,
@@ -65,12 +70,31 @@ export function writeRequest(write: KeyWrite): TypedRequest<WriteResult> {
   };
 }
 
+export function incrementRequest(increment: KeyIncrement): TypedRequest<IncrementResult> {
+  return {
+    key: increment.key,
+    request: { case: 'increment', value: increment },
+    bytes: increment.key.length,
+    read: (result) => (result.case === 'increment' ? result.value : unexpected(result)),
+  };
+}
+
+export function touchRequest(touch: KeyTouch): TypedRequest<WriteResult> {
+  return {
+    key: touch.key,
+    request: { case: 'touch', value: toTouchRequest(touch) },
+    bytes: touch.key.length,
+    read: (result) => (result.case === 'touch' ? result.value : unexpected(result)),
+  };
+}
+
 export function batchRequest(writes: readonly BatchEntry[]): TypedRequest<BatchResult> {
   return {
     key: writes[0]?.key ?? EMPTY,
     request: { case: 'batch', value: toBatchRequest(writes) },
     bytes: bytesOf(writes),
-    read: (result) => (result.case === 'batch' ? result.value : unexpected(result)),
+    read: (result) =>
+      result.case === 'batch' ? fromBatchResponse(result.value) : unexpected(result),
   };
 }
 

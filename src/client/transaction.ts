@@ -167,17 +167,20 @@ class Attempt {
   ): void {
     // `keys.forEach(tx.delete)` passes an index.
     const options = typeof given === 'object' && given !== null ? given : {};
-    const { ttlMs, lease, ...others } = options;
+    const { ttlMs, lease, keepTtl, ...others } = options;
     const lifetime = toLifetime(options);
     // Ignoring an `onlyIf` would make the write unconditional.
     if (Object.keys(others).length > 0 || (value === undefined && lifetime !== undefined)) {
       throw invalid(
-        'A write in a transaction takes no options but the ttlMs or lease of a put: ' +
+        'A write in a transaction takes no options but the ttlMs, lease or keepTtl of a put: ' +
           'read the key to make it a condition',
       );
     }
     checkOptions(value === undefined ? WRITE_CALLS.delete : WRITE_CALLS.put, [given, ...surplus]);
-    this.#use(key).written = { value, ttlMs, lease };
+    const use = this.#use(key);
+    // After an earlier write in this transaction, the lifetime to keep is that write's.
+    use.written =
+      keepTtl && use.written ? { ...use.written, value } : { value, ttlMs, lease, keepTtl };
   }
 
   /** Resolves with false if a key has changed since it was read. */

@@ -32,7 +32,6 @@ export interface WatchOptions {
 
 /** A change of one key. It shares no memory with other events. */
 export class WatchEvent {
-  /** Expiry is a delete. */
   readonly type: 'put' | 'delete';
   readonly key: Uint8Array;
   /** Empty for a delete. */
@@ -40,6 +39,8 @@ export class WatchEvent {
   readonly version: number;
   /** The put reports a key that existed, and not a change. */
   readonly isInitial: boolean;
+  /** Set if the key was deleted because its TTL or lease expired. */
+  declare readonly isExpired?: true;
 
   /** @internal */
   constructor(change: Change) {
@@ -48,6 +49,7 @@ export class WatchEvent {
     this.value = ownCopy(change.value);
     this.version = change.version;
     this.isInitial = change.isInitial === true;
+    if (change.isExpired === true) this.isExpired = true;
   }
 
   /** The key decoded as UTF-8. */

@@ -11,13 +11,17 @@ import {
 
 const CALL = ['timeoutMs', 'signal'];
 const ENTRY = ['type', 'key', 'value', 'onlyIf'];
-const LIFETIME = ['ttlMs', 'lease'];
+const LIFETIME = ['ttlMs', 'lease', 'keepTtl'];
 
 const USE_ONLY_IF = conditionAdvice(
   `did you mean "onlyIf"? It takes { type: 'absent' }, { type: 'present' } or { type: 'version', version }`,
 );
 const NO_DRY_RUN = { dryRun: 'it has no dry run' };
-const USE_LIFETIME = { ttlMs: 'did you mean "ttlMs"?', lease: 'did you mean "lease"?' };
+const USE_LIFETIME = {
+  ttlMs: 'did you mean "ttlMs"?',
+  lease: 'did you mean "lease"?',
+  keepTtl: 'did you mean "keepTtl"?',
+};
 const PUT = { ...USE_ONLY_IF, ...USE_LIFETIME, ...NO_DRY_RUN };
 const NO_LIFETIME = lifetimeAdvice('only a put has a lifetime');
 const DELETE = { ...USE_ONLY_IF, ...NO_LIFETIME, ...NO_DRY_RUN };
@@ -29,6 +33,21 @@ export const WRITE_CALLS = {
   delete: { name: 'delete', applies: [...CALL, 'onlyIf'], rejects: DELETE },
   putEntry: { name: 'A put in a batch', applies: [...ENTRY, ...LIFETIME], rejects: PUT },
   otherEntry: { name: 'A delete or check in a batch', applies: ENTRY, rejects: DELETE },
+  increment: {
+    name: 'increment',
+    applies: [...CALL, 'type', 'key', 'by', 'ttlMs'],
+    rejects: {
+      ...UNCONDITIONAL,
+      by: 'did you mean "by"?',
+      ttlMs: USE_LIFETIME.ttlMs,
+      lease: 'put the key under the lease first, and increments keep it',
+    },
+  },
+  touch: {
+    name: 'touch',
+    applies: [...CALL, 'onlyIf', 'ttlMs'],
+    rejects: { ...PUT, lease: 'only a put can bind a key to a lease' },
+  },
   compareAndSet: {
     name: 'compareAndSet',
     applies: [...CALL, ...LIFETIME],
@@ -184,5 +203,5 @@ function checkIsNoCondition({ type }: { readonly type?: unknown }, call: WriteCa
 }
 
 function lifetimeAdvice(advice: string): WriteCall['rejects'] {
-  return { ttlMs: advice, lease: advice };
+  return { ttlMs: advice, lease: advice, keepTtl: advice };
 }

@@ -100,6 +100,8 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'PUT /v1/kv/{key}': ['write', 'value'],
   'DELETE /v1/kv/{key}': ['write'],
   'POST /v1/batch': ['write', '{"writes":[{"type":"put","key":"a/1","value":"v"}]}'],
+  'POST /v1/increment': ['both', '{"key":"a/n"}'],
+  'POST /v1/touch': ['write', '{"key":"a/1","ttlMs":null}'],
   'GET /v1/kv': ['read', '?prefix=a/'],
   'GET /v1/count': ['read', '?prefix=a/'],
   'DELETE /v1/range': ['both', '?prefix=a/'],
@@ -173,6 +175,8 @@ const key = utf8('a/1');
 const put = { key, value: utf8('v') };
 const range = { start: utf8('a/'), end: utf8('a0') };
 const batch = { writes: [{ write: { case: 'put' as const, value: put } }] };
+const counter = { key: utf8('a/n') };
+const touch = { key, ttlMs: 0 };
 const grant = { name: key, ttlMs: 1000 };
 const LIST_SERVICES = Uint8Array.of(0x3a, 0);
 const RPCS: Readonly<Record<string, readonly [Need, Uint8Array]>> = {
@@ -181,6 +185,8 @@ const RPCS: Readonly<Record<string, readonly [Need, Uint8Array]>> = {
   '/matrixkv.v1.KV/Count': ['read', KV.methods.count.request.encode(range)],
   '/matrixkv.v1.KV/Put': ['write', KV.methods.put.request.encode(put)],
   '/matrixkv.v1.KV/Delete': ['write', KV.methods.delete.request.encode({ key })],
+  '/matrixkv.v1.KV/Increment': ['both', KV.methods.increment.request.encode(counter)],
+  '/matrixkv.v1.KV/Touch': ['write', KV.methods.touch.request.encode(touch)],
   '/matrixkv.v1.KV/Batch': ['write', KV.methods.batch.request.encode(batch)],
   '/matrixkv.v1.KV/Grant': ['write', KV.methods.grant.request.encode(grant)],
   '/matrixkv.v1.KV/Renew': ['write', KV.methods.renew.request.encode({ lease })],
@@ -210,6 +216,9 @@ const OPERATIONS: Readonly<Record<Checked, readonly [Need, StreamRequest]>> = {
   batch: ['write', { case: 'batch', value: batch }],
   deleteRange: ['both', { case: 'deleteRange', value: range }],
   expiringPut: ['write', { case: 'expiringPut', value: { ...put, lease } }],
+  keepingPut: ['write', { case: 'keepingPut', value: { ...put, keepTtl: true } }],
+  increment: ['both', { case: 'increment', value: counter }],
+  touch: ['write', { case: 'touch', value: touch }],
   grant: ['write', { case: 'grant', value: grant }],
   renew: ['write', { case: 'renew', value: { lease } }],
   revoke: ['write', { case: 'revoke', value: { lease: endedLease } }],

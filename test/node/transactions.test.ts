@@ -9,7 +9,7 @@ import {
   SUPPORTED_CLUSTER_VERSION,
 } from '../../src/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import type { BatchEntry } from '../../src/kernel/kv/kv-types.ts';
+import type { BatchEntry, KeyPut } from '../../src/kernel/kv/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { decodeShardCommand } from '../../src/node/kv/state/shard-command.ts';
 import { commitRange, locksRange } from '../../src/node/storage/keys.ts';
@@ -18,7 +18,7 @@ import { interceptingWire } from './intercepting-wire.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 import { SnapshotCluster } from './snapshot-cluster.ts';
 
-const put = (key: string, value: string): BatchEntry => ({
+const put = (key: string, value: string): KeyPut => ({
   type: 'put',
   key: utf8(key),
   value: utf8(value),

@@ -2,13 +2,14 @@
 
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
-import type { Check, Write } from '../../client/connect.ts';
+import type { Check, Increment, Write } from '../../client/connect.ts';
+import { assert } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { describeRejection } from '../../kernel/kv/batches.ts';
 import { VALUE_BYTES_CEILING } from '../../kernel/kv/kv-limits.ts';
 import type { BatchEntry } from '../../kernel/kv/kv-types.ts';
 import { formatLeaseId } from '../../kernel/kv/lease-id.ts';
-import { parseBatch } from '../../node/server/routes/input/batch-json.ts';
+import { batchResultToJson, parseBatch } from '../../node/server/routes/input/batch-json.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { withClient } from '../key-client.ts';
@@ -19,13 +20,15 @@ const INPUT_BYTES_MAX = 7 * VALUE_BYTES_CEILING;
 
 const EXAMPLES = `
 The file has the form of the body of POST /v1/batch. "if" is "absent", "present" or a version.
-If a condition fails, nothing is written and the exit code is 1. A put may have "ttlMs" or "lease".
+If a condition fails, nothing is written and the exit code is 1. A put may have "ttlMs", "lease" or
+"keepTtl". With -o json, the result of an increment has the new value.
 
 Example:
   mkv batch - <<'EOF'
   {"writes": [
     {"type": "check", "key": "account/1", "if": "present"},
     {"type": "put", "key": "order/7", "value": "paid", "if": "absent"},
+    {"type": "increment", "key": "orders", "by": 1},
     {"type": "delete", "key": "cart/1"}
   ]}
   EOF`;
@@ -44,7 +47,7 @@ export function addBatchCommand(program: Command, context: CommandContext): void
       );
       if (!result.applied) throw new MatrixError('PRECONDITION_FAILED', describeRejection(result));
       const version = result.results[entries.findIndex(({ type }) => type !== 'check')]?.version;
-      if (options.output === 'json') printJson(terminal, result);
+      if (options.output === 'json') printJson(terminal, batchResultToJson(result));
       else
         terminal.out(
           version === undefined ? 'OK, all checks passed\n' : `OK, version ${version}\n`,
@@ -71,10 +74,12 @@ async function readBatch(
   }
 }
 
-function toWrite(entry: BatchEntry): Write | Check {
+function toWrite(entry: BatchEntry): Write | Check | Increment {
+  assert(entry.type !== 'touch', 'A batch file has no touch');
+  if (entry.type === 'increment') return entry;
   if (entry.type === 'check') return { type: 'check', key: entry.key, onlyIf: entry.precondition };
   const { key, precondition: onlyIf } = entry;
   if (entry.type === 'delete') return { type: 'delete', key, onlyIf };
-  const { value, ttlMs, lease } = entry;
-  return { type: 'put', key, value, onlyIf, ttlMs, lease: lease && formatLeaseId(lease) };
+  const { value, ttlMs, lease, keepTtl } = entry;
+  return { type: 'put', key, value, onlyIf, ttlMs, keepTtl, lease: lease && formatLeaseId(lease) };
 }

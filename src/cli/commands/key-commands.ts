@@ -18,7 +18,7 @@ import { readLimited } from '../limited-input.ts';
 import { keyToJson } from '../output/key-json.ts';
 import { type DeleteRangeOptions, runDeleteRange } from './delete-range.ts';
 
-interface WriteOptions extends GlobalOptions {
+export interface WriteOptions extends GlobalOptions {
   readonly ifVersion?: number;
   readonly ifAbsent?: boolean;
   readonly ifPresent?: boolean;
@@ -28,6 +28,7 @@ interface SetOptions extends WriteOptions {
   /** Milliseconds. */
   readonly ttl?: number;
   readonly lease?: string;
+  readonly keepTtl?: boolean;
 }
 
 interface DeleteOptions extends WriteOptions, DeleteRangeOptions {
@@ -47,6 +48,9 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
       new Option('--lease <id>', 'delete the key when this lease ends')
         .argParser(toLeaseId)
         .conflicts('ttl'),
+    )
+    .addOption(
+      new Option('--keep-ttl', 'keep the TTL or lease of the key').conflicts(['ttl', 'lease']),
     )
     .addHelpText('after', SET_EXAMPLES)
     .action((key: string, value: string, options: SetOptions) =>
@@ -84,7 +88,7 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
 }
 
 const SET_EXAMPLES = `
-Each write replaces the lifetime of the key. Without --ttl or --lease, the key is permanent.
+Without --ttl, --lease or --keep-ttl, the key becomes permanent.
 
 Examples:
   mkv set greeting hello
@@ -108,7 +112,7 @@ Examples:
   mkv delete --prefix session: --dry-run   count the keys
   mkv delete --prefix session:`;
 
-function addConditions(command: Command): Command {
+export function addConditions(command: Command): Command {
   return command
     .addOption(
       new Option('--if-version <version>', 'only if the key has this version').argParser(
@@ -120,7 +124,7 @@ function addConditions(command: Command): Command {
     );
 }
 
-function conditionOf(options: WriteOptions): { readonly onlyIf?: Precondition } {
+export function conditionOf(options: WriteOptions): { readonly onlyIf?: Precondition } {
   if (options.ifAbsent === true) return { onlyIf: { type: 'absent' } };
   if (options.ifPresent === true) return { onlyIf: { type: 'present' } };
   if (options.ifVersion === undefined) return {};
@@ -141,6 +145,7 @@ async function runSet(
       ...conditionOf(options),
       ttlMs: options.ttl,
       lease: options.lease,
+      keepTtl: options.keepTtl,
     }),
   );
   const { version, existed } = applied(result);
@@ -174,7 +179,7 @@ async function runDelete(
 }
 
 /** Turns a failed precondition into an error, so that scripts see it in the exit code. */
-function applied(result: WriteResult): WriteResult {
+export function applied(result: WriteResult): WriteResult {
   if (result.applied) return result;
   const text = `Nothing was written because ${describeVersion(result.version)}`;
   throw new MatrixError('PRECONDITION_FAILED', text);

@@ -28,8 +28,11 @@ export const KEYSPACE_VERSION = 8;
 /** A merge carries keys, so shards that are not empty merge too. */
 export const COLD_MERGE_VERSION = 9;
 
+/** Shards increment and touch keys, keep a lifetime across a put, and mark expiries. */
+export const UPDATE_VERSION = 10;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 9;
+export const SUPPORTED_CLUSTER_VERSION = 10;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

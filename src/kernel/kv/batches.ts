@@ -54,6 +54,7 @@ export function onlyResult({ applied, results }: BatchResult): WriteResult {
 /** Total size of the keys, values and lease names. */
 export function bytesOf(writes: readonly BatchEntry[]): number {
   return writes.reduce((sum, write) => {
+    if (write.type === 'touch') return sum + write.key.length + (write.padding ?? 0);
     if (write.type !== 'put') return sum + write.key.length;
     return sum + write.key.length + write.value.length + (write.lease?.name.length ?? 0);
   }, 0);
@@ -62,6 +63,17 @@ export function bytesOf(writes: readonly BatchEntry[]): number {
 /** Whether the entry is a put with a TTL or a lease. */
 export function hasLifetime(write: BatchEntry): boolean {
   return write.type === 'put' && (write.ttlMs !== undefined || write.lease !== undefined);
+}
+
+/** Whether the entry's effect depends on what the key holds: its value, or its lifetime. */
+export function isUpdate(write: BatchEntry): boolean {
+  if (write.type === 'put') return write.keepTtl === true;
+  return write.type === 'increment' || write.type === 'touch';
+}
+
+/** Whether the entry stores a value. */
+export function writesValue({ type }: BatchEntry): boolean {
+  return type !== 'delete' && type !== 'check';
 }
 
 /** A batch entry, or whatever stands for one. */

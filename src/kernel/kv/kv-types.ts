@@ -14,11 +14,13 @@ interface KeyFields {
   readonly precondition?: Precondition;
 }
 
-/** When a key is deleted automatically. At most one field is set. Any later write replaces it. */
+/** When a key is deleted automatically. At most one field is set. A later put replaces it. */
 export interface Lifetime {
   readonly ttlMs?: number;
   /** The key is deleted when this lease ends. All puts of a batch that name one name the same. */
   readonly lease?: LeaseId;
+  /** The key keeps its TTL or lease. */
+  readonly keepTtl?: true;
 }
 
 /** The lifetime of a key that was read. At most one field is set. */
@@ -28,10 +30,35 @@ export interface RemainingLifetime {
   readonly isLeased?: true;
 }
 
+export type KeyPut = { readonly type: 'put'; readonly value: Uint8Array } & KeyFields & Lifetime;
+
 /** A put or a delete of one key, with an optional precondition. */
-export type KeyWrite =
-  | ({ readonly type: 'put'; readonly value: Uint8Array } & KeyFields & Lifetime)
-  | ({ readonly type: 'delete' } & KeyFields);
+export type KeyWrite = KeyPut | ({ readonly type: 'delete'; readonly sweep?: Sweep } & KeyFields);
+
+/** Restricts a delete to the key that a lease lists, even if later writes have kept the lease. */
+export interface Sweep {
+  readonly boundVersion: number;
+  /** False if the lease was revoked. */
+  readonly isExpired: boolean;
+}
+
+/** Adds to a counter, which keeps its TTL or lease. An absent key counts as 0. */
+export interface KeyIncrement {
+  readonly type: 'increment';
+  readonly key: Uint8Array;
+  readonly by: bigint;
+  /** For a key that the increment creates. */
+  readonly ttlMs?: number;
+  readonly precondition?: never;
+}
+
+/** Writes the value of an existing key again, with this TTL or none. It is a batch of its own. */
+export interface KeyTouch extends KeyFields {
+  readonly type: 'touch';
+  readonly ttlMs?: number;
+  /** Set by the leader: see `touchPadding`. */
+  readonly padding?: number;
+}
 
 /** A condition on a key that the batch does not write. */
 export interface KeyCheck {
@@ -40,7 +67,7 @@ export interface KeyCheck {
   readonly precondition: Precondition;
 }
 
-export type BatchEntry = KeyWrite | KeyCheck;
+export type BatchEntry = KeyWrite | KeyCheck | KeyIncrement | KeyTouch;
 
 export type GetResult =
   | ({
@@ -62,6 +89,14 @@ export interface WriteResult {
   readonly version: number;
 }
 
+export interface IncrementResult {
+  /** The counter after the increment. */
+  readonly value: bigint;
+  /** Whether the key existed before. */
+  readonly existed: boolean;
+  readonly version: number;
+}
+
 export interface BatchResult {
   /** False if any precondition failed, in which case nothing was written. */
   readonly applied: boolean;
@@ -79,6 +114,10 @@ export interface BatchedResult {
    * for a check, the current version of the key, or 0 if the key is absent.
    */
   readonly version: number;
+  /** For an increment in a batch that was applied, the counter after it. */
+  readonly value?: bigint;
+  /** @internal Why an increment keeps the batch from being applied. Clients get an error. */
+  readonly failure?: 'not-a-number' | 'overflow';
 }
 
 export interface ScanRequest {
@@ -105,6 +144,8 @@ export interface ScanItem extends RemainingLifetime {
   /** Empty in a keys-only scan. */
   readonly value: Uint8Array;
   readonly version: number;
+  /** The version under which its lease lists the key, if a later write has kept the lease. */
+  readonly boundVersion?: number;
 }
 
 export interface ScanResult {

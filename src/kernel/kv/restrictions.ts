@@ -52,6 +52,8 @@ const RESTRICTIONS = {
     // A date is rather a field of the application's own record.
     isSet: (value) => typeof value === 'number' || /^\d+ ?[a-z]*$/.test(textOf(value)),
   },
+  keepTtl: { aliases: /^((keep|preserve)(ttl|lease|expiry)|ignorelease)$/ },
+  by: { aliases: /^(amount|delta|step|incr(ement)?(by)?)$/, isSet: isNotFlag },
   lease: { aliases: /^leaseid$/, isSet: isNotFlag },
   dryRun: {
     aliases: /^(dry|simulate|preview|whatif|noop|(validate|count)only)$/,
@@ -128,8 +130,9 @@ function expresses(
   { typed, value }: { readonly typed: string; readonly value: unknown },
 ): boolean {
   const { aliases, isSet = isGiven }: Meaning = RESTRICTIONS[restriction];
-  // Too many words, such as `env`, are one letter away from `end`.
-  const isNamed = restriction === 'end' ? typed === 'end' : isTypoOf(restriction, { typed });
+  // Too many words, such as `env`, are one letter away from a short name.
+  const isNamed =
+    restriction.length <= 3 ? typed === restriction : isTypoOf(restriction, { typed });
   return (isNamed || aliases.test(typed)) && isSet(value);
 }
 

@@ -12,7 +12,6 @@ export interface WatchRequest extends KeyRange {
 }
 
 export interface WatchEvent {
-  /** Expiry is a delete. */
   readonly type: 'put' | 'delete';
   readonly key: Uint8Array;
   /** Empty for a delete. */
@@ -20,6 +19,8 @@ export interface WatchEvent {
   readonly version: number;
   /** The put reports a key that existed, and not a change. */
   readonly isInitial?: true;
+  /** The key was deleted because its TTL or lease expired. */
+  readonly isExpired?: true;
 }
 
 export interface WatchResult {

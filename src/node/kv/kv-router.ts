@@ -4,7 +4,8 @@ import { isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MERGE_VERSION, TRANSACTION_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { bytesOf, hasLifetime, onlyResult } from '../../kernel/kv/batches.ts';
+import { bytesOf, hasLifetime, isUpdate, onlyResult } from '../../kernel/kv/batches.ts';
+import { checkIncrements } from '../../kernel/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -93,6 +94,8 @@ export class KvRouter implements KvService, PlaceService {
     this.leases = new Leases({
       ...this.#transactions,
       delete: (request, context) => this.#delete(request, context),
+      batch: (writes, context) =>
+        router.write((stamp) => this.#coordinator(writes, stamp, context), context),
       scan: (request, context) => this.#ranges.scan(request, context),
     });
     this.#watches = new Watches({
@@ -118,7 +121,7 @@ export class KvRouter implements KvService, PlaceService {
   }
 
   put(request: PutRequest, context: CallContext): Promise<WriteResult> {
-    if (request.ttlMs !== undefined || request.lease !== undefined) {
+    if (request.ttlMs !== undefined || request.lease !== undefined || request.keepTtl === true) {
       return this.batch([{ type: 'put', ...request }], context).then(onlyResult);
     }
     const router = this.#router;
@@ -137,12 +140,15 @@ export class KvRouter implements KvService, PlaceService {
 
   batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
     const call = withSize(context, bytesOf(writes));
-    const prune: BatchCall['prune'] = (lease, bindings) => this.leases.prune(lease, bindings, call);
     const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
       this.#clusterVersion() >= TRANSACTION_VERSION
-        ? new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call, prune })
+        ? this.#coordinator(writes, stamp, call)
         : this.#router.attempts(BATCH, { type: 'batch', writes, session: stamp }, call);
     const write = (): Promise<BatchResult> => this.#router.write(attemptsWith, call);
+    if (writes.some(isUpdate)) {
+      const written = this.#router.admit(() => this.#gate.run('update', call, write));
+      return written.then((result) => checkIncrements(writes, result));
+    }
     if (writes.some(hasLifetime))
       return this.#router.admit(() => this.#gate.run('lifetime', call, write));
     const hasCheck = writes.some(({ type }) => type === 'check');
@@ -210,6 +216,15 @@ export class KvRouter implements KvService, PlaceService {
   /** For background jobs. It bypasses the limit on requests in flight. */
   async propose(command: Unaddressed, context: CallContext): Promise<void> {
     await this.#transactions.send(command, { ...context, whenStalled: 'wait' }).run();
+  }
+
+  #coordinator(
+    writes: readonly BatchEntry[],
+    stamp: SessionStamp,
+    call: CallContext,
+  ): BatchCoordinator {
+    const prune: BatchCall['prune'] = (lease, bindings) => this.leases.prune(lease, bindings, call);
+    return new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call, prune });
   }
 
   #leaseCall<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {

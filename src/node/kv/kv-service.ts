@@ -39,7 +39,7 @@ export interface KvService {
   get(key: Uint8Array, context: KvContext): Promise<GetResult>;
   put(request: PutRequest, context: KvContext): Promise<WriteResult>;
   delete(request: DeleteRequest, context: KvContext): Promise<WriteResult>;
-  /** Applies 1 to 1,024 entries atomically. The keys must be distinct. */
+  /** Applies 1 to 1,024 entries atomically. The keys must be distinct, and a touch alone. */
   batch(writes: readonly BatchEntry[], context: KvContext): Promise<BatchResult>;
   scan(request: ScanRequest, context: KvContext): Promise<ScanResult>;
   /** Counts the keys in a range. One call covers about 100,000 keys or one second of work. */

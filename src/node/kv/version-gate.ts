@@ -4,6 +4,7 @@ import { type Clock, sleep } from '../../kernel/clock.ts';
 import {
   KEYSPACE_VERSION,
   TRANSACTION_VERSION,
+  UPDATE_VERSION,
   WATCH_VERSION,
 } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -13,6 +14,7 @@ const FEATURES = {
   check: { subject: 'A check', version: TRANSACTION_VERSION },
   lifetime: { subject: 'A TTL or lease', version: WATCH_VERSION },
   watch: { subject: 'A watch', version: WATCH_VERSION },
+  update: { subject: 'An increment, a touch or keeping a TTL', version: UPDATE_VERSION },
   keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION },
 } as const;
 

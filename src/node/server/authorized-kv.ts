@@ -109,6 +109,8 @@ function authenticate(action: string, { credential }: KvContext): Call {
 function checkBatch(call: Call, writes: readonly BatchEntry[]): void {
   for (const write of writes) {
     checkKey(call, { access: write.type === 'check' ? 'read' : 'write', key: write.key });
+    // Its result is the value.
+    if (write.type === 'increment') checkRead(call, write.key);
   }
   // The servers have rejected a batch with more than one lease.
   const lease = leaseOf(writes);

@@ -194,9 +194,10 @@ export function checkBatch(writes: readonly BatchEntry[], limits: ServerLimits):
   const lease = leaseOf(writes);
   for (const write of writes) {
     checkKey(write.key);
+    if (write.type === 'delete' || write.type === 'check') continue;
+    checkLifetime(write);
     if (write.type !== 'put') continue;
     checkValue(write.value, limits);
-    checkLifetime(write);
     if (lease && write.lease && !isSameLease(lease, write.lease)) {
       throw invalid('Batch names two leases, but all its leased puts must name the same one');
     }
@@ -217,7 +218,9 @@ export function checkScanLimit(limit: number): void {
   }
 }
 
-export function checkLifetime({ ttlMs, lease }: Lifetime): void {
+export function checkLifetime({ ttlMs, lease, keepTtl }: Lifetime): void {
+  if (keepTtl === true && (ttlMs !== undefined || lease !== undefined))
+    throw invalid('A put that keeps its TTL or lease cannot set a new one');
   if (ttlMs === undefined) return;
   if (lease !== undefined) throw invalid('A put may have a TTL or a lease, but not both');
   checkTtl('TTL', { ttlMs, min: 1, max: TTL_MS_MAX });

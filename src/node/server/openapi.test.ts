@@ -164,6 +164,23 @@ const CALLS: readonly Call[] = [
   { ...RENEW, status: 200 },
   { method: 'DELETE', path: '/v1/leases/{id}', url: `/v1/leases/${LEASE}`, status: 204 },
   { ...RENEW, status: 404 },
+  { ...PUT, url: '/v1/kv/short?keepTtl', status: 200 },
+  { method: 'POST', path: '/v1/increment', init: { body: '{"key":"n","by":"-5"}' }, status: 200 },
+  { method: 'POST', path: '/v1/increment', init: { body: '{"key":"short"}' }, status: 400 },
+  {
+    method: 'POST',
+    path: '/v1/batch',
+    init: { body: '{"writes":[{"type":"increment","key":"n"}]}' },
+    status: 200,
+  },
+  { method: 'POST', path: '/v1/touch', init: { body: '{"key":"n","ttlMs":null}' }, status: 200 },
+  {
+    method: 'POST',
+    path: '/v1/touch',
+    init: { body: '{"key":"n","ttlMs":1,"if":1}' },
+    status: 412,
+  },
+  { method: 'POST', path: '/v1/touch', init: { body: '{"key":"none","ttlMs":1}' }, status: 404 },
   { method: 'GET', path: '/v1/watch', url: '/v1/watch?initial', status: 200 },
   {
     method: 'GET',

@@ -2,12 +2,16 @@
 // messages are validated here, and invalid ones are rejected with INVALID_ARGUMENT. Messages with
 // the same shape on both sides need no conversion.
 
+import { assert } from '../../kernel/assert.ts';
 import { invalid } from '../../kernel/errors.ts';
-import { BATCH_WRITES_MAX, hasLifetime } from '../../kernel/kv/batches.ts';
+import { BATCH_WRITES_MAX } from '../../kernel/kv/batches.ts';
 import type {
   BatchEntry,
+  BatchResult,
   CountResult,
   GetResult,
+  KeyIncrement,
+  KeyTouch,
   Lifetime,
   Precondition,
   RemainingLifetime,
@@ -20,17 +24,22 @@ import { CLIENT_ID_BYTES, type SessionStamp } from '../../kernel/write-session.t
 import type {
   BatchRequest,
   BatchRequestInit,
+  BatchResponse,
   BatchWrite,
+  BatchWriteInit,
   CountResponse,
   DeleteRequest,
   DeleteRequestInit,
   GetResponse,
   GetResponseInit,
+  IncrementRequest,
   PreconditionInit,
   PutRequest,
   PutRequestInit,
   ScanResponse,
   ScanResponseInit,
+  TouchRequest,
+  TouchRequestInit,
   Precondition as WirePrecondition,
 } from '../gen/matrixkv/v1/kv_pb.ts';
 import type { Session } from '../gen/matrixkv/v1/shard_pb.ts';
@@ -58,9 +67,19 @@ export function fromGetResponse(response: GetResponse): GetResult {
 }
 
 export function toPutRequest(write: PutFields): PutRequestInit {
-  const { key, value, precondition, ttlMs, lease } = write;
+  const { key, value, precondition, ttlMs, lease, keepTtl } = write;
   const id = lease && formatLeaseId(lease);
-  return { key, value, precondition: toPrecondition(precondition), ttlMs, lease: id };
+  return { key, value, precondition: toPrecondition(precondition), ttlMs, lease: id, keepTtl };
+}
+
+/** An older node rejects a case that it does not know, but would ignore the fields of a `put`. */
+export function putCaseOf({
+  ttlMs,
+  lease,
+  keepTtl,
+}: Lifetime): 'put' | 'expiringPut' | 'keepingPut' {
+  if (keepTtl === true) return 'keepingPut';
+  return ttlMs === undefined && lease === undefined ? 'put' : 'expiringPut';
 }
 
 export function toDeleteRequest({ key, precondition }: WriteFields): DeleteRequestInit {
@@ -68,14 +87,29 @@ export function toDeleteRequest({ key, precondition }: WriteFields): DeleteReque
 }
 
 export function fromPutRequest(request: PutRequest): PutFields {
-  const { value, ttlMs, lease } = request;
+  const { value, ttlMs, lease, keepTtl } = request;
   const put = { ...fromWriteRequest(request), value };
-  if (ttlMs === undefined && lease === undefined) return put;
+  if (ttlMs === undefined && lease === undefined && !keepTtl) return put;
   return {
     ...put,
     ...(ttlMs !== undefined && { ttlMs }),
     ...(lease !== undefined && { lease: parseLeaseId(lease) }),
+    ...(keepTtl && { keepTtl }),
   };
+}
+
+export function fromIncrementRequest({ key, by = 1n, ttlMs }: IncrementRequest): KeyIncrement {
+  return { type: 'increment', key, by, ...(ttlMs !== undefined && { ttlMs }) };
+}
+
+export function toTouchRequest(touch: KeyTouch): TouchRequestInit {
+  return { ...toDeleteRequest(touch), ttlMs: touch.ttlMs ?? 0 };
+}
+
+export function fromTouchRequest(request: TouchRequest): KeyTouch {
+  const { ttlMs } = request;
+  if (ttlMs === undefined) throw invalid('Field ttl_ms is missing: set it to 0 to remove the TTL');
+  return { type: 'touch', ...fromWriteRequest(request), ...(ttlMs > 0 && { ttlMs }) };
 }
 
 /** Converts the fields that puts, deletes and checks share. */
@@ -90,13 +124,25 @@ export function checkedScan(scan: ScanRequest): ScanRequest {
 }
 
 export function toBatchRequest(writes: readonly BatchEntry[]): BatchRequestInit {
+  return { writes: writes.map(toBatchWrite) };
+}
+
+function toBatchWrite(write: BatchEntry): BatchWriteInit {
+  assert(write.type !== 'touch', 'A touch has a request of its own');
+  if (write.type === 'put')
+    return { write: { case: putCaseOf(write), value: toPutRequest(write) } };
+  if (write.type === 'increment') return { write: { case: write.type, value: write } };
+  return { write: { case: write.type, value: toDeleteRequest(write) } };
+}
+
+export function fromBatchResponse({ applied, results }: BatchResponse): BatchResult {
   return {
-    writes: writes.map((write) => ({
-      write:
-        write.type === 'put'
-          ? { case: hasLifetime(write) ? 'expiringPut' : 'put', value: toPutRequest(write) }
-          : { case: write.type, value: toDeleteRequest(write) },
-    })),
+    applied,
+    results: results.map(({ conditionHeld, existed, version, value }) =>
+      value === undefined
+        ? { conditionHeld, existed, version }
+        : { conditionHeld, existed, version, value },
+    ),
   };
 }
 
@@ -108,10 +154,12 @@ export function fromBatchRequest({ writes }: BatchRequest): readonly BatchEntry[
 }
 
 export function fromBatchWrite({ write }: BatchWrite): BatchEntry {
-  if (write.case === 'put' || write.case === 'expiringPut')
+  if (write.case === 'put' || write.case === 'expiringPut' || write.case === 'keepingPut')
     return { type: 'put', ...fromPutRequest(write.value) };
   if (write.case === 'delete') return { type: 'delete', ...fromWriteRequest(write.value) };
-  if (write.case === undefined) throw invalid('A write in the batch is not a put, delete or check');
+  if (write.case === 'increment') return fromIncrementRequest(write.value);
+  if (write.case === undefined)
+    throw invalid('A write in the batch is not a put, delete, increment or check');
   const { key, precondition } = fromWriteRequest(write.value);
   if (precondition === undefined) throw invalid('A check in the batch has no precondition');
   return { type: 'check', key, precondition };
@@ -124,7 +172,9 @@ export function toScanResponse(page: ScanResult): ScanResponseInit {
 
 export function fromScanResponse({ items: found, next }: ScanResponse): ScanResult {
   const items = found.map((item): ScanItem => {
-    return withLifetime({ key: item.key, value: item.value, version: item.version }, item);
+    const { key, value, version, boundVersion } = item;
+    if (boundVersion > 0) return { key, value, version, boundVersion, isLeased: true };
+    return withLifetime({ key, value, version }, item);
   });
   return next === undefined ? { items } : { items, next };
 }

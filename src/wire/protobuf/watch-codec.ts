@@ -22,11 +22,33 @@ export function fromWatchResponse({ events, token, listing }: WatchResponse): Wa
   return { events: events.map(fromWatchEvent), token, isListing: listing };
 }
 
-export function toWatchEvent({ type, key, value, version, isInitial }: WatchEvent): WatchEventInit {
-  return { deleted: type === 'delete', key, value, version, initial: isInitial };
+export function toWatchEvent({
+  type,
+  key,
+  value,
+  version,
+  isInitial,
+  isExpired,
+}: WatchEvent): WatchEventInit {
+  return {
+    deleted: type === 'delete',
+    key,
+    value,
+    version,
+    initial: isInitial,
+    expired: isExpired,
+  };
 }
 
-export function fromWatchEvent({ deleted, key, value, version, initial }: WireEvent): WatchEvent {
+export function fromWatchEvent({
+  deleted,
+  key,
+  value,
+  version,
+  initial,
+  expired,
+}: WireEvent): WatchEvent {
   const event: WatchEvent = { type: deleted ? 'delete' : 'put', key, value, version };
+  if (expired) return { ...event, isExpired: true };
   return initial ? { ...event, isInitial: true } : event;
 }

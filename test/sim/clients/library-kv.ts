@@ -47,8 +47,11 @@ export function libraryKv({ client, clock, onLate }: LibraryKvOptions): KeyServi
       const conditional = writes.map((write) => {
         const { type, key, precondition } = write;
         if (type === 'check') return { type, key, onlyIf: precondition };
+        if (type === 'increment') return write;
         const fields = { key, ...onlyIf(precondition) };
-        return type === 'put' ? { type, value: write.value, ...fields } : { type, ...fields };
+        return type === 'put'
+          ? { type, value: write.value, ...fields }
+          : { type: 'delete' as const, ...fields };
       });
       return inTime(client().batch(conditional, timeOf(context)), context);
     },

@@ -118,7 +118,7 @@ export const LIFETIMES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/kv/expiry/leases.ts',
-        replace: "{ key, precondition: { type: 'version', version } }",
+        replace: '{ key, precondition }',
         by: '{ key }',
       },
     ],

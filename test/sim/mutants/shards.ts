@@ -125,8 +125,8 @@ export const SHARDS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/kv/state/shard-values.ts',
-        replace: 'holds(write.precondition, current) }',
-        by: 'true }',
+        replace: '= holds(write.precondition, current)',
+        by: '= true',
       },
     ],
     scenario: 'retries',
@@ -168,7 +168,7 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'batch-despite-conditions',
     text: 'A batch is applied although only some of its preconditions hold',
-    edits: [{ file: 'node/kv/state/kv-machine.ts', replace: 'found.every((', by: 'found.some((' }],
+    edits: [{ file: 'node/kv/state/kv-machine.ts', replace: 'found.every(', by: 'found.some(' }],
     scenario: 'batches',
     runsMax: 4,
   },

@@ -136,8 +136,12 @@ function withWrites(stored: readonly Entry[], writes: readonly BatchEntry[]): re
   const entries = new Map(stored.map((entry) => [toMapKey(entry.key), entry]));
   for (const write of writes) {
     if (write.type === 'check') continue;
-    if (write.type === 'put' && write.lease === undefined) entries.set(toMapKey(write.key), write);
-    else entries.delete(toMapKey(write.key));
+    const name = toMapKey(write.key);
+    const before = entries.get(name);
+    if (write.type !== 'put' || write.lease !== undefined) entries.delete(name);
+    else if (write.keepTtl !== true) entries.set(name, write);
+    // Without an entry, the put keeps a lease.
+    else if (before !== undefined) entries.set(name, { ...before, value: write.value });
   }
   return [...entries.values()].sort((a, b) => compareBytes(a.key, b.key));
 }

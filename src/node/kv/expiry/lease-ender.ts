@@ -1,6 +1,7 @@
 // Ends the leases whose deadline has passed, and deletes their keys. This runs in the background,
 // because the keys may be in shards that are unavailable.
 
+import { UPDATE_VERSION } from '../../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { formatLeaseId, type LeaseId } from '../../../kernel/kv/lease-id.ts';
 import type { ShardAddress } from '../../store/shard-access.ts';
@@ -10,6 +11,7 @@ import type { Leases } from './leases.ts';
 
 export interface LeaseEnderOptions extends Pick<StoreContext, 'clock' | 'observer' | 'failed'> {
   readonly writes: WriteRequests;
+  readonly clusterVersion: () => number;
   /** Absent in tests of a store without routing. */
   readonly leases?: Pick<Leases, 'sweep'> | undefined;
 }
@@ -46,12 +48,13 @@ export class LeaseEnder {
   }
 
   async #run({ shardId, generation }: ShardAddress, lease: LeaseId): Promise<void> {
-    const { writes, leases, clock, observer } = this.#options;
+    const { writes, leases, clock, observer, clusterVersion } = this.#options;
+    const isMarked = clusterVersion() >= UPDATE_VERSION;
     // Not routed, because a new leader must have its own grace period.
-    const command = { type: 'expire-lease', generation, lease } as const;
+    const command = { type: 'expire-lease', generation, lease, isMarked } as const;
     const result = await writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
-    if (result.type !== 'lease-ended') return;
-    await leases?.sweep(lease, result.bindings);
+    if (result.type !== 'lease-ended' && result.type !== 'lease-expired') return;
+    await leases?.sweep(lease, result);
     observer.metrics.count('matrixkv_leases_expired_total');
   }
 }

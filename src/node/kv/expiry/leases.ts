@@ -6,7 +6,12 @@ import { keyAfter } from '../../../kernel/bytes.ts';
 import { inPart, MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
 import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../kernel/kv/kv-limits.ts';
-import type { ScanRequest, ScanResult } from '../../../kernel/kv/kv-types.ts';
+import type {
+  BatchEntry,
+  ScanRequest,
+  ScanResult,
+  WriteResult,
+} from '../../../kernel/kv/kv-types.ts';
 import { type LeaseId, withSecret } from '../../../kernel/kv/lease-id.ts';
 import type { CallContext } from '../../routing/call-context.ts';
 import { visitAll } from '../../routing/visit-all.ts';
@@ -18,10 +23,13 @@ import { groupByShard, type TransactionContext } from '../transactions/transacti
 
 export interface LeasesOptions
   extends Pick<TransactionContext, 'clock' | 'random' | 'send' | 'known'> {
-  /** Both wait for a lock on the key, whose transaction may be the one that bound it. */
-  delete(request: DeleteRequest, call: CallContext): Promise<unknown>;
+  /** All wait for a lock on the key, whose transaction may be the one that bound it. */
+  delete(request: DeleteRequest, call: CallContext): Promise<WriteResult>;
+  batch(writes: readonly BatchEntry[], call: CallContext): Promise<unknown>;
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
 }
+
+type LeaseEnd = Extract<CommandResult, { readonly type: 'lease-ended' | 'lease-expired' }>;
 
 /** The timeout of each background command. The lease's leader starts over after a failure. */
 const COMMAND_MS = 5000;
@@ -53,21 +61,21 @@ export class Leases {
     const result = await this.#end(lease, call);
     // A lease is dropped only after its keys.
     if (result.type === 'lease-not-found') return;
-    if (result.type !== 'lease-ended') throw unexpected(result);
-    await this.sweep(lease, result.bindings, ownCall(call)).catch((error: unknown) => {
+    if (result.type !== 'lease-ended' && result.type !== 'lease-expired') throw unexpected(result);
+    await this.sweep(lease, result, ownCall(call)).catch((error: unknown) => {
       throw error instanceof MatrixError ? inPart(error) : error;
     });
   }
 
   /** An unavailable shard or a stuck lock keeps only its own keys. `call` is that of a client. */
-  async sweep(lease: LeaseId, bindings: readonly Binding[], call?: CallContext): Promise<void> {
+  async sweep(lease: LeaseId, { type, bindings }: LeaseEnd, call?: CallContext): Promise<void> {
     const { clock, send, known } = this.#options;
     const next = (): CallContext =>
       call ?? { deadline: clock.now() + COMMAND_MS, whenStalled: 'fail' };
     let failure: MatrixError | undefined;
-    const remove = async ({ key, version }: Binding): Promise<void> => {
+    const remove = async (binding: Binding): Promise<void> => {
       try {
-        await this.#options.delete({ key, precondition: { type: 'version', version } }, next());
+        await this.#delete(binding, { isExpired: type === 'lease-expired', next });
       } catch (error) {
         if (!isStuck(error)) throw error;
         failure = error;
@@ -139,11 +147,29 @@ export class Leases {
     }
   }
 
+  /**
+   * A sweeping delete needs cluster version 10, which this node may not have learned. A marked
+   * expiry proves that version, and so does a key that has kept its lease.
+   */
+  async #delete(
+    binding: Binding,
+    { isExpired, next }: { readonly isExpired: boolean; next(): CallContext },
+  ): Promise<void> {
+    const { key, version } = binding;
+    if (!isExpired) {
+      const precondition = { type: 'version', version } as const;
+      const { applied, existed } = await this.#options.delete({ key, precondition }, next());
+      if (applied || !existed || (await this.#isStale(binding, next()))) return;
+    }
+    const sweep = { boundVersion: version, isExpired };
+    await this.#options.batch([{ type: 'delete', key, sweep }], next());
+  }
+
   async #isStale({ key, version }: Binding, call: CallContext): Promise<boolean> {
     if (version === PENDING_VERSION) return false;
     const scan = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
     const { items } = await this.#options.scan(scan, call);
-    return items[0]?.version !== version;
+    return (items[0]?.boundVersion ?? items[0]?.version) !== version;
   }
 
   #skip(shardId: ShardId, error: MatrixError): void {

@@ -4,6 +4,7 @@
 
 import { EMPTY, keyAfter } from '../../../kernel/bytes.ts';
 import type { Timer } from '../../../kernel/clock.ts';
+import { UPDATE_VERSION } from '../../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Term } from '../../../kernel/ids.ts';
 import type { LeaseId } from '../../../kernel/kv/lease-id.ts';
@@ -26,6 +27,7 @@ export interface ShardExpirerOptions
   readonly shards: KvShards;
   readonly writes: WriteRequests;
   readonly leaseEnder: LeaseEnder;
+  readonly clusterVersion: () => number;
   /** Shared by all shards, so that their scans leave threads for the WAL. */
   readonly scans: Semaphore;
   /** The number of timers to hold in memory. */
@@ -209,8 +211,9 @@ export class ShardExpirer {
   }
 
   async #expireKeys(keys: readonly Uint8Array[]): Promise<void> {
-    const { writes, observer } = this.#options;
-    const command = { type: 'expire', generation: this.#generation, keys } as const;
+    const { writes, observer, clusterVersion } = this.#options;
+    const isMarked = clusterVersion() >= UPDATE_VERSION;
+    const command = { type: 'expire', generation: this.#generation, keys, isMarked } as const;
     const request = { shardId: this.#replica.shardId, command };
     const result = await writes.transact(request, this.#deadline());
     if (result.type === 'expired')

@@ -3,7 +3,7 @@
 import { claimPage, claimValue } from '../../../kernel/budget.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { hasLifetime } from '../../../kernel/kv/batches.ts';
+import { hasLifetime, isUpdate } from '../../../kernel/kv/batches.ts';
 import type {
   BatchResult,
   CountResult,
@@ -14,6 +14,7 @@ import type { ShardRequest } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
 import {
   checkedScan,
   fromBatchRequest,
+  fromBatchResponse,
   fromCountResponse,
   fromGetResponse,
   fromScanResponse,
@@ -96,13 +97,13 @@ export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, Bat
   decodeRequest: (batch, { message }) => {
     const writes = fromBatchRequest(batch);
     for (const { key } of writes) checkedKey(key);
-    if (writes.some(hasLifetime)) {
-      throw new MatrixError('INVALID_ARGUMENT', 'A TTL or lease needs `transact`');
+    if (writes.some(hasLifetime) || writes.some(isUpdate)) {
+      throw new MatrixError('INVALID_ARGUMENT', 'A TTL, lease or update needs `transact`');
     }
     return { type: 'batch', session: fromSession(message.session), writes };
   },
   encodeResult: (value) => ({ case: 'batch', value }),
-  decodeResult: (result) => (result.case === 'batch' ? result.value : undefined),
+  decodeResult: (result) => (result.case === 'batch' ? fromBatchResponse(result.value) : undefined),
 };
 
 /** The range must be within one shard. */

@@ -1,7 +1,7 @@
 // Decides whether a leader accepts a write. A full disk rejects new data, and a shard that is far
 // oversized delays it.
 
-import { bytesOf } from '../../../kernel/kv/batches.ts';
+import { bytesOf, writesValue } from '../../../kernel/kv/batches.ts';
 import type { BatchEntry } from '../../../kernel/kv/kv-types.ts';
 import type { DiskAdmission } from '../../store/space/disk-admission.ts';
 import type { KvReplica } from '../kv-shards.ts';
@@ -24,7 +24,7 @@ export class WriteAdmission {
 
   /** Throws DISK_FULL or OVERLOADED if the write cannot be admitted now. */
   check(replica: KvReplica, writes: readonly BatchEntry[]): void {
-    if (writes.every(({ type }) => type !== 'put')) this.#options.disk.checkNotExhausted(replica);
+    if (!writes.some(writesValue)) this.#options.disk.checkNotExhausted(replica);
     else this.checkNewData(replica, bytesOf(writes) + writes.length * WRITE_OVERHEAD_BYTES);
   }
 

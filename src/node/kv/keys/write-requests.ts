@@ -30,6 +30,7 @@ import {
   type ShardCommand,
 } from '../state/shard-command.ts';
 import type { Transaction } from '../state/transactions/transaction.ts';
+import { touchPadding } from '../state/updates/updates.ts';
 import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
 import type { LockWaits } from '../transactions/lock-waits.ts';
 import type { WriteAdmission } from './write-admission.ts';
@@ -39,7 +40,8 @@ export interface ShardWrite<Command = WriteCommand> {
   readonly command: Command;
 }
 
-export interface WriteRequestsOptions extends Pick<StoreContext, 'host' | 'observer' | 'enqueue'> {
+export interface WriteRequestsOptions
+  extends Pick<StoreContext, 'host' | 'observer' | 'enqueue' | 'flushed'> {
   readonly limits: Pick<LogLimits, 'messageBytesMax'>;
   readonly admission: WriteAdmission;
   readonly lockWaits: LockWaits;
@@ -67,6 +69,7 @@ const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
   'lease',
   'lease-not-found',
   'lease-ended',
+  'lease-expired',
   'lease-full',
   'lease-forbidden',
 ]);
@@ -144,10 +147,11 @@ export class WriteRequests {
         resolve(retryAfter(wait));
         return;
       }
+      const padded = this.#padTouch(replica, command);
       if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
-      else admission.check(replica, entriesOf(command));
+      else admission.check(replica, entriesOf(padded));
       const ended = command.type === 'prepare' ? lockAdmission.admit(replica, command) : undefined;
-      this.#propose(replica, command, {
+      this.#propose(replica, padded, {
         deadline,
         resolve: (bytes) => {
           ended?.();
@@ -156,6 +160,7 @@ export class WriteRequests {
             const result = decodeResult(bytes);
             // An entry ahead of this one took the lock. The retry must start outside the turn.
             if (result.type === 'locked') return retryAfter(Promise.resolve());
+            if (result.type === 'value-grown') return retryAfter(Promise.resolve());
             const response = read(result, replica);
             if (response !== undefined) return response;
             throw this.#rejection(result, address);
@@ -169,6 +174,19 @@ export class WriteRequests {
       });
       enqueue(replica);
     });
+  }
+
+  #padTouch(replica: KvReplica, command: ShardCommand): ShardCommand {
+    if (command.type !== 'batch' || command.writes[0]?.type !== 'touch') return command;
+    const { shards, flushed } = this.#options;
+    const [touch] = command.writes;
+    const bytes = shards.checked(replica.shardId, () =>
+      replica.machine.valueBytesOf(touch.key, flushed),
+    );
+    return {
+      ...command,
+      writes: command.writes.with(0, { ...touch, padding: touchPadding(bytes) }),
+    };
   }
 
   /** What the command must wait for before it is worth proposing. */

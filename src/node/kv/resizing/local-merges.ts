@@ -109,9 +109,9 @@ export class LocalMerges {
     if (!this.#isSource(replica)) return undefined;
     const keys: MovedKey[] = [];
     try {
-      await visitKeys(engine, replica.meta, (key, { value, version, deadline, isLeased }) => {
+      await visitKeys(engine, replica.meta, (key, { deadline, isLeased, ...stored }) => {
         const ttlMs = deadline === undefined ? 0 : replica.machine.clock.remainingMs(deadline);
-        keys.push({ key, value, version, isLeased: isLeased === true, ttlMs });
+        keys.push({ ...stored, key, isLeased: isLeased === true, ttlMs });
       });
       return keys;
     } catch (error) {

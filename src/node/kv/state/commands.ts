@@ -3,8 +3,8 @@
 //
 // A replica that does not know a kind returns `bad-command` while the others apply it, and so
 // diverges. One release must therefore learn to decode a new kind before the next may propose it.
-// All releases know the kinds in this file, except that a check needs cluster version 5, and a put
-// with a TTL or a lease needs version 6.
+// All releases know the kinds in this file, except that a check needs cluster version 5, a put with
+// a TTL or a lease version 6, and the kinds from 20 version 10.
 //
 // A command carries everything needed to apply it: the generation it was addressed to, and the
 // session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.
@@ -13,10 +13,11 @@ import { checkEncodedTtl } from '../../../backup/api/entries.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { ReplicaId } from '../../../kernel/ids.ts';
 import { bytesOf, describeKey, haveOneLease, repeatedKey } from '../../../kernel/kv/batches.ts';
-import type { BatchEntry, KeyWrite, Precondition } from '../../../kernel/kv/kv-types.ts';
+import type { BatchEntry, KeyPut, KeyWrite, Precondition } from '../../../kernel/kv/kv-types.ts';
 import type { LeaseId } from '../../../kernel/kv/lease-id.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
 import type { SplitPart, SplitPlan } from '../../shard/model/state-machine.ts';
+import { readCounter, writeCounter } from './updates/counter-codec.ts';
 
 export interface WriteHeader {
   readonly generation: number;
@@ -48,6 +49,10 @@ export const KIND = {
   check: 7,
   putWithTtl: 8,
   leasedPut: 9,
+  keepingPut: 20,
+  increment: 21,
+  touch: 22,
+  sweep: 23,
 } as const;
 export const PRECONDITION = { none: 0, absent: 1, present: 2, version: 3 } as const;
 
@@ -123,25 +128,53 @@ function encodeWrite(writer: ByteWriter, write: BatchEntry): void {
 }
 
 function decodeWrite(reader: ByteReader, kind: number): KeyWrite {
-  const precondition = decodePrecondition(reader);
-  const key = reader.bytes();
-  const condition = precondition && { precondition };
-  if (kind === KIND.put) return { type: 'put', key, value: reader.bytes(), ...condition };
-  if (kind === KIND.delete) return { type: 'delete', key, ...condition };
+  if (kind === KIND.put) return readPut(reader);
+  if (kind === KIND.delete) return { type: 'delete', ...readKeyFields(reader) };
   throw new DecodeError(`Unknown write kind ${kind} in a batch`);
+}
+
+function readPut(reader: ByteReader): KeyPut {
+  const precondition = decodePrecondition(reader);
+  const put = { type: 'put', key: reader.bytes(), value: reader.bytes() } as const;
+  return precondition === undefined ? put : { ...put, precondition };
 }
 
 function decodeEntry(reader: ByteReader): BatchEntry {
   const kind = reader.u8();
-  if (kind === KIND.putWithTtl || kind === KIND.leasedPut) {
-    const lifetime =
-      kind === KIND.leasedPut ? { lease: readLeaseId(reader) } : { ttlMs: readTtl(reader) };
-    return { ...decodeWrite(reader, KIND.put), ...lifetime };
+  switch (kind) {
+    case KIND.putWithTtl:
+      return { ttlMs: readTtl(reader), ...readPut(reader) };
+    case KIND.leasedPut:
+      return { lease: readLeaseId(reader), ...readPut(reader) };
+    case KIND.keepingPut:
+      return { keepTtl: true, ...readPut(reader) };
+    case KIND.sweep: {
+      const sweep = { boundVersion: reader.u64(), isExpired: reader.bool() };
+      return { type: 'delete', sweep, ...readKeyFields(reader) };
+    }
+    case KIND.increment: {
+      const fields = { by: readCounter(reader), ...readOptionalTtl(reader) };
+      const { key, precondition } = readKeyFields(reader);
+      if (precondition !== undefined) throw new DecodeError('An increment has no precondition');
+      return { type: 'increment', key, ...fields };
+    }
+    case KIND.touch: {
+      const fields = { padding: reader.bytes().length, ...readOptionalTtl(reader) };
+      return { type: 'touch', ...fields, ...readKeyFields(reader) };
+    }
+    case KIND.check: {
+      const { key, precondition } = readKeyFields(reader);
+      if (precondition === undefined) throw new DecodeError('A check must have a precondition');
+      return { type: 'check', precondition, key };
+    }
+    default:
+      return decodeWrite(reader, kind);
   }
-  if (kind !== KIND.check) return decodeWrite(reader, kind);
+}
+
+function readKeyFields(reader: ByteReader): Pick<KeyWrite, 'key' | 'precondition'> {
   const precondition = decodePrecondition(reader);
-  if (precondition === undefined) throw new DecodeError('A check must have a precondition');
-  return { type: 'check', precondition, key: reader.bytes() };
+  return { key: reader.bytes(), ...(precondition && { precondition }) };
 }
 
 export function encodeWrites(writer: ByteWriter, writes: readonly BatchEntry[]): void {
@@ -150,7 +183,17 @@ export function encodeWrites(writer: ByteWriter, writes: readonly BatchEntry[]):
 }
 
 function encodeKind(writer: ByteWriter, write: BatchEntry): ByteWriter {
+  if (write.type === 'increment')
+    return writeCounter(writer.u8(KIND.increment), write.by).u64(write.ttlMs ?? 0);
+  if (write.type === 'touch')
+    return writer
+      .u8(KIND.touch)
+      .bytes(new Uint8Array(write.padding ?? 0))
+      .u64(write.ttlMs ?? 0);
+  if (write.type === 'delete' && write.sweep !== undefined)
+    return writer.u8(KIND.sweep).u64(write.sweep.boundVersion).bool(write.sweep.isExpired);
   if (write.type !== 'put') return writer.u8(KIND[write.type]);
+  if (write.keepTtl === true) return writer.u8(KIND.keepingPut);
   if (write.lease !== undefined) return writeLeaseId(writer.u8(KIND.leasedPut), write.lease);
   return write.ttlMs === undefined
     ? writer.u8(KIND.put)
@@ -169,6 +212,13 @@ export function readTtl(reader: ByteReader): number {
   const ttlMs = reader.u64();
   checkEncodedTtl(ttlMs);
   return ttlMs;
+}
+
+function readOptionalTtl(reader: ByteReader): { readonly ttlMs?: number } {
+  const ttlMs = reader.u64();
+  if (ttlMs === 0) return {};
+  checkEncodedTtl(ttlMs);
+  return { ttlMs };
 }
 
 /** Rejects duplicate keys, because the writes of a batch have no defined order. */

@@ -2,6 +2,7 @@
 
 import { tryDecode } from '../../../kernel/byte-codec.ts';
 import type { Clock } from '../../../kernel/clock.ts';
+import { writesValue } from '../../../kernel/kv/batches.ts';
 import type { ShardKind } from '../../shard/model/state-machine.ts';
 import {
   dataRange,
@@ -38,5 +39,5 @@ function addsData(stamped: Uint8Array): boolean {
   if (isRestoreCommand(bytes)) return tryDecode(bytes, decodeRestoreCommand)?.action === 'load';
   const command = tryDecode(bytes, decodeShardCommand);
   if (command === undefined || command.type === 'split') return false;
-  return command.type === 'grant' || entriesOf(command).some(({ type }) => type === 'put');
+  return command.type === 'grant' || entriesOf(command).some(writesValue);
 }

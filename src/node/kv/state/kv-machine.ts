@@ -61,9 +61,10 @@ import {
   type StampedCommand,
 } from './shard-command.ts';
 import type { Accuracy, ShardSize } from './shard-counters.ts';
-import { type KvCounters, resultOfKey, ShardValues } from './shard-values.ts';
+import { isApplicable, type KvCounters, resultOfKey, ShardValues } from './shard-values.ts';
 import { TransactionTable } from './transactions/transaction-table.ts';
 import { TwoPhaseCommit } from './transactions/two-phase-commit.ts';
+import { isPaddedFor } from './updates/updates.ts';
 import { ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The approximate memory of a buffered write, without its key and record. */
@@ -157,6 +158,11 @@ export class KvMachine implements StateMachine {
   /** The record under an engine key, as of the last applied entry. */
   read(key: Uint8Array, flushed: RecordReader): Uint8Array | undefined {
     return this.#records.get(key, flushed);
+  }
+
+  /** As of the last applied entry. 0 if the key is absent. */
+  valueBytesOf(key: Uint8Array, flushed: RecordReader): number {
+    return this.#values.metadataOf(key, flushed)?.valueBytes ?? 0;
   }
 
   /** The keys of a lease as of the last applied entry. Undefined unless the lease is live. */
@@ -273,7 +279,7 @@ export class KvMachine implements StateMachine {
     if (command.type !== 'expire') return this.#leases.apply(command, batch);
     const { timers, clock, transactions: locks } = this;
     const state = { range: this.#meta(), values: this.#values, timers, clock, locks };
-    return { type: 'expired', keys: expireKeys(command.keys, state, batch) };
+    return { type: 'expired', keys: expireKeys(command, state, batch) };
   }
 
   #maintain(command: MaintenanceCommand): CommandResult {
@@ -413,6 +419,10 @@ export class KvMachine implements StateMachine {
     const writes = entriesOf(command);
     const areAllInRange = writes.every(({ key }) => rangeContains(meta, key));
     if (!areAllInRange) return encodeResult({ type: 'keys-apart' });
+    const isOutgrown = (write: BatchEntry): boolean =>
+      write.type === 'touch' &&
+      !isPaddedFor(write.padding ?? 0, this.valueBytesOf(write.key, batch));
+    if (writes.some(isOutgrown)) return encodeResult({ type: 'value-grown' });
     const leased = leasedKeysOf(command);
     const rejection =
       this.#twoPhase.rejectionOf(command, batch) ??
@@ -453,7 +463,7 @@ export class KvMachine implements StateMachine {
   /** Atomic: evaluates all preconditions before it writes anything. */
   #write(writes: readonly BatchEntry[], batch: ApplyBatch): BatchResult {
     const found = this.#values.find(writes, batch);
-    const applied = found.every(({ conditionHeld }) => conditionHeld);
+    const applied = found.every(isApplicable);
     const version = applied ? this.#values.nextVersion() : undefined;
     if (version !== undefined) this.#values.writeAll(found, version);
     return { applied, results: found.map((one) => resultOfKey(one, version)) };

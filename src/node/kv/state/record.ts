@@ -4,28 +4,39 @@
 import type { ByteReader } from '../../../kernel/byte-codec.ts';
 import { finishRecord, readRecord, recordWriter } from '../../storage/checksum.ts';
 
-export interface StoredValue {
-  readonly version: number;
-  readonly value: Uint8Array;
+export interface StoredLifetime {
   /** When the key expires, on the shard's clock. */
   readonly deadline?: number;
-  /** A lease lists the key with this version. */
+  /** A lease lists the key with `boundVersion`, or else with its version. */
   readonly isLeased?: true;
+  readonly boundVersion?: number;
+}
+
+export interface StoredValue extends StoredLifetime {
+  readonly version: number;
+  readonly value: Uint8Array;
 }
 
 const RECORD_VERSION = 1;
 /** The flags need cluster version 6. A deadline follows the version. */
 const HAS_DEADLINE = 1;
 const IS_LEASED = 2;
+/** Needs cluster version 10. The bound version follows the version. */
+const KEEPS_LEASE = 3;
 const HEADER_BYTES = 9;
-const DEADLINE_BYTES = 8;
+const EXTRA_BYTES = 8;
 
 export function encodeValue(dataKey: Uint8Array, stored: StoredValue): Uint8Array {
-  const { version, value, deadline, isLeased } = stored;
-  const bytes = HEADER_BYTES + (deadline === undefined ? 0 : DEADLINE_BYTES) + value.length;
+  const { version, value, deadline, isLeased, boundVersion } = stored;
+  const extra = deadline ?? boundVersion;
+  const bytes = HEADER_BYTES + (extra === undefined ? 0 : EXTRA_BYTES) + value.length;
   const writer = recordWriter(RECORD_VERSION, bytes);
-  if (deadline === undefined) writer.u8(isLeased === true ? IS_LEASED : 0).u64(version);
-  else writer.u8(HAS_DEADLINE).u64(version).u64(deadline);
+  if (extra === undefined) writer.u8(isLeased === true ? IS_LEASED : 0).u64(version);
+  else
+    writer
+      .u8(deadline === undefined ? KEEPS_LEASE : HAS_DEADLINE)
+      .u64(version)
+      .u64(extra);
   return finishRecord(dataKey, writer.raw(value));
 }
 
@@ -39,5 +50,7 @@ function readValue(reader: ByteReader): StoredValue {
   const version = reader.u64();
   if (flags === HAS_DEADLINE) return { version, deadline: reader.u64(), value: reader.rest() };
   if (flags === IS_LEASED) return { version, value: reader.rest(), isLeased: true };
+  if (flags === KEEPS_LEASE)
+    return { version, boundVersion: reader.u64(), value: reader.rest(), isLeased: true };
   return { version, value: reader.rest() };
 }

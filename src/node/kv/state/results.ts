@@ -6,6 +6,7 @@ import { ByteReader, ByteWriter, DecodeError, writeU64 } from '../../../kernel/b
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { BatchedResult, BatchResult, WriteResult } from '../../../kernel/kv/kv-types.ts';
 import { type Binding, readBindings, writeBindings } from './expiry/expiry-commands.ts';
+import { hasOutcome, readOutcome, writeOutcome } from './updates/counter-codec.ts';
 
 export type CommandResult =
   | ({ readonly type: 'written' } & WriteResult)
@@ -29,6 +30,8 @@ export type CommandResult =
   | { readonly type: 'restore-done' }
   /** Another transaction holds a lock on one of the keys. */
   | { readonly type: 'locked' }
+  /** The value has outgrown the padding of a touch. */
+  | { readonly type: 'value-grown' }
   /** The shard holds as many locks and commit records as it may. */
   | { readonly type: 'transactions-full' }
   /** The keys are locked if all conditions held. `lastVersion` is the shard's version counter. */
@@ -59,6 +62,8 @@ export type CommandResult =
   | { readonly type: 'lease-not-found' }
   /** The bindings are final. The caller deletes their keys, and then drops the lease. */
   | { readonly type: 'lease-ended'; readonly bindings: readonly Binding[] }
+  /** Like `lease-ended`, if the lease is marked as expired. */
+  | { readonly type: 'lease-expired'; readonly bindings: readonly Binding[] }
   /** The leader has not proposed a revocation, because its caller may not write these keys. */
   | { readonly type: 'lease-forbidden'; readonly bindings: readonly Binding[] }
   /** The lease cannot take the keys of the batch. */
@@ -94,6 +99,8 @@ const KINDS = [
   'lease-full',
   'deleted',
   'lease-forbidden',
+  'lease-expired',
+  'value-grown',
 ] as const;
 
 /** The size of `written`, by far the most common result: a kind, two flags and a version. */
@@ -102,6 +109,7 @@ const WRITTEN_BYTES = 11;
 const HELD = 1;
 const EXISTED = 2;
 const HAS_OWN_VERSION = 4;
+const IS_INCREMENT = 8;
 
 /** The fast path of `encodeResult` for `written`. */
 export function encodeWritten({ applied, existed, version }: WriteResult): Uint8Array {
@@ -145,6 +153,7 @@ export function encodeResult(result: CommandResult): Uint8Array {
       break;
     case 'lease-ended':
     case 'lease-forbidden':
+    case 'lease-expired':
     case 'lease-full':
       writeBindings(writer, result.bindings);
       break;
@@ -186,6 +195,7 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
       return { type: kind, version: reader.u64(), ttlMs: reader.u64() };
     case 'lease-ended':
     case 'lease-forbidden':
+    case 'lease-expired':
     case 'lease-full':
       return { type: kind, bindings: readBindings(reader) };
     default:
@@ -201,27 +211,34 @@ export function decodeRemoteResult(bytes: Uint8Array): CommandResult {
 
 /**
  * Compact, because the session stores it until the client acknowledges it: one flag byte per write,
- * then one shared version if the batch was applied, then the version of every key that differs.
+ * then one shared version if the batch was applied, then the version of every key that differs,
+ * then the outcome of every increment.
  */
 function writeBatchResult(writer: ByteWriter, { applied, results }: BatchResult): void {
   const highest = results.reduce((max, { version }) => Math.max(max, version), 0);
   const shared = applied && results.length > 0 ? highest : undefined;
   writer.bool(applied).u32(results.length);
-  for (const { conditionHeld, existed, version } of results) {
+  for (const result of results) {
+    const { conditionHeld, existed, version } = result;
+    const kind = hasOutcome(result) ? IS_INCREMENT : 0;
     const own = applied && version !== shared ? HAS_OWN_VERSION : 0;
-    writer.u8((conditionHeld ? HELD : 0) + (existed ? EXISTED : 0) + own);
+    writer.u8((conditionHeld ? HELD : 0) + (existed ? EXISTED : 0) + own + kind);
   }
   if (shared !== undefined) writer.u64(shared);
   for (const { version } of results) if (version !== shared) writer.u64(version);
+  for (const result of results) if (hasOutcome(result)) writeOutcome(writer, result);
 }
 
 function readBatchResult(reader: ByteReader): BatchResult {
   const applied = reader.bool();
   const flags = [...reader.raw(reader.u32())];
   const shared = applied && flags.length > 0 ? reader.u64() : undefined;
-  const results = flags.map((flag): BatchedResult => {
+  const found = flags.map((flag): BatchedResult => {
     const version = shared === undefined || (flag & HAS_OWN_VERSION) !== 0 ? reader.u64() : shared;
     return { conditionHeld: (flag & HELD) !== 0, existed: (flag & EXISTED) !== 0, version };
   });
+  const results = found.map((one, at) =>
+    ((flags[at] ?? 0) & IS_INCREMENT) === 0 ? one : { ...one, ...readOutcome(reader) },
+  );
   return { applied, results };
 }

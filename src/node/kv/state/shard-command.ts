@@ -85,7 +85,7 @@ export function decodeShardCommand(bytes: Uint8Array): ShardCommand | SplitComma
   return isTransactionCommand(bytes) ? decodeTransactionCommand(bytes) : decodeCommand(bytes);
 }
 
-/** The puts, deletes and checks that the command evaluates in its own shard. */
+/** The entries that the command evaluates in its own shard. */
 export function entriesOf(command: ShardCommand): readonly BatchEntry[] {
   if ('writes' in command) return command.writes;
   return command.type === 'put' || command.type === 'delete' ? [command] : [];
@@ -115,7 +115,7 @@ export function primaryKeyOf(writes: readonly BatchEntry[]): Uint8Array {
 /** Whether the command sets or tests a deadline, so that the leader must add its time. */
 export function needsTime(command: ShardCommand): boolean {
   if ('writes' in command)
-    return command.writes.some((write) => write.type === 'put' && write.ttlMs !== undefined);
+    return command.writes.some((write) => 'ttlMs' in write && write.ttlMs !== undefined);
   if (command.type === 'merge') return command.source.keys.some(({ ttlMs }) => ttlMs > 0);
   return !('session' in command) && isExpiryCommand(command);
 }

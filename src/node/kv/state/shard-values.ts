@@ -1,6 +1,7 @@
 // The keys of one shard and their counters, as its state machine reads and writes them.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
+import { isUpdate } from '../../../kernel/kv/batches.ts';
 import type {
   BatchEntry,
   BatchedResult,
@@ -9,13 +10,14 @@ import type {
 } from '../../../kernel/kv/kv-types.ts';
 import type { ApplyBatch } from '../../shard/model/state-machine.ts';
 import { dataKey, timerKey } from '../../storage/keys.ts';
-import type { WriteBuffer } from '../../storage/write-buffer.ts';
+import type { RecordReader, WriteBuffer } from '../../storage/write-buffer.ts';
 import type { ShardClock } from './expiry/shard-clock.ts';
 import type { Timers } from './expiry/timers.ts';
 import type { History } from './history/history.ts';
 import { decodeValue, encodeValue, type StoredValue } from './record.ts';
 import type { MovedKey } from './resizing/moved-keys.ts';
 import { ShardCounters, type ShardSize } from './shard-counters.ts';
+import { type Evaluated, evaluateUpdate } from './updates/updates.ts';
 import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The replicated counters of a shard. All parts of a split inherit the version counter. */
@@ -25,8 +27,7 @@ export interface KvCounters extends ShardSize {
 }
 
 /** An entry of a batch, with the state of its key before the batch. */
-export interface FoundKey {
-  readonly write: BatchEntry;
+export interface FoundKey extends Evaluated {
   readonly current: ValueMetadata | undefined;
   readonly conditionHeld: boolean;
 }
@@ -93,15 +94,27 @@ export class ShardValues {
     this.#lastVersion = Math.max(this.#lastVersion, to);
   }
 
-  metadataOf(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
-    return this.#metadata.get(key) ?? this.#readMetadata(dataKey(key), batch);
+  metadataOf(key: Uint8Array, batch: RecordReader): ValueMetadata | undefined {
+    const cached = this.#metadata.get(key);
+    if (cached !== undefined) return cached;
+    const stored = this.#read(key, batch);
+    return stored && metadataOf(stored);
   }
 
-  /** Evaluates the preconditions, and writes nothing. */
+  /** Evaluates the preconditions and updates, and writes nothing. */
   find(writes: readonly BatchEntry[], batch: ApplyBatch): readonly FoundKey[] {
     return writes.map((write): FoundKey => {
       const current = this.metadataOf(write.key, batch);
-      return { write, current, conditionHeld: holds(write.precondition, current) };
+      if (write.type === 'delete' && write.sweep !== undefined) {
+        const boundVersion =
+          current && (this.#read(write.key, batch)?.boundVersion ?? current.version);
+        return { write, current, conditionHeld: boundVersion === write.sweep.boundVersion };
+      }
+      const conditionHeld = holds(write.precondition, current);
+      if (!isUpdate(write)) return { write, current, conditionHeld };
+      const update = evaluateUpdate(write, current && this.#read(write.key, batch));
+      const isAbsentTouch = write.type === 'touch' && current === undefined;
+      return { ...update, current, conditionHeld: conditionHeld && !isAbsentTouch };
     });
   }
 
@@ -118,9 +131,10 @@ export class ShardValues {
   }
 
   /** Takes a key from a merged shard. That is no change, so watchers do not see it. */
-  adopt({ key, value, version, isLeased, ttlMs }: MovedKey): void {
+  adopt({ key, value, version, isLeased, boundVersion, ttlMs }: MovedKey): void {
     const deadline = this.#options.clock.timestamp + ttlMs;
-    const lifetime = ttlMs > 0 ? { deadline } : isLeased && { isLeased };
+    const lifetime =
+      ttlMs > 0 ? { deadline } : isLeased && { isLeased, ...(boundVersion && { boundVersion }) };
     this.#store(key, { version, value, ...lifetime }, undefined);
   }
 
@@ -136,7 +150,12 @@ export class ShardValues {
     else if (current?.deadline !== undefined) timers.delete(timerKey(key));
   }
 
-  delete(key: Uint8Array, version: number, current: Omit<ValueMetadata, 'version'>): void {
+  delete(
+    key: Uint8Array,
+    version: number,
+    current: Omit<ValueMetadata, 'version'>,
+    isExpired = false,
+  ): void {
     const freedBytes = key.length + current.valueBytes;
     this.size.add(-1, -freedBytes);
     this.#deletedBytes += freedBytes;
@@ -144,7 +163,8 @@ export class ShardValues {
     records.delete(dataKey(key));
     this.#metadata.delete(key);
     if (current.deadline !== undefined) timers.delete(timerKey(key));
-    if (history.state.isKept) history.add({ type: 'delete', key, value: EMPTY, version });
+    if (!history.state.isKept) return;
+    history.add({ type: 'delete', key, value: EMPTY, version, ...(isExpired && { isExpired }) });
   }
 
   /** A TTL counts from the last timestamp, which the leader took after the request had arrived. */
@@ -155,26 +175,37 @@ export class ShardValues {
     return lease === undefined ? { version, value } : { version, value, isLeased: true };
   }
 
-  #readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
-    const record = this.#options.records.get(key, batch);
-    return record && metadataOf(decodeValue(key, record));
+  #read(key: Uint8Array, batch: RecordReader): StoredValue | undefined {
+    const engineKey = dataKey(key);
+    const record = this.#options.records.get(engineKey, batch);
+    return record && decodeValue(engineKey, record);
   }
 
-  #write({ write, current }: FoundKey, version: number): void {
-    if (write.type === 'put') this.put(write.key, this.storedValue(write, version), current);
-    if (write.type === 'delete' && current !== undefined) this.delete(write.key, version, current);
+  #write({ write, current, kept }: FoundKey, version: number): void {
+    if (write.type === 'put') {
+      const stored = this.storedValue(write, version);
+      this.put(write.key, kept ? { ...stored, ...kept } : stored, current);
+    }
+    if (write.type === 'delete' && current !== undefined)
+      this.delete(write.key, version, current, write.sweep?.isExpired);
   }
 }
 
 /** `version` is that of the batch, or undefined if the batch has not been applied. */
 export function resultOfKey(found: FoundKey, version: number | undefined): BatchedResult {
-  const { write, current, conditionHeld } = found;
+  const { write, current, conditionHeld, counter } = found;
   const written = write.type === 'check' ? undefined : version;
-  return {
+  const result = {
     conditionHeld,
     existed: current !== undefined,
     version: written ?? current?.version ?? 0,
   };
+  return counter === undefined ? result : { ...result, ...counter };
+}
+
+/** Whether the entry lets its batch be applied. */
+export function isApplicable({ conditionHeld, counter }: FoundKey): boolean {
+  return conditionHeld && counter?.failure === undefined;
 }
 
 /** Whether the precondition holds for the current value. */

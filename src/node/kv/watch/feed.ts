@@ -183,8 +183,8 @@ function isOneKey({ start, end }: KeyRange): boolean {
 }
 
 /** A view would keep its whole frame or record in memory. */
-function copyOf({ type, key, value, version }: WatchEvent): WatchEvent {
-  return { type, key: new Uint8Array(key), value: new Uint8Array(value), version };
+function copyOf(event: WatchEvent): WatchEvent {
+  return { ...event, key: new Uint8Array(event.key), value: new Uint8Array(event.value) };
 }
 
 function bytesOf(events: readonly WatchEvent[]): number {

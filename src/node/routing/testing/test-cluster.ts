@@ -424,7 +424,8 @@ export class TestStore implements LocalStore {
     const applied = found.every(({ conditionHeld }) => conditionHeld);
     if (applied) {
       group.applied += 1;
-      for (const write of writes) if (write.type !== 'check') this.#write(write, group.applied);
+      for (const write of writes)
+        if (write.type === 'put' || write.type === 'delete') this.#write(write, group.applied);
     }
     const results = applied ? found.map((one) => ({ ...one, version: group.applied })) : found;
     group.sessions.set(stamp, { applied, results });

@@ -258,7 +258,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     const respond = (value: Result['value']): void => {
       // Every other result uses the same oneof case as its request.
       const result = {
-        case: request.case === 'expiringPut' ? 'put' : request.case,
+        case: isPut(request.case) ? 'put' : request.case,
         value,
       } as Result;
       const bytes = responseBytes(result);
@@ -301,9 +301,14 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         return kv.get(request.value, context);
       case 'put':
       case 'expiringPut':
+      case 'keepingPut':
         return kv.put(request.value, context);
       case 'delete':
         return kv.delete(request.value, context);
+      case 'increment':
+        return kv.increment(request.value, context);
+      case 'touch':
+        return kv.touch(request.value, context);
       case 'scan':
         return kv.scan(request.value, context);
       case 'batch':
@@ -405,7 +410,11 @@ function meterNameOf({ case: name }: Request): KvOperation | 'unknown' | undefin
   if (name === 'poll' || name === 'cancelPoll') return undefined;
   if (name === 'places' || name === 'authenticate') return undefined;
   if (name === 'deleteRange') return 'batch';
-  return name === 'expiringPut' ? 'put' : (name ?? 'unknown');
+  return isPut(name) ? 'put' : (name ?? 'unknown');
+}
+
+function isPut(name: Request['case']): name is 'put' | 'expiringPut' | 'keepingPut' {
+  return name === 'put' || name === 'expiringPut' || name === 'keepingPut';
 }
 
 function responseBytes(result: Result): number {

@@ -1,7 +1,15 @@
 // Maps the messages of `matrixkv.v1.KV` to calls of the KvService. It applies the same limits as
 // the HTTP API, and throws synchronously if a request exceeds them. It does not depend on grpc-js.
 
-import type { BatchResult, CountResult, WriteResult } from '../../../kernel/kv/kv-types.ts';
+import { onlyResult } from '../../../kernel/kv/batches.ts';
+import { onlyIncrement } from '../../../kernel/kv/counters.ts';
+import type {
+  BatchEntry,
+  BatchResult,
+  CountResult,
+  IncrementResult,
+  WriteResult,
+} from '../../../kernel/kv/kv-types.ts';
 import { formatLeaseId, parseLeaseId } from '../../../kernel/kv/lease-id.ts';
 import type { WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
 import type {
@@ -12,6 +20,7 @@ import type {
   GetResponseInit,
   GrantRequest,
   GrantResponseInit,
+  IncrementRequest,
   PutRequest,
   RenewRequest,
   RenewResponseInit,
@@ -19,10 +28,13 @@ import type {
   RevokeResponseInit,
   ScanRequest,
   ScanResponseInit,
+  TouchRequest,
 } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import {
   fromBatchWrite,
+  fromIncrementRequest,
   fromPutRequest,
+  fromTouchRequest,
   fromWriteRequest,
   toGetResponse,
   toScanResponse,
@@ -68,6 +80,14 @@ export class GrpcKv {
   delete(request: DeleteRequest, context: KvContext): Promise<WriteResult> {
     checkKey(request.key);
     return this.#kv.delete(fromWriteRequest(request), context);
+  }
+
+  increment(request: IncrementRequest, context: KvContext): Promise<IncrementResult> {
+    return this.#update(fromIncrementRequest(request), context).then(onlyIncrement);
+  }
+
+  touch(request: TouchRequest, context: KvContext): Promise<WriteResult> {
+    return this.#update(fromTouchRequest(request), context).then(onlyResult);
   }
 
   batch({ writes }: BatchRequest, context: KvContext): Promise<BatchResult> {
@@ -117,5 +137,10 @@ export class GrpcKv {
   watch(request: WatchRequest, context: KvContext): Promise<WatchResult> {
     checkWatch(request);
     return this.#kv.watch(request, context);
+  }
+
+  #update(write: BatchEntry, context: KvContext): Promise<BatchResult> {
+    checkBatch([write], this.#limits);
+    return this.#kv.batch([write], context);
   }
 }

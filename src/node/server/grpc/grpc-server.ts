@@ -167,6 +167,10 @@ function rpcsOf(kv: GrpcKv): Record<KvOperation, Rpc> {
     get: rpcOf(get, 'read', (request, context) => kv.get(request, context)),
     put: rpcOf(put, 'write', (request, context) => kv.put(request, context)),
     delete: rpcOf(remove, 'write', (request, context) => kv.delete(request, context)),
+    increment: rpcOf(KV.methods.increment, 'write', (request, context) =>
+      kv.increment(request, context),
+    ),
+    touch: rpcOf(KV.methods.touch, 'write', (request, context) => kv.touch(request, context)),
     batch: rpcOf(batch, 'write', (request, context) => kv.batch(request, context)),
     count: rpcOf(count, 'read', (request, context) => kv.count(request, context)),
     scan: rpcOf(scan, 'read', (request, context) => kv.scan(request, context)),

@@ -6,7 +6,7 @@ import type { BatchResult } from '../../../kernel/kv/kv-types.ts';
 import type { KvService } from '../../kv/kv-service.ts';
 import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
 import { errorResponse } from './http-errors.ts';
-import { parseBatch } from './input/batch-json.ts';
+import { batchResultToJson, parseBatch } from './input/batch-json.ts';
 import { jsonResponse, POST, type Route, type RouteResponse } from './route.ts';
 
 export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
@@ -24,7 +24,9 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
         checkBatch(writes, limits);
         context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);
         const result = await kv.batch(writes, context);
-        return result.applied ? jsonResponse(result) : preconditionFailed(result);
+        return result.applied
+          ? jsonResponse(batchResultToJson(result))
+          : preconditionFailed(result);
       },
     },
   ];

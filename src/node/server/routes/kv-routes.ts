@@ -45,11 +45,11 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
       path: KEY_PATH,
       permission: 'write',
       summary:
-        'Writes the body as the value: ?ttl=&lease=; use If-Match or If-None-Match for compare-and-set',
+        'Writes the body as the value: ?ttl=&lease=&keepTtl=; use If-Match or If-None-Match for compare-and-set',
       operation: 'put',
       isConditional: true,
       bodyBytesMax: limits.valueBytesMax,
-      query: ['ttl', 'lease'],
+      query: ['ttl', 'lease', 'keepTtl'],
       handle: (request) => put(kv, limits, request),
     },
     {
@@ -119,10 +119,12 @@ async function remove(kv: KvService, request: RouteRequest): Promise<RouteRespon
 function lifetimeIn(query: Query): Lifetime | undefined {
   const ttlMs = query.duration('ttl');
   const lease = query.text('lease');
-  if (ttlMs === undefined && lease === undefined) return undefined;
+  const keepTtl = query.flag('keepTtl');
+  if (ttlMs === undefined && lease === undefined && !keepTtl) return undefined;
   const lifetime = {
     ...(ttlMs !== undefined && { ttlMs }),
     ...(lease !== undefined && { lease: parseLeaseId(lease) }),
+    ...(keepTtl && { keepTtl }),
   };
   checkLifetime(lifetime);
   return lifetime;
@@ -143,7 +145,7 @@ function keyOf(request: RouteRequest): Uint8Array {
 }
 
 /** Includes the current version, which the client needs for its next compare-and-set. */
-function preconditionFailed(
+export function preconditionFailed(
   version: number,
   text = `Nothing was written because ${describeVersion(version)}`,
 ): RouteResponse {

@@ -27,6 +27,7 @@ import { restoreRoutes } from './restore-routes.ts';
 import { jsonResponse, PROBE, type Route, type RouteResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
 import { snapshotRoutes } from './snapshot-routes.ts';
+import { updateRoutes } from './update-routes.ts';
 import { watchRoutes } from './watch-routes.ts';
 import { WHOAMI_ROUTE } from './whoami-route.ts';
 
@@ -52,6 +53,7 @@ export function allRoutes(options: RouteOptions): Route[] {
   const routes = [
     ...compatRoutes(options),
     ...kvRoutes(kv, limits),
+    ...updateRoutes(kv),
     ...batchRoutes(kv, limits),
     ...scanRoutes(kv, options.clock),
     ...leaseRoutes(kv),

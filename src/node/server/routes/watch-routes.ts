@@ -146,8 +146,8 @@ function wantsEvents(headers: Headers): boolean {
 
 function resultToJson({ events, token, isListing }: WatchResult, encoding: Encoding): object {
   return {
-    events: events.map(({ type, key, value, version, isInitial }) => {
-      return { type, ...bytesToJson({ key, value }, encoding), version, initial: isInitial };
+    events: events.map(({ type, key, value, version, isInitial: initial, isExpired: expired }) => {
+      return { type, ...bytesToJson({ key, value }, encoding), version, initial, expired };
     }),
     token,
     listing: isListing,

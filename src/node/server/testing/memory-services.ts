@@ -11,7 +11,8 @@ import {
 } from '../../../kernel/bytes.ts';
 import { type Clock, SystemClock, type Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { leaseOf, onlyResult } from '../../../kernel/kv/batches.ts';
+import { isUpdate, leaseOf, onlyResult } from '../../../kernel/kv/batches.ts';
+import { checkIncrements } from '../../../kernel/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -47,6 +48,7 @@ import type {
   Lease,
   PutRequest,
 } from '../../kv/kv-service.ts';
+import { type Evaluated, evaluateUpdate } from '../../kv/state/updates/updates.ts';
 import { type EventQuery, selectEvents } from '../../prophet/events/event-log.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
@@ -204,16 +206,22 @@ export class MemoryKv implements KvService {
     return lease;
   }
 
-  #write(writes: readonly BatchEntry[]): BatchResult {
+  #write(entries: readonly BatchEntry[]): BatchResult {
+    const updates = entries.map(
+      (write): Evaluated =>
+        isUpdate(write) ? evaluateUpdate(write, this.#keys.get(toMapKey(write.key))) : { write },
+    );
+    const writes = updates.map(({ write }) => write);
     const lease = leaseOf(writes);
     if (lease !== undefined) this.#liveLease(lease);
-    const found = writes.map(({ key, precondition }) => {
+    const found = entries.map(({ type, key, precondition }, at) => {
       const stored = this.#keys.get(toMapKey(key));
-      const conditionHeld = holds(precondition, stored);
-      return { conditionHeld, existed: stored !== undefined, version: stored?.version ?? 0 };
+      const conditionHeld = holds(precondition, stored) && (type !== 'touch' || !!stored);
+      const version = stored?.version ?? 0;
+      return { conditionHeld, existed: stored !== undefined, version, ...updates[at]?.counter };
     });
-    if (found.some(({ conditionHeld }) => !conditionHeld))
-      return { applied: false, results: found };
+    if (found.some(({ conditionHeld, failure }) => !conditionHeld || failure))
+      return checkIncrements(entries, { applied: false, results: found });
     this.#version += 1;
     const version = this.#version;
     for (const write of writes) {

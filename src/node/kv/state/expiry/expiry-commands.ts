@@ -14,10 +14,17 @@ export interface Binding {
 /** Stands for the version of a put that is not applied yet. */
 export const PENDING_VERSION = 0;
 
+interface Expiry {
+  /** Watchers learn that the keys have expired. It needs cluster version 10. */
+  readonly isMarked?: boolean;
+}
+
 export type LeaseCommand = { readonly generation: number } & (
   | { readonly type: 'grant'; readonly key: Uint8Array; readonly ttlMs: number }
-  /** `expire-lease` ends the lease only if its deadline has passed. `drop` deletes an ended one. */
-  | { readonly type: 'renew' | 'expire-lease' | 'drop'; readonly lease: LeaseId }
+  /** `drop` deletes an ended lease. */
+  | { readonly type: 'renew' | 'drop'; readonly lease: LeaseId }
+  /** Ends the lease only if its deadline has passed. */
+  | ({ readonly type: 'expire-lease'; readonly lease: LeaseId } & Expiry)
   | {
       readonly type: 'revoke';
       readonly lease: LeaseId;
@@ -29,7 +36,7 @@ export type LeaseCommand = { readonly generation: number } & (
 );
 
 /** Deletes those of the keys whose deadline has passed and that are not locked. */
-export interface ExpireCommand {
+export interface ExpireCommand extends Expiry {
   readonly type: 'expire';
   readonly generation: number;
   readonly keys: readonly Uint8Array[];
@@ -39,6 +46,8 @@ export type ExpiryCommand = LeaseCommand | ExpireCommand;
 
 /** Must differ from the kinds of the other commands of a shard. */
 const KIND = 10;
+/** Added to the position of the type. */
+const MARKED = 0x80;
 /** The position in this list is stored, so new entries go at the end. */
 const TYPES: readonly ExpiryCommand['type'][] = [
   'expire',
@@ -59,8 +68,9 @@ export function isEncodedExpiryCommand(bytes: Uint8Array): boolean {
 }
 
 export function encodeExpiryCommand(command: ExpiryCommand): Uint8Array {
-  const writer = new ByteWriter().u8(COMMAND_VERSION).u8(KIND).u8(TYPES.indexOf(command.type));
-  writer.u64(command.generation);
+  const mark = 'isMarked' in command && command.isMarked ? MARKED : 0;
+  const writer = new ByteWriter().u8(COMMAND_VERSION).u8(KIND);
+  writer.u8(TYPES.indexOf(command.type) + mark).u64(command.generation);
   if (command.type === 'expire') for (const key of command.keys) writer.bytes(key);
   else if (command.type === 'grant') writer.bytes(command.key).u64(command.ttlMs);
   else writeLeaseId(writer, command.lease);
@@ -70,12 +80,16 @@ export function encodeExpiryCommand(command: ExpiryCommand): Uint8Array {
 
 /** Throws DecodeError. Keys are views of `bytes`. */
 export function decodeExpiryCommand(bytes: Uint8Array): ExpiryCommand {
-  const type = isEncodedExpiryCommand(bytes) ? TYPES[bytes[2] ?? -1] : undefined;
+  const [, , code = -1] = bytes;
+  const type = isEncodedExpiryCommand(bytes) ? TYPES[code % MARKED] : undefined;
   if (type === undefined) throw new DecodeError('Unknown expiry command');
   const reader = new ByteReader(bytes, 3);
   const command = readCommand(reader, type);
   reader.end();
-  return command;
+  if (code < MARKED) return command;
+  if (command.type === 'expire' || command.type === 'expire-lease')
+    return { ...command, isMarked: true };
+  throw new DecodeError('Only an expiry can be marked');
 }
 
 function readCommand(reader: ByteReader, type: ExpiryCommand['type']): ExpiryCommand {

@@ -6,6 +6,7 @@ import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { timerKey } from '../../../storage/keys.ts';
 import type { ShardValues } from '../shard-values.ts';
 import type { TransactionTable } from '../transactions/transaction-table.ts';
+import type { ExpireCommand } from './expiry-commands.ts';
 import type { ShardClock } from './shard-clock.ts';
 import type { Timers } from './timers.ts';
 
@@ -21,7 +22,7 @@ const LOCKED_RETRY_MS = 100;
 
 /** Returns the number of deleted keys, which share one version. */
 export function expireKeys(
-  keys: readonly Uint8Array[],
+  { keys, isMarked }: ExpireCommand,
   state: ExpiryState,
   batch: ApplyBatch,
 ): number {
@@ -38,7 +39,7 @@ export function expireKeys(
       timers.report(timerKey(key), clock.timestamp + LOCKED_RETRY_MS);
     } else {
       version ??= values.nextVersion();
-      values.delete(key, version, current);
+      values.delete(key, version, current, isMarked);
       count += 1;
     }
   }

@@ -29,9 +29,13 @@ interface LeaseState {
   readonly deadline: number;
   readonly ttlMs: number;
   readonly isEnded: boolean;
+  /** A marked expiry has ended it. */
+  readonly isExpired?: boolean;
   readonly bindings: readonly Binding[];
 }
 
+/** In place of `isEnded`. */
+const EXPIRED = 2;
 const SWEEP_MS = 1000;
 const NOT_FOUND: CommandResult = { type: 'lease-not-found' };
 const DONE: CommandResult = { type: 'done' };
@@ -57,8 +61,9 @@ export class LeaseTable {
       case 'revoke':
         return this.#end(id, state);
       case 'expire-lease':
-        if (state.isEnded || this.#options.clock.hasPassed(state.deadline))
-          return this.#end(id, state);
+        if (state.isEnded) return this.#end(id, state);
+        if (this.#options.clock.hasPassed(state.deadline))
+          return this.#end(id, { ...state, isExpired: command.isMarked === true });
         this.#options.timers.report(leaseKey(id), state.deadline);
         return DONE;
       case 'prune':
@@ -108,7 +113,7 @@ export class LeaseTable {
       isEnded: true,
       deadline: this.#options.clock.timestamp + SWEEP_MS,
     });
-    return { type: 'lease-ended', bindings: state.bindings };
+    return { type: state.isExpired ? 'lease-expired' : 'lease-ended', bindings: state.bindings };
   }
 
   #read(id: LeaseId, flushed: RecordReader): LeaseState | undefined {
@@ -117,21 +122,20 @@ export class LeaseTable {
     return record && readLease(key, record);
   }
 
-  #write(id: LeaseId, { deadline, ttlMs, isEnded, bindings }: LeaseState): void {
+  #write(id: LeaseId, { deadline, ttlMs, isEnded, isExpired, bindings }: LeaseState): void {
     this.#options.timers.set(leaseKey(id), deadline, (writer) =>
-      writeBindings(writer.u64(ttlMs).bool(isEnded), bindings),
+      writeBindings(writer.u64(ttlMs).u8(isExpired ? EXPIRED : Number(isEnded)), bindings),
     );
   }
 }
 
 /** Throws CorruptRecordError. */
 function readLease(key: Uint8Array, record: Uint8Array): LeaseState {
-  return readRecord(key, record, (reader) => ({
-    deadline: reader.u64(),
-    ttlMs: reader.u64(),
-    isEnded: reader.bool(),
-    bindings: readBindings(reader),
-  }));
+  return readRecord(key, record, (reader) => {
+    const [deadline, ttlMs, end] = [reader.u64(), reader.u64(), reader.u8()];
+    const bindings = readBindings(reader);
+    return { deadline, ttlMs, isEnded: end > 0, isExpired: end === EXPIRED, bindings };
+  });
 }
 
 /** A key's new binding replaces its old one. */

@@ -56,6 +56,8 @@ const RECORD_VERSION = 1;
 const MERGED_VERSION = 2;
 /** A flag, a version and two lengths. */
 const EVENT_BYTES = 17;
+/** `expired` needs cluster version 10. */
+const FLAG = { delete: 0, put: 1, expired: 2 } as const;
 
 /** The stored size. */
 export function sizeOfEvent({ key, value }: WatchEvent): number {
@@ -70,7 +72,7 @@ export function encodeHistoryRecord(
   const writer = recordWriter(RECORD_VERSION, bytes).u64(position);
   for (const event of events) {
     writer
-      .bool(event.type === 'put')
+      .u8(FLAG[event.isExpired === true ? 'expired' : event.type])
       .u64(event.version)
       .bytes(event.key)
       .bytes(event.value);
@@ -94,8 +96,15 @@ export function readPosition(key: Uint8Array, record: Uint8Array): number {
 }
 
 function readEvent(reader: ByteReader): WatchEvent {
-  const type = reader.bool() ? 'put' : 'delete';
-  return { type, version: reader.u64(), key: reader.bytes(), value: reader.bytes() };
+  const flag = reader.u8();
+  const type = flag === FLAG.put ? 'put' : 'delete';
+  const event = {
+    type,
+    version: reader.u64(),
+    key: reader.bytes(),
+    value: reader.bytes(),
+  } as const;
+  return flag === FLAG.expired ? { ...event, isExpired: true } : event;
 }
 
 export function encodeHistoryState(key: Uint8Array, state: HistoryState): Uint8Array {

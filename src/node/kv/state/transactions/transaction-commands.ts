@@ -16,6 +16,7 @@ import {
   type WriteHeader,
   writeLeaseId,
 } from '../commands.ts';
+import { hasOutcome, readOutcome, writeOutcome } from '../updates/counter-codec.ts';
 import { readTransaction, type Transaction, writeTransaction } from './transaction.ts';
 
 /** Evaluates entries in a shard other than the primary, and locks their keys. */
@@ -72,7 +73,7 @@ const TYPES: readonly TransactionCommand['type'][] = [
   'resolve',
   'forget',
 ];
-const ROLE = { write: 0, check: 1, leasedPut: 2 } as const;
+const ROLE = { write: 0, check: 1, leasedPut: 2, increment: 3 } as const;
 const OVERHEAD_BYTES = 256;
 /** Far beyond any real counter, and low enough that incrementing it stays exact. */
 const VERSION_MAX = Number.MAX_SAFE_INTEGER - 2 ** 40;
@@ -145,17 +146,22 @@ function readVersion(reader: ByteReader): number {
 
 function writePrepared(writer: ByteWriter, prepared: readonly PreparedKey[]): void {
   writer.u32(prepared.length);
-  for (const { position, key, isCheck, lease, conditionHeld, existed, version } of prepared) {
+  for (const one of prepared) {
+    const { position, key, isCheck, lease, conditionHeld, existed, version } = one;
     writer.u32(position).bytes(key);
-    if (lease === undefined) writer.u8(isCheck ? ROLE.check : ROLE.write);
+    if (hasOutcome(one)) writeOutcome(writer.u8(ROLE.increment), one);
+    else if (lease === undefined) writer.u8(isCheck ? ROLE.check : ROLE.write);
     else writeLeaseId(writer.u8(ROLE.leasedPut), lease);
     writer.bool(conditionHeld).bool(existed).u64(version);
   }
 }
 
-function readRole(reader: ByteReader): Pick<PreparedKey, 'isCheck' | 'lease'> {
+function readRole(
+  reader: ByteReader,
+): Pick<PreparedKey, 'isCheck' | 'lease' | 'value' | 'failure'> {
   const role = reader.u8();
   if (role === ROLE.leasedPut) return { isCheck: false, lease: readLeaseId(reader) };
+  if (role === ROLE.increment) return { isCheck: false, ...readOutcome(reader) };
   return { isCheck: role !== ROLE.write };
 }
 

@@ -73,7 +73,9 @@ test('a late duplicate of a prepare takes no lock again', async () => {
 
 test('a prepare with a failed condition takes no lock', async () => {
   const rig = new MachineRig();
-  await rig.one(FIRST.prepare(put('x'), { ...put('y'), precondition: { type: 'present' } }));
+  await rig.one(
+    FIRST.prepare(put('x'), { type: 'delete', key: utf8('y'), precondition: { type: 'present' } }),
+  );
   assert.deepEqual(rig.machine.transactions.allLocks(), []);
 });
 

@@ -14,7 +14,7 @@ import type { ApplyBatch } from '../../../shard/model/state-machine.ts';
 import { type CommandResult, encodeResult } from '../results.ts';
 import type { SessionTable } from '../sessions/sessions.ts';
 import { entriesOf, type StampedCommand } from '../shard-command.ts';
-import { resultOfKey, type ShardValues } from '../shard-values.ts';
+import { isApplicable, resultOfKey, type ShardValues } from '../shard-values.ts';
 import { NOT_COMMITTED, stampOf, type Transaction } from './transaction.ts';
 import type { CleanupCommand, CommitCommand, PrepareCommand } from './transaction-commands.ts';
 import type { TransactionTable } from './transaction-table.ts';
@@ -50,8 +50,8 @@ export class TwoPhaseCommit {
   prepare({ transaction, writes }: PrepareCommand, batch: ApplyBatch): CommandResult {
     const { values, table } = this.#options;
     const found = values.find(writes, batch);
-    if (found.every(({ conditionHeld }) => conditionHeld)) {
-      table.lock({ transaction, writes });
+    if (found.every(isApplicable)) {
+      table.lock({ transaction, writes: found.map(({ write }) => write) });
       values.nextVersion();
     }
     const results = found.map((one) => resultOfKey(one, undefined));
@@ -62,7 +62,9 @@ export class TwoPhaseCommit {
     const { values, table } = this.#options;
     const { transaction, prepared } = command;
     const found = values.find(command.writes, batch);
-    const applied = [...found, ...prepared].every(({ conditionHeld }) => conditionHeld);
+    const applied =
+      found.every(isApplicable) &&
+      prepared.every(({ conditionHeld, failure }) => conditionHeld && failure === undefined);
     let version: number | undefined;
     if (applied) {
       values.raiseVersion(command.versionFloor);
@@ -71,9 +73,12 @@ export class TwoPhaseCommit {
       table.addCommit({ transaction, version, keys: prepared.map(({ key }) => key) });
     }
     const results = found.map((one) => resultOfKey(one, version));
-    for (const { position, isCheck, conditionHeld, existed, version: current } of prepared) {
-      const result = { conditionHeld, existed, version: isCheck ? current : (version ?? current) };
-      results.splice(position, 0, result);
+    for (const { position, isCheck, key: _, lease: __, ...result } of prepared) {
+      results.splice(
+        position,
+        0,
+        isCheck || version === undefined ? result : { ...result, version },
+      );
     }
     return { type: applied ? 'committed' : 'batch-written', applied, results };
   }

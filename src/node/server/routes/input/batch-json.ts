@@ -1,16 +1,31 @@
 // The JSON form of a batch, which `POST /v1/batch` and `mkv batch` read:
 // `{"writes":[{"type":"put","key":"a","value":"1","if":"absent"}, ...]}`. `if` is "absent",
-// "present" or the version that the key must have. A put may have `ttlMs` or `lease`. Bytes are
-// encoded as in `byte-text.ts`.
+// "present" or the version that the key must have. A put may have `ttlMs`, `lease` or `keepTtl`.
+// Bytes are encoded as in `byte-text.ts`.
 
 import { invalid, MatrixError } from '../../../../kernel/errors.ts';
 import type { JsonObject } from '../../../../kernel/json-reader.ts';
 import { BATCH_WRITES_MAX } from '../../../../kernel/kv/batches.ts';
-import type { BatchEntry, Lifetime, Precondition } from '../../../../kernel/kv/kv-types.ts';
+import { COUNTER_RULE, parseCounter } from '../../../../kernel/kv/counters.ts';
+import type {
+  BatchEntry,
+  BatchResult,
+  KeyIncrement,
+  KeyTouch,
+  Lifetime,
+  Precondition,
+} from '../../../../kernel/kv/kv-types.ts';
 import { parseLeaseId } from '../../../../kernel/kv/lease-id.ts';
 import { checkLifetime } from '../../limits.ts';
 import { bytesFromJson } from './byte-text.ts';
-import { allowFields, idField, objectsField, parseJsonObject, stringField } from './json-body.ts';
+import {
+  allowFields,
+  flagField,
+  idField,
+  objectsField,
+  parseJsonObject,
+  stringField,
+} from './json-body.ts';
 
 export function parseBatch(body: Uint8Array): readonly BatchEntry[] {
   const json = parseJsonObject(body, { listItemsMax: BATCH_WRITES_MAX });
@@ -26,11 +41,36 @@ export function parseBatch(body: Uint8Array): readonly BatchEntry[] {
   });
 }
 
+/** A counter is a string, because many JSON parsers round numbers above 2^53. */
+export function batchResultToJson({ applied, results }: BatchResult): object {
+  return { applied, results: results.map((one) => ({ ...one, value: one.value?.toString() })) };
+}
+
+export function parseIncrement(json: JsonObject): KeyIncrement {
+  allowFields(json, ['key', 'encoding', 'by', 'ttlMs']);
+  const given = Object.hasOwn(json, 'by') ? json['by'] : 1;
+  const by =
+    typeof given === 'string' || Number.isSafeInteger(given)
+      ? parseCounter(String(given))
+      : undefined;
+  if (by === undefined)
+    throw invalid(`Field "by" is not ${COUNTER_RULE}: above 2^53, use a string`);
+  return { type: 'increment', ...bytesFromJson(json, ['key']), by, ...lifetimeIn(json) };
+}
+
+export function parseTouch(json: JsonObject): KeyTouch {
+  allowFields(json, ['key', 'encoding', 'if', 'ttlMs']);
+  if (!Object.hasOwn(json, 'ttlMs'))
+    throw invalid('Field "ttlMs" is missing: set it to null to remove the TTL');
+  const lifetime = json['ttlMs'] === null ? {} : lifetimeIn(json);
+  return { type: 'touch', ...bytesFromJson(json, ['key']), ...preconditionIn(json), ...lifetime };
+}
+
 function parseWrite(json: JsonObject): BatchEntry {
   const type = stringField(json, 'type');
   switch (type) {
     case 'put':
-      allowFields(json, ['type', 'key', 'value', 'encoding', 'if', 'ttlMs', 'lease']);
+      allowFields(json, ['type', 'key', 'value', 'encoding', 'if', 'ttlMs', 'lease', 'keepTtl']);
       return {
         type,
         ...bytesFromJson(json, ['key', 'value']),
@@ -40,6 +80,10 @@ function parseWrite(json: JsonObject): BatchEntry {
     case 'delete':
       allowFields(json, ['type', 'key', 'encoding', 'if']);
       return { type, ...bytesFromJson(json, ['key']), ...preconditionIn(json) };
+    case 'increment': {
+      const { type: _, ...fields } = json;
+      return parseIncrement(fields);
+    }
     case 'check': {
       allowFields(json, ['type', 'key', 'encoding', 'if']);
       const { precondition } = preconditionIn(json);
@@ -47,7 +91,9 @@ function parseWrite(json: JsonObject): BatchEntry {
       return { type, ...bytesFromJson(json, ['key']), precondition };
     }
     default:
-      throw invalid(`Field "type" is ${JSON.stringify(type)}, expected put, delete or check`);
+      throw invalid(
+        `Field "type" is ${JSON.stringify(type)}, expected put, delete, increment or check`,
+      );
   }
 }
 
@@ -55,6 +101,7 @@ function lifetimeIn(json: JsonObject): Lifetime {
   const lifetime = {
     ...(Object.hasOwn(json, 'ttlMs') && { ttlMs: idField(json, 'ttlMs') }),
     ...(Object.hasOwn(json, 'lease') && { lease: parseLeaseId(stringField(json, 'lease')) }),
+    ...(flagField(json, 'keepTtl') && { keepTtl: true as const }),
   };
   checkLifetime(lifetime);
   return lifetime;

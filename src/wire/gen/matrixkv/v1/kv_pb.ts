@@ -175,6 +175,11 @@ export interface PutRequest {
   ttlMs: number | undefined;
   /** The id of a lease, whose end deletes the key unless it is written again. Excludes `ttl_ms`. */
   lease: string | undefined;
+  /**
+   * The key keeps its TTL or lease. Excludes both fields above. Needs cluster version 10, and a node
+   * of an older release ignores it.
+   */
+  keepTtl: boolean;
 }
 
 export interface PutRequestInit {
@@ -183,6 +188,7 @@ export interface PutRequestInit {
   readonly precondition?: PreconditionInit | undefined;
   readonly ttlMs?: number | undefined;
   readonly lease?: string | undefined;
+  readonly keepTtl?: boolean | undefined;
 }
 
 export const PutRequest: MessageCodec<PutRequestInit, PutRequest> = messageCodec(
@@ -191,6 +197,7 @@ export const PutRequest: MessageCodec<PutRequestInit, PutRequest> = messageCodec
 );
 
 export function writePutRequest(writer: MessageWriter, message: PutRequestInit): void {
+  writer.bool(6, message.keepTtl);
   if (message.lease !== undefined) writer.presentString(5, message.lease);
   if (message.ttlMs !== undefined) writer.presentUint64(4, message.ttlMs);
   writer.message(3, message.precondition, writePrecondition);
@@ -207,6 +214,7 @@ export function readPutRequest(
     precondition: undefined,
     ttlMs: undefined,
     lease: undefined,
+    keepTtl: false,
   },
 ): PutRequest {
   while (reader.isBefore(end)) {
@@ -225,6 +233,9 @@ export function readPutRequest(
         break;
       case 5:
         message.lease = reader.string();
+        break;
+      case 6:
+        message.keepTtl = reader.bool();
         break;
       default:
         reader.skip();
@@ -367,6 +378,152 @@ export function readDeleteResponse(
   return message;
 }
 
+/** A counter is a value that holds a signed 64-bit integer in decimal. An absent key counts as 0. */
+export interface IncrementRequest {
+  key: Uint8Array;
+  /** May be negative or 0. Default: 1. */
+  by: bigint | undefined;
+  /** For a key that the increment creates. An existing key keeps its TTL or lease. */
+  ttlMs: number | undefined;
+}
+
+export interface IncrementRequestInit {
+  readonly key?: Uint8Array | undefined;
+  readonly by?: bigint | undefined;
+  readonly ttlMs?: number | undefined;
+}
+
+export const IncrementRequest: MessageCodec<IncrementRequestInit, IncrementRequest> = messageCodec(
+  'matrixkv.v1.IncrementRequest',
+  { write: writeIncrementRequest, read: readIncrementRequest },
+);
+
+export function writeIncrementRequest(writer: MessageWriter, message: IncrementRequestInit): void {
+  if (message.ttlMs !== undefined) writer.presentUint64(3, message.ttlMs);
+  if (message.by !== undefined) writer.presentBigInt64(2, message.by);
+  writer.bytes(1, message.key);
+}
+
+export function readIncrementRequest(
+  reader: MessageReader,
+  end: number,
+  message: IncrementRequest = { key: EMPTY, by: undefined, ttlMs: undefined },
+): IncrementRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.key = reader.bytes();
+        break;
+      case 2:
+        message.by = reader.bigInt64();
+        break;
+      case 3:
+        message.ttlMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface IncrementResponse {
+  /** The counter after the increment. */ value: bigint;
+  existed: boolean;
+  version: number;
+}
+
+export interface IncrementResponseInit {
+  readonly value?: bigint | undefined;
+  readonly existed?: boolean | undefined;
+  readonly version?: number | undefined;
+}
+
+export const IncrementResponse: MessageCodec<IncrementResponseInit, IncrementResponse> =
+  messageCodec('matrixkv.v1.IncrementResponse', {
+    write: writeIncrementResponse,
+    read: readIncrementResponse,
+  });
+
+export function writeIncrementResponse(
+  writer: MessageWriter,
+  message: IncrementResponseInit,
+): void {
+  writer.uint64(3, message.version);
+  writer.bool(2, message.existed);
+  writer.bigInt64(1, message.value);
+}
+
+export function readIncrementResponse(
+  reader: MessageReader,
+  end: number,
+  message: IncrementResponse = { value: 0n, existed: false, version: 0 },
+): IncrementResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.value = reader.bigInt64();
+        break;
+      case 2:
+        message.existed = reader.bool();
+        break;
+      case 3:
+        message.version = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface TouchRequest {
+  key: Uint8Array;
+  precondition: Precondition | undefined;
+  /** Required. Replaces the key's TTL or lease. With 0, the key becomes permanent. */
+  ttlMs: number | undefined;
+}
+
+export interface TouchRequestInit {
+  readonly key?: Uint8Array | undefined;
+  readonly precondition?: PreconditionInit | undefined;
+  readonly ttlMs?: number | undefined;
+}
+
+export const TouchRequest: MessageCodec<TouchRequestInit, TouchRequest> = messageCodec(
+  'matrixkv.v1.TouchRequest',
+  { write: writeTouchRequest, read: readTouchRequest },
+);
+
+export function writeTouchRequest(writer: MessageWriter, message: TouchRequestInit): void {
+  if (message.ttlMs !== undefined) writer.presentUint64(3, message.ttlMs);
+  writer.message(2, message.precondition, writePrecondition);
+  writer.bytes(1, message.key);
+}
+
+export function readTouchRequest(
+  reader: MessageReader,
+  end: number,
+  message: TouchRequest = { key: EMPTY, precondition: undefined, ttlMs: undefined },
+): TouchRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.key = reader.bytes();
+        break;
+      case 2:
+        message.precondition = readPrecondition(reader, reader.end(), message.precondition);
+        break;
+      case 3:
+        message.ttlMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export interface ScanRequest {
   /** Inclusive. Empty starts at the first key. */ start: Uint8Array;
   /** Exclusive. Empty means no upper bound. */
@@ -434,6 +591,8 @@ export interface ScanItem {
   /** As in GetResponse. */
   ttlMs: number;
   leased: boolean;
+  /** The version at which the key was put under its lease, if a later write has kept the lease. */
+  boundVersion: number;
 }
 
 export interface ScanItemInit {
@@ -442,6 +601,7 @@ export interface ScanItemInit {
   readonly version?: number | undefined;
   readonly ttlMs?: number | undefined;
   readonly leased?: boolean | undefined;
+  readonly boundVersion?: number | undefined;
 }
 
 export const ScanItem: MessageCodec<ScanItemInit, ScanItem> = messageCodec('matrixkv.v1.ScanItem', {
@@ -450,6 +610,7 @@ export const ScanItem: MessageCodec<ScanItemInit, ScanItem> = messageCodec('matr
 });
 
 export function writeScanItem(writer: MessageWriter, message: ScanItemInit): void {
+  writer.uint64(6, message.boundVersion);
   writer.bool(5, message.leased);
   writer.uint64(4, message.ttlMs);
   writer.uint64(3, message.version);
@@ -460,7 +621,14 @@ export function writeScanItem(writer: MessageWriter, message: ScanItemInit): voi
 export function readScanItem(
   reader: MessageReader,
   end: number,
-  message: ScanItem = { key: EMPTY, value: EMPTY, version: 0, ttlMs: 0, leased: false },
+  message: ScanItem = {
+    key: EMPTY,
+    value: EMPTY,
+    version: 0,
+    ttlMs: 0,
+    leased: false,
+    boundVersion: 0,
+  },
 ): ScanItem {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -478,6 +646,9 @@ export function readScanItem(
         break;
       case 5:
         message.leased = reader.bool();
+        break;
+      case 6:
+        message.boundVersion = reader.uint64();
         break;
       default:
         reader.skip();
@@ -579,6 +750,9 @@ export interface BatchWrite {
     | { case: 'check'; value: CheckRequest }
     /** Same as `put`, but an older release rejects it, instead of ignoring its TTL or lease. */
     | { case: 'expiringPut'; value: PutRequest }
+    /** Same as `put`, but an older release rejects it, instead of ignoring `keep_ttl`. */
+    | { case: 'keepingPut'; value: PutRequest }
+    | { case: 'increment'; value: IncrementRequest }
     | { case: undefined; value?: undefined };
 }
 
@@ -588,6 +762,8 @@ export interface BatchWriteInit {
     | { readonly case: 'delete'; readonly value: DeleteRequestInit }
     | { readonly case: 'check'; readonly value: CheckRequestInit }
     | { readonly case: 'expiringPut'; readonly value: PutRequestInit }
+    | { readonly case: 'keepingPut'; readonly value: PutRequestInit }
+    | { readonly case: 'increment'; readonly value: IncrementRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -610,6 +786,12 @@ export function writeBatchWrite(writer: MessageWriter, message: BatchWriteInit):
       break;
     case 'expiringPut':
       writer.message(4, message.write.value, writePutRequest);
+      break;
+    case 'keepingPut':
+      writer.message(5, message.write.value, writePutRequest);
+      break;
+    case 'increment':
+      writer.message(6, message.write.value, writeIncrementRequest);
       break;
   }
 }
@@ -658,6 +840,26 @@ export function readBatchWrite(
             reader,
             reader.end(),
             message.write.case === 'expiringPut' ? message.write.value : undefined,
+          ),
+        };
+        break;
+      case 5:
+        message.write = {
+          case: 'keepingPut',
+          value: readPutRequest(
+            reader,
+            reader.end(),
+            message.write.case === 'keepingPut' ? message.write.value : undefined,
+          ),
+        };
+        break;
+      case 6:
+        message.write = {
+          case: 'increment',
+          value: readIncrementRequest(
+            reader,
+            reader.end(),
+            message.write.case === 'increment' ? message.write.value : undefined,
           ),
         };
         break;
@@ -716,12 +918,15 @@ export interface BatchResult {
    * applied, the key's current version (0 for a missing key).
    */
   version: number;
+  /** For an increment in a batch that was applied, the counter after it. */
+  value: bigint | undefined;
 }
 
 export interface BatchResultInit {
   readonly conditionHeld?: boolean | undefined;
   readonly existed?: boolean | undefined;
   readonly version?: number | undefined;
+  readonly value?: bigint | undefined;
 }
 
 export const BatchResult: MessageCodec<BatchResultInit, BatchResult> = messageCodec(
@@ -730,6 +935,7 @@ export const BatchResult: MessageCodec<BatchResultInit, BatchResult> = messageCo
 );
 
 export function writeBatchResult(writer: MessageWriter, message: BatchResultInit): void {
+  if (message.value !== undefined) writer.presentBigInt64(4, message.value);
   writer.uint64(3, message.version);
   writer.bool(2, message.existed);
   writer.bool(1, message.conditionHeld);
@@ -738,7 +944,7 @@ export function writeBatchResult(writer: MessageWriter, message: BatchResultInit
 export function readBatchResult(
   reader: MessageReader,
   end: number,
-  message: BatchResult = { conditionHeld: false, existed: false, version: 0 },
+  message: BatchResult = { conditionHeld: false, existed: false, version: 0, value: undefined },
 ): BatchResult {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -750,6 +956,9 @@ export function readBatchResult(
         break;
       case 3:
         message.version = reader.uint64();
+        break;
+      case 4:
+        message.value = reader.bigInt64();
         break;
       default:
         reader.skip();
@@ -1154,6 +1363,8 @@ export interface WatchEvent {
   version: number;
   /** The put reports a key that existed, and not a change. */
   initial: boolean;
+  /** The key was deleted because its TTL or lease expired. Always false below cluster version 10. */
+  expired: boolean;
 }
 
 export interface WatchEventInit {
@@ -1162,6 +1373,7 @@ export interface WatchEventInit {
   readonly value?: Uint8Array | undefined;
   readonly version?: number | undefined;
   readonly initial?: boolean | undefined;
+  readonly expired?: boolean | undefined;
 }
 
 export const WatchEvent: MessageCodec<WatchEventInit, WatchEvent> = messageCodec(
@@ -1170,6 +1382,7 @@ export const WatchEvent: MessageCodec<WatchEventInit, WatchEvent> = messageCodec
 );
 
 export function writeWatchEvent(writer: MessageWriter, message: WatchEventInit): void {
+  writer.bool(6, message.expired);
   writer.bool(5, message.initial);
   writer.uint64(4, message.version);
   writer.bytes(3, message.value);
@@ -1180,7 +1393,14 @@ export function writeWatchEvent(writer: MessageWriter, message: WatchEventInit):
 export function readWatchEvent(
   reader: MessageReader,
   end: number,
-  message: WatchEvent = { deleted: false, key: EMPTY, value: EMPTY, version: 0, initial: false },
+  message: WatchEvent = {
+    deleted: false,
+    key: EMPTY,
+    value: EMPTY,
+    version: 0,
+    initial: false,
+    expired: false,
+  },
 ): WatchEvent {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -1198,6 +1418,9 @@ export function readWatchEvent(
         break;
       case 5:
         message.initial = reader.bool();
+        break;
+      case 6:
+        message.expired = reader.bool();
         break;
       default:
         reader.skip();
@@ -1256,7 +1479,7 @@ export function readWatchResponse(
 
 export const KV_PROTO: ProtoFile = {
   descriptor:
-    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSKCAQoLR2V0UmVzcG9uc2USFAoFZm91bmQYASABKAhSBWZvdW5kEhQKBXZhbHVlGAIgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhUKBnR0bF9tcxgEIAEoBFIFdHRsTXMSFgoGbGVhc2VkGAUgASgIUgZsZWFzZWQibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24ivwEKClB1dFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEj0KDHByZWNvbmRpdGlvbhgDIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgEIAEoBEgAUgV0dGxNc4gBARIZCgVsZWFzZRgFIAEoCUgBUgVsZWFzZYgBAUIJCgdfdHRsX21zQggKBl9sZWFzZSJbCgtQdXRSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiJgCg1EZWxldGVSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIl4KDkRlbGV0ZVJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSGAoHZXhpc3RlZBgCIAEoCFIHZXhpc3RlZBIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uIoIBCgtTY2FuUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0EhgKB3JldmVyc2UYBCABKAhSB3JldmVyc2USGwoJa2V5c19vbmx5GAUgASgIUghrZXlzT25seSJ7CghTY2FuSXRlbRIQCgNrZXkYASABKAxSA2tleRIUCgV2YWx1ZRgCIAEoDFIFdmFsdWUSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbhIVCgZ0dGxfbXMYBCABKARSBXR0bE1zEhYKBmxlYXNlZBgFIAEoCFIGbGVhc2VkIl0KDFNjYW5SZXNwb25zZRIrCgVpdGVtcxgBIAMoCzIVLm1hdHJpeGt2LnYxLlNjYW5JdGVtUgVpdGVtcxIXCgRuZXh0GAIgASgMSABSBG5leHSIAQFCBwoFX25leHQiXwoMQ2hlY2tSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIukBCgpCYXRjaFdyaXRlEisKA3B1dBgBIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIDcHV0EjQKBmRlbGV0ZRgCIAEoCzIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3RIAFIGZGVsZXRlEjEKBWNoZWNrGAMgASgLMhkubWF0cml4a3YudjEuQ2hlY2tSZXF1ZXN0SABSBWNoZWNrEjwKDGV4cGlyaW5nX3B1dBgEIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFILZXhwaXJpbmdQdXRCBwoFd3JpdGUiPwoMQmF0Y2hSZXF1ZXN0Ei8KBndyaXRlcxgBIAMoCzIXLm1hdHJpeGt2LnYxLkJhdGNoV3JpdGVSBndyaXRlcyJoCgtCYXRjaFJlc3VsdBIlCg5jb25kaXRpb25faGVsZBgBIAEoCFINY29uZGl0aW9uSGVsZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iXQoNQmF0Y2hSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEjIKB3Jlc3VsdHMYAiADKAsyGC5tYXRyaXhrdi52MS5CYXRjaFJlc3VsdFIHcmVzdWx0cyI2CgxDb3VudFJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kIkcKDUNvdW50UmVzcG9uc2USFAoFY291bnQYASABKA1SBWNvdW50EhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dCI5CgxHcmFudFJlcXVlc3QSEgoEbmFtZRgBIAEoDFIEbmFtZRIVCgZ0dGxfbXMYAiABKARSBXR0bE1zIjwKDUdyYW50UmVzcG9uc2USFAoFbGVhc2UYASABKAlSBWxlYXNlEhUKBnR0bF9tcxgCIAEoBFIFdHRsTXMiJAoMUmVuZXdSZXF1ZXN0EhQKBWxlYXNlGAEgASgJUgVsZWFzZSImCg1SZW5ld1Jlc3BvbnNlEhUKBnR0bF9tcxgBIAEoBFIFdHRsTXMiJQoNUmV2b2tlUmVxdWVzdBIUCgVsZWFzZRgBIAEoCVIFbGVhc2UiEAoOUmV2b2tlUmVzcG9uc2UiZgoMV2F0Y2hSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgV0b2tlbhgDIAEoCVIFdG9rZW4SGAoHaW5pdGlhbBgEIAEoCFIHaW5pdGlhbCKCAQoKV2F0Y2hFdmVudBIYCgdkZWxldGVkGAEgASgIUgdkZWxldGVkEhAKA2tleRgCIAEoDFIDa2V5EhQKBXZhbHVlGAMgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAQgASgEUgd2ZXJzaW9uEhgKB2luaXRpYWwYBSABKAhSB2luaXRpYWwicAoNV2F0Y2hSZXNwb25zZRIvCgZldmVudHMYASADKAsyFy5tYXRyaXhrdi52MS5XYXRjaEV2ZW50UgZldmVudHMSFAoFdG9rZW4YAiABKAlSBXRva2VuEhgKB2xpc3RpbmcYAyABKAhSB2xpc3Rpbmcy/QQKAktWEjgKA0dldBIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3QaGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZRI4CgNQdXQSFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0GhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2USQQoGRGVsZXRlEhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdBobLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlEj4KBUJhdGNoEhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZRI7CgRTY2FuEhgubWF0cml4a3YudjEuU2NhblJlcXVlc3QaGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2USPgoFQ291bnQSGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3QaGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlEj4KBUdyYW50EhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0GhoubWF0cml4a3YudjEuR3JhbnRSZXNwb25zZRI+CgVSZW5ldxIZLm1hdHJpeGt2LnYxLlJlbmV3UmVxdWVzdBoaLm1hdHJpeGt2LnYxLlJlbmV3UmVzcG9uc2USQQoGUmV2b2tlEhoubWF0cml4a3YudjEuUmV2b2tlUmVxdWVzdBobLm1hdHJpeGt2LnYxLlJldm9rZVJlc3BvbnNlEkAKBVdhdGNoEhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuV2F0Y2hSZXNwb25zZTABQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
+    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSKCAQoLR2V0UmVzcG9uc2USFAoFZm91bmQYASABKAhSBWZvdW5kEhQKBXZhbHVlGAIgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhUKBnR0bF9tcxgEIAEoBFIFdHRsTXMSFgoGbGVhc2VkGAUgASgIUgZsZWFzZWQibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24i2gEKClB1dFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEj0KDHByZWNvbmRpdGlvbhgDIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgEIAEoBEgAUgV0dGxNc4gBARIZCgVsZWFzZRgFIAEoCUgBUgVsZWFzZYgBARIZCghrZWVwX3R0bBgGIAEoCFIHa2VlcFR0bEIJCgdfdHRsX21zQggKBl9sZWFzZSJbCgtQdXRSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiJgCg1EZWxldGVSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIl4KDkRlbGV0ZVJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSGAoHZXhpc3RlZBgCIAEoCFIHZXhpc3RlZBIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uImsKEEluY3JlbWVudFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFwoCYnkYAiABKANCAjABSABSAmJ5iAEBEhoKBnR0bF9tcxgDIAEoBEgBUgV0dGxNc4gBAUIFCgNfYnlCCQoHX3R0bF9tcyJhChFJbmNyZW1lbnRSZXNwb25zZRIYCgV2YWx1ZRgBIAEoA0ICMAFSBXZhbHVlEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiKGAQoMVG91Y2hSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgDIAEoBEgAUgV0dGxNc4gBAUIJCgdfdHRsX21zIoIBCgtTY2FuUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0EhgKB3JldmVyc2UYBCABKAhSB3JldmVyc2USGwoJa2V5c19vbmx5GAUgASgIUghrZXlzT25seSKgAQoIU2Nhbkl0ZW0SEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SFQoGdHRsX21zGAQgASgEUgV0dGxNcxIWCgZsZWFzZWQYBSABKAhSBmxlYXNlZBIjCg1ib3VuZF92ZXJzaW9uGAYgASgEUgxib3VuZFZlcnNpb24iXQoMU2NhblJlc3BvbnNlEisKBWl0ZW1zGAEgAygLMhUubWF0cml4a3YudjEuU2Nhbkl0ZW1SBWl0ZW1zEhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dCJfCgxDaGVja1JlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSPQoMcHJlY29uZGl0aW9uGAIgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24i5AIKCkJhdGNoV3JpdGUSKwoDcHV0GAEgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAIgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSMQoFY2hlY2sYAyABKAsyGS5tYXRyaXhrdi52MS5DaGVja1JlcXVlc3RIAFIFY2hlY2sSPAoMZXhwaXJpbmdfcHV0GAQgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgtleHBpcmluZ1B1dBI6CgtrZWVwaW5nX3B1dBgFIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIKa2VlcGluZ1B1dBI9CglpbmNyZW1lbnQYBiABKAsyHS5tYXRyaXhrdi52MS5JbmNyZW1lbnRSZXF1ZXN0SABSCWluY3JlbWVudEIHCgV3cml0ZSI/CgxCYXRjaFJlcXVlc3QSLwoGd3JpdGVzGAEgAygLMhcubWF0cml4a3YudjEuQmF0Y2hXcml0ZVIGd3JpdGVzIpEBCgtCYXRjaFJlc3VsdBIlCg5jb25kaXRpb25faGVsZBgBIAEoCFINY29uZGl0aW9uSGVsZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SHQoFdmFsdWUYBCABKANCAjABSABSBXZhbHVliAEBQggKBl92YWx1ZSJdCg1CYXRjaFJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSMgoHcmVzdWx0cxgCIAMoCzIYLm1hdHJpeGt2LnYxLkJhdGNoUmVzdWx0UgdyZXN1bHRzIjYKDENvdW50UmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQiRwoNQ291bnRSZXNwb25zZRIUCgVjb3VudBgBIAEoDVIFY291bnQSFwoEbmV4dBgCIAEoDEgAUgRuZXh0iAEBQgcKBV9uZXh0IjkKDEdyYW50UmVxdWVzdBISCgRuYW1lGAEgASgMUgRuYW1lEhUKBnR0bF9tcxgCIAEoBFIFdHRsTXMiPAoNR3JhbnRSZXNwb25zZRIUCgVsZWFzZRgBIAEoCVIFbGVhc2USFQoGdHRsX21zGAIgASgEUgV0dGxNcyIkCgxSZW5ld1JlcXVlc3QSFAoFbGVhc2UYASABKAlSBWxlYXNlIiYKDVJlbmV3UmVzcG9uc2USFQoGdHRsX21zGAEgASgEUgV0dGxNcyIlCg1SZXZva2VSZXF1ZXN0EhQKBWxlYXNlGAEgASgJUgVsZWFzZSIQCg5SZXZva2VSZXNwb25zZSJmCgxXYXRjaFJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBXRva2VuGAMgASgJUgV0b2tlbhIYCgdpbml0aWFsGAQgASgIUgdpbml0aWFsIpwBCgpXYXRjaEV2ZW50EhgKB2RlbGV0ZWQYASABKAhSB2RlbGV0ZWQSEAoDa2V5GAIgASgMUgNrZXkSFAoFdmFsdWUYAyABKAxSBXZhbHVlEhgKB3ZlcnNpb24YBCABKARSB3ZlcnNpb24SGAoHaW5pdGlhbBgFIAEoCFIHaW5pdGlhbBIYCgdleHBpcmVkGAYgASgIUgdleHBpcmVkInAKDVdhdGNoUmVzcG9uc2USLwoGZXZlbnRzGAEgAygLMhcubWF0cml4a3YudjEuV2F0Y2hFdmVudFIGZXZlbnRzEhQKBXRva2VuGAIgASgJUgV0b2tlbhIYCgdsaXN0aW5nGAMgASgIUgdsaXN0aW5nMocGCgJLVhI4CgNHZXQSFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0GhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2USOAoDUHV0EhcubWF0cml4a3YudjEuUHV0UmVxdWVzdBoYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlEkEKBkRlbGV0ZRIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3QaGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZRJKCglJbmNyZW1lbnQSHS5tYXRyaXhrdi52MS5JbmNyZW1lbnRSZXF1ZXN0Gh4ubWF0cml4a3YudjEuSW5jcmVtZW50UmVzcG9uc2USPAoFVG91Y2gSGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3QaGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZRI+CgVCYXRjaBIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdBoaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2USOwoEU2NhbhIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0GhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlEj4KBUNvdW50EhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0GhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZRI+CgVHcmFudBIZLm1hdHJpeGt2LnYxLkdyYW50UmVxdWVzdBoaLm1hdHJpeGt2LnYxLkdyYW50UmVzcG9uc2USPgoFUmVuZXcSGS5tYXRyaXhrdi52MS5SZW5ld1JlcXVlc3QaGi5tYXRyaXhrdi52MS5SZW5ld1Jlc3BvbnNlEkEKBlJldm9rZRIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3QaGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZRJACgVXYXRjaBIZLm1hdHJpeGt2LnYxLldhdGNoUmVxdWVzdBoaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2UwAUIYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
   imports: [],
 };
 
@@ -1282,6 +1505,20 @@ export const KV = {
       name: 'Delete',
       request: DeleteRequest,
       response: DeleteResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    increment: {
+      name: 'Increment',
+      request: IncrementRequest,
+      response: IncrementResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    touch: {
+      name: 'Touch',
+      request: TouchRequest,
+      response: PutResponse,
       isRequestStream: false,
       isResponseStream: false,
     },

@@ -26,6 +26,10 @@ import {
   type GrantRequestInit,
   type GrantResponse,
   type GrantResponseInit,
+  type IncrementRequest,
+  type IncrementRequestInit,
+  type IncrementResponse,
+  type IncrementResponseInit,
   KV_PROTO,
   type PutRequest,
   type PutRequestInit,
@@ -43,6 +47,8 @@ import {
   type ScanRequestInit,
   type ScanResponse,
   type ScanResponseInit,
+  type TouchRequest,
+  type TouchRequestInit,
   type WatchRequest,
   type WatchRequestInit,
   type WatchResponse,
@@ -57,6 +63,8 @@ import {
   readGetResponse,
   readGrantRequest,
   readGrantResponse,
+  readIncrementRequest,
+  readIncrementResponse,
   readPutRequest,
   readPutResponse,
   readRenewRequest,
@@ -65,6 +73,7 @@ import {
   readRevokeResponse,
   readScanRequest,
   readScanResponse,
+  readTouchRequest,
   readWatchRequest,
   readWatchResponse,
   writeBatchRequest,
@@ -77,6 +86,8 @@ import {
   writeGetResponse,
   writeGrantRequest,
   writeGrantResponse,
+  writeIncrementRequest,
+  writeIncrementResponse,
   writePutRequest,
   writePutResponse,
   writeRenewRequest,
@@ -85,6 +96,7 @@ import {
   writeRevokeResponse,
   writeScanRequest,
   writeScanResponse,
+  writeTouchRequest,
   writeWatchRequest,
   writeWatchResponse,
 } from './kv_pb.ts';
@@ -123,6 +135,10 @@ export interface Operation {
     /** Deletes and counts the first keys of the range. After UNSUPPORTED, use scans and batches. */
     | { case: 'deleteRange'; value: CountRequest }
     | { case: 'cancelPoll'; value: CancelPollRequest }
+    /** Same as `put`, but an older release rejects it, instead of ignoring `keep_ttl`. */
+    | { case: 'keepingPut'; value: PutRequest }
+    | { case: 'increment'; value: IncrementRequest }
+    | { case: 'touch'; value: TouchRequest }
     | { case: undefined; value?: undefined };
   /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
@@ -147,6 +163,9 @@ export interface OperationInit {
     | { readonly case: 'poll'; readonly value: PollRequestInit }
     | { readonly case: 'deleteRange'; readonly value: CountRequestInit }
     | { readonly case: 'cancelPoll'; readonly value: CancelPollRequestInit }
+    | { readonly case: 'keepingPut'; readonly value: PutRequestInit }
+    | { readonly case: 'increment'; readonly value: IncrementRequestInit }
+    | { readonly case: 'touch'; readonly value: TouchRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -204,6 +223,15 @@ export function writeOperation(writer: MessageWriter, message: OperationInit): v
       break;
     case 'cancelPoll':
       writer.message(18, message.request.value, writeCancelPollRequest);
+      break;
+    case 'keepingPut':
+      writer.message(19, message.request.value, writePutRequest);
+      break;
+    case 'increment':
+      writer.message(20, message.request.value, writeIncrementRequest);
+      break;
+    case 'touch':
+      writer.message(21, message.request.value, writeTouchRequest);
       break;
   }
   writer.uint32(2, message.timeoutMs);
@@ -373,6 +401,36 @@ export function readOperation(
           ),
         };
         break;
+      case 19:
+        message.request = {
+          case: 'keepingPut',
+          value: readPutRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'keepingPut' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 20:
+        message.request = {
+          case: 'increment',
+          value: readIncrementRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'increment' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 21:
+        message.request = {
+          case: 'touch',
+          value: readTouchRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'touch' ? message.request.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -399,6 +457,8 @@ export interface OperationAnswer {
     | { case: 'revoke'; value: RevokeResponse }
     | { case: 'poll'; value: WatchResponse }
     | { case: 'deleteRange'; value: CountResponse }
+    | { case: 'increment'; value: IncrementResponse }
+    | { case: 'touch'; value: PutResponse }
     | { case: 'error'; value: Error }
     | { case: undefined; value?: undefined };
 }
@@ -419,6 +479,8 @@ export interface OperationAnswerInit {
     | { readonly case: 'revoke'; readonly value: RevokeResponseInit }
     | { readonly case: 'poll'; readonly value: WatchResponseInit }
     | { readonly case: 'deleteRange'; readonly value: CountResponseInit }
+    | { readonly case: 'increment'; readonly value: IncrementResponseInit }
+    | { readonly case: 'touch'; readonly value: PutResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
@@ -469,6 +531,12 @@ export function writeOperationAnswer(writer: MessageWriter, message: OperationAn
       break;
     case 'deleteRange':
       writer.message(17, message.result.value, writeCountResponse);
+      break;
+    case 'increment':
+      writer.message(20, message.result.value, writeIncrementResponse);
+      break;
+    case 'touch':
+      writer.message(21, message.result.value, writePutResponse);
       break;
     case 'error':
       writer.message(15, message.result.value, writeError);
@@ -614,6 +682,26 @@ export function readOperationAnswer(
             reader,
             reader.end(),
             message.result.case === 'deleteRange' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 20:
+        message.result = {
+          case: 'increment',
+          value: readIncrementResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'increment' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 21:
+        message.result = {
+          case: 'touch',
+          value: readPutResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'touch' ? message.result.value : undefined,
           ),
         };
         break;
@@ -1026,7 +1114,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIrcHCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIpUGCg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IlcKC1BvbGxSZXF1ZXN0Ei8KBXdhdGNoGAEgASgLMhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0UgV3YXRjaBIXCgd3YWl0X21zGAIgASgNUgZ3YWl0TXMiIwoRQ2FuY2VsUG9sbFJlcXVlc3QSDgoCaWQYASABKARSAmlkIkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzIisKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSFAoFdG9rZW4YASABKAlSBXRva2VuIhYKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIuUICglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSOgoLa2VlcGluZ19wdXQYEyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSCmtlZXBpbmdQdXQSPQoJaW5jcmVtZW50GBQgASgLMh0ubWF0cml4a3YudjEuSW5jcmVtZW50UmVxdWVzdEgAUglpbmNyZW1lbnQSMQoFdG91Y2gYFSABKAsyGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3RIAFIFdG91Y2gSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIocHCg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEj4KCWluY3JlbWVudBgUIAEoCzIeLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlc3BvbnNlSABSCWluY3JlbWVudBIwCgV0b3VjaBgVIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSBXRvdWNoEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IlcKC1BvbGxSZXF1ZXN0Ei8KBXdhdGNoGAEgASgLMhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0UgV3YXRjaBIXCgd3YWl0X21zGAIgASgNUgZ3YWl0TXMiIwoRQ2FuY2VsUG9sbFJlcXVlc3QSDgoCaWQYASABKARSAmlkIkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzIisKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSFAoFdG9rZW4YASABKAlSBXRva2VuIhYKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 

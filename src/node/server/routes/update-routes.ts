@@ -1,0 +1,43 @@
+// `/v1/increment` and `/v1/touch`: writes of one key that send no value. Each is a batch of one.
+
+import { MatrixError } from '../../../kernel/errors.ts';
+import { onlyResult } from '../../../kernel/kv/batches.ts';
+import { onlyIncrement } from '../../../kernel/kv/counters.ts';
+import type { KvService } from '../../kv/kv-service.ts';
+import { checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { parseIncrement, parseTouch } from './input/batch-json.ts';
+import { parseJsonObject } from './input/json-body.ts';
+import { preconditionFailed } from './kv-routes.ts';
+import { jsonResponse, POST, type Route } from './route.ts';
+
+const UPDATE = { ...POST, permission: 'write', bodyBytesMax: KEY_BODY_BYTES_MAX } as const;
+
+export function updateRoutes(kv: KvService): Route[] {
+  return [
+    {
+      ...UPDATE,
+      path: '/v1/increment',
+      summary: 'Adds to a counter atomically: {"key":"visits","by":1,"ttlMs":60000}',
+      operation: 'increment',
+      handle: async ({ body, context }) => {
+        const increment = parseIncrement(parseJsonObject(body));
+        checkKey(increment.key);
+        const result = onlyIncrement(await kv.batch([increment], context));
+        return jsonResponse({ ...result, value: String(result.value) });
+      },
+    },
+    {
+      ...UPDATE,
+      path: '/v1/touch',
+      summary: 'Sets the TTL of a key, or removes it with null: {"key":"session/1","ttlMs":60000}',
+      operation: 'touch',
+      handle: async ({ body, context }) => {
+        const touch = parseTouch(parseJsonObject(body));
+        checkKey(touch.key);
+        const { applied, existed, version } = onlyResult(await kv.batch([touch], context));
+        if (!existed) throw new MatrixError('NOT_FOUND', 'Key not found');
+        return applied ? jsonResponse({ version }) : preconditionFailed(version);
+      },
+    },
+  ];
+}
