@@ -48,7 +48,7 @@ export async function* watchAll(url: string, token?: string) {
   const input = Readable.from(response.body);
   try {
     for await (const line of createInterface({ input })) {
-      yield JSON.parse(line) as { token: string; events: { key: string }[] };
+      yield JSON.parse(line) as { token: string; events: { key: string; expired?: true }[] };
     }
   } finally {
     input.destroy();

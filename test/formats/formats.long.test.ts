@@ -59,25 +59,26 @@ async function assertPolicy(cluster: LocalCluster, format: number): Promise<void
   });
 }
 
-async function assertLeaseAndHistory(cluster: LocalCluster): Promise<void> {
+async function assertLeaseAndHistory(cluster: LocalCluster, format: number): Promise<void> {
   const { lease, token } = JSON.parse(readFileSync(join(cluster.directory, HANDLES_FILE), 'utf8'));
   const url = cluster.url(0);
   assert.equal((await fetch(`${url}/v1/leases/${lease}`, { method: 'DELETE' })).status, 204);
   const wanted = [
     'new',
     'was-expired',
-    'was-expired',
+    format >= 12 ? 'was-expired (expired)' : 'was-expired',
     'with-lease',
     'with-lease',
     'with-ttl',
     'x-committed',
+    ...(format >= 12 ? ['counter', 'with-lease', 'with-ttl'] : []),
   ];
   const changed: string[] = [];
   for await (const { events } of watchAll(url, token)) {
-    changed.push(...events.map(({ key }) => key));
+    changed.push(...events.map(({ key, expired }) => (expired ? `${key} (expired)` : key)));
     if (changed.length >= wanted.length) break;
   }
-  assert.deepEqual(changed.sort(), wanted);
+  assert.deepEqual(changed.sort(), wanted.sort());
 }
 
 async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
@@ -93,7 +94,7 @@ async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
   assert.deepEqual([header.revision, kvs], ['10', undefined]);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
@@ -102,7 +103,7 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]) {
       await assertPolicy(cluster, format);
       const restore = format >= 6 ? { state: 'restored', backupId: 'sample' } : { state: 'in-use' };
       assert.deepEqual(await (await fetch(`${cluster.url(0)}/v1/restore`)).json(), restore);
-      if (format >= 8) await assertLeaseAndHistory(cluster);
+      if (format >= 8) await assertLeaseAndHistory(cluster, format);
       if (format >= 10) await assertKeyspaces(cluster);
       if (format > 1) return;
       // A program of format 1 compares it with the database before it sees that it must refuse.

@@ -147,6 +147,14 @@ async function writeLifetimes(url: string, directory: string): Promise<void> {
   await ask(`${url}/v1/kv/with-ttl?ttl=24h`, { method: 'PUT', body: 'expiring' });
   await ask(`${url}/v1/kv/was-expired?ttl=1ms`, { method: 'PUT', body: 'expired' });
   await ask(`${url}/v1/leases/${lease}/renew`, { method: 'POST' });
+  if (Number(format) >= 12) {
+    const writes = [
+      { type: 'put', key: 'with-lease', value: 'kept', keepTtl: true },
+      { type: 'increment', key: 'counter' },
+    ];
+    await post('/v1/batch', { writes });
+    await post('/v1/touch', { key: 'with-ttl', ttlMs: 86_400_000 });
+  }
   const { code, output } = await mkv('--endpoint', url, 'shards', 'split', 'with-m');
   if (code !== 0) throw new Error(output);
   await pause(1000);
