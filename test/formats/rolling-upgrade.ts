@@ -77,11 +77,16 @@ try {
   for (const client of clients) load.add(client);
   await load.pass('Before the upgrade');
   for (const index of NODES) {
+    await assert.rejects(clients[0].increment('counter', { timeoutMs: 3000 }), {
+      code: 'UNSUPPORTED',
+    });
     await nodes.stop(index);
     await nodes.start(index);
     await nodes.untilReady(NODES, PATIENCE_MS);
     await load.pass(`node${index} is upgraded`);
   }
+  assert.equal((await clients[0].increment('counter')).value, 1n);
+  await load.pass('The cluster version is raised');
   await load.stop();
   assert.deepEqual(load.failures, []);
   for (const [key, value] of load.values) assert.equal((await clients[0].get(key))?.text, value);
