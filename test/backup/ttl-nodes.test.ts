@@ -88,6 +88,29 @@ test('the locked writes of a committed batch have their lifetimes in a snapshot'
   assert.equal(metLocks.size, 2, 'Snapshots have met the locks of both batches');
 });
 
+test('the locked puts of a committed batch keep their lifetimes in a snapshot', async () => {
+  const cluster = await SnapshotCluster.start(['a', 'b', 'c']);
+  const { id: lease } = await grant(cluster);
+  await cluster.nodes.settle(batch(cluster, [put('b', { ttlMs: HOUR_MS }), put('c', { lease })]));
+  const keep = { keepTtl: true } as const;
+  let isRunning = true;
+  const writing = (async () => {
+    while (isRunning) await batch(cluster, [put('a', keep), put('b', keep), put('c', keep)]);
+  })();
+  let metLocks = 0;
+  for (let round = 0; round < 200 && metLocks < 10; round += 1) {
+    await cluster.nodes.run(50 + round * 0.3);
+    const snapshot = await cluster.create();
+    const { b = -1, c } = await ttlsIn(cluster, snapshot);
+    assert.deepEqual([Math.round(b / HOUR_MS), c], [1, undefined]);
+    if (snapshot.shards.slice(1).every(({ tags }) => tags.length === 0)) metLocks += 1;
+    await cluster.release(snapshot);
+  }
+  isRunning = false;
+  await cluster.nodes.settle(writing);
+  assert.ok(metLocks > 0, 'A snapshot has met locks');
+});
+
 const EXPIRING = encodeEntries([
   { key: utf8('long'), value: utf8('1'), ttlMs: HOUR_MS },
   { key: utf8('short'), value: utf8('1'), ttlMs: 1 },

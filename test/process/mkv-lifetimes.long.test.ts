@@ -53,6 +53,40 @@ test('get and scan show the lifetime that set gave a key', async () => {
   }
 });
 
+test('increment and set --keep-ttl keep a lifetime, and touch changes it', async () => {
+  await fill('u/');
+  assert.equal(await node.ok(['increment', 'u/n', '--ttl', '3h']), '1\n');
+  assert.equal(
+    await node.ok(['increment', 'u/n', '--by', '-9007199254740994', '--ttl', '9h']),
+    '-9007199254740993\n',
+  );
+  const batch = JSON.stringify({
+    writes: [{ type: 'increment', key: 'u/n', by: '9007199254740995' }],
+  });
+  assert.equal(
+    JSON.parse(await node.ok(['batch', '-', '-o', 'json'], batch)).results[0].value,
+    '2',
+  );
+  await node.ok(['set', 'u/leased', 'new', '--keep-ttl']);
+  await node.ok(['touch', 'u/plain', '--ttl', '2h']);
+  await node.ok(['touch', 'u/ttl', '--permanent']);
+  const failures = [
+    [2, 'increment', 'u/plain'],
+    [2, 'increment', 'u/n', '--by', '1.5'],
+    [2, 'touch', 'u/n'],
+    [1, 'touch', 'u/none', '--ttl', '1h'],
+    [1, 'touch', 'u/n', '--permanent', '--if-version', '1'],
+  ] as const;
+  for (const [code, ...args] of failures)
+    assert.equal((await node.mkv(args)).code, code, args.join(' '));
+  assert.deepEqual(await lifetimes('u/'), {
+    'u/leased': 'leased',
+    'u/n': 3,
+    'u/plain': 2,
+    'u/ttl': 'permanent',
+  });
+});
+
 test('a lease takes the keys of a batch, and deletes them when it is revoked', async () => {
   const { lease } = JSON.parse(
     await node.ok(['lease', 'grant', 'b/', '--ttl', '1h', '-o', 'json']),
