@@ -234,6 +234,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/metrics',
   ],
   client: ['kernel', 'collections', 'retry', 'tls', 'wire'],
+  adapters: ['kernel', 'client/connect.ts', 'client/many-calls.ts'],
   cli: [
     'auth',
     'backup',
