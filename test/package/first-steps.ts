@@ -1,5 +1,5 @@
-// A new user's first steps with the installed package: `mkv local`, a program that uses the client
-// library, and `mkv get`. All of them run on the given Node.js binary.
+// A new user's first steps with the installed package: `mkv local`, programs that use the client
+// library and the adapters, and `mkv get`. All of them run on the given Node.js binary.
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,6 +7,7 @@ import { mustRun } from '../chaos/tools.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 import { startCommand } from '../process/started-processes.ts';
 import { until } from '../process/until.ts';
+import { runAdapterPrograms } from './adapter-programs.ts';
 
 const START_MS_MAX = 60_000;
 
@@ -19,13 +20,13 @@ await kv.close();
 `;
 
 export interface FirstSteps {
-  /** The output of the cluster until it was ready, followed by that of the two clients. */
+  /** The output of the cluster until it was ready, followed by that of the clients. */
   readonly local: string;
   readonly client: string;
   readonly get: string;
 }
 
-/** `project` has the package installed, and temporarily holds a single-node cluster. */
+/** `project` has the package and its peers, and temporarily holds a single-node cluster. */
 export async function takeFirstSteps(project: string, node: string): Promise<FirstSteps> {
   const mkv = join(project, 'node_modules', '.bin', 'mkv');
   const port = await findFreePorts(1);
@@ -41,6 +42,7 @@ export async function takeFirstSteps(project: string, node: string): Promise<Fir
     });
     const client = await mustRun([node, program, address]);
     const get = await mustRun([node, mkv, 'get', 'greeting', '--endpoint', address]);
+    await runAdapterPrograms({ project, address, node: [node] });
     return { local: cluster.output(), client, get };
   } finally {
     cluster.signal('SIGINT');

@@ -23,6 +23,10 @@ import { packWorkTree, REPOSITORY } from './work-tree.ts';
  * The first is the oldest that package.json names; on the one that runs the tests all others do.
  */
 const OLDER_NODES = [20, 22, 24];
+const LEVEL = 'abstract-level@3.1.1';
+const KEYV_5 = 'keyv@5.6.0';
+/** It needs Node.js 22. */
+const KEYV_6 = 'keyv@6.2.0';
 const PATIENCE = { timeout: 600_000 };
 
 describe('The package', PATIENCE, () => {
@@ -32,21 +36,21 @@ describe('The package', PATIENCE, () => {
   });
   after(() => removeDirectory(directory));
 
-  /** An empty project that installs this. */
-  async function install(name: string, what: string): Promise<string> {
+  /** An empty project that installs these. */
+  async function install(name: string, what: readonly string[]): Promise<string> {
     const project = join(directory, name);
     await mkdir(project);
     await writeFile(join(project, 'package.json'), '{ "private": true }');
     // The newest npm fetches from git only if it is told to; older ones ignore the option.
     const options = ['--prefix', project, '--prefer-offline', '--allow-git=all'];
-    await mustRun(['npm', 'install', ...options, what]);
+    await mustRun(['npm', 'install', ...options, ...what]);
     return project;
   }
 
   test('works when it is installed from a git URL', PATIENCE, async () => {
     const source = join(directory, 'source');
     await mkdir(source);
-    const project = await install('from-git', await makeGitSource(source));
+    const project = await install('from-git', [await makeGitSource(source), LEVEL, KEYV_6]);
     const { client, get } = await takeFirstSteps(project, process.execPath);
     assert.deepEqual([client, get], ['hello\n', 'hello']);
     const home = await readdir(join(project, 'node_modules', 'matrixkv'));
@@ -56,7 +60,7 @@ describe('The package', PATIENCE, () => {
   test('works on every supported Node version when it is packed', PATIENCE, async (context) => {
     const manifest = parseObject(await readFile(join(REPOSITORY, 'package.json'), 'utf8'));
     assert.equal(stringIn(objectIn(manifest, 'engines'), 'node'), `>=${OLDER_NODES[0]}`);
-    const project = await install('packed', await packWorkTree(directory));
+    const project = await install('packed', [await packWorkTree(directory), LEVEL, KEYV_5]);
     for (const major of OLDER_NODES) {
       await context.test(`Node ${major}`, async () => {
         const node = await installNode(major, directory);

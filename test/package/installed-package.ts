@@ -34,7 +34,8 @@ export async function installPackage(directory: string): Promise<InstalledPackag
   };
 }
 
-async function link(directory: string, name: string): Promise<void> {
+/** Adds a package of the repository to the project in `directory`. */
+export async function link(directory: string, name: string): Promise<void> {
   const path = join(directory, 'node_modules', name);
   await mkdir(dirname(path), { recursive: true });
   await symlink(join(REPOSITORY, 'node_modules', name), path);

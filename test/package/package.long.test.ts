@@ -2,6 +2,7 @@
 // called from TypeScript and JavaScript while its own `mkv` runs the cluster.
 
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -14,11 +15,14 @@ import { LocalCluster } from '../process/local-cluster.ts';
 import { assertGracefulExit, startServer } from '../process/server-process.ts';
 import { startCommand } from '../process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
+import { runAdapterPrograms } from './adapter-programs.ts';
+import { runKeyvSuite, runLevelSuite } from './compliance-suites.ts';
 import { readGuide } from './guide.ts';
-import { type InstalledPackage, installPackage } from './installed-package.ts';
+import { type InstalledPackage, installPackage, link } from './installed-package.ts';
 import { installTestRunners } from './test-runners.ts';
 
 const COMPILER = fileURLToPath(new URL('../../node_modules/typescript/bin/tsc', import.meta.url));
+const PEERS = ['abstract-level', 'keyv'];
 const STRICT = { strict: true, skipLibCheck: false, types: ['node'] };
 
 const JAVASCRIPT = `
@@ -65,6 +69,21 @@ const assert = require('node:assert/strict');
 const { connect, MatrixError } = require('matrixkv/client');
 `;
 
+const ADAPTER_TYPES = `
+import type { AbstractLevel } from 'abstract-level';
+import { Keyv } from 'keyv';
+import { KeyvMatrix } from 'matrixkv/keyv';
+import { MatrixLevel } from 'matrixkv/level';
+
+new Keyv({ store: new KeyvMatrix({ endpoints: [] }) });
+new Keyv(new KeyvMatrix({ endpoints: [] }));
+const db: AbstractLevel<Buffer, string, number> = new MatrixLevel('a', { endpoints: [] });
+// @ts-expect-error
+new KeyvMatrix({});
+// @ts-expect-error
+new MatrixLevel<string, number>('a', { endpoints: [] }).put('key', 'text');
+`;
+
 describe('The packed package', () => {
   let directory: string;
   let installed: InstalledPackage;
@@ -86,9 +105,12 @@ describe('The packed package', () => {
   });
 
   /** Compiles the examples of the guide, and says where the program is. */
-  async function compileGuide(options: Readonly<Record<string, unknown>>): Promise<string> {
-    const { program } = await readGuide();
-    await writeFile(join(directory, 'guide.ts'), program.replace('127.0.0.1:8080', address));
+  async function compileGuide(
+    options: Readonly<Record<string, unknown>>,
+    page?: string,
+  ): Promise<string> {
+    const { program } = await readGuide(page);
+    await writeFile(join(directory, 'guide.ts'), program.replaceAll('127.0.0.1:8080', address));
     const project = join(directory, 'tsconfig.json');
     const compilerOptions = { ...STRICT, ...options, outDir: 'out' };
     await writeFile(project, JSON.stringify({ compilerOptions, files: ['guide.ts'] }));
@@ -111,7 +133,8 @@ describe('The packed package', () => {
 
   test('contains the programs and the type declarations of the client, but no sources', () => {
     const code = installed.files.filter((path) => /\.[cm]?[jt]s$/.test(path));
-    const wanted = /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:client|kernel)\/.*\.d\.ts$/;
+    const wanted =
+      /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:adapters|client|kernel)\/.*\.d\.ts$/;
     assert.ok(code.length > 0);
     assert.deepEqual(
       code.filter((path) => !wanted.test(path) || /\.test\.|\/testing\//.test(path)),
@@ -155,7 +178,8 @@ describe('The packed package', () => {
     await compileGuide({ module: 'esnext', moduleResolution: 'bundler' });
   });
 
-  test('is called from JavaScript', async () => {
+  test('is called from JavaScript, without the optional peers', async () => {
+    for (const peer of PEERS) assert.ok(!existsSync(join(directory, 'node_modules', peer)), peer);
     const program = join(directory, 'program.cjs');
     await writeFile(program, JAVASCRIPT);
     assert.equal(await mustRun([process.execPath, program, address]), 'true two 1\n');
@@ -190,9 +214,40 @@ describe('The packed package', () => {
     await mustRun([process.execPath, await bundle(program, ['@grpc/grpc-js'])]);
   });
 
-  describe('in a test runner', { timeout: 600_000 }, () => {
+  describe('with its optional peers', { timeout: 600_000 }, () => {
     const inProject = (...path: string[]): string => join(directory, 'runners', ...path);
+    before(() => Promise.all(PEERS.map((peer) => link(directory, peer))));
     before(() => installTestRunners(inProject()), { timeout: 600_000 });
+
+    test('has adapters that are called from TypeScript as their guide says', async () => {
+      const program = await compileGuide({ module: 'nodenext', target: 'es2022' }, 'adapters.md');
+      const output = await mustRun([process.execPath, program]);
+      assert.deepEqual(output.trimEnd().split('\n'), (await readGuide('adapters.md')).output);
+    });
+
+    test('has adapters with types for CommonJS and Keyv 5', async () => {
+      await writeFile(inProject('adapters.cts'), ADAPTER_TYPES);
+      const compilerOptions = { ...STRICT, module: 'node16', target: 'es2022', noEmit: true };
+      const project = inProject('tsconfig.adapters.json');
+      await writeFile(project, JSON.stringify({ compilerOptions, files: ['adapters.cts'] }));
+      await mustRun([process.execPath, COMPILER, '--project', project]);
+    });
+
+    test('has adapters for a Node.js that cannot require() an ES module', async () => {
+      const node = [process.execPath, '--no-experimental-require-module'];
+      await runAdapterPrograms({ project: directory, address, node });
+    });
+
+    test('passes all of @keyv/test-suite', async () => {
+      const counts = await runKeyvSuite({ project: inProject(), address });
+      assert.deepEqual(counts, { passed: 42, failed: 0, skipped: 0 });
+    });
+
+    test('passes all of abstract-level/test', async () => {
+      const { passed, ...others } = await runLevelSuite({ project: inProject(), address });
+      assert.deepEqual(others, { failed: 0, skipped: 0 });
+      assert.ok(passed > 4000, `Only ${passed} assertions ran`);
+    });
 
     test('works with the default setup of Jest', async () => {
       const calls = `test('calls', async () => {${callsTo()}}, 60_000);`;
