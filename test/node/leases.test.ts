@@ -5,8 +5,9 @@ import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { LEASE_KEYS_MAX } from '../../src/kernel/kv/kv-limits.ts';
 import type { LeaseId } from '../../src/kernel/kv/lease-id.ts';
+import { decodeShardCommand, routingKeyOf } from '../../src/node/kv/state/shard-command.ts';
 import type { Wire } from '../../src/node/transport/wire-port.ts';
-import { startFeatures } from './feature-cluster.ts';
+import { startFeatures, textOf } from './feature-cluster.ts';
 import { interceptingWire } from './intercepting-wire.ts';
 import type { NodeClusterOptions } from './node-cluster.ts';
 
@@ -103,7 +104,9 @@ test('a shard that does not respond keeps only its own keys of an ended lease', 
     interceptingWire(wire, (call) => {
       const request = call.request?.request;
       const operation = request?.case === 'shard' ? request.value.operation : undefined;
-      const isLost = operation?.case === 'delete' && operation.value.key?.[0] === utf8('a')[0];
+      const command = operation?.case === 'transact' ? operation.value.command : undefined;
+      const sent = command && decodeShardCommand(command);
+      const isLost = sent?.type === 'batch' && textOf(routingKeyOf(sent)) === 'a';
       return isDropping && isLost ? [] : [call];
     });
   const { cluster, grant, bind, keys, lead } = await start({ wireOf });

@@ -14,6 +14,8 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
   'GET /v1/snapshots/{id}/shards/{shard}': { query: '?store=7' },
   'POST /set': { body: '{"key":"7","value":"v"}' },
   'POST /delete': { body: '{"key":"8"}' },
+  'POST /v1/increment': { body: '{"key":"9"}' },
+  'POST /v1/touch': { body: '{"key":"9","ttlMs":null}' },
   'POST /v1/batch': { body: '{"writes":[{"type":"put","key":"7","value":"v"}]}' },
   'POST /v1/shards/{id}/leader': { body: '{"storeId":7}' },
   'POST /v1/shards/split': { body: '{"key":"m"}' },

@@ -52,7 +52,7 @@ describe('a service description adapted to grpc-js', () => {
     const received = method.requestDeserialize(sent);
     // A Buffer would not be equal.
     const whole = { key: new Uint8Array([1, 2]), value: new Uint8Array(), version: 0 };
-    assert.deepEqual(received, { ...whole, ttlMs: 0, leased: false });
+    assert.deepEqual(received, { ...whole, ttlMs: 0, leased: false, boundVersion: 0 });
     assert.deepEqual(method.responseSerialize(received), sent);
   });
 

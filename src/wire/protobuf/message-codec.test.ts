@@ -139,7 +139,7 @@ function plain(schema: DescMessage, message: Message): object {
 }
 
 function plainValue(field: DescField, value: unknown): unknown {
-  if (isBig(field)) return BigInt(value as string);
+  if (isBig(field)) return value === undefined ? value : BigInt(value as string);
   if (isEncoded(field)) return new Uint8Array();
   if (typeof value === 'bigint') return Number(value);
   if (field.fieldKind === 'map') return { ...(value as object) };

@@ -10,7 +10,14 @@ function drawMessage(seal: number): ScanResponseInit {
   const valueBytesMax = [10, 300, 5_000, 40_000][random.below(4)] ?? 0;
   const items = Array.from({ length: between(random, 0, 60) }, (_, version) => {
     const value = new Uint8Array(between(random, 0, valueBytesMax)).fill(seal);
-    return { key: Uint8Array.of(version, seal), value, version, ttlMs: version, leased: false };
+    return {
+      key: Uint8Array.of(version, seal),
+      value,
+      version,
+      ttlMs: version,
+      leased: false,
+      boundVersion: 0,
+    };
   });
   return { items, next: Uint8Array.of(seal) };
 }
@@ -43,6 +50,7 @@ test('a message that fails to encode leaves no bytes behind', () => {
     version: 3,
     ttlMs: 4,
     leased: true,
+    boundVersion: 3,
   };
   const kept = ScanResponse.encode({ items: [small] });
   for (const last of [large, { value: new Uint8Array(3_000), version: 1 }]) {
