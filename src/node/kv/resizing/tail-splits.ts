@@ -15,6 +15,8 @@ export interface TailSplit {
 
 /** Time enough for the tail to be counted and merged, even under a new leader. */
 const DEFER_MS = 20_000;
+/** After a longer delay, the shard may have been busy since it was due. */
+const TURN_MS_MAX = 120_000;
 const PARTS_MAX = 64;
 
 export class TailSplits {
@@ -41,7 +43,7 @@ export class TailSplits {
     if (split === undefined || this.#shards.get(split.rest) === undefined) return undefined;
     if (part === split.rest && this.#shards.get(split.tail)?.isFrozen === false) return undefined;
     this.#splits.delete(part);
-    return split;
+    return this.#clock.now() < split.at + TURN_MS_MAX ? split : undefined;
   }
 
   /** Keeps the rest from merging back into its tail, even if `mergeAfterMs` is short. */

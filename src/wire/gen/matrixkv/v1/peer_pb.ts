@@ -4303,7 +4303,7 @@ export function readProbeReplicaRequest(
   return message;
 }
 
-/** Both shards are due for a merge, first the tail, unless they have changed since this version. */
+/** Both shards are due for a merge, first the tail. The whole shard was due at `last_version`. */
 export interface TailSplit {
   tail: number;
   rest: number;
