@@ -46,7 +46,7 @@ export const WRITE_CALLS = {
   touch: {
     name: 'touch',
     applies: [...CALL, 'onlyIf', 'ttlMs'],
-    rejects: { ...PUT, lease: 'only a put can bind a key to a lease' },
+    rejects: { ...PUT, lease: 'only a put can bind a key to a lease', keepTtl: 'it sets the TTL' },
   },
   compareAndSet: {
     name: 'compareAndSet',

@@ -73,6 +73,7 @@ test('options that would be ignored or misread are rejected', async () => {
   const others = [
     5,
     { amount: 5 },
+    { value: 5 },
     { ttl: 5 },
     { ttlMs: 0 },
     { onlyIf: { type: 'present' } },

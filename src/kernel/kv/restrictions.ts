@@ -53,7 +53,7 @@ const RESTRICTIONS = {
     isSet: (value) => typeof value === 'number' || /^\d+ ?[a-z]*$/.test(textOf(value)),
   },
   keepTtl: { aliases: /^((keep|preserve)(ttl|lease|expiry)|ignorelease)$/ },
-  by: { aliases: /^(amount|delta|step|incr(ement)?(by)?)$/, isSet: isNotFlag },
+  by: { aliases: /^(amount|value|delta|step|incr(ement)?(by)?)$/, isSet: isNotFlag },
   lease: { aliases: /^leaseid$/, isSet: isNotFlag },
   dryRun: {
     aliases: /^(dry|simulate|preview|whatif|noop|(validate|count)only)$/,
