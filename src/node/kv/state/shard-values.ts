@@ -17,7 +17,12 @@ import type { History } from './history/history.ts';
 import { decodeValue, encodeValue, type StoredValue } from './record.ts';
 import type { MovedKey } from './resizing/moved-keys.ts';
 import { ShardCounters, type ShardSize } from './shard-counters.ts';
-import { type Evaluated, evaluateUpdate } from './updates/updates.ts';
+import {
+  type Evaluated,
+  evaluateUpdate,
+  isTooLongToIncrement,
+  notANumber,
+} from './updates/updates.ts';
 import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The replicated counters of a shard. All parts of a split inherit the version counter. */
@@ -35,7 +40,7 @@ export interface FoundKey extends Evaluated {
 export interface ShardValuesOptions {
   readonly records: WriteBuffer;
   readonly metadata: ValueMetadataCache;
-  readonly clock: Pick<ShardClock, 'timestamp'>;
+  readonly clock: Pick<ShardClock, 'timestamp' | 'hasPassed'>;
   readonly timers: Timers;
   readonly history: History;
 }
@@ -112,7 +117,9 @@ export class ShardValues {
       }
       const conditionHeld = holds(write.precondition, current);
       if (!isUpdate(write)) return { write, current, conditionHeld };
-      const update = evaluateUpdate(write, current && this.#read(write.key, batch));
+      const update = isTooLongToIncrement(write, current?.valueBytes ?? 0)
+        ? notANumber(write)
+        : evaluateUpdate(write, current && this.#read(write.key, batch));
       const isAbsentTouch = write.type === 'touch' && current === undefined;
       return { ...update, current, conditionHeld: conditionHeld && !isAbsentTouch };
     });
@@ -121,6 +128,15 @@ export class ShardValues {
   /** Executes the puts and deletes under one version, whatever their preconditions. */
   writeAll(found: readonly FoundKey[], version: number): void {
     for (const one of found) this.#write(one, version);
+  }
+
+  /** `expire` skips a locked key, and the next transaction may lock it again at once. */
+  expireKept(found: readonly FoundKey[], batch: RecordReader): void {
+    for (const { write, kept } of found) {
+      if (kept?.deadline === undefined || !this.#options.clock.hasPassed(kept.deadline)) continue;
+      const current = this.metadataOf(write.key, batch);
+      if (current !== undefined) this.delete(write.key, this.nextVersion(), current, true);
+    }
   }
 
   put(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {

@@ -118,7 +118,9 @@ export class TwoPhaseCommit {
     values.nextVersion();
     if (version === NOT_COMMITTED) return;
     values.raiseVersion(version);
-    values.writeAll(values.find(locks.writes, batch), version);
+    const found = values.find(locks.writes, batch);
+    values.writeAll(found, version);
+    values.expireKept(found, batch);
   }
 
   /** True if the id was recorded by an abort, acknowledged, or evicted. Each is permanent. */

@@ -31,6 +31,15 @@ export function evaluateUpdate(write: BatchEntry, stored: StoredValue | undefine
   return write.type === 'put' ? keepLifetime(write, stored) : { write };
 }
 
+/** Saves the read, which a small batch could otherwise repeat for a thousand large values. */
+export function isTooLongToIncrement({ type }: BatchEntry, valueBytes: number): boolean {
+  return type === 'increment' && valueBytes > COUNTER_BYTES_MAX;
+}
+
+export function notANumber(write: BatchEntry): Evaluated {
+  return { write, counter: { failure: 'not-a-number' } };
+}
+
 /**
  * The log entry of a touch is about as large as the value that it rewrites. All limits on memory
  * and disk count log bytes, so a short log could otherwise make a replica write gigabytes at once.
@@ -44,18 +53,14 @@ export function isPaddedFor(padding: number, valueBytes: number): boolean {
 }
 
 function increment(write: KeyIncrement, stored: StoredValue | undefined): Evaluated {
-  const before = stored === undefined ? 0n : counterIn(stored.value);
-  if (before === undefined) return { write, counter: { failure: 'not-a-number' } };
+  const before = stored === undefined ? 0n : parseCounter(view(stored.value).toString());
+  if (before === undefined) return notANumber(write);
   const { key, by, ttlMs } = write;
   const counter = { value: before + by };
   if (!isInCounterRange(counter.value)) return { write, counter: { failure: 'overflow' } };
   const put = { type: 'put', key, value: utf8(String(counter.value)) } as const;
   if (stored === undefined) return { write: ttlMs ? { ...put, ttlMs } : put, counter };
   return { ...keepLifetime(put, stored), counter };
-}
-
-function counterIn(value: Uint8Array): bigint | undefined {
-  return value.length > COUNTER_BYTES_MAX ? undefined : parseCounter(view(value).toString());
 }
 
 /** The put has `keepTtl` only if there is something to keep. */
