@@ -131,7 +131,7 @@ export class Calls {
   }
 
   #run<Value>(
-    { read }: TypedRequest<Value>,
+    { read, weight }: TypedRequest<Value>,
     operation: Operation,
     isWrite: boolean,
   ): Promise<Value> {
@@ -140,6 +140,7 @@ export class Calls {
       ? promised(() =>
           this.#session.write(
             (stamp) => new Retry(context, new NodeSearch(context, operation, stamp)),
+            weight,
           ),
         )
       : new Retry(context, new NodeSearch(context, operation)).run();

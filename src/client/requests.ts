@@ -3,6 +3,7 @@
 import { EMPTY, type KeyRange } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { bytesOf } from '../kernel/kv/batches.ts';
+import { sessionWeightOf } from '../kernel/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -39,6 +40,8 @@ export interface TypedRequest<Value> {
   readonly request: Request;
   /** The approximate size of the keys and values. */
   readonly bytes: number;
+  /** As in `WriteSession.begin`. */
+  readonly weight?: number;
   /** Throws if the response belongs to another kind of request. */
   readonly read: (result: Result) => Value;
 }
@@ -93,6 +96,7 @@ export function batchRequest(writes: readonly BatchEntry[]): TypedRequest<BatchR
     key: writes[0]?.key ?? EMPTY,
     request: { case: 'batch', value: toBatchRequest(writes) },
     bytes: bytesOf(writes),
+    weight: sessionWeightOf(writes),
     read: (result) =>
       result.case === 'batch' ? fromBatchResponse(result.value) : unexpected(result),
   };

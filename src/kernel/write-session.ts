@@ -97,9 +97,10 @@ export class WriteSession {
    */
   write<Result>(
     attemptsWith: (stamp: SessionStamp) => Attempts<Result>,
+    weight = 1,
     renewals = 0,
   ): Promise<Result> {
-    const open = this.begin();
+    const open = this.begin(weight);
     const attempts = attemptsWith(open.stamp);
     return attempts.run().then(
       (result) => {
@@ -112,20 +113,23 @@ export class WriteSession {
         if (expiry === undefined) throw error;
         this.expire(open.stamp.clientId, expiry.hint?.sessionFloor ?? EMPTY);
         if (attempts.mayHaveApplied || renewals >= RENEWALS_MAX) throw error;
-        return this.write(attemptsWith, renewals + 1);
+        return this.write(attemptsWith, weight, renewals + 1);
       },
     );
   }
 
-  /** Throws OVERLOADED if too many writes are outstanding. */
-  begin(): OpenWrite {
+  /**
+   * Throws OVERLOADED if too many writes are outstanding. A write with a large result takes
+   * `weight` sequence numbers, so the session is replaced before a shard's limit is reached.
+   */
+  begin(weight = 1): OpenWrite {
     if (this.#outstanding >= this.#options.outstandingMax) {
       throw new MatrixError('OVERLOADED', `Too many writes in flight: ${this.#outstanding}`);
     }
     if (spanOf(this.#current) >= this.#options.spanMax) this.#replace(0);
     const session = this.#current;
     const sequence = session.nextSequence;
-    session.nextSequence += 1;
+    session.nextSequence += weight;
     session.outstanding.add(sequence);
     this.#outstanding += 1;
     return {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { COLD_MERGE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
+import { onlyIncrement } from '../../src/kernel/kv/counters.ts';
 import type { BatchEntry } from '../../src/kernel/kv/kv-types.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
 import { Replica } from '../../src/node/shard/replica.ts';
@@ -103,6 +104,46 @@ test('a value that is no counter, or an overflow, fails the whole batch in any s
     assert.deepEqual([await read('a'), (await read('c'))?.text], [undefined, value]);
   }
   assert.equal((await batch(increment('c', 2n ** 63n - 1n))).results[0]?.value, -1n);
+});
+
+test('a stamp of another request fails the call, and not the node', async () => {
+  const { call, put } = await start();
+  const send = (sequence: number, ...writes: BatchEntry[]) => {
+    const session = { clientId: new Uint8Array(16).fill(1), sequence, acknowledgedBelow: 1 };
+    return call((kv, context) => kv.batch(writes, { ...context, session }));
+  };
+  const reused = { code: 'INVALID_ARGUMENT', message: /another request/ };
+  await send(1, { type: 'delete', key: utf8('a') });
+  await assert.rejects(send(1, increment('a')).then(onlyIncrement), reused);
+  await put('a2', 'text');
+  await assert.rejects(send(2, increment('a1'), increment('a2')));
+  await assert.rejects(send(2, increment('a1')), reused);
+});
+
+test('large batches of increments do not fill the session of an older call', async () => {
+  const { cluster, begin } = await start();
+  const large = Array.from({ length: 1000 }, (_, at) => increment(`a${at}`));
+  const batches = [[increment('a'), increment('c')], ...Array.from({ length: 30 }, () => large)];
+  const calls = batches.map((writes) => begin((kv, context) => kv.batch(writes, context)));
+  assert.ok((await cluster.settle(Promise.all(calls))).every(({ applied }) => applied));
+});
+
+test('a counter expires although batches across shards lock it all the time', async () => {
+  const { cluster, begin, lead } = await start();
+  await lead('n1');
+  await lead('n2', 'a');
+  const { clock } = cluster.member('n4');
+  const end = clock.now() + 1000;
+  let created = 0;
+  const loop = async (own: string) => {
+    while (clock.now() < end) {
+      const writes = [increment(own), increment('c', 1n, { ttlMs: 100 + 7 * created })];
+      const { results } = await begin((kv, context) => kv.batch(writes, context));
+      if (results[1]?.existed === false) created += 1;
+    }
+  };
+  await cluster.settle(Promise.all(['a0', 'a1', 'a2', 'a3'].map(loop)));
+  assert.ok(created > 4, `It was created ${created} times`);
 });
 
 test('a failed condition reports no counter', async () => {

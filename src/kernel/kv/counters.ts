@@ -1,8 +1,7 @@
 // A counter is a key whose value is a signed 64-bit integer in decimal, so that any client can read
 // and set it.
 
-import { must } from '../assert.ts';
-import { invalid } from '../errors.ts';
+import { invalid, type MatrixError } from '../errors.ts';
 import { describeKey } from './batches.ts';
 import type { BatchEntry, BatchResult, IncrementResult } from './kv-types.ts';
 
@@ -29,9 +28,9 @@ export function checkIncrements(writes: readonly BatchEntry[], result: BatchResu
     return { applied, results: results.map(({ value: _, failure: __, ...rest }) => rest) };
   }
   const at = results.findIndex(({ failure }) => failure !== undefined);
-  const key = describeKey(
-    must(writes[at], 'A batch fails only by a condition or an increment').key,
-  );
+  const write = writes[at];
+  if (write === undefined) throw reusedStamp();
+  const key = describeKey(write.key);
   const reason =
     results[at]?.failure === 'overflow'
       ? `the increment of key ${key} would overflow 64 bits`
@@ -41,6 +40,17 @@ export function checkIncrements(writes: readonly BatchEntry[], result: BatchResu
 
 /** A single increment runs as a batch of one. This extracts its result. */
 export function onlyIncrement({ results }: BatchResult): IncrementResult {
-  const { value, existed, version } = must(results[0], 'An increment must have a result');
-  return { value: must(value, 'An increment must have a value'), existed, version };
+  const [only] = results;
+  if (only?.value === undefined) throw reusedStamp();
+  return { value: only.value, existed: only.existed, version: only.version };
+}
+
+/** Increments have large results, so a batch of them counts as several writes of a session. */
+export function sessionWeightOf(writes: readonly BatchEntry[]): number {
+  return 1 + Math.floor(writes.filter(({ type }) => type === 'increment').length / 4);
+}
+
+/** A client chooses its stamps, and a repeated one gets the result of the first request. */
+function reusedStamp(): MatrixError {
+  return invalid('The session and sequence number were already used for another request');
 }

@@ -5,7 +5,7 @@ import type { Clock } from '../../kernel/clock.ts';
 import { MERGE_VERSION, TRANSACTION_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { bytesOf, hasLifetime, isUpdate, onlyResult } from '../../kernel/kv/batches.ts';
-import { checkIncrements } from '../../kernel/kv/counters.ts';
+import { checkIncrements, sessionWeightOf } from '../../kernel/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -144,7 +144,8 @@ export class KvRouter implements KvService, PlaceService {
       this.#clusterVersion() >= TRANSACTION_VERSION
         ? this.#coordinator(writes, stamp, call)
         : this.#router.attempts(BATCH, { type: 'batch', writes, session: stamp }, call);
-    const write = (): Promise<BatchResult> => this.#router.write(attemptsWith, call);
+    const write = (): Promise<BatchResult> =>
+      this.#router.write(attemptsWith, call, sessionWeightOf(writes));
     if (writes.some(isUpdate)) {
       const written = this.#router.admit(() => this.#gate.run('update', call, write));
       return written.then((result) => checkIncrements(writes, result));

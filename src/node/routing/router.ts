@@ -131,10 +131,11 @@ export class Router implements PlaceService {
   write<Result>(
     attemptsWith: (session: SessionStamp) => Attempts<Result>,
     context: CallContext,
+    weight = 1,
   ): Promise<Result> {
     // Use the caller's own session if it has one, because it may retry the write on another node.
     if (context.session !== undefined) return attemptsWith(context.session).run();
-    return this.session.write(attemptsWith);
+    return this.session.write(attemptsWith, weight);
   }
 
   /** `waitMs` is how long the leader may hold the call, during which it is not overdue. */
