@@ -1,11 +1,12 @@
 // Runs the command of `mkv lock` as a child process, without a shell, until none of its processes
 // is left.
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
-import { FORWARDED_SIGNALS, isUnderNohup } from '../../telemetry/signals.ts';
+import { FORWARDED_SIGNALS } from '../../telemetry/signals.ts';
 import type { Environment } from '../output/terminal.ts';
+import { type CommandLine, spawnCommand } from '../user-command.ts';
 import { CommandProcesses, KILL_DELAY_MS } from './command-processes.ts';
 import { GroupSignals } from './group-signals.ts';
 import { markEnvironment, newMark, withMarkedLimit } from './process-mark.ts';
@@ -23,8 +24,6 @@ export interface ChildOptions {
 
 /** The exit code as a shell reports it, or the reason why the watchdog has killed the command. */
 export type ChildResult = number | 'stopped-too-long';
-
-type CommandLine = readonly [string, ...string[]];
 
 interface Running {
   readonly child: ChildProcess;
@@ -58,7 +57,10 @@ export async function runChild(
   for (const signal of FORWARDED_SIGNALS) process.on(signal, onSignal);
   try {
     const { started: child, isLimitMarked } = withMarkedLimit(owner.mark, () =>
-      start(commandLine, markEnvironment(environment, owner.mark)),
+      spawnCommand(commandLine, {
+        stdio: 'inherit',
+        env: markEnvironment(environment, owner.mark),
+      }),
     );
     if (child.pid === undefined) throw (await once(child, 'error'))[0];
     const { pid } = child;
@@ -78,12 +80,6 @@ export async function runChild(
       for (const signal of FORWARDED_SIGNALS) process.off(signal, onSignal);
     });
   }
-}
-
-function start(commandLine: CommandLine, env: Environment): ChildProcess {
-  // Node resets all signals for a child, which would undo the user's `nohup`.
-  const [program, ...args] = isUnderNohup() ? ['nohup', '--', ...commandLine] : commandLine;
-  return spawn(program, args, { stdio: 'inherit', env });
 }
 
 async function untilEnded(running: Running, { stop, note }: ChildOptions): Promise<number> {

@@ -1,6 +1,5 @@
 // `mkv lock`: runs a command while it holds a distributed lock.
 
-import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { type Command, Option } from 'commander';
 import type { Client, Lock } from '../../client/connect.ts';
@@ -11,6 +10,7 @@ import { CliError, ProgramEnded } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';
 import { withClient } from '../key-client.ts';
 import { toLeaseTtl, toWait } from '../lifetime-options.ts';
+import { type CommandLine, describeStartFailure, isMissingProgram } from '../user-command.ts';
 import { type ChildResult, runChild } from './child-command.ts';
 
 interface LockOptions extends GlobalOptions {
@@ -21,7 +21,7 @@ interface LockOptions extends GlobalOptions {
 
 interface LockRun {
   readonly name: string;
-  readonly commandLine: readonly [string, ...string[]];
+  readonly commandLine: CommandLine;
   readonly options: LockOptions;
   readonly context: CommandContext;
 }
@@ -118,10 +118,8 @@ async function runCommand(lock: Lock, run: LockRun): Promise<ChildResult> {
       note: (line) => context.terminal.note(line),
     });
   } catch (error) {
-    const isMissing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
-    const reason = isMissing ? describeMissing(commandLine[0]) : CliError.from(error).message;
-    context.terminal.note(`mkv: Cannot run ${JSON.stringify(commandLine[0])}: ${reason}.`);
-    return isMissing ? NOT_FOUND : NOT_EXECUTABLE;
+    context.terminal.note(`mkv: ${describeStartFailure(commandLine, error)}.`);
+    return isMissingProgram(error) ? NOT_FOUND : NOT_EXECUTABLE;
   }
 }
 
@@ -135,10 +133,4 @@ async function release(lock: Lock, { options, context }: LockRun): Promise<void>
       `Warning: cannot release the lock, so ${rest}. ${CliError.from(error).message}`,
     );
   }
-}
-
-/** The kernel reports a missing interpreter in the same way as a missing program. */
-function describeMissing(program = ''): string {
-  if (!program.includes('/') || !existsSync(program)) return 'command not found';
-  return 'its interpreter was not found: check the #! line, which must not end in CRLF';
 }
