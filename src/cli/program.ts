@@ -96,7 +96,7 @@ function createProgram(argv: readonly string[], { version, ...context }: Program
   addUpdateCommands(program, context);
   addBatchCommand(program, context);
   addScanCommand(program, context);
-  addWatchCommand(program, context);
+  addWatchCommand(program, { ...context, argv });
   addLeaseCommands(program, context);
   addLockCommand(program, { ...context, argv });
   addTransferCommands(program, context);

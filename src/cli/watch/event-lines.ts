@@ -6,19 +6,23 @@ import type { WatchEvent } from '../../client/connect.ts';
 import { toHex, view } from '../../kernel/bytes.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 
-export function textLine({ type, key, value, version, isInitial }: WatchEvent): string {
-  const head = `${isInitial ? 'initial' : type} ${version} ${quoted(key)}`;
+/** `expire` needs a flag, because programs that read these lines expect `delete`. */
+export function textLine(event: WatchEvent, flags: { readonly showExpiry?: boolean }): string {
+  const { type, key, value, version, isInitial, isExpired } = event;
+  const change = isExpired && flags.showExpiry ? 'expire' : type;
+  const head = `${isInitial ? 'initial' : change} ${version} ${quoted(key)}`;
   return type === 'delete' ? `${head}\n` : `${head} ${quoted(value)}\n`;
 }
 
 /** With `token`, a reader can resume after this line even if `mkv` is killed. */
 export function jsonLine(event: WatchEvent, token: string | undefined): string {
-  const { type, key, value, version, isInitial } = event;
+  const { type, key, value, version, isInitial, isExpired } = event;
   const bytes = bytesToJson(type === 'delete' ? { key } : { key, value });
-  return `${safeJson({ type, ...bytes, version, ...(isInitial && { initial: true }), token })}\n`;
+  const marks = { ...(isInitial && { initial: true }), ...(isExpired && { expired: true }) };
+  return `${safeJson({ type, ...bytes, version, ...marks, token })}\n`;
 }
 
-function quoted(bytes: Uint8Array): string {
+export function quoted(bytes: Uint8Array): string {
   return isUtf8(bytes) ? safeJson(view(bytes).toString('utf8')) : `0x${toHex(bytes)}`;
 }
 

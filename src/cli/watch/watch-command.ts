@@ -1,28 +1,33 @@
-// `mkv watch`: prints the changes of a key, a prefix or a range until it is interrupted. It asks
-// for more only when its output is written, so a slow reader costs no memory.
+// `mkv watch`: prints the changes of a key, a prefix or a range until it is interrupted, or runs a
+// command for each. It asks for more only when it has handled the last ones, so a slow reader or
+// command costs no memory.
 
 import { type Command, Option } from 'commander';
-import type { Client, WatchedRange } from '../../client/connect.ts';
+import type { Client, WatchBatch, WatchedRange } from '../../client/connect.ts';
 import type { CommandContext, GlobalOptions } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { interruptibly } from '../interrupts.ts';
+import { interruptibly, listenForInterrupts } from '../interrupts.ts';
 import { withClient } from '../key-client.ts';
-import type { Terminal } from '../output/terminal.ts';
+import type { CommandLine } from '../user-command.ts';
+import { runForEvent } from './event-command.ts';
 import { jsonLine, textLine } from './event-lines.ts';
+import { parseOperands, type RangeOptions } from './watch-arguments.ts';
 
-interface WatchOptions extends GlobalOptions {
-  readonly prefix?: string;
-  readonly start?: string;
-  readonly end?: string;
+interface WatchOptions extends GlobalOptions, RangeOptions {
   readonly initial?: boolean;
   readonly token?: string;
+  readonly showExpiry?: boolean;
 }
 
-interface WatchRun {
+interface WatchRun extends CommandContext {
   readonly keys: WatchedRange;
   readonly options: WatchOptions;
-  readonly terminal: Terminal;
+}
+
+interface Consumer {
   readonly signal: AbortSignal;
+  /** `lost` ends the watch without a token, because it is unknown what the reader has received. */
+  readonly handle: (batch: WatchBatch) => Promise<'handled' | 'lost'>;
 }
 
 const EXAMPLES = `
@@ -31,17 +36,32 @@ shown as 0x...; -o json prints JSON Lines. Each change appears once, in order fo
 expiry is a delete. Ctrl-C stops the watch and prints a token for --token. The exit code is 9 if the
 cluster no longer has the changes after a token.
 
+With a command, mkv runs it for each change instead, one at a time and without a shell. If it fails,
+the watch stops with exit code 5. It gets the value on standard input, and these variables:
+  MATRIXKV_WATCH_TYPE            put or delete
+  MATRIXKV_WATCH_KEY             the key
+  MATRIXKV_WATCH_KEY_ENCODING    utf8, or base64 for a binary key
+  MATRIXKV_WATCH_VERSION         the version of the change
+  MATRIXKV_WATCH_INITIAL         true for an existing key of --initial, otherwise false
+  MATRIXKV_WATCH_EXPIRED         true for a delete that is an expiry, otherwise false
+
 Examples:
   mkv watch config/limits
   mkv watch --prefix services/ --initial
   mkv watch --prefix '' -o json | jq .key       all keys
-  mkv watch --prefix services/ --token TOKEN    continue an earlier watch`;
+  mkv watch --prefix services/ --token TOKEN    continue an earlier watch
+  mkv watch config/proxy --initial -- ./reload.sh`;
 
-export function addWatchCommand(program: Command, context: CommandContext): void {
+export function addWatchCommand(
+  program: Command,
+  { argv, ...context }: CommandContext & { readonly argv: readonly string[] },
+): void {
   program
     .command('watch')
-    .description('print the changes of a key, a prefix or a range as they happen')
-    .argument('[key]')
+    .description('print the changes of a key, a prefix or a range, or run a command for each')
+    .usage('[options] [key] [-- command...]')
+    .argument('[key]', 'the key to watch')
+    .argument('[command...]', 'the program to run for each change, and its arguments')
     .addOption(
       new Option('--prefix <prefix>', 'watch all keys with this prefix').conflicts([
         'start',
@@ -52,47 +72,75 @@ export function addWatchCommand(program: Command, context: CommandContext): void
     .option('--end <key>', 'end of the range, exclusive')
     .option('--initial', 'print the existing keys first; no effect with --token')
     .option('--token <token>', 'continue where an earlier watch of the same keys stopped')
+    .option('--show-expiry', 'print the type expire instead of delete for a key that has expired')
     .addHelpText('after', EXAMPLES)
-    .action((key: string | undefined, options: WatchOptions) => {
-      const run = { keys: keysOf(key, options), options, terminal: context.terminal };
+    .action((_key: unknown, _commandLine: unknown, options: WatchOptions, { args }: Command) => {
+      const { keys, commandLine } = parseOperands(args, { ...options, argv });
+      const run = { ...context, keys, options };
       return withClient(options, context, (kv) =>
-        interruptibly((signal) => printChanges(kv, { ...run, signal })),
+        commandLine === undefined
+          ? printChanges(kv, run)
+          : runCommands(kv, { ...run, commandLine }),
       );
     });
 }
 
-function keysOf(key: string | undefined, { prefix, start, end }: WatchOptions): WatchedRange {
-  if ((key === undefined) === ((prefix ?? start ?? end) === undefined)) {
-    throw new CliError('usage', 'Specify exactly one of a key, --prefix PREFIX and --start/--end');
-  }
-  if (key !== undefined) return { key };
-  return prefix === undefined ? { start: start ?? '', end: end ?? '' } : { prefix };
+function printChanges(kv: Client, run: WatchRun): Promise<void> {
+  const { options, terminal } = run;
+  const handle: Consumer['handle'] = async ({ events, token }) => {
+    const lines = events.map((event, at) =>
+      options.output === 'json'
+        ? jsonLine(event, at === events.length - 1 ? token : undefined)
+        : textLine(event, options),
+    );
+    if (lines.length > 0) terminal.out(lines.join(''));
+    return (await terminal.flush()) === undefined ? 'handled' : 'lost';
+  };
+  return interruptibly((signal) => follow(kv, { ...run, signal, handle }));
 }
 
-async function printChanges(kv: Client, run: WatchRun): Promise<void> {
-  const { keys, options, terminal, signal } = run;
-  const isJson = options.output === 'json';
-  await using watch = kv.watch({ ...keys, initial: options.initial, token: options.token, signal });
-  /** Covers exactly the events that are written. */
-  let written: string | undefined;
+async function runCommands(
+  kv: Client,
+  run: WatchRun & { readonly commandLine: CommandLine },
+): Promise<void> {
+  const interrupts = listenForInterrupts(process, () => performance.now());
+  const command = { ...run, interrupts, note: (line: string) => noteForPeople(line, run) };
+  const handle: Consumer['handle'] = async ({ events }) => {
+    for (const event of events) {
+      interrupts.stop.throwIfAborted();
+      await runForEvent(event, command);
+    }
+    return 'handled';
+  };
   try {
-    for await (const { events, token } of watch.batches()) {
-      if (written === undefined && !isJson) terminal.note('Watching. Ctrl-C stops');
-      const lines = events.map((event, at) =>
-        isJson ? jsonLine(event, at === events.length - 1 ? token : undefined) : textLine(event),
-      );
-      if (lines.length > 0) terminal.out(lines.join(''));
-      // It is unknown how much the reader has received, so no token would be right.
-      if ((await terminal.flush()) !== undefined) return;
-      written = token;
+    await follow(kv, { ...run, signal: interrupts.stop, handle });
+  } finally {
+    interrupts.close();
+  }
+}
+
+async function follow(kv: Client, run: WatchRun & Consumer): Promise<void> {
+  const { keys, options, signal, handle } = run;
+  await using watch = kv.watch({ ...keys, initial: options.initial, token: options.token, signal });
+  /** Covers only events that are handled. */
+  let handled: string | undefined;
+  try {
+    for await (const batch of watch.batches()) {
+      if (handled === undefined) noteForPeople('Watching. Ctrl-C stops', run);
+      if ((await handle(batch)) === 'lost') return;
+      handled = batch.token;
     }
   } catch (error) {
     if (!signal.aborted) {
-      if (CliError.from(error).kind !== 'historyGone') noteToken(written, run);
+      if (CliError.from(error).kind !== 'historyGone') noteToken(handled, run);
       throw error;
     }
   }
-  noteToken(written, run);
+  noteToken(handled, run);
+}
+
+function noteForPeople(line: string, { options, terminal }: WatchRun): void {
+  if (options.output !== 'json') terminal.note(line);
 }
 
 function noteToken(token: string | undefined, { options, terminal }: WatchRun): void {
