@@ -7,7 +7,7 @@ import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
 
 const ROOT = join(import.meta.dirname, '..');
-const ROOMS = 'bench,bin,deploy,docs,proto,scripts,src,test';
+const ROOMS = 'bench,bin,deploy,docs,examples,proto,scripts,src,test';
 const FILES = globSync(['*.*', `{${ROOMS}}/**/*.*`], { cwd: ROOT });
 const PAGES = FILES.filter((path) => path.endsWith('.md'));
 const SOURCES = FILES.filter((path) => /\.(?:c|go|js|md|proto|sh|ts|yaml)$/.test(path));

@@ -3,7 +3,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { checkProject } from './tidy-checks.ts';
 
-const files = globSync('{bench,deploy,scripts,src,test}/**/*.{ts,tsx}').map((path) => {
+const files = globSync('{bench,deploy,examples,scripts,src,test}/**/*.{ts,tsx}').map((path) => {
   return { path: path.replaceAll('\\', '/'), text: readFileSync(path, 'utf8') };
 });
 const problems = checkProject(files);
