@@ -18,7 +18,6 @@ const PAGE_ENDPOINT = '127.0.0.1:8080';
 const PATIENCE_MS = 60_000;
 
 const OTHER_RECIPES = [
-  'Session with a TTL',
   'Distributed lock',
   'Leader election',
   'Service discovery',
