@@ -2,11 +2,12 @@
 // is none, so a release wakes one waiter. Each round reads the queue again, because the waiter
 // ahead may have left without ever holding the lock.
 
-import { EMPTY, equalBytes } from '../../kernel/bytes.ts';
+import { equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { describeKey } from '../../kernel/kv/batches.ts';
 import type { WriteResult } from '../../kernel/kv/kv-types.ts';
 import { unlessAborted } from '../../kernel/promised.ts';
+import { TICKET_VALUE_BYTES_MAX } from '../../wire/lock-tickets.ts';
 import type { CallOptions } from '../item.ts';
 import type { Lease } from '../lease.ts';
 import type { Lock } from '../lock.ts';
@@ -125,7 +126,8 @@ export class Waiter {
     // A lock that nobody else wants needs no ticket.
     const needsTicket = !isFree || this.#line.after(this.#member) !== undefined;
     if (needsTicket && !(hasTicket && this.#isQueued) && !this.#queue.isDenied) {
-      await this.#undoIfFailed(this.#ports.kv.put(ticket, EMPTY, this.#under(lease)));
+      const value = this.#claim.value.subarray(0, TICKET_VALUE_BYTES_MAX);
+      await this.#undoIfFailed(this.#ports.kv.put(ticket, value, this.#under(lease)));
       this.#isQueued = true;
     }
     if (needsTicket) this.#member.ticket.open();

@@ -2,10 +2,10 @@
 // under two versions was applied twice.
 
 import type { Entry } from '../../../src/backup/api/entries.ts';
-import { QUEUE_MARK } from '../../../src/client/lock/queue.ts';
 import { toMapKey, view } from '../../../src/kernel/bytes.ts';
 import { decodeValue } from '../../../src/node/kv/state/record.ts';
 import { dataKey } from '../../../src/node/storage/keys.ts';
+import { QUEUE_MARK } from '../../../src/wire/lock-tickets.ts';
 import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
