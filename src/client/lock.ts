@@ -20,7 +20,7 @@ export interface LockOptions {
 
 /** A lock protects nothing outside the store unless its fencing token is checked there. */
 export interface Lock extends AsyncDisposable {
-  /** The version of the key, which is higher for each later holder. */
+  /** The version of the key, which is higher for each later holder. `proclaim` raises it. */
   readonly fencingToken: number;
   /** A batch with this entry is applied only while the lock is held. */
   readonly check: Check;
@@ -29,6 +29,12 @@ export interface Lock extends AsyncDisposable {
    * overwritten, it is being released, or the client was closed.
    */
   readonly signal: AbortSignal;
+  /**
+   * Changes the value of the key and keeps the lock. Rejects with the reason of `signal` if the
+   * lock is lost. Concurrent calls take turns. A batch with `check` that overlaps the call may be
+   * rejected although the lock is held. Needs cluster version 10.
+   */
+  proclaim(value: Bytes, options?: CallOptions): Promise<void>;
   /** Deletes the key, unless it belongs to another holder by now. Idempotent. */
   release(options?: CallOptions): Promise<void>;
 }

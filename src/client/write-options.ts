@@ -101,6 +101,11 @@ export const WRITE_CALLS = {
     rejects: { ...UNCONDITIONAL, ttlMs: 'a lease keeps the TTL of its grant' },
   },
   revoke: { name: 'revoke', applies: CALL, rejects: UNCONDITIONAL },
+  proclaim: {
+    name: 'proclaim',
+    applies: CALL,
+    rejects: { ...UNCONDITIONAL, ...lifetimeAdvice('the key keeps the lease of the lock') },
+  },
   lock: {
     name: 'A lock',
     applies: [...CALL, 'ttlMs', 'value'],

@@ -1,13 +1,17 @@
 // A lock after it was acquired. The watch of its key was established before the put, so it reports
 // every later change.
 
+import { equalBytes, keyAfter } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { describeKey } from '../../kernel/kv/batches.ts';
-import { type CallOptions, type Check, ownCopy } from '../item.ts';
+import type { Precondition } from '../../kernel/kv/kv-types.ts';
+import { type Bytes, type CallOptions, type Check, ownCopy, toBytes } from '../item.ts';
 import type { Lease } from '../lease.ts';
 import type { Lock } from '../lock.ts';
+import { scanRequest } from '../requests.ts';
 import type { Task } from '../task.ts';
 import type { Watch } from '../watch.ts';
+import { checkOptions, WRITE_CALLS } from '../write-options.ts';
 import { discard, isTransient } from './failures.ts';
 import type { LockPorts } from './ports.ts';
 
@@ -19,17 +23,32 @@ interface Holding {
 }
 
 export class HeldLock implements Lock {
-  readonly fencingToken: number;
   readonly check: Check;
   readonly #ports: LockPorts;
   readonly #key: Uint8Array;
   readonly #lease: Lease;
   readonly #task: Task;
+  /** The version under which the lease lists the key. */
+  readonly #boundVersion: number;
+  /** The version of this holder's last known write. */
+  #version: number;
+  /** The values of the puts on `#version` whose outcome is open. At most one of them can apply. */
+  readonly #proposals = new Set<Uint8Array>();
+  #lastProclaim: Promise<unknown> = Promise.resolve();
   #watch: Watch;
 
   constructor(ports: LockPorts, { key, version, lease, watch }: Holding) {
-    this.fencingToken = version;
-    this.check = { type: 'check', key: ownCopy(key), onlyIf: { type: 'version', version } };
+    this.#boundVersion = version;
+    this.#version = version;
+    const current = (): Precondition => ({ type: 'version', version: this.#version });
+    this.check = {
+      type: 'check',
+      key: ownCopy(key),
+      // The application may keep the entry across a `proclaim`.
+      get onlyIf(): Precondition {
+        return current();
+      },
+    };
     this.#ports = ports;
     this.#key = key;
     this.#lease = lease;
@@ -41,10 +60,23 @@ export class HeldLock implements Lock {
     signal.addEventListener('abort', () => this.#task.end(signal.reason));
   }
 
+  get fencingToken(): number {
+    return this.#version;
+  }
+
   get signal(): AbortSignal {
     // Reading the lease's signal checks the time.
     void this.#lease.signal;
     return this.#task.signal;
+  }
+
+  async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
+    checkOptions(WRITE_CALLS.proclaim, [options]);
+    const copy = ownCopy(toBytes(value));
+    const turn = this.#lastProclaim.then(() => this.#put(copy, options));
+    // Only its own caller learns of a failure.
+    this.#lastProclaim = turn.catch(() => {});
+    await turn;
   }
 
   release(options: CallOptions = {}): Promise<void> {
@@ -56,15 +88,13 @@ export class HeldLock implements Lock {
     await this.release();
   }
 
-  /** Aborts the signal when the key changes, or when a change could go unnoticed. */
+  /** Aborts the signal when another writer changes the key, or when a change could go unnoticed. */
   async monitor(): Promise<void> {
     for (let failures = 0; this.#task.reason === undefined; failures += 1) {
       try {
         const hasChanged = (failures > 0 && (await this.#watchAgain())) || (await this.#change());
-        if (!hasChanged) return;
-        const text = `The key of lock ${describeKey(this.#key)} was deleted or overwritten`;
-        this.#task.end(new MatrixError('PRECONDITION_FAILED', text));
-        discard(this.#lease);
+        if (hasChanged) this.#lose();
+        return;
       } catch (failure) {
         const error = MatrixError.from(failure);
         if (isTransient(error)) await this.#task.backOff(failures);
@@ -74,19 +104,73 @@ export class HeldLock implements Lock {
     }
   }
 
+  /** A failed condition is no loss if an earlier put with an unknown outcome was applied. */
+  async #put(value: Uint8Array, options: CallOptions): Promise<void> {
+    while (!this.signal.aborted) {
+      const onlyIf = { type: 'version', version: this.#version } as const;
+      this.#proposals.add(value);
+      const { applied, version } = await this.#ports.kv
+        .put(this.#key, value, { ...options, keepTtl: true, onlyIf })
+        .catch((error: unknown) => {
+          if (MatrixError.from(error).outcome === 'not-applied') this.#proposals.delete(value);
+          throw error;
+        });
+      if (applied) return this.#advance(version);
+      this.#proposals.delete(value);
+      if (!(await this.#isStillHeld(options))) this.#lose();
+    }
+    throw this.signal.reason;
+  }
+
   /** Resolves with false if the watch is closed first. */
   async #change(): Promise<boolean> {
-    for await (const { version } of this.#watch) if (version > this.fencingToken) return true;
+    for await (const { type, value, version } of this.#watch) {
+      if (version <= this.#version) continue;
+      if (type === 'delete' || !this.#isProposed(value)) return true;
+      if (!(await this.#isStillHeld({ signal: this.#task.signal }))) return true;
+    }
     return false;
   }
 
   /** Resolves with whether the key has changed before the new watch. */
   async #watchAgain(): Promise<boolean> {
-    const { kv } = this.#ports;
     this.#watch.close();
-    this.#watch = kv.watch({ key: this.#key });
+    this.#watch = this.#ports.kv.watch({ key: this.#key });
     await this.#watch.ready;
-    const item = await kv.get(this.#key, { signal: this.#task.signal });
-    return item?.version !== this.fencingToken;
+    return !(await this.#isStillHeld({ signal: this.#task.signal }));
+  }
+
+  /** Reads the key, and adopts the version of a put whose response has not arrived. */
+  async #isStillHeld(options: CallOptions): Promise<boolean> {
+    const item = await this.#ports.kv.get(this.#key, options);
+    if (item === undefined) return false;
+    // The value alone proves nothing, because another holder may use the same.
+    if (this.#isProposed(item.value) && (await this.#hasKeptLease(options)))
+      this.#advance(item.version);
+    return item.version <= this.#version;
+  }
+
+  /** Whether every write since the acquisition has kept the lease. Only a scan reports that. */
+  async #hasKeptLease(options: CallOptions): Promise<boolean> {
+    const range = { start: this.#key, end: keyAfter(this.#key) };
+    const scan = scanRequest({ ...range, limit: 1, reverse: false, keysOnly: true });
+    const { items } = await this.#ports.send(scan, options);
+    return items[0]?.boundVersion === this.#boundVersion;
+  }
+
+  #isProposed(value: Uint8Array): boolean {
+    return [...this.#proposals].some((proposal) => equalBytes(proposal, value));
+  }
+
+  #advance(version: number): void {
+    if (version <= this.#version) return;
+    this.#version = version;
+    this.#proposals.clear();
+  }
+
+  #lose(): void {
+    const text = `The key of lock ${describeKey(this.#key)} was deleted or overwritten`;
+    this.#task.end(new MatrixError('PRECONDITION_FAILED', text));
+    discard(this.#lease);
   }
 }

@@ -3,13 +3,14 @@
 import type { Clock } from '../../kernel/clock.ts';
 import type { Precondition, WriteResult } from '../../kernel/kv/kv-types.ts';
 import type { Bytes, CallOptions, Item, LifetimeOptions, Range } from '../item.ts';
-import type { GrantOptions, Lease } from '../lease.ts';
+import type { GrantOptions, Lease, LeasePorts } from '../lease.ts';
 import type { Task } from '../task.ts';
 import type { Watch, WatchedRange, WatchOptions } from '../watch.ts';
 
 export interface LockPorts {
   readonly clock: Clock;
   readonly startTask: () => Task;
+  readonly send: LeasePorts['send'];
   readonly kv: {
     get(key: Bytes, options: CallOptions): Promise<Item | undefined>;
     put(
