@@ -504,6 +504,32 @@ paths:
     parameters:
       - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [leases]
+      operationId: listLeases
+      x-permission: write
+      summary: Lists the live leases in the order of their names
+      description: The caller needs `read` on the prefix, and `write` on every key, because the response reveals ids. Needs cluster version 10.
+      parameters:
+        - { name: prefix, in: query, description: Selects the leases whose names start with it., schema: { type: string } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+        - { name: encoding, in: query, description: 'With `base64`, all bytes are in base64, even if they are UTF-8.', schema: { type: string, enum: [text, base64], default: text } }
+        - $ref: '#/components/parameters/continue'
+      responses:
+        '200':
+          description: One page, which can be short or empty although more leases follow.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [leases]
+                unevaluatedProperties: false
+                properties:
+                  leases: { type: array, items: { $ref: '#/components/schemas/LeaseStatus', unevaluatedProperties: false } }
+                  next: { type: string, description: An opaque continuation token. Present if more leases may follow. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
     post:
       tags: [leases]
       operationId: grantLease
@@ -534,6 +560,39 @@ paths:
       - $ref: '#/components/parameters/leaseId'
       - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [leases]
+      operationId: showLease
+      x-permission: write
+      summary: Shows a lease with its remaining time and its keys
+      description: The caller needs `write` on the lease's name. A lease that has ended returns 404. Needs cluster version 10.
+      parameters:
+        - { name: encoding, in: query, description: 'With `base64`, all bytes are in base64, even if they are UTF-8.', schema: { type: string, enum: [text, base64], default: text } }
+      responses:
+        '200':
+          description: The lease is alive.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LeaseStatus'
+                type: object
+                required: [keys]
+                unevaluatedProperties: false
+                properties:
+                  keys:
+                    type: array
+                    description: The keys that the end of the lease would delete and that the caller may read, in order.
+                    items:
+                      type: object
+                      required: [key]
+                      unevaluatedProperties: false
+                      properties:
+                        key: { type: string }
+                        encoding: { $ref: '#/components/schemas/Encoding' }
+        '404': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
     delete:
       tags: [leases]
       operationId: revokeLease
@@ -559,6 +618,52 @@ paths:
       responses:
         '200': { $ref: '#/components/responses/Lease' }
         '404': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/lock:
+    get:
+      tags: [leases]
+      operationId: showLock
+      x-permission: read
+      summary: Shows the holder and the waiters of a lock or an election
+      parameters:
+        - { name: name, in: query, required: true, description: The key of the lock., schema: { type: string } }
+        - { name: encoding, in: query, description: 'With `base64`, all bytes are in base64, even if they are UTF-8.', schema: { type: string, enum: [text, base64], default: text } }
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      responses:
+        '200':
+          description: The waiters are read before the holder, so a new holder can appear among them.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [holder, waiters, hasMoreWaiters]
+                unevaluatedProperties: false
+                properties:
+                  holder:
+                    type: [object, 'null']
+                    description: Null if the lock is free.
+                    required: [value, fencingToken, leased]
+                    unevaluatedProperties: false
+                    properties:
+                      value: { type: string }
+                      encoding: { $ref: '#/components/schemas/Encoding' }
+                      fencingToken: { $ref: '#/components/schemas/Version' }
+                      leased: { type: boolean, description: 'False for an ordinary key, which blocks the lock until it is deleted.' }
+                  waiters:
+                    type: array
+                    description: In the order in which they get the lock.
+                    maxItems: 1000
+                    items:
+                      type: object
+                      required: [value]
+                      unevaluatedProperties: false
+                      properties:
+                        value: { type: string, description: The first 256 bytes of the waiter's value. Empty for an older client. }
+                        encoding: { $ref: '#/components/schemas/Encoding' }
+                  hasMoreWaiters: { type: boolean }
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
@@ -2253,6 +2358,15 @@ components:
       const: base64
       description: Present if the byte strings of this object are in base64, and absent if they are text.
     LeaseId: { type: string, pattern: '^[A-Za-z0-9._-]+$', description: The id that the grant returned. }
+    LeaseStatus:
+      type: object
+      required: [lease, name, ttlMs, remainingMs]
+      properties:
+        lease: { $ref: '#/components/schemas/LeaseId' }
+        name: { type: string }
+        encoding: { $ref: '#/components/schemas/Encoding' }
+        ttlMs: { type: integer, minimum: 1000, description: The TTL of the grant. }
+        remainingMs: { type: integer, minimum: 1, description: The approximate time until the lease expires. }
     WatchResult:
       type: object
       required: [events, token, listing]

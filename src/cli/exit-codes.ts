@@ -33,7 +33,7 @@ export const EXIT_CODE_HELP = `Exit codes:
   8  the credentials are missing or invalid, or lack a permission
   9  watch: the cluster no longer has the changes after the token; scan, export: the keyspace
      has compacted the revision that was being read
- 10  lock: the lock was lost while the command ran`;
+ 10  lock: the lock was lost while the command ran; lease keep-alive: the lease was lost`;
 
 /** A command failure. The message states the problem and then the remedy. */
 export class CliError extends Error {

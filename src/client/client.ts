@@ -21,6 +21,15 @@ import { toCredentialLoader } from './credential-options.ts';
 import { CredentialCache } from './credentials.ts';
 import { type Election, electionOf } from './election.ts';
 import {
+  type LeaseDetails,
+  type LeaseStatus,
+  type ListLeasesOptions,
+  type LockStatus,
+  listLeases,
+  showLeaseRequest,
+  showLockRequest,
+} from './inspection.ts';
+import {
   type Bytes,
   type CallOptions,
   type Check,
@@ -425,9 +434,30 @@ export class Client implements AsyncDisposable {
     return await this.#leases.renew(lease, options);
   }
 
+  /**
+   * Takes over the renewals of a lease that was granted elsewhere, starting with one now. Rejects
+   * with NOT_FOUND if the lease has ended.
+   */
+  keepAlive(lease: Lease | string, options: CallOptions = {}): Promise<Lease> {
+    return this.#leases.keepAlive(lease, options);
+  }
+
   /** Ends a lease, and resolves when its keys are deleted. Succeeds if it has already ended. */
   revoke(lease: Lease | string, options: CallOptions = {}): Promise<void> {
     return this.#leases.revoke(lease, options);
+  }
+
+  /**
+   * Iterates over the live leases in the order of their names. It needs the permission to write
+   * every key, because it reveals their ids. `timeoutMs` applies to each page.
+   */
+  listLeases(options: ListLeasesOptions = {}): AsyncIterableIterator<LeaseStatus> {
+    return listLeases(this.#calls.send.bind(this.#calls), options);
+  }
+
+  /** Returns a lease's remaining time and keys. Rejects with NOT_FOUND if the lease has ended. */
+  async showLease(lease: Lease | string, options: CallOptions = {}): Promise<LeaseDetails> {
+    return await this.#calls.send(showLeaseRequest(lease), options);
   }
 
   /**
@@ -442,6 +472,11 @@ export class Client implements AsyncDisposable {
     }
     checkOptions(WRITE_CALLS.lock, [options]);
     return await this.#locks.acquire(key, options);
+  }
+
+  /** Returns the holder and the waiters of a lock or an election. */
+  async showLock(key: Bytes, options: CallOptions = {}): Promise<LockStatus> {
+    return await this.#calls.send(showLockRequest(toBytes(key)), options);
   }
 
   /** The election that uses this key as its lock. */

@@ -29,6 +29,14 @@ export type {
 } from './client.ts';
 export type { CampaignOptions, Election } from './election.ts';
 export type {
+  LeaseDetails,
+  LeaseStatus,
+  ListLeasesOptions,
+  LockHolder,
+  LockStatus,
+  LockWaiter,
+} from './inspection.ts';
+export type {
   Bytes,
   CallOptions,
   Check,

@@ -74,9 +74,7 @@ export class Leases {
       const id = await this.#send(request, { ...options, timeoutMs: deadline - sentAt });
       // A slow grant leaves too little time for a renewal. Its empty lease is about to expire.
       if (sentAt + ttlMs - clock.now() < ttlMs / RENEWALS_PER_TTL) continue;
-      const lease = new HeldLease(this.#ports, { leases: this, id, ttlMs, sentAt });
-      this.#held.set(lease.id, lease);
-      lease.signal.addEventListener('abort', () => this.#held.delete(lease.id));
+      const lease = this.#hold({ id, ttlMs, sentAt });
       if (options.keepAlive !== false) void lease.keepAlive();
       return lease;
     }
@@ -97,12 +95,34 @@ export class Leases {
     }
   }
 
+  async keepAlive(lease: Pick<Lease, 'id'> | string, options: CallOptions): Promise<Lease> {
+    const { clock, limits } = this.#ports;
+    const id = toLeaseId(lease);
+    const deadline = deadlineAfter(clock, options.timeoutMs ?? limits.timeoutMs);
+    for (;;) {
+      const sentAt = clock.now();
+      const { ttlMs } = await this.renew(lease, { ...options, timeoutMs: deadline - sentAt });
+      // A slow renewal leaves too little time for the next one.
+      if (sentAt + ttlMs - clock.now() < ttlMs / RENEWALS_PER_TTL) continue;
+      const held = this.#held.get(formatLeaseId(id)) ?? this.#hold({ id, ttlMs, sentAt });
+      void held.keepAlive();
+      return held;
+    }
+  }
+
   async revoke(lease: Pick<Lease, 'id'> | string, options: CallOptions): Promise<void> {
     checkFields(Object(options), WRITE_CALLS.revoke);
     const id = toLeaseId(lease);
     // The holder must stop trusting the lease before its keys can go.
     this.#held.get(formatLeaseId(id))?.end(new MatrixError('CANCELLED', 'The lease was revoked'));
     await this.#send(revokeRequest(id), options);
+  }
+
+  #hold(grant: Omit<Grant, 'leases'>): HeldLease {
+    const lease = new HeldLease(this.#ports, { ...grant, leases: this });
+    this.#held.set(lease.id, lease);
+    lease.signal.addEventListener('abort', () => this.#held.delete(lease.id));
+    return lease;
   }
 
   /** These calls have no session and are retried like reads, but they do have an effect. */
@@ -135,6 +155,7 @@ class HeldLease implements Lease {
   #sentAt = Number.NEGATIVE_INFINITY;
   #expiry: Timer | undefined;
   #lastError: MatrixError | undefined;
+  #isKeptAlive = false;
 
   constructor(ports: LeasePorts, { leases, id, ttlMs, sentAt }: Grant) {
     this.id = formatLeaseId(id);
@@ -171,6 +192,8 @@ class HeldLease implements Lease {
 
   /** Retries after every error but NOT_FOUND, because the lease is valid until it expires. */
   async keepAlive(): Promise<void> {
+    if (this.#isKeptAlive) return;
+    this.#isKeptAlive = true;
     const { clock, limits } = this.#ports;
     const attemptTimeoutMs = Math.min(limits.attemptTimeoutMs, this.ttlMs / ATTEMPTS_PER_TTL);
     for (let failures = 0; ; ) {

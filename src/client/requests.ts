@@ -184,7 +184,7 @@ export function pollRequest(watch: WatchRequest): TypedRequest<WatchResult> {
   };
 }
 
-function unexpected({ case: kind }: Result): never {
+export function unexpected({ case: kind }: Result): never {
   const text = `The node sent an unexpected response of kind ${kind ?? 'unknown'}`;
   throw new MatrixError('UNSUPPORTED', text, { outcome: 'unknown' });
 }

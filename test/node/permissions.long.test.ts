@@ -32,13 +32,22 @@ type Need =
   | 'read'
   | 'write'
   | 'both'
+  | 'every key'
   | 'places'
   | 'monitor'
   | 'admin'
   | 'node';
 
 const node = await startAuthNode();
-const KEYS_AND_ADMIN: readonly Need[] = ['read', 'write', 'both', 'places', 'monitor', 'admin'];
+const KEYS_AND_ADMIN: readonly Need[] = [
+  'read',
+  'write',
+  'both',
+  'every key',
+  'places',
+  'monitor',
+  'admin',
+];
 
 /** Each caller, and the needs that it meets besides `nothing` and `credentials`. */
 const CALLERS: readonly (Presented & { readonly name: string; readonly meets: readonly Need[] })[] =
@@ -59,6 +68,16 @@ const CALLERS: readonly (Presented & { readonly name: string; readonly meets: re
       name: 'read and write',
       token: await node.addUser('rw', onPrefix('read', 'a/'), onPrefix('write', 'a/')),
       meets: ['read', 'write', 'both', 'places'],
+    },
+    {
+      name: 'write every key',
+      token: await node.addUser('wa', onPrefix('write', '')),
+      meets: ['write', 'places'],
+    },
+    {
+      name: 'read, and write every key',
+      token: await node.addUser('rwa', onPrefix('read', 'a/'), onPrefix('write', '')),
+      meets: ['read', 'write', 'both', 'every key', 'places'],
     },
     {
       name: 'another prefix',
@@ -110,6 +129,9 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'POST /v1/leases': ['write', '{"name":"a/1","ttlMs":1000}'],
   'POST /v1/leases/{id}/renew': ['write'],
   'DELETE /v1/leases/{id}': ['write'],
+  'GET /v1/leases': ['every key', '?prefix=a/'],
+  'GET /v1/leases/{id}': ['write'],
+  'GET /v1/lock': ['read', '?name=a/1'],
   'GET /get': ['read', '?key=a/1'],
   'POST /set': ['write', '{"key":"a/1","value":"v"}'],
   'POST /delete': ['write', '{"key":"a/1"}'],
@@ -191,6 +213,12 @@ const RPCS: Readonly<Record<string, readonly [Need, Uint8Array]>> = {
   '/matrixkv.v1.KV/Grant': ['write', KV.methods.grant.request.encode(grant)],
   '/matrixkv.v1.KV/Renew': ['write', KV.methods.renew.request.encode({ lease })],
   '/matrixkv.v1.KV/Revoke': ['write', KV.methods.revoke.request.encode({ lease: endedLease })],
+  '/matrixkv.v1.KV/ListLeases': [
+    'every key',
+    KV.methods.listLeases.request.encode({ prefix: key }),
+  ],
+  '/matrixkv.v1.KV/ShowLease': ['write', KV.methods.showLease.request.encode({ lease })],
+  '/matrixkv.v1.KV/ShowLock': ['read', KV.methods.showLock.request.encode({ name: key })],
   '/matrixkv.v1.KV/Watch': ['read', KV.methods.watch.request.encode(range)],
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo': ['credentials', LIST_SERVICES],
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': ['credentials', LIST_SERVICES],
@@ -222,6 +250,9 @@ const OPERATIONS: Readonly<Record<Checked, readonly [Need, StreamRequest]>> = {
   grant: ['write', { case: 'grant', value: grant }],
   renew: ['write', { case: 'renew', value: { lease } }],
   revoke: ['write', { case: 'revoke', value: { lease: endedLease } }],
+  listLeases: ['every key', { case: 'listLeases', value: { prefix: key } }],
+  showLease: ['write', { case: 'showLease', value: { lease } }],
+  showLock: ['read', { case: 'showLock', value: { name: key } }],
   poll: ['read', { case: 'poll', value: { watch: range } }],
   places: ['places', { case: 'places', value: range }],
 };
@@ -354,4 +385,19 @@ test('a batch of checks and a dry run need only the permission to read', async (
       await check({ caller, need: 'read', what }, send);
     }
   }
+});
+
+test('a lease shows only the keys that the caller may read', async () => {
+  const context = { deadline: 0 };
+  const { id } = await node.kv.grant({ name: utf8('a/shared'), ttlMs: 1000 }, context);
+  for (const name of ['a/mine', 'b/theirs'])
+    await node.kv.put({ key: utf8(name), value: EMPTY, lease: id }, context);
+  const keysFor = async (name: string): Promise<unknown> => {
+    const caller = CALLERS.find((one) => one.name === name);
+    const { body } = await node.https(`/v1/leases/${formatLeaseId(id)}`, { ...caller });
+    return JSON.parse(String(body)).keys;
+  };
+  assert.deepEqual(await keysFor('write'), []);
+  assert.deepEqual(await keysFor('read and write'), [{ key: 'a/mine' }]);
+  assert.deepEqual(await keysFor('admin certificate'), [{ key: 'a/mine' }, { key: 'b/theirs' }]);
 });

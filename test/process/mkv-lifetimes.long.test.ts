@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { runMkv } from '../../src/cli/testing/run-mkv.ts';
-import { MkvNode } from './mkv-node.ts';
+import { MkvNode, untilOutput } from './mkv-node.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';
 
 const HOUR_MS = 3_600_000;
@@ -103,6 +103,38 @@ test('a lease takes the keys of a batch, and deletes them when it is revoked', a
   await node.ok(['lease', 'revoke', lease]);
   assert.equal((await node.mkv(['lease', 'renew', lease])).code, 1);
   assert.equal((await node.mkv(['set', 'b/late', 'v', '--lease', lease])).code, 1);
+});
+
+test('lease list and lease show print leases, and lock --show the holder', async () => {
+  const [lease] = [await fill('show/1/'), await fill('show/2/')];
+  const listed = JSON.parse(
+    await node.ok(['lease', 'list', 'show/', '--limit', '1', '-o', 'json']),
+  );
+  assert.deepEqual(listed, [
+    { lease, name: 'show/1/', ttlMs: HOUR_MS, remainingMs: listed[0].remainingMs },
+  ]);
+  assert.match(
+    await node.ok(['lease', 'list', 'show/']),
+    /^NAME .*\n"show\/1\/" +1 h .*\n"show\/2.*\n$/,
+  );
+  assert.equal(await node.ok(['lease', 'list', 'none/', '-o', 'json']), '[]\n');
+  assert.match(await node.ok(['lease', 'show', String(lease)]), /\nKEY\n"show\/1\/leased"\n$/);
+  assert.match(await node.ok(['lock', '--show', 'show/1/leased']), /\nholder +\d+ +"v"\n$/);
+  assert.equal(await node.ok(['lock', '--show', 'show/free']), 'The lock is free\n');
+});
+
+test('lease keep-alive ends with a signal, or when the lease is lost', async (t) => {
+  const lease = (await node.ok(['lease', 'grant', 'alive', '--ttl', '15s'])).trimEnd();
+  const keepAlive = ['lease', 'keep-alive', lease];
+  const [stopped, lost] = [node.spawn(keepAlive), node.spawn(keepAlive)];
+  for (const program of [stopped, lost]) t.after(() => program.signal('SIGKILL'));
+  for (const program of [stopped, lost]) await untilOutput(program, /keeping the lease alive/);
+  stopped.signal('SIGTERM');
+  assert.equal((await stopped.ended).code, 0);
+  await node.ok(['lease', 'show', lease]);
+  await node.ok(['lease', 'revoke', lease]);
+  assert.equal((await lost.ended).code, 10);
+  assert.equal((await node.mkv(keepAlive)).code, 1);
 });
 
 test('invalid lifetimes are usage errors', async () => {

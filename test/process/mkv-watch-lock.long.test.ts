@@ -112,6 +112,7 @@ test('watch and lock reject invalid usage', async () => {
     [['watch', '--prefix', 'k', '--start', 'a'], /cannot be used with/],
     [['watch', 'k', '--token', 'nonsense'], /token/i],
     [['lock', 'k'], /missing required argument 'command'/],
+    [['lock', '--show', 'k', '--', 'true'], /--show takes no command/],
     [['lock', 'k', 'ls', '-o', 'json'], /Put -- before the command/],
     [['lock', 'k', '--wait', 'long', '--', 'ls'], /from 0 to 7d/],
   ] as const) {

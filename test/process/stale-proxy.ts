@@ -140,5 +140,7 @@ class Liar implements KvService {
   readonly grant = this.count;
   readonly renew = this.count;
   readonly revoke = this.count;
+  readonly listLeases = this.count;
+  readonly showLease = this.count;
   readonly watch = this.count;
 }

@@ -110,6 +110,8 @@ export class FaultyKv implements KvService {
   }
 
   readonly deleteRange: KvService['deleteRange'] = (...call) => this.#kv.deleteRange(...call);
+  readonly listLeases: KvService['listLeases'] = (...call) => this.#kv.listLeases(...call);
+  readonly showLease: KvService['showLease'] = (...call) => this.#kv.showLease(...call);
 
   revoke(id: LeaseId, context: CallContext): Promise<void> {
     return this.#kv.revoke(id, context);

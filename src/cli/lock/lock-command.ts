@@ -12,11 +12,13 @@ import { withClient } from '../key-client.ts';
 import { toLeaseTtl, toWait } from '../lifetime-options.ts';
 import { type CommandLine, describeStartFailure, isMissingProgram } from '../user-command.ts';
 import { type ChildResult, runChild } from './child-command.ts';
+import { showLock } from './show-lock.ts';
 
 interface LockOptions extends GlobalOptions {
   /** Milliseconds, like `wait`. */
   readonly ttl: number;
   readonly wait?: number;
+  readonly show?: boolean;
 }
 
 interface LockRun {
@@ -41,7 +43,8 @@ Another holder may be running by then, so pass the fencing token to whatever the
 Examples:
   mkv lock locks/migrate -- ./migrate.sh
   mkv lock locks/report --wait 0 -- ./report.sh      exit code 1 if the lock is held
-  mkv lock locks/sync --ttl 30s -- rsync -a data/ /mnt/copy/`;
+  mkv lock locks/sync --ttl 30s -- rsync -a data/ /mnt/copy/
+  mkv lock --show locks/sync                         who holds it, and who waits`;
 
 export function addLockCommand(
   program: Command,
@@ -49,23 +52,36 @@ export function addLockCommand(
 ): void {
   program
     .command('lock')
-    .description('run a command while holding a distributed lock')
-    .usage('[options] <name> -- <command...>')
+    .description('run a command while holding a distributed lock, or show who holds it')
+    .usage('[options] <name> -- <command...>\n       mkv lock --show <name>')
     .argument('<name>', 'the key of the lock')
-    .argument('<command...>', 'the program and its arguments')
+    .argument('[command...]', 'the program and its arguments')
     .addOption(
       new Option('--ttl <time>', 'how long the lock outlasts a crash of mkv, from 1s to 1d')
         .argParser(toLeaseTtl)
         .default(10_000, '10s'),
     )
     .option('--wait <time>', 'how long to wait for the lock (default: forever)', toWait)
+    .addOption(
+      new Option('--show', 'print the holder and the waiters, and run nothing').conflicts([
+        'ttl',
+        'wait',
+      ]),
+    )
     .addHelpText('after', EXAMPLES)
-    .action(async (name: string, commandLine: [string], _options: unknown, command: Command) => {
+    .action(async (name: string, words: string[], _options: unknown, command: Command) => {
+      const options = command.optsWithGlobals<LockOptions>();
+      const [first, ...rest] = words;
+      if (options.show === true) {
+        if (first !== undefined) throw new CliError('usage', '--show takes no command');
+        return await showLock(name, options, context);
+      }
+      if (first === undefined) command.error("error: missing required argument 'command'");
+      const commandLine = [first, ...rest] as const;
       // Otherwise `mkv` would take the command's -e or -o as its own.
       if (!argv.slice(0, -commandLine.length).includes('--')) {
         throw new CliError('usage', 'Put -- before the command: mkv lock NAME -- COMMAND');
       }
-      const options = command.optsWithGlobals<LockOptions>();
       const run = { name, commandLine, options, context };
       throw new ProgramEnded(await withClient(options, context, (kv) => runLocked(kv, run)));
     });

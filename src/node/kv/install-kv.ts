@@ -2,6 +2,7 @@
 // the job that merges shards.
 
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
+import { READ_LEASES } from './inspection/read-leases.ts';
 import { KEY_OPERATIONS } from './keys/key-operations.ts';
 import { KvLeader, type KvLeaderOptions } from './kv-leader.ts';
 import { KvRouter, type KvRouterOptions } from './kv-router.ts';
@@ -37,6 +38,7 @@ export function installKv(options: KvOptions): InstalledKv {
 
   operations.add(leader, KEY_OPERATIONS);
   operations.add({ priority, writes }, [TRANSACT]);
+  operations.add({ shards, engine: store.context.engine }, [READ_LEASES]);
   operations.add(histories, WATCH_OPERATIONS);
   operations.add({ clock, shards, splitter }, [SPLIT]);
 

@@ -26,6 +26,7 @@ import type { CallContext } from '../routing/call-context.ts';
 import type { PlaceService, Router } from '../routing/router.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { Leases } from './expiry/leases.ts';
+import { LeaseInspector } from './inspection/lease-inspector.ts';
 import { BATCH, DELETE, DELETE_RANGE, GET, PUT } from './keys/key-operations.ts';
 import { type RangeLimits, RangeRequests } from './keys/range-requests.ts';
 import type {
@@ -34,6 +35,9 @@ import type {
   KvContext,
   KvService,
   Lease,
+  LeaseKeys,
+  LeasePage,
+  ListLeasesRequest,
   PutRequest,
 } from './kv-service.ts';
 import { SPLIT, type SplitOutcome } from './resizing/split-operation.ts';
@@ -67,6 +71,7 @@ export class KvRouter implements KvService, PlaceService {
   readonly priority: PriorityClock;
   readonly #router: Router;
   readonly #ranges: RangeRequests;
+  readonly #inspector: LeaseInspector;
   readonly #watches: Watches;
   readonly #transactions: TransactionContext;
   readonly #clusterVersion: () => number;
@@ -98,6 +103,7 @@ export class KvRouter implements KvService, PlaceService {
         router.write((stamp) => this.#coordinator(writes, stamp, context), context),
       scan: (request, context) => this.#ranges.scan(request, context),
     });
+    this.#inspector = new LeaseInspector({ router, leases: this.leases });
     this.#watches = new Watches({
       clock,
       random,
@@ -168,6 +174,14 @@ export class KvRouter implements KvService, PlaceService {
     return this.#leaseCall(context, () => this.leases.revoke(id, context));
   }
 
+  listLeases(request: ListLeasesRequest, context: CallContext): Promise<LeasePage> {
+    return this.#inspect(context, () => this.#inspector.list(request, context));
+  }
+
+  showLease(id: LeaseId, context: KvContext): Promise<LeaseKeys> {
+    return this.#inspect(context, () => this.#inspector.show(id, context));
+  }
+
   /** Bypasses the limit on requests in flight, because the servers limit watchers separately. */
   watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
     return this.#gate.run('watch', context, () => this.#watches.poll(request, context));
@@ -230,6 +244,11 @@ export class KvRouter implements KvService, PlaceService {
 
   #leaseCall<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {
     return this.#router.admit(() => this.#gate.run('lifetime', context, call));
+  }
+
+  #inspect<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {
+    const read = () => this.#router.admit(() => this.#gate.run('inspection', context, call));
+    return context.budget?.run(read, context) ?? read();
   }
 
   #delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {

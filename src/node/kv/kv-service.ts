@@ -26,6 +26,8 @@ export interface KvContext extends CallContext {
   readonly ticket?: { charge(bytes: number): void } | undefined;
   /** Limits a revocation to leases whose keys the caller may write. Absent if it may write all. */
   readonly writable?: WritableKeys;
+  /** Limits the keys that `showLease` names. Absent if the caller may read all. */
+  readonly mayRead?: (key: Uint8Array) => boolean;
 }
 
 export interface WritableKeys {
@@ -52,6 +54,10 @@ export interface KvService {
   renew(id: LeaseId, context: KvContext): Promise<Lease>;
   /** Ends the lease, and resolves when its keys are deleted. Succeeds if it has already ended. */
   revoke(id: LeaseId, context: KvContext): Promise<void>;
+  /** One page of the live leases, in the order of their names. */
+  listLeases(request: ListLeasesRequest, context: KvContext): Promise<LeasePage>;
+  /** Fails with NOT_FOUND if the lease has ended. */
+  showLease(id: LeaseId, context: KvContext): Promise<LeaseKeys>;
   /**
    * One poll of a watch. The node keeps nothing for the caller between polls. It holds no memory of
    * the budget while it waits, and stops waiting when the signal is aborted or shortly before the
@@ -70,6 +76,29 @@ export interface GrantRequest {
 export interface Lease {
   readonly id: LeaseId;
   readonly ttlMs: number;
+}
+
+export interface LiveLease extends Lease {
+  /** Approximate, and at least 1. */
+  readonly remainingMs: number;
+}
+
+export interface LeaseKeys extends LiveLease {
+  /** The keys that the end of the lease would delete, in order. */
+  readonly keys: readonly Uint8Array[];
+}
+
+export interface ListLeasesRequest {
+  readonly prefix: Uint8Array;
+  /** The `next` of the previous page, whose name starts with the prefix. */
+  readonly from?: LeaseId | undefined;
+  readonly limit: number;
+}
+
+export interface LeasePage {
+  readonly leases: readonly LiveLease[];
+  /** Set if more may follow. Like an id, it can contain the secret of a lease. */
+  readonly next: LeaseId | undefined;
 }
 
 /** A put under a lease that has ended fails with NOT_FOUND, and under a full one with TOO_LARGE. */

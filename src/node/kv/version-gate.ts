@@ -15,6 +15,7 @@ const FEATURES = {
   lifetime: { subject: 'A TTL or lease', version: WATCH_VERSION },
   watch: { subject: 'A watch', version: WATCH_VERSION },
   update: { subject: 'An increment, a touch or keeping a TTL', version: UPDATE_VERSION },
+  inspection: { subject: 'Listing or showing leases', version: UPDATE_VERSION },
   keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION },
 } as const;
 

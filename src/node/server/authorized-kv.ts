@@ -6,7 +6,14 @@ import type { AccessControl } from '../../auth/access-control.ts';
 import type { Caller } from '../../auth/caller.ts';
 import type { Credential } from '../../auth/credential.ts';
 import type { KeyAccess } from '../../auth/grants.ts';
-import { EMPTY, equalBytes, intersectRanges, type KeyRange, keyAfter } from '../../kernel/bytes.ts';
+import {
+  EMPTY,
+  equalBytes,
+  intersectRanges,
+  type KeyRange,
+  keyAfter,
+  prefixEnd,
+} from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { describeKey, describeKeyRange, leaseOf } from '../../kernel/kv/batches.ts';
@@ -15,7 +22,13 @@ import { type LeaseId, withoutSecret } from '../../kernel/kv/lease-id.ts';
 import type { WatchRequest } from '../../kernel/kv/watch-types.ts';
 import { promised } from '../../kernel/promised.ts';
 import { checkSessionTime, withoutRandomPart } from '../../kernel/write-session.ts';
-import type { GrantRequest, KvContext, KvService, PutRequest } from '../kv/kv-service.ts';
+import type {
+  GrantRequest,
+  KvContext,
+  KvService,
+  ListLeasesRequest,
+  PutRequest,
+} from '../kv/kv-service.ts';
 import type { PlaceService } from '../routing/router.ts';
 
 export interface AuthorizedKvOptions {
@@ -65,6 +78,13 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
     revoke: guarded('revoke', checkLease, (id: LeaseId, context) =>
       kv.revoke(id, withWritableKeys(id, context)),
     ),
+    listLeases: guarded('listLeases', checkListing, (request, context) =>
+      kv.listLeases(request, context),
+    ),
+    showLease: guarded('showLease', checkLease, (id: LeaseId, context) => {
+      const { grants } = authenticate('showLease', context).caller;
+      return kv.showLease(id, { ...context, mayRead: (key) => grants.coversKey('read', key) });
+    }),
     watch: guarded('watch', checkRange, async (request: WatchRequest, context) => {
       const result = await kv.watch(request, context);
       // The caller may have lost the permission while the poll waited.
@@ -126,6 +146,19 @@ function checkLease({ action, credential, caller }: Call, { name }: Pick<LeaseId
   if (caller.grants.coversKey('write', name)) return;
   const lack = `may not use the leases named ${describeKey(withoutSecret(name))}`;
   throw credential.forbid(action, { lack, flags: '--write PREFIX' });
+}
+
+/**
+ * An id gives power over the lease's keys, which can be anywhere. Omitting the ids would not be
+ * enough: the cursor contains a secret, and longer and longer prefixes would find one byte by byte.
+ */
+function checkListing(call: Call, { prefix }: ListLeasesRequest): void {
+  if (!call.caller.grants.coversKey('write', EMPTY)) {
+    const lack = 'may not list leases, because that needs the permission to write every key';
+    throw call.credential.forbid(call.action, { lack, flags: "--write ''" });
+  }
+  // The name of a lock's lease is a key.
+  checkRange(call, { start: prefix, end: prefixEnd(prefix) });
 }
 
 /** Only the lease's leader knows its keys. The denial names none, because they are another's. */

@@ -21,6 +21,9 @@ export const OPERATIONS = [
   'grant',
   'renew',
   'revoke',
+  'listLeases',
+  'showLease',
+  'showLock',
 ] as const;
 /** From 62.5 µs to 33 s. */
 export const REQUEST_SECONDS = doubling(0.0000625, 20);
@@ -80,6 +83,9 @@ export class RequestMetrics {
       get: meter('get', this.#reads),
       scan: meter('scan', this.#reads),
       count: meter('count', this.#reads),
+      listLeases: meter('listLeases', this.#reads),
+      showLease: meter('showLease', this.#reads),
+      showLock: meter('showLock', this.#reads),
       put: meter('put', this.#writes),
       delete: meter('delete', this.#writes),
       increment: meter('increment', this.#writes),

@@ -155,6 +155,8 @@ class RealNode implements SimulatedNode {
       grant: (request, context) => this.#take(({ kv }) => kv.grant(request, context)),
       renew: (id, context) => this.#take(({ kv }) => kv.renew(id, context)),
       revoke: (id, context) => this.#take(({ kv }) => kv.revoke(id, context)),
+      listLeases: (request, context) => this.#take(({ kv }) => kv.listLeases(request, context)),
+      showLease: (id, context) => this.#take(({ kv }) => kv.showLease(id, context)),
       watch: (request, context) => this.#take(({ kv }) => kv.watch(request, context)),
     };
   }

@@ -17,7 +17,10 @@ export interface Target {
 }
 
 /** The calls of the workload, which the client library and the toy nodes serve too. */
-export type KeyService = Omit<KvService, 'deleteRange' | 'grant' | 'renew' | 'revoke' | 'watch'>;
+export type KeyService = Omit<
+  KvService,
+  'deleteRange' | 'grant' | 'renew' | 'revoke' | 'listLeases' | 'showLease' | 'watch'
+>;
 
 /** Runs the call in the node's process. A node that starts or ends rejects it. */
 export type EnterEtcd = <Result>(call: (etcd: InstalledEtcd) => Promise<Result>) => Promise<Result>;

@@ -110,7 +110,7 @@ export class Leases {
     let failure: MatrixError | undefined;
     await visitAll(bindings, async (binding) => {
       try {
-        const isStale = await this.#isStale(binding, { ...ownCall(call), whenStalled: 'fail' });
+        const isStale = await this.isStale(binding, { ...ownCall(call), whenStalled: 'fail' });
         if (isStale) stale.push(binding);
       } catch (error) {
         if (!isStuck(error)) throw error;
@@ -123,6 +123,14 @@ export class Leases {
       throw new MatrixError('TOO_LARGE', text);
     }
     await this.#options.send({ type: 'prune', lease, bindings: stale }, ownCall(call)).run();
+  }
+
+  /** Whether the key was deleted, or written again without keeping the lease. */
+  async isStale({ key, version }: Binding, call: CallContext): Promise<boolean> {
+    if (version === PENDING_VERSION) return false;
+    const scan = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
+    const { items } = await this.#options.scan(scan, call);
+    return (items[0]?.boundVersion ?? items[0]?.version) !== version;
   }
 
   /** Throws the caller's denial if the end would delete a key that the caller may not write. */
@@ -138,7 +146,7 @@ export class Leases {
       const { bindings } = result;
       const areStale: boolean[] = [];
       await visitAll(bindings, async (binding) => {
-        areStale.push(await this.#isStale(binding, ownCall(call)));
+        areStale.push(await this.isStale(binding, ownCall(call)));
       });
       if (areStale.includes(false)) {
         throw attempts.mayHaveApplied ? inPart(writable.deny()) : writable.deny();
@@ -159,17 +167,10 @@ export class Leases {
     if (!isExpired) {
       const precondition = { type: 'version', version } as const;
       const { applied, existed } = await this.#options.delete({ key, precondition }, next());
-      if (applied || !existed || (await this.#isStale(binding, next()))) return;
+      if (applied || !existed || (await this.isStale(binding, next()))) return;
     }
     const sweep = { boundVersion: version, isExpired };
     await this.#options.batch([{ type: 'delete', key, sweep }], next());
-  }
-
-  async #isStale({ key, version }: Binding, call: CallContext): Promise<boolean> {
-    if (version === PENDING_VERSION) return false;
-    const scan = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
-    const { items } = await this.#options.scan(scan, call);
-    return (items[0]?.boundVersion ?? items[0]?.version) !== version;
   }
 
   #skip(shardId: ShardId, error: MatrixError): void {
@@ -183,7 +184,7 @@ function isStuck(error: unknown): error is MatrixError {
 }
 
 /** Drops the caller's session and budget, and does not tell it the places of the lease's keys. */
-function ownCall({ deadline, signal }: CallContext): CallContext {
+export function ownCall({ deadline, signal }: CallContext): CallContext {
   return signal === undefined ? { deadline } : { deadline, signal };
 }
 

@@ -8,7 +8,12 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Place } from '../../../kernel/kv/kv-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import type { ScanItemInit } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
+import {
+  ListLeasesResponse,
+  type ScanItemInit,
+  ShowLeaseResponse,
+  ShowLockResponse,
+} from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
   OperateResponseInit,
   Operation,
@@ -323,6 +328,12 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         return kv.renew(request.value, context);
       case 'revoke':
         return kv.revoke(request.value, context);
+      case 'listLeases':
+        return kv.inspection.listLeases(request.value, context);
+      case 'showLease':
+        return kv.inspection.showLease(request.value, context);
+      case 'showLock':
+        return kv.inspection.showLock(request.value, context);
       case 'places':
         checkBound(request.value.start);
         checkBound(request.value.end);
@@ -427,6 +438,12 @@ function responseBytes(result: Result): number {
       return itemBytes(result.value.items);
     case 'grant':
       return result.value.lease?.length ?? 0;
+    case 'listLeases':
+      return ListLeasesResponse.encode(result.value).length;
+    case 'showLease':
+      return ShowLeaseResponse.encode(result.value).length;
+    case 'showLock':
+      return ShowLockResponse.encode(result.value).length;
     case 'poll':
       return itemBytes(result.value.events) + (result.value.token?.length ?? 0);
     default:

@@ -41,6 +41,7 @@ import {
 } from '../../../wire/protobuf/kv-codec.ts';
 import type { KvContext, KvService } from '../../kv/kv-service.ts';
 import { type AuthorizedKvOptions, authorizedKv } from '../authorized-kv.ts';
+import { Inspection } from '../inspection.ts';
 import {
   BATCH_WRITE_BYTES,
   checkBatch,
@@ -56,11 +57,13 @@ import {
 } from '../limits.ts';
 
 export class GrpcKv {
+  readonly inspection: Inspection;
   readonly #kv: KvService;
   readonly #limits: ServerLimits;
 
   constructor(options: AuthorizedKvOptions & { readonly limits: ServerLimits }) {
     this.#kv = authorizedKv(options);
+    this.inspection = new Inspection(this.#kv);
     this.#limits = options.limits;
   }
 

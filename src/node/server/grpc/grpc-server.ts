@@ -15,6 +15,7 @@ import { ReflectionService } from '@grpc/reflection';
 import { HealthImplementation, service as healthService } from 'grpc-health-check';
 import type { AccessControl } from '../../../auth/access-control.ts';
 import type { Credential } from '../../../auth/credential.ts';
+import type { Requirement } from '../../../auth/policy.ts';
 import { must } from '../../../kernel/assert.ts';
 import { view } from '../../../kernel/bytes.ts';
 import { type Clock, every } from '../../../kernel/clock.ts';
@@ -98,6 +99,12 @@ const HEALTH_INTERVAL_MS = 1000;
 const HEALTH_NAMES: readonly string[] = ['', KV.typeName];
 /** Watches do not count in the request metrics. */
 const UNMETERED: Pick<RequestMeter, 'rejected'> = { rejected: () => {} };
+/** The calls whose permission does not follow from whether they write. */
+const REQUIREMENTS: Partial<Record<KvOperation | 'watch', Requirement>> = {
+  batch: 'read-or-write',
+  listLeases: 'write',
+  showLease: 'write',
+};
 const DEADLINE_EXCEEDED = { code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' };
 
 export function addKvService(server: ServiceHost, options: KvServiceOptions): KvServiceHandle {
@@ -177,6 +184,15 @@ function rpcsOf(kv: GrpcKv): Record<KvOperation, Rpc> {
     grant: rpcOf(grant, 'write', (request, context) => kv.grant(request, context)),
     renew: rpcOf(renew, 'write', (request, context) => kv.renew(request, context)),
     revoke: rpcOf(revoke, 'write', (request, context) => kv.revoke(request, context)),
+    listLeases: rpcOf(KV.methods.listLeases, 'read', (request, context) =>
+      kv.inspection.listLeases(request, context),
+    ),
+    showLease: rpcOf(KV.methods.showLease, 'read', (request, context) =>
+      kv.inspection.showLease(request, context),
+    ),
+    showLock: rpcOf(KV.methods.showLock, 'read', (request, context) =>
+      kv.inspection.showLock(request, context),
+    ),
   };
 }
 
@@ -224,7 +240,7 @@ function kvGuard({ authorizer, rpcs, streams, intakes, limits, meters }: Service
     };
     const access = name !== 'watch' && rpcs[name].isWrite ? 'write' : 'read';
     return authorizer.guard(call, {
-      requirement: name === 'batch' ? 'read-or-write' : access,
+      requirement: REQUIREMENTS[name] ?? access,
       admit,
       onDenied: ({ code }) => meter.rejected(code),
     });

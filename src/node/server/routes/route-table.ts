@@ -18,6 +18,7 @@ import { compatRoutes } from './compat-routes.ts';
 import { consoleRoutes, isBrowserNavigation, redirectToConsole } from './console-routes.ts';
 import { healthRoutes, type MetricsText } from './health-routes.ts';
 import type { GivenNames } from './input/origin-check.ts';
+import { inspectionRoutes } from './inspection-routes.ts';
 import { keyspaceRoutes } from './keyspace-routes.ts';
 import { kvRoutes } from './kv-routes.ts';
 import { leaseRoutes } from './lease-routes.ts';
@@ -57,6 +58,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...batchRoutes(kv, limits),
     ...scanRoutes(kv, options.clock),
     ...leaseRoutes(kv),
+    ...inspectionRoutes(kv),
     ...watchRoutes(options),
     ...adminRoutes(admin),
     ...memberRoutes(admin),

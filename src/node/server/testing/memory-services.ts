@@ -6,6 +6,7 @@ import {
   compareBytes,
   EMPTY,
   type KeyRange,
+  prefixEnd,
   rangeContains,
   toMapKey,
 } from '../../../kernel/bytes.ts';
@@ -46,6 +47,9 @@ import type {
   KvContext,
   KvService,
   Lease,
+  LeaseKeys,
+  LeasePage,
+  ListLeasesRequest,
   PutRequest,
 } from '../../kv/kv-service.ts';
 import { type Evaluated, evaluateUpdate } from '../../kv/state/updates/updates.ts';
@@ -185,6 +189,26 @@ export class MemoryKv implements KvService {
     for (const { key, lease } of this.#keys.values()) {
       if (lease !== undefined && isSameLease(lease, id)) this.#write([{ type: 'delete', key }]);
     }
+  }
+
+  /** Returns all leases in one page. */
+  async listLeases({ prefix }: ListLeasesRequest, context: KvContext): Promise<LeasePage> {
+    await this.#enter('listLeases', context);
+    const leases = [...this.#leases.values()]
+      .filter(({ id }) => rangeContains({ start: prefix, end: prefixEnd(prefix) }, id.name))
+      .map((lease) => ({ ...lease, remainingMs: lease.ttlMs }));
+    return { leases, next: undefined };
+  }
+
+  async showLease(id: LeaseId, context: KvContext): Promise<LeaseKeys> {
+    await this.#enter('showLease', context);
+    const { ttlMs } = this.#liveLease(id);
+    const keys = [...this.#keys.values()]
+      .filter(
+        ({ key, lease }) => lease && isSameLease(lease, id) && context.mayRead?.(key) !== false,
+      )
+      .map(({ key }) => key);
+    return { id, ttlMs, remainingMs: ttlMs, keys };
   }
 
   async watch(request: WatchRequest, context: KvContext): Promise<WatchResult> {

@@ -130,7 +130,7 @@ export class LeaseTable {
 }
 
 /** Throws CorruptRecordError. */
-function readLease(key: Uint8Array, record: Uint8Array): LeaseState {
+export function readLease(key: Uint8Array, record: Uint8Array): LeaseState {
   return readRecord(key, record, (reader) => {
     const [deadline, ttlMs, end] = [reader.u64(), reader.u64(), reader.u8()];
     const bindings = readBindings(reader);

@@ -1301,6 +1301,399 @@ export function readRevokeResponse(
   return message;
 }
 
+export interface LeaseStatus {
+  id: string;
+  name: Uint8Array;
+  /** The TTL of the grant. */
+  ttlMs: number;
+  /** The approximate time until the lease expires. At least 1. */
+  remainingMs: number;
+}
+
+export interface LeaseStatusInit {
+  readonly id?: string | undefined;
+  readonly name?: Uint8Array | undefined;
+  readonly ttlMs?: number | undefined;
+  readonly remainingMs?: number | undefined;
+}
+
+export const LeaseStatus: MessageCodec<LeaseStatusInit, LeaseStatus> = messageCodec(
+  'matrixkv.v1.LeaseStatus',
+  { write: writeLeaseStatus, read: readLeaseStatus },
+);
+
+export function writeLeaseStatus(writer: MessageWriter, message: LeaseStatusInit): void {
+  writer.uint64(4, message.remainingMs);
+  writer.uint64(3, message.ttlMs);
+  writer.bytes(2, message.name);
+  writer.string(1, message.id);
+}
+
+export function readLeaseStatus(
+  reader: MessageReader,
+  end: number,
+  message: LeaseStatus = { id: '', name: EMPTY, ttlMs: 0, remainingMs: 0 },
+): LeaseStatus {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.id = reader.string();
+        break;
+      case 2:
+        message.name = reader.bytes();
+        break;
+      case 3:
+        message.ttlMs = reader.uint64();
+        break;
+      case 4:
+        message.remainingMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ListLeasesRequest {
+  /** Selects the leases whose names start with it. */ prefix: Uint8Array;
+  /** At most 1,000. 0 means 100. */
+  limit: number;
+  /** The `next` of the previous page. */
+  cursor: string | undefined;
+}
+
+export interface ListLeasesRequestInit {
+  readonly prefix?: Uint8Array | undefined;
+  readonly limit?: number | undefined;
+  readonly cursor?: string | undefined;
+}
+
+export const ListLeasesRequest: MessageCodec<ListLeasesRequestInit, ListLeasesRequest> =
+  messageCodec('matrixkv.v1.ListLeasesRequest', {
+    write: writeListLeasesRequest,
+    read: readListLeasesRequest,
+  });
+
+export function writeListLeasesRequest(
+  writer: MessageWriter,
+  message: ListLeasesRequestInit,
+): void {
+  if (message.cursor !== undefined) writer.presentString(3, message.cursor);
+  writer.uint32(2, message.limit);
+  writer.bytes(1, message.prefix);
+}
+
+export function readListLeasesRequest(
+  reader: MessageReader,
+  end: number,
+  message: ListLeasesRequest = { prefix: EMPTY, limit: 0, cursor: undefined },
+): ListLeasesRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.prefix = reader.bytes();
+        break;
+      case 2:
+        message.limit = reader.uint32();
+        break;
+      case 3:
+        message.cursor = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ListLeasesResponse {
+  leases: LeaseStatus[];
+  /** Set if more leases may follow, even if this page is short or empty. */
+  next: string | undefined;
+}
+
+export interface ListLeasesResponseInit {
+  readonly leases?: readonly LeaseStatusInit[] | undefined;
+  readonly next?: string | undefined;
+}
+
+export const ListLeasesResponse: MessageCodec<ListLeasesResponseInit, ListLeasesResponse> =
+  messageCodec('matrixkv.v1.ListLeasesResponse', {
+    write: writeListLeasesResponse,
+    read: readListLeasesResponse,
+  });
+
+export function writeListLeasesResponse(
+  writer: MessageWriter,
+  message: ListLeasesResponseInit,
+): void {
+  if (message.next !== undefined) writer.presentString(2, message.next);
+  writer.messages(1, message.leases, writeLeaseStatus);
+}
+
+export function readListLeasesResponse(
+  reader: MessageReader,
+  end: number,
+  message: ListLeasesResponse = { leases: [], next: undefined },
+): ListLeasesResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.leases.push(readLeaseStatus(reader, reader.end()));
+        break;
+      case 2:
+        message.next = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ShowLeaseRequest {
+  lease: string;
+}
+
+export interface ShowLeaseRequestInit {
+  readonly lease?: string | undefined;
+}
+
+export const ShowLeaseRequest: MessageCodec<ShowLeaseRequestInit, ShowLeaseRequest> = messageCodec(
+  'matrixkv.v1.ShowLeaseRequest',
+  { write: writeShowLeaseRequest, read: readShowLeaseRequest },
+);
+
+export function writeShowLeaseRequest(writer: MessageWriter, message: ShowLeaseRequestInit): void {
+  writer.string(1, message.lease);
+}
+
+export function readShowLeaseRequest(
+  reader: MessageReader,
+  end: number,
+  message: ShowLeaseRequest = { lease: '' },
+): ShowLeaseRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.lease = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ShowLeaseResponse {
+  lease: LeaseStatus | undefined;
+  /** The keys that the end of the lease would delete and that the caller may read, in order. */
+  keys: Uint8Array[];
+}
+
+export interface ShowLeaseResponseInit {
+  readonly lease?: LeaseStatusInit | undefined;
+  readonly keys?: readonly Uint8Array[] | undefined;
+}
+
+export const ShowLeaseResponse: MessageCodec<ShowLeaseResponseInit, ShowLeaseResponse> =
+  messageCodec('matrixkv.v1.ShowLeaseResponse', {
+    write: writeShowLeaseResponse,
+    read: readShowLeaseResponse,
+  });
+
+export function writeShowLeaseResponse(
+  writer: MessageWriter,
+  message: ShowLeaseResponseInit,
+): void {
+  writer.bytesList(2, message.keys);
+  writer.message(1, message.lease, writeLeaseStatus);
+}
+
+export function readShowLeaseResponse(
+  reader: MessageReader,
+  end: number,
+  message: ShowLeaseResponse = { lease: undefined, keys: [] },
+): ShowLeaseResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.lease = readLeaseStatus(reader, reader.end(), message.lease);
+        break;
+      case 2:
+        reader.bytesList(message.keys);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ShowLockRequest {
+  /** The key of the lock. */ name: Uint8Array;
+}
+
+export interface ShowLockRequestInit {
+  readonly name?: Uint8Array | undefined;
+}
+
+export const ShowLockRequest: MessageCodec<ShowLockRequestInit, ShowLockRequest> = messageCodec(
+  'matrixkv.v1.ShowLockRequest',
+  { write: writeShowLockRequest, read: readShowLockRequest },
+);
+
+export function writeShowLockRequest(writer: MessageWriter, message: ShowLockRequestInit): void {
+  writer.bytes(1, message.name);
+}
+
+export function readShowLockRequest(
+  reader: MessageReader,
+  end: number,
+  message: ShowLockRequest = { name: EMPTY },
+): ShowLockRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface LockHolder {
+  value: Uint8Array;
+  fencingToken: number;
+  /** False for an ordinary key, which blocks the lock until it is deleted. */
+  leased: boolean;
+}
+
+export interface LockHolderInit {
+  readonly value?: Uint8Array | undefined;
+  readonly fencingToken?: number | undefined;
+  readonly leased?: boolean | undefined;
+}
+
+export const LockHolder: MessageCodec<LockHolderInit, LockHolder> = messageCodec(
+  'matrixkv.v1.LockHolder',
+  { write: writeLockHolder, read: readLockHolder },
+);
+
+export function writeLockHolder(writer: MessageWriter, message: LockHolderInit): void {
+  writer.bool(3, message.leased);
+  writer.uint64(2, message.fencingToken);
+  writer.bytes(1, message.value);
+}
+
+export function readLockHolder(
+  reader: MessageReader,
+  end: number,
+  message: LockHolder = { value: EMPTY, fencingToken: 0, leased: false },
+): LockHolder {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.value = reader.bytes();
+        break;
+      case 2:
+        message.fencingToken = reader.uint64();
+        break;
+      case 3:
+        message.leased = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface LockWaiter {
+  /** The first 256 bytes of the value that it will hold the lock with. Empty for an older client. */
+  value: Uint8Array;
+}
+
+export interface LockWaiterInit {
+  readonly value?: Uint8Array | undefined;
+}
+
+export const LockWaiter: MessageCodec<LockWaiterInit, LockWaiter> = messageCodec(
+  'matrixkv.v1.LockWaiter',
+  { write: writeLockWaiter, read: readLockWaiter },
+);
+
+export function writeLockWaiter(writer: MessageWriter, message: LockWaiterInit): void {
+  writer.bytes(1, message.value);
+}
+
+export function readLockWaiter(
+  reader: MessageReader,
+  end: number,
+  message: LockWaiter = { value: EMPTY },
+): LockWaiter {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.value = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ShowLockResponse {
+  /** Unset if the lock is free. */ holder: LockHolder | undefined;
+  /** In the order in which they get the lock. At most 1,000. */
+  waiters: LockWaiter[];
+  hasMoreWaiters: boolean;
+}
+
+export interface ShowLockResponseInit {
+  readonly holder?: LockHolderInit | undefined;
+  readonly waiters?: readonly LockWaiterInit[] | undefined;
+  readonly hasMoreWaiters?: boolean | undefined;
+}
+
+export const ShowLockResponse: MessageCodec<ShowLockResponseInit, ShowLockResponse> = messageCodec(
+  'matrixkv.v1.ShowLockResponse',
+  { write: writeShowLockResponse, read: readShowLockResponse },
+);
+
+export function writeShowLockResponse(writer: MessageWriter, message: ShowLockResponseInit): void {
+  writer.bool(3, message.hasMoreWaiters);
+  writer.messages(2, message.waiters, writeLockWaiter);
+  writer.message(1, message.holder, writeLockHolder);
+}
+
+export function readShowLockResponse(
+  reader: MessageReader,
+  end: number,
+  message: ShowLockResponse = { holder: undefined, waiters: [], hasMoreWaiters: false },
+): ShowLockResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.holder = readLockHolder(reader, reader.end(), message.holder);
+        break;
+      case 2:
+        message.waiters.push(readLockWaiter(reader, reader.end()));
+        break;
+      case 3:
+        message.hasMoreWaiters = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export interface WatchRequest {
   /** Inclusive. Empty starts at the first key. */ start: Uint8Array;
   /** Exclusive. Empty means no upper bound. */
@@ -1479,7 +1872,7 @@ export function readWatchResponse(
 
 export const KV_PROTO: ProtoFile = {
   descriptor:
-    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSKCAQoLR2V0UmVzcG9uc2USFAoFZm91bmQYASABKAhSBWZvdW5kEhQKBXZhbHVlGAIgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhUKBnR0bF9tcxgEIAEoBFIFdHRsTXMSFgoGbGVhc2VkGAUgASgIUgZsZWFzZWQibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24i2gEKClB1dFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEj0KDHByZWNvbmRpdGlvbhgDIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgEIAEoBEgAUgV0dGxNc4gBARIZCgVsZWFzZRgFIAEoCUgBUgVsZWFzZYgBARIZCghrZWVwX3R0bBgGIAEoCFIHa2VlcFR0bEIJCgdfdHRsX21zQggKBl9sZWFzZSJbCgtQdXRSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiJgCg1EZWxldGVSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIl4KDkRlbGV0ZVJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSGAoHZXhpc3RlZBgCIAEoCFIHZXhpc3RlZBIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uImsKEEluY3JlbWVudFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFwoCYnkYAiABKANCAjABSABSAmJ5iAEBEhoKBnR0bF9tcxgDIAEoBEgBUgV0dGxNc4gBAUIFCgNfYnlCCQoHX3R0bF9tcyJhChFJbmNyZW1lbnRSZXNwb25zZRIYCgV2YWx1ZRgBIAEoA0ICMAFSBXZhbHVlEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiKGAQoMVG91Y2hSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgDIAEoBEgAUgV0dGxNc4gBAUIJCgdfdHRsX21zIoIBCgtTY2FuUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0EhgKB3JldmVyc2UYBCABKAhSB3JldmVyc2USGwoJa2V5c19vbmx5GAUgASgIUghrZXlzT25seSKgAQoIU2Nhbkl0ZW0SEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SFQoGdHRsX21zGAQgASgEUgV0dGxNcxIWCgZsZWFzZWQYBSABKAhSBmxlYXNlZBIjCg1ib3VuZF92ZXJzaW9uGAYgASgEUgxib3VuZFZlcnNpb24iXQoMU2NhblJlc3BvbnNlEisKBWl0ZW1zGAEgAygLMhUubWF0cml4a3YudjEuU2Nhbkl0ZW1SBWl0ZW1zEhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dCJfCgxDaGVja1JlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSPQoMcHJlY29uZGl0aW9uGAIgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24i5AIKCkJhdGNoV3JpdGUSKwoDcHV0GAEgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAIgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSMQoFY2hlY2sYAyABKAsyGS5tYXRyaXhrdi52MS5DaGVja1JlcXVlc3RIAFIFY2hlY2sSPAoMZXhwaXJpbmdfcHV0GAQgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgtleHBpcmluZ1B1dBI6CgtrZWVwaW5nX3B1dBgFIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIKa2VlcGluZ1B1dBI9CglpbmNyZW1lbnQYBiABKAsyHS5tYXRyaXhrdi52MS5JbmNyZW1lbnRSZXF1ZXN0SABSCWluY3JlbWVudEIHCgV3cml0ZSI/CgxCYXRjaFJlcXVlc3QSLwoGd3JpdGVzGAEgAygLMhcubWF0cml4a3YudjEuQmF0Y2hXcml0ZVIGd3JpdGVzIpEBCgtCYXRjaFJlc3VsdBIlCg5jb25kaXRpb25faGVsZBgBIAEoCFINY29uZGl0aW9uSGVsZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SHQoFdmFsdWUYBCABKANCAjABSABSBXZhbHVliAEBQggKBl92YWx1ZSJdCg1CYXRjaFJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSMgoHcmVzdWx0cxgCIAMoCzIYLm1hdHJpeGt2LnYxLkJhdGNoUmVzdWx0UgdyZXN1bHRzIjYKDENvdW50UmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQiRwoNQ291bnRSZXNwb25zZRIUCgVjb3VudBgBIAEoDVIFY291bnQSFwoEbmV4dBgCIAEoDEgAUgRuZXh0iAEBQgcKBV9uZXh0IjkKDEdyYW50UmVxdWVzdBISCgRuYW1lGAEgASgMUgRuYW1lEhUKBnR0bF9tcxgCIAEoBFIFdHRsTXMiPAoNR3JhbnRSZXNwb25zZRIUCgVsZWFzZRgBIAEoCVIFbGVhc2USFQoGdHRsX21zGAIgASgEUgV0dGxNcyIkCgxSZW5ld1JlcXVlc3QSFAoFbGVhc2UYASABKAlSBWxlYXNlIiYKDVJlbmV3UmVzcG9uc2USFQoGdHRsX21zGAEgASgEUgV0dGxNcyIlCg1SZXZva2VSZXF1ZXN0EhQKBWxlYXNlGAEgASgJUgVsZWFzZSIQCg5SZXZva2VSZXNwb25zZSJmCgxXYXRjaFJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBXRva2VuGAMgASgJUgV0b2tlbhIYCgdpbml0aWFsGAQgASgIUgdpbml0aWFsIpwBCgpXYXRjaEV2ZW50EhgKB2RlbGV0ZWQYASABKAhSB2RlbGV0ZWQSEAoDa2V5GAIgASgMUgNrZXkSFAoFdmFsdWUYAyABKAxSBXZhbHVlEhgKB3ZlcnNpb24YBCABKARSB3ZlcnNpb24SGAoHaW5pdGlhbBgFIAEoCFIHaW5pdGlhbBIYCgdleHBpcmVkGAYgASgIUgdleHBpcmVkInAKDVdhdGNoUmVzcG9uc2USLwoGZXZlbnRzGAEgAygLMhcubWF0cml4a3YudjEuV2F0Y2hFdmVudFIGZXZlbnRzEhQKBXRva2VuGAIgASgJUgV0b2tlbhIYCgdsaXN0aW5nGAMgASgIUgdsaXN0aW5nMocGCgJLVhI4CgNHZXQSFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0GhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2USOAoDUHV0EhcubWF0cml4a3YudjEuUHV0UmVxdWVzdBoYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlEkEKBkRlbGV0ZRIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3QaGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZRJKCglJbmNyZW1lbnQSHS5tYXRyaXhrdi52MS5JbmNyZW1lbnRSZXF1ZXN0Gh4ubWF0cml4a3YudjEuSW5jcmVtZW50UmVzcG9uc2USPAoFVG91Y2gSGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3QaGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZRI+CgVCYXRjaBIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdBoaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2USOwoEU2NhbhIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0GhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlEj4KBUNvdW50EhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0GhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZRI+CgVHcmFudBIZLm1hdHJpeGt2LnYxLkdyYW50UmVxdWVzdBoaLm1hdHJpeGt2LnYxLkdyYW50UmVzcG9uc2USPgoFUmVuZXcSGS5tYXRyaXhrdi52MS5SZW5ld1JlcXVlc3QaGi5tYXRyaXhrdi52MS5SZW5ld1Jlc3BvbnNlEkEKBlJldm9rZRIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3QaGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZRJACgVXYXRjaBIZLm1hdHJpeGt2LnYxLldhdGNoUmVxdWVzdBoaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2UwAUIYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
+    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSKCAQoLR2V0UmVzcG9uc2USFAoFZm91bmQYASABKAhSBWZvdW5kEhQKBXZhbHVlGAIgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhUKBnR0bF9tcxgEIAEoBFIFdHRsTXMSFgoGbGVhc2VkGAUgASgIUgZsZWFzZWQibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24i2gEKClB1dFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEj0KDHByZWNvbmRpdGlvbhgDIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgEIAEoBEgAUgV0dGxNc4gBARIZCgVsZWFzZRgFIAEoCUgBUgVsZWFzZYgBARIZCghrZWVwX3R0bBgGIAEoCFIHa2VlcFR0bEIJCgdfdHRsX21zQggKBl9sZWFzZSJbCgtQdXRSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiJgCg1EZWxldGVSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIl4KDkRlbGV0ZVJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSGAoHZXhpc3RlZBgCIAEoCFIHZXhpc3RlZBIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uImsKEEluY3JlbWVudFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFwoCYnkYAiABKANCAjABSABSAmJ5iAEBEhoKBnR0bF9tcxgDIAEoBEgBUgV0dGxNc4gBAUIFCgNfYnlCCQoHX3R0bF9tcyJhChFJbmNyZW1lbnRSZXNwb25zZRIYCgV2YWx1ZRgBIAEoA0ICMAFSBXZhbHVlEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiKGAQoMVG91Y2hSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgDIAEoBEgAUgV0dGxNc4gBAUIJCgdfdHRsX21zIoIBCgtTY2FuUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0EhgKB3JldmVyc2UYBCABKAhSB3JldmVyc2USGwoJa2V5c19vbmx5GAUgASgIUghrZXlzT25seSKgAQoIU2Nhbkl0ZW0SEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SFQoGdHRsX21zGAQgASgEUgV0dGxNcxIWCgZsZWFzZWQYBSABKAhSBmxlYXNlZBIjCg1ib3VuZF92ZXJzaW9uGAYgASgEUgxib3VuZFZlcnNpb24iXQoMU2NhblJlc3BvbnNlEisKBWl0ZW1zGAEgAygLMhUubWF0cml4a3YudjEuU2Nhbkl0ZW1SBWl0ZW1zEhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dCJfCgxDaGVja1JlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSPQoMcHJlY29uZGl0aW9uGAIgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24i5AIKCkJhdGNoV3JpdGUSKwoDcHV0GAEgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAIgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSMQoFY2hlY2sYAyABKAsyGS5tYXRyaXhrdi52MS5DaGVja1JlcXVlc3RIAFIFY2hlY2sSPAoMZXhwaXJpbmdfcHV0GAQgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgtleHBpcmluZ1B1dBI6CgtrZWVwaW5nX3B1dBgFIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIKa2VlcGluZ1B1dBI9CglpbmNyZW1lbnQYBiABKAsyHS5tYXRyaXhrdi52MS5JbmNyZW1lbnRSZXF1ZXN0SABSCWluY3JlbWVudEIHCgV3cml0ZSI/CgxCYXRjaFJlcXVlc3QSLwoGd3JpdGVzGAEgAygLMhcubWF0cml4a3YudjEuQmF0Y2hXcml0ZVIGd3JpdGVzIpEBCgtCYXRjaFJlc3VsdBIlCg5jb25kaXRpb25faGVsZBgBIAEoCFINY29uZGl0aW9uSGVsZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SHQoFdmFsdWUYBCABKANCAjABSABSBXZhbHVliAEBQggKBl92YWx1ZSJdCg1CYXRjaFJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSMgoHcmVzdWx0cxgCIAMoCzIYLm1hdHJpeGt2LnYxLkJhdGNoUmVzdWx0UgdyZXN1bHRzIjYKDENvdW50UmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQiRwoNQ291bnRSZXNwb25zZRIUCgVjb3VudBgBIAEoDVIFY291bnQSFwoEbmV4dBgCIAEoDEgAUgRuZXh0iAEBQgcKBV9uZXh0IjkKDEdyYW50UmVxdWVzdBISCgRuYW1lGAEgASgMUgRuYW1lEhUKBnR0bF9tcxgCIAEoBFIFdHRsTXMiPAoNR3JhbnRSZXNwb25zZRIUCgVsZWFzZRgBIAEoCVIFbGVhc2USFQoGdHRsX21zGAIgASgEUgV0dGxNcyIkCgxSZW5ld1JlcXVlc3QSFAoFbGVhc2UYASABKAlSBWxlYXNlIiYKDVJlbmV3UmVzcG9uc2USFQoGdHRsX21zGAEgASgEUgV0dGxNcyIlCg1SZXZva2VSZXF1ZXN0EhQKBWxlYXNlGAEgASgJUgVsZWFzZSIQCg5SZXZva2VSZXNwb25zZSJrCgtMZWFzZVN0YXR1cxIOCgJpZBgBIAEoCVICaWQSEgoEbmFtZRgCIAEoDFIEbmFtZRIVCgZ0dGxfbXMYAyABKARSBXR0bE1zEiEKDHJlbWFpbmluZ19tcxgEIAEoBFILcmVtYWluaW5nTXMiaQoRTGlzdExlYXNlc1JlcXVlc3QSFgoGcHJlZml4GAEgASgMUgZwcmVmaXgSFAoFbGltaXQYAiABKA1SBWxpbWl0EhsKBmN1cnNvchgDIAEoCUgAUgZjdXJzb3KIAQFCCQoHX2N1cnNvciJoChJMaXN0TGVhc2VzUmVzcG9uc2USMAoGbGVhc2VzGAEgAygLMhgubWF0cml4a3YudjEuTGVhc2VTdGF0dXNSBmxlYXNlcxIXCgRuZXh0GAIgASgJSABSBG5leHSIAQFCBwoFX25leHQiKAoQU2hvd0xlYXNlUmVxdWVzdBIUCgVsZWFzZRgBIAEoCVIFbGVhc2UiVwoRU2hvd0xlYXNlUmVzcG9uc2USLgoFbGVhc2UYASABKAsyGC5tYXRyaXhrdi52MS5MZWFzZVN0YXR1c1IFbGVhc2USEgoEa2V5cxgCIAMoDFIEa2V5cyIlCg9TaG93TG9ja1JlcXVlc3QSEgoEbmFtZRgBIAEoDFIEbmFtZSJfCgpMb2NrSG9sZGVyEhQKBXZhbHVlGAEgASgMUgV2YWx1ZRIjCg1mZW5jaW5nX3Rva2VuGAIgASgEUgxmZW5jaW5nVG9rZW4SFgoGbGVhc2VkGAMgASgIUgZsZWFzZWQiIgoKTG9ja1dhaXRlchIUCgV2YWx1ZRgBIAEoDFIFdmFsdWUioAEKEFNob3dMb2NrUmVzcG9uc2USLwoGaG9sZGVyGAEgASgLMhcubWF0cml4a3YudjEuTG9ja0hvbGRlclIGaG9sZGVyEjEKB3dhaXRlcnMYAiADKAsyFy5tYXRyaXhrdi52MS5Mb2NrV2FpdGVyUgd3YWl0ZXJzEigKEGhhc19tb3JlX3dhaXRlcnMYAyABKAhSDmhhc01vcmVXYWl0ZXJzImYKDFdhdGNoUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFdG9rZW4YAyABKAlSBXRva2VuEhgKB2luaXRpYWwYBCABKAhSB2luaXRpYWwinAEKCldhdGNoRXZlbnQSGAoHZGVsZXRlZBgBIAEoCFIHZGVsZXRlZBIQCgNrZXkYAiABKAxSA2tleRIUCgV2YWx1ZRgDIAEoDFIFdmFsdWUSGAoHdmVyc2lvbhgEIAEoBFIHdmVyc2lvbhIYCgdpbml0aWFsGAUgASgIUgdpbml0aWFsEhgKB2V4cGlyZWQYBiABKAhSB2V4cGlyZWQicAoNV2F0Y2hSZXNwb25zZRIvCgZldmVudHMYASADKAsyFy5tYXRyaXhrdi52MS5XYXRjaEV2ZW50UgZldmVudHMSFAoFdG9rZW4YAiABKAlSBXRva2VuEhgKB2xpc3RpbmcYAyABKAhSB2xpc3Rpbmcy6wcKAktWEjgKA0dldBIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3QaGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZRI4CgNQdXQSFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0GhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2USQQoGRGVsZXRlEhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdBobLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlEkoKCUluY3JlbWVudBIdLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlcXVlc3QaHi5tYXRyaXhrdi52MS5JbmNyZW1lbnRSZXNwb25zZRI8CgVUb3VjaBIZLm1hdHJpeGt2LnYxLlRvdWNoUmVxdWVzdBoYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlEj4KBUJhdGNoEhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZRI7CgRTY2FuEhgubWF0cml4a3YudjEuU2NhblJlcXVlc3QaGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2USPgoFQ291bnQSGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3QaGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlEj4KBUdyYW50EhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0GhoubWF0cml4a3YudjEuR3JhbnRSZXNwb25zZRI+CgVSZW5ldxIZLm1hdHJpeGt2LnYxLlJlbmV3UmVxdWVzdBoaLm1hdHJpeGt2LnYxLlJlbmV3UmVzcG9uc2USQQoGUmV2b2tlEhoubWF0cml4a3YudjEuUmV2b2tlUmVxdWVzdBobLm1hdHJpeGt2LnYxLlJldm9rZVJlc3BvbnNlEk0KCkxpc3RMZWFzZXMSHi5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVxdWVzdBofLm1hdHJpeGt2LnYxLkxpc3RMZWFzZXNSZXNwb25zZRJKCglTaG93TGVhc2USHS5tYXRyaXhrdi52MS5TaG93TGVhc2VSZXF1ZXN0Gh4ubWF0cml4a3YudjEuU2hvd0xlYXNlUmVzcG9uc2USRwoIU2hvd0xvY2sSHC5tYXRyaXhrdi52MS5TaG93TG9ja1JlcXVlc3QaHS5tYXRyaXhrdi52MS5TaG93TG9ja1Jlc3BvbnNlEkAKBVdhdGNoEhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuV2F0Y2hSZXNwb25zZTABQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
   imports: [],
 };
 
@@ -1561,6 +1954,27 @@ export const KV = {
       name: 'Revoke',
       request: RevokeRequest,
       response: RevokeResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    listLeases: {
+      name: 'ListLeases',
+      request: ListLeasesRequest,
+      response: ListLeasesResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    showLease: {
+      name: 'ShowLease',
+      request: ShowLeaseRequest,
+      response: ShowLeaseResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    showLock: {
+      name: 'ShowLock',
+      request: ShowLockRequest,
+      response: ShowLockResponse,
       isRequestStream: false,
       isResponseStream: false,
     },

@@ -31,6 +31,10 @@ import {
   type IncrementResponse,
   type IncrementResponseInit,
   KV_PROTO,
+  type ListLeasesRequest,
+  type ListLeasesRequestInit,
+  type ListLeasesResponse,
+  type ListLeasesResponseInit,
   type PutRequest,
   type PutRequestInit,
   type PutResponse,
@@ -47,6 +51,14 @@ import {
   type ScanRequestInit,
   type ScanResponse,
   type ScanResponseInit,
+  type ShowLeaseRequest,
+  type ShowLeaseRequestInit,
+  type ShowLeaseResponse,
+  type ShowLeaseResponseInit,
+  type ShowLockRequest,
+  type ShowLockRequestInit,
+  type ShowLockResponse,
+  type ShowLockResponseInit,
   type TouchRequest,
   type TouchRequestInit,
   type WatchRequest,
@@ -65,6 +77,8 @@ import {
   readGrantResponse,
   readIncrementRequest,
   readIncrementResponse,
+  readListLeasesRequest,
+  readListLeasesResponse,
   readPutRequest,
   readPutResponse,
   readRenewRequest,
@@ -73,6 +87,10 @@ import {
   readRevokeResponse,
   readScanRequest,
   readScanResponse,
+  readShowLeaseRequest,
+  readShowLeaseResponse,
+  readShowLockRequest,
+  readShowLockResponse,
   readTouchRequest,
   readWatchRequest,
   readWatchResponse,
@@ -88,6 +106,8 @@ import {
   writeGrantResponse,
   writeIncrementRequest,
   writeIncrementResponse,
+  writeListLeasesRequest,
+  writeListLeasesResponse,
   writePutRequest,
   writePutResponse,
   writeRenewRequest,
@@ -96,6 +116,10 @@ import {
   writeRevokeResponse,
   writeScanRequest,
   writeScanResponse,
+  writeShowLeaseRequest,
+  writeShowLeaseResponse,
+  writeShowLockRequest,
+  writeShowLockResponse,
   writeTouchRequest,
   writeWatchRequest,
   writeWatchResponse,
@@ -139,6 +163,9 @@ export interface Operation {
     | { case: 'keepingPut'; value: PutRequest }
     | { case: 'increment'; value: IncrementRequest }
     | { case: 'touch'; value: TouchRequest }
+    | { case: 'listLeases'; value: ListLeasesRequest }
+    | { case: 'showLease'; value: ShowLeaseRequest }
+    | { case: 'showLock'; value: ShowLockRequest }
     | { case: undefined; value?: undefined };
   /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
@@ -166,6 +193,9 @@ export interface OperationInit {
     | { readonly case: 'keepingPut'; readonly value: PutRequestInit }
     | { readonly case: 'increment'; readonly value: IncrementRequestInit }
     | { readonly case: 'touch'; readonly value: TouchRequestInit }
+    | { readonly case: 'listLeases'; readonly value: ListLeasesRequestInit }
+    | { readonly case: 'showLease'; readonly value: ShowLeaseRequestInit }
+    | { readonly case: 'showLock'; readonly value: ShowLockRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -232,6 +262,15 @@ export function writeOperation(writer: MessageWriter, message: OperationInit): v
       break;
     case 'touch':
       writer.message(21, message.request.value, writeTouchRequest);
+      break;
+    case 'listLeases':
+      writer.message(22, message.request.value, writeListLeasesRequest);
+      break;
+    case 'showLease':
+      writer.message(23, message.request.value, writeShowLeaseRequest);
+      break;
+    case 'showLock':
+      writer.message(24, message.request.value, writeShowLockRequest);
       break;
   }
   writer.uint32(2, message.timeoutMs);
@@ -431,6 +470,36 @@ export function readOperation(
           ),
         };
         break;
+      case 22:
+        message.request = {
+          case: 'listLeases',
+          value: readListLeasesRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'listLeases' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 23:
+        message.request = {
+          case: 'showLease',
+          value: readShowLeaseRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'showLease' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 24:
+        message.request = {
+          case: 'showLock',
+          value: readShowLockRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'showLock' ? message.request.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -459,6 +528,9 @@ export interface OperationAnswer {
     | { case: 'deleteRange'; value: CountResponse }
     | { case: 'increment'; value: IncrementResponse }
     | { case: 'touch'; value: PutResponse }
+    | { case: 'listLeases'; value: ListLeasesResponse }
+    | { case: 'showLease'; value: ShowLeaseResponse }
+    | { case: 'showLock'; value: ShowLockResponse }
     | { case: 'error'; value: Error }
     | { case: undefined; value?: undefined };
 }
@@ -481,6 +553,9 @@ export interface OperationAnswerInit {
     | { readonly case: 'deleteRange'; readonly value: CountResponseInit }
     | { readonly case: 'increment'; readonly value: IncrementResponseInit }
     | { readonly case: 'touch'; readonly value: PutResponseInit }
+    | { readonly case: 'listLeases'; readonly value: ListLeasesResponseInit }
+    | { readonly case: 'showLease'; readonly value: ShowLeaseResponseInit }
+    | { readonly case: 'showLock'; readonly value: ShowLockResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
@@ -537,6 +612,15 @@ export function writeOperationAnswer(writer: MessageWriter, message: OperationAn
       break;
     case 'touch':
       writer.message(21, message.result.value, writePutResponse);
+      break;
+    case 'listLeases':
+      writer.message(22, message.result.value, writeListLeasesResponse);
+      break;
+    case 'showLease':
+      writer.message(23, message.result.value, writeShowLeaseResponse);
+      break;
+    case 'showLock':
+      writer.message(24, message.result.value, writeShowLockResponse);
       break;
     case 'error':
       writer.message(15, message.result.value, writeError);
@@ -702,6 +786,36 @@ export function readOperationAnswer(
             reader,
             reader.end(),
             message.result.case === 'touch' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 22:
+        message.result = {
+          case: 'listLeases',
+          value: readListLeasesResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'listLeases' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 23:
+        message.result = {
+          case: 'showLease',
+          value: readShowLeaseResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'showLease' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 24:
+        message.result = {
+          case: 'showLock',
+          value: readShowLockResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'showLock' ? message.result.value : undefined,
           ),
         };
         break;
@@ -1114,7 +1228,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIuUICglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSOgoLa2VlcGluZ19wdXQYEyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSCmtlZXBpbmdQdXQSPQoJaW5jcmVtZW50GBQgASgLMh0ubWF0cml4a3YudjEuSW5jcmVtZW50UmVxdWVzdEgAUglpbmNyZW1lbnQSMQoFdG91Y2gYFSABKAsyGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3RIAFIFdG91Y2gSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIocHCg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEj4KCWluY3JlbWVudBgUIAEoCzIeLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlc3BvbnNlSABSCWluY3JlbWVudBIwCgV0b3VjaBgVIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSBXRvdWNoEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IlcKC1BvbGxSZXF1ZXN0Ei8KBXdhdGNoGAEgASgLMhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0UgV3YXRjaBIXCgd3YWl0X21zGAIgASgNUgZ3YWl0TXMiIwoRQ2FuY2VsUG9sbFJlcXVlc3QSDgoCaWQYASABKARSAmlkIkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzIisKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSFAoFdG9rZW4YASABKAlSBXRva2VuIhYKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIqUKCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSOgoLa2VlcGluZ19wdXQYEyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSCmtlZXBpbmdQdXQSPQoJaW5jcmVtZW50GBQgASgLMh0ubWF0cml4a3YudjEuSW5jcmVtZW50UmVxdWVzdEgAUglpbmNyZW1lbnQSMQoFdG91Y2gYFSABKAsyGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3RIAFIFdG91Y2gSQQoLbGlzdF9sZWFzZXMYFiABKAsyHi5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVxdWVzdEgAUgpsaXN0TGVhc2VzEj4KCnNob3dfbGVhc2UYFyABKAsyHS5tYXRyaXhrdi52MS5TaG93TGVhc2VSZXF1ZXN0SABSCXNob3dMZWFzZRI7CglzaG93X2xvY2sYGCABKAsyHC5tYXRyaXhrdi52MS5TaG93TG9ja1JlcXVlc3RIAFIIc2hvd0xvY2sSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIsoICg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEj4KCWluY3JlbWVudBgUIAEoCzIeLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlc3BvbnNlSABSCWluY3JlbWVudBIwCgV0b3VjaBgVIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSBXRvdWNoEkIKC2xpc3RfbGVhc2VzGBYgASgLMh8ubWF0cml4a3YudjEuTGlzdExlYXNlc1Jlc3BvbnNlSABSCmxpc3RMZWFzZXMSPwoKc2hvd19sZWFzZRgXIAEoCzIeLm1hdHJpeGt2LnYxLlNob3dMZWFzZVJlc3BvbnNlSABSCXNob3dMZWFzZRI8CglzaG93X2xvY2sYGCABKAsyHS5tYXRyaXhrdi52MS5TaG93TG9ja1Jlc3BvbnNlSABSCHNob3dMb2NrEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IlcKC1BvbGxSZXF1ZXN0Ei8KBXdhdGNoGAEgASgLMhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0UgV3YXRjaBIXCgd3YWl0X21zGAIgASgNUgZ3YWl0TXMiIwoRQ2FuY2VsUG9sbFJlcXVlc3QSDgoCaWQYASABKARSAmlkIkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzIisKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSFAoFdG9rZW4YASABKAlSBXRva2VuIhYKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 

@@ -1,0 +1,124 @@
+// Lists leases, and shows a lease or a lock.
+
+import { EMPTY, view } from '../kernel/bytes.ts';
+import { formatLeaseId } from '../kernel/kv/lease-id.ts';
+import type { LeaseStatus as StatusMessage } from '../wire/gen/matrixkv/v1/kv_pb.ts';
+import { type Bytes, type CallOptions, ownCopy, toBytes, toLeaseId, toNumber } from './item.ts';
+import type { Lease, LeasePorts } from './lease.ts';
+import { type TypedRequest, unexpected } from './requests.ts';
+
+export interface ListLeasesOptions extends CallOptions {
+  /** Selects the leases whose names start with it. */
+  readonly prefix?: Bytes;
+  /** The maximum number of leases to return. Default: no limit. */
+  readonly limit?: number;
+}
+
+export interface LeaseStatus {
+  readonly id: string;
+  readonly name: Uint8Array;
+  /** The TTL of the grant. */
+  readonly ttlMs: number;
+  /** The approximate time until the lease expires. At least 1. */
+  readonly remainingMs: number;
+}
+
+export interface LeaseDetails extends LeaseStatus {
+  /** The keys that the end of the lease would delete and that the caller may read, in order. */
+  readonly keys: readonly Uint8Array[];
+}
+
+export interface LockWaiter {
+  /** Of a waiter's value, only the first 256 bytes. */
+  readonly value: Uint8Array;
+  /** The value decoded as UTF-8. */
+  readonly text: string;
+}
+
+export interface LockHolder extends LockWaiter {
+  readonly fencingToken: number;
+  /** False for an ordinary key, which blocks the lock until it is deleted. */
+  readonly isLeased: boolean;
+}
+
+export interface LockStatus {
+  /** Undefined if the lock is free. */
+  readonly holder: LockHolder | undefined;
+  /** In order, and at most 1,000. Of the calls of one client, only the first ones appear. */
+  readonly waiters: readonly LockWaiter[];
+  readonly hasMoreWaiters: boolean;
+}
+
+const PAGE_LEASES = 1000;
+
+/** @internal */
+export async function* listLeases(
+  send: LeasePorts['send'],
+  options: ListLeasesOptions,
+): AsyncGenerator<LeaseStatus, void, undefined> {
+  const prefix = toBytes(options.prefix ?? EMPTY);
+  let left = Math.floor(toNumber('limit', options.limit ?? Number.POSITIVE_INFINITY));
+  let cursor: string | undefined;
+  while (left >= 1) {
+    const { leases, next } = await send(
+      {
+        key: prefix,
+        request: {
+          case: 'listLeases',
+          value: { prefix, cursor, limit: Math.min(left, PAGE_LEASES) },
+        },
+        bytes: prefix.length + (cursor?.length ?? 0),
+        read: (result) => (result.case === 'listLeases' ? result.value : unexpected(result)),
+      },
+      options,
+    );
+    yield* leases.map(statusOf);
+    if (next === undefined) return;
+    left -= leases.length;
+    cursor = next;
+  }
+}
+
+/** @internal */
+export function showLeaseRequest(lease: Pick<Lease, 'id'> | string): TypedRequest<LeaseDetails> {
+  const id = toLeaseId(lease);
+  return {
+    key: id.name,
+    request: { case: 'showLease', value: { lease: formatLeaseId(id) } },
+    bytes: id.name.length,
+    read: (result) =>
+      result.case === 'showLease' && result.value.lease !== undefined
+        ? { ...statusOf(result.value.lease), keys: result.value.keys.map(ownCopy) }
+        : unexpected(result),
+  };
+}
+
+/** @internal */
+export function showLockRequest(name: Uint8Array): TypedRequest<LockStatus> {
+  return {
+    key: name,
+    request: { case: 'showLock', value: { name } },
+    bytes: name.length,
+    read: (result) => {
+      if (result.case !== 'showLock') return unexpected(result);
+      const { holder, waiters, hasMoreWaiters } = result.value;
+      return {
+        holder: holder && {
+          ...waiterOf(holder),
+          fencingToken: holder.fencingToken,
+          isLeased: holder.leased,
+        },
+        waiters: waiters.map(waiterOf),
+        hasMoreWaiters,
+      };
+    },
+  };
+}
+
+function statusOf({ id, name, ttlMs, remainingMs }: StatusMessage): LeaseStatus {
+  return { id, name: ownCopy(name), ttlMs, remainingMs };
+}
+
+function waiterOf({ value }: { readonly value: Uint8Array }): LockWaiter {
+  return { value: ownCopy(value), text: view(value).toString('utf8') };
+}
