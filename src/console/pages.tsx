@@ -10,6 +10,7 @@ import { KeyEditor } from './keys/key-editor.tsx';
 import { KeysPage } from './keys/keys-page.tsx';
 import { KeyspacePage } from './keyspaces/keyspace-page.tsx';
 import { KeyspacesPage } from './keyspaces/keyspaces-page.tsx';
+import { LeasesPage } from './leases/leases-page.tsx';
 import type { Access } from './model/access.ts';
 import { OverviewPage } from './overview/overview-page.tsx';
 import { TopBar } from './top-bar.tsx';
@@ -23,8 +24,10 @@ const SECTIONS = new Map([
   ['nodes', 'Nodes'],
   ['shards', 'Shards'],
   ['keys', 'Keys'],
+  ['leases', 'Leases'],
   ['keyspaces', 'Keyspaces'],
 ]);
+const KEY_SECTIONS = ['keys', 'leases'];
 const TOAST_MS = 6_000;
 
 interface PagesProps extends Pick<Session, 'access' | 'edit' | 'setEdit'> {
@@ -107,12 +110,12 @@ function Navigation({ section, signOut }: { section: string; signOut: () => void
 
 function mayOpen({ canMonitor, readable, writable, keyspaces }: Access, section: string): boolean {
   if (section === 'keyspaces') return canMonitor || keyspaces.length > 0;
-  return section === 'keys' ? readable.length + writable.length > 0 : canMonitor;
+  return KEY_SECTIONS.includes(section) ? readable.length + writable.length > 0 : canMonitor;
 }
 
 function Denied({ section }: { section: string }) {
   const { hasPermissions } = useSession().access;
-  const needed = section === 'keys' ? 'read or write' : 'monitor';
+  const needed = KEY_SECTIONS.includes(section) ? 'read or write' : 'monitor';
   return (
     <>
       <PageHeader title="No access" />
@@ -135,6 +138,7 @@ function Page({ route: { section, id, query } }: { route: Route }) {
   if (title && !mayOpen(session.access, section)) return <Denied section={section} />;
   if (section === '') return <OverviewPage />;
   if (section === 'keys') return <KeysPage query={query} />;
+  if (section === 'leases') return <LeasesPage />;
   if (section === 'keyspaces')
     return id === '' ? <KeyspacesPage /> : <KeyspacePage name={id} query={query} />;
   if (title === undefined || topology === undefined) {

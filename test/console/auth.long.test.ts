@@ -178,7 +178,13 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     await page.reload();
     await page.getByRole('link', { name: 'catalog/tea' }).click();
     await untilText(card(page, 'Value'), 'Version');
-    assert.deepEqual([await sections(), await buttons()], [['Keys'], ['Refresh', 'New key']]);
+    assert.deepEqual(
+      [await sections(), await buttons()],
+      [
+        ['Keys', 'Leases'],
+        ['Refresh', 'New key'],
+      ],
+    );
     await assertAccessible(page);
     await page.goto(`${origin}/console/#/nodes`);
     await untilText(page, 'This page needs the permission monitor');

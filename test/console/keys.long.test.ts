@@ -278,7 +278,13 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
 
   test('neither shows nor creates a keyspace in a cluster without one', async () => {
     const sections = page.getByRole('navigation', { name: 'Sections' }).getByRole('link');
-    assert.deepEqual(await sections.allTextContents(), ['Overview', 'Nodes', 'Shards', 'Keys']);
+    assert.deepEqual(await sections.allTextContents(), [
+      'Overview',
+      'Nodes',
+      'Shards',
+      'Keys',
+      'Leases',
+    ]);
     await page.goto(`${cluster.url(0)}/console/#/keyspaces/default`);
     await untilText(page, 'Keyspace default does not exist');
     await page.goto(`${cluster.url(0)}/console/#/keyspaces`);

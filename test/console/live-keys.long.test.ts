@@ -22,6 +22,7 @@ import { buildConsole } from './bundle.ts';
 const SAVED = { button: 'Save', result: /Saved as version \d+/ };
 const HOUR_MS = 3_600_000;
 const SCAN = /\/v1\/kv\?/;
+const BATCH = /\/v1\/batch/;
 const WATCH = /\/v1\/watch/;
 
 describe('TTLs and live updates in the key browser', { skip, timeout: 600_000 }, () => {
@@ -127,18 +128,92 @@ describe('TTLs and live updates in the key browser', { skip, timeout: 600_000 },
     assert.ok((await kv.get('draft'))?.ttlMs);
   });
 
-  test('warns before it detaches a key from its lease', async () => {
+  test('keeps the lease of a key, and warns before it detaches one', async () => {
     const lease = await kv.grant('lease/owner', { ttlMs: HOUR_MS, keepAlive: false });
     for (const key of ['lease/a', 'lease/b']) await kv.put(key, 'held', { lease });
+    await open({ prefix: 'lease/', key: 'lease/b' });
+    await click(page, 'Edit');
+    await editor().fill('still held');
+    await confirm(page, SAVED);
     await open({ prefix: 'lease/', key: 'lease/a' });
     for (const view of [list(), detail()]) await untilText(view, /^leased$/);
     await click(page, 'Edit');
+    await click(page, 'No expiry');
     await untilText(page.getByRole('alert'), 'Saving detaches the key from its lease');
     await click(page, 'Save without the lease');
     await page.locator('dialog').waitFor({ state: 'detached' });
     await lease.revoke();
     await list().getByText('lease/b').waitFor({ state: 'detached' });
     assert.deepEqual(await list().locator('.key, .lifetime').allTextContents(), ['lease/a']);
+  });
+
+  test('sends the remaining TTL to a cluster without keepTtl, and keeps a lease intact', async (t) => {
+    const json = {
+      error: 'Keeping a TTL needs cluster version 10',
+      code: 'UNSUPPORTED',
+      outcome: 'not-applied',
+    };
+    await page.route(BATCH, (route) =>
+      route.request().postData()?.includes('keepTtl')
+        ? route.fulfill({ status: 501, json })
+        : route.continue(),
+    );
+    t.after(() => page.unroute(BATCH));
+    await using lease = await kv.grant('old/', { ttlMs: HOUR_MS });
+    await kv.put('old/ttl', 'one', { ttlMs: HOUR_MS });
+    await kv.put('old/leased', 'one', { lease });
+    await open({ prefix: 'old/', key: 'old/ttl' });
+    await click(page, 'Edit');
+    await confirm(page, SAVED);
+    assert.ok((await kv.get('old/ttl'))?.ttlMs);
+    await open({ prefix: 'old/', key: 'old/leased' });
+    await click(page, 'Edit');
+    await click(page, 'Save');
+    await untilText(page.getByRole('alert'), 'needs cluster version 10');
+    await click(page, 'Cancel');
+    assert.equal((await kv.get('old/leased'))?.isLeased, true);
+  });
+
+  test('says whether the open key has expired or was deleted', async () => {
+    await kv.put('gone', 'one');
+    await open({ prefix: 'gone', key: 'gone' });
+    await untilState(/On$/);
+    await kv.put('gone', 'two');
+    await untilText(detail(), 'two');
+    await kv.touch('gone', { ttlMs: 1 });
+    await untilText(detail(), 'The key has expired');
+    await kv.put('gone', 'three');
+    await kv.delete('gone');
+    await untilText(detail(), 'The key does not exist');
+  });
+
+  test('shows leases with their keys, and the holder and waiters of a lock', async () => {
+    const options = { ttlMs: HOUR_MS, keepAlive: false };
+    const others = await Promise.all(
+      Array.from({ length: 25 }, (_, at) => kv.grant(`jobs/worker/${at + 10}`, options)),
+    );
+    const lock = await kv.lock('jobs/nightly', { value: '<b>host-1</b>' });
+    const waiting = kv.lock('jobs/nightly', { value: 'host-2' });
+    await follow(page, 'Leases');
+    const [leases, lease] = [card(page, 'Leases'), card(page, 'Lease')];
+    await leases.getByRole('textbox').fill('jobs/');
+    await click(page, 'List');
+    await leases.getByText('jobs/nightly').first().click();
+    await untilText(lease, /^TTL \d+ s$/);
+    await click(page, 'Show lock');
+    const rows = card(page, 'Lock').locator('tbody tr');
+    await untilText(rows, 'host-2');
+    assert.deepEqual(await rows.allTextContents(), [
+      `Holder<b>host-1</b>${lock.fencingToken}`,
+      'Waiter 1host-2',
+    ]);
+    await click(page, 'Next');
+    await untilText(leases, 'jobs/worker/34');
+    await lock.release();
+    await (await waiting).release();
+    await untilText(lease, 'The lease has ended');
+    await untilText(card(page, 'Lock'), 'The lock is free');
+    await Promise.all(others.map((other) => other.revoke()));
   });
 
   test('shows a change between the listing and the watch, and an expiry', async () => {

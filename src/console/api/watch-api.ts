@@ -4,8 +4,14 @@ import { toPercent } from '../model/bytes.ts';
 import type { KeyRange } from '../model/key-range.ts';
 import { ApiError, hasCode, send, unreachable } from './request.ts';
 
+export interface Change {
+  /** In base64. */
+  readonly key: string;
+  readonly expired?: true;
+}
+
 interface Line {
-  readonly events?: readonly unknown[];
+  readonly events?: readonly Change[];
   readonly error?: string;
   readonly code?: string;
 }
@@ -21,13 +27,16 @@ export function watchPath({ start, end }: KeyRange): string {
   return `watch?start=${toPercent(start)}&end=${toPercent(end)}&encoding=base64`;
 }
 
-/** Yields when the watch is established, and after each change. */
-export async function* watchChanges(path: string, signal: AbortSignal): AsyncGenerator<void> {
+/** Yields when the watch is established, and then the changes. */
+export async function* watchChanges(
+  path: string,
+  signal: AbortSignal,
+): AsyncGenerator<readonly Change[]> {
   let isEstablished = false;
   for await (const text of readLines(path, signal)) {
     const { events = [], error, code = 'INTERNAL' }: Line = JSON.parse(text);
     if (error !== undefined) throw new ApiError(error, { code, isOutcomeUnknown: false });
-    if (!isEstablished || events.length > 0) yield;
+    if (!isEstablished || events.length > 0) yield events;
     isEstablished = true;
   }
   if (!isEstablished) throw unreachable({});

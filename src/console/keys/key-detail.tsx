@@ -19,8 +19,14 @@ interface OpenKey {
   readonly range: KeyRange;
 }
 
-/** `name` is the key in its notation. */
-export function KeyDetail({ name, live }: { name: string; live: LiveView }) {
+interface KeyDetailProps {
+  /** The key in its notation. */
+  readonly name: string;
+  readonly live: LiveView;
+  readonly hasExpired: boolean;
+}
+
+export function KeyDetail({ name, live, hasExpired }: KeyDetailProps) {
   const { access, reloadKeys, setEdit } = useSession();
   const load = useCallback(
     async (previous: OpenKey | undefined): Promise<OpenKey> => {
@@ -51,21 +57,25 @@ export function KeyDetail({ name, live }: { name: string; live: LiveView }) {
       {entry && <KeyHeading entry={entry} />}
       {entry && <ValueView value={entry.value} label={`Version ${entry.version}`} />}
       {!entry &&
-        (data ? <MissingKey hasDialog={deleting !== undefined} /> : <Pending error={error} />)}
+        (data ? (
+          <MissingKey hasExpired={hasExpired} hasDialog={deleting !== undefined} />
+        ) : (
+          <Pending error={error} />
+        ))}
       {deleting && <DeleteDialog entry={deleting} onClose={close} />}
     </Card>
   );
 }
 
 /** Takes the focus if nothing has it, as happens when a delete removes the focused button. */
-function MissingKey({ hasDialog }: { hasDialog: boolean }) {
+function MissingKey({ hasExpired, hasDialog }: { hasExpired: boolean; hasDialog: boolean }) {
   const message = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (document.activeElement === document.body) message.current?.focus({ preventScroll: true });
   }, [hasDialog]);
   return (
     <div ref={message} tabIndex={-1}>
-      <Empty title="The key does not exist" />
+      <Empty title={hasExpired ? 'The key has expired' : 'The key does not exist'} />
     </div>
   );
 }

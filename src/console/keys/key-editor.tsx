@@ -48,13 +48,15 @@ export function KeyEditor({ edit }: { edit: Edit }) {
   const conflict = found?.name === name ? found : undefined;
   const replaced: Lifetime = conflict?.lifetime ?? entry ?? {};
   const lifetime = lifetimeDraftOf(replaced, edit.lifetime);
+  const isDetaching = replaced.isLeased === true && lifetime.mode !== 'Keep lease';
   const save = async (): Promise<string> => {
     const [key, value] = [parseKey(name), bytesOfDraft(draft)];
     if (key.length === 0) throw new Error('Enter a key');
     const version = (conflict ? conflict.stored : entry)?.version ?? 0;
-    const put = { key, value, version, ttlMs: ttlOfDraft(lifetime, replaced) };
+    const keepTtl = version > 0 && (lifetime.mode === 'Keep TTL' || lifetime.mode === 'Keep lease');
+    const put = { key, value, version, keepTtl, ttlMs: ttlOfDraft(lifetime, replaced) };
     const onConflict = (stored: Entry | undefined): void =>
-      setFound({ name, stored, lifetime: stored ?? replaced });
+      setFound({ name, stored, lifetime: stored ?? (replaced.isLeased ? {} : replaced) });
     const message = await write(put, { canRead: covers(access.readable, key), onConflict });
     show(key);
     return message;
@@ -62,8 +64,8 @@ export function KeyEditor({ edit }: { edit: Edit }) {
   return (
     <ActionDialog
       title={entry ? 'Edit value' : 'New key'}
-      confirm={confirmationOf(conflict, replaced)}
-      kind={conflict || replaced.isLeased ? 'danger' : 'primary'}
+      confirm={confirmationOf(conflict, isDetaching)}
+      kind={conflict || isDetaching ? 'danger' : 'primary'}
       isDirty={isDirty}
       run={save}
       onClose={close}
@@ -103,7 +105,8 @@ async function write(
   const stored = await readKey(put.key);
   // An earlier attempt with an unknown outcome may have written this value. Two TTLs cannot be
   // compared, so the user decides in that case.
-  const isComparable = stored !== undefined && isPermanent(stored) && put.ttlMs === undefined;
+  const isComparable =
+    stored !== undefined && isPermanent(stored) && put.ttlMs === undefined && !put.keepTtl;
   if (isComparable && toLatin1(stored.value) === toLatin1(put.value)) {
     return `Version ${stored.version} already has this value`;
   }
@@ -112,8 +115,8 @@ async function write(
   throw new Error(`Nothing was written, because the key ${stored ? change : 'was deleted'}`);
 }
 
-function confirmationOf(conflict: Conflict | undefined, replaced: Lifetime): string {
-  if (conflict === undefined) return replaced.isLeased ? 'Save without the lease' : 'Save';
+function confirmationOf(conflict: Conflict | undefined, isDetaching: boolean): string {
+  if (conflict === undefined) return isDetaching ? 'Save without the lease' : 'Save';
   return conflict.stored ? `Overwrite version ${conflict.stored.version}` : 'Create again';
 }
 

@@ -48,7 +48,7 @@ export function KeysPage({ query }: { query: URLSearchParams }) {
         </nav>
       )}
       <KeyBrowser list={list} prefix={prefix} selected={selected} live={live.list}>
-        <KeyDetail key={selected} name={selected} live={live.detail} />
+        <KeyDetail key={selected} name={selected} live={live.detail} hasExpired={live.hasExpired} />
       </KeyBrowser>
     </>
   );

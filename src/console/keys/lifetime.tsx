@@ -21,7 +21,7 @@ function Countdown({ expiresAtMs }: { expiresAtMs: number }) {
   }, []);
   const remainingMs = expiresAtMs - Date.now();
   return (
-    <span class="lifetime" title="The approximate time until the key is deleted">
+    <span class="lifetime" title="The approximate time until it expires">
       {remainingMs > 0 ? `TTL ${formatTtl(remainingMs)}` : 'expiring'}
     </span>
   );
@@ -58,7 +58,7 @@ export function LifetimeField({ stored, draft, onChange }: LifetimeFieldProps) {
         />
       </div>
       <small>{effectOf(draft, stored)}</small>
-      {stored.isLeased && (
+      {stored.isLeased && mode !== 'Keep lease' && (
         <Notice tone="warning">
           Saving detaches the key from its lease, so the end of the lease no longer deletes it. If
           the key is a lock, its holder can no longer release it.
@@ -70,6 +70,8 @@ export function LifetimeField({ stored, draft, onChange }: LifetimeFieldProps) {
 
 function effectOf({ mode }: LifetimeDraft, { expiresAtMs }: Lifetime): string {
   if (mode === 'Keep TTL') return 'Saving keeps the remaining TTL.';
+  if (mode === 'Keep lease')
+    return 'Saving keeps the lease. If the key is a lock, its holder loses it.';
   if (mode === 'Set TTL') return 'The TTL starts when you save.';
   const removal = expiresAtMs === undefined ? '' : 'Saving removes the TTL. ';
   return `${removal}The key stays until it is deleted.`;

@@ -2,8 +2,9 @@
 // makes its shards write a history. A hidden tab watches nothing, because all tabs of a browser
 // share six connections to a host.
 
-import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { isWatchUnavailable, watchChanges, watchPath } from '../api/watch-api.ts';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { type Change, isWatchUnavailable, watchChanges, watchPath } from '../api/watch-api.ts';
+import { toBase64 } from '../model/bytes.ts';
 import { coalesce, type FeedState, startFeed } from '../model/change-feed.ts';
 import { contains, type KeyRange } from '../model/key-range.ts';
 import { type Loaded, useIsVisible, useLoad, withStorage } from '../ui/hooks.ts';
@@ -18,6 +19,8 @@ export interface LiveView {
 interface LiveKeys {
   readonly list: LiveView;
   readonly detail: LiveView;
+  /** Whether the last change of the open key that a watch has reported was an expiry. */
+  readonly hasExpired: boolean;
   readonly isOn: boolean;
   readonly toggle: () => void;
   /** Undefined while nothing is watched. */
@@ -38,10 +41,20 @@ export function useLiveKeys(): LiveKeys {
   const [page, setPage] = useState<KeyRange>();
   const [key, setKey] = useState<KeyRange>();
   const refresh = useMemo(() => coalesce(reloadKeys), []);
+  const [hasExpired, setExpired] = useState(false);
+  // A feed keeps the callback of the render that started it.
+  const openKey = useRef<string>(undefined);
+  openKey.current = key && toBase64(key.start);
+  useLayoutEffect(() => setExpired(false), [openKey.current, isActive]);
+  const onChange = (changes: readonly Change[]): void => {
+    const last = changes.findLast((change) => change.key === openKey.current);
+    if (last) setExpired(last.expired === true);
+    refresh();
+  };
   const isKeyOnPage = page && key && contains(page, key.start);
   const states = [
-    useFeed(isActive ? page : undefined, refresh),
-    useFeed(isActive && !isKeyOnPage ? key : undefined, refresh),
+    useFeed(isActive ? page : undefined, onChange),
+    useFeed(isActive && !isKeyOnPage ? key : undefined, onChange),
   ].filter((state) => state !== undefined);
   const toggle = (): void => {
     withStorage((storage) => storage.setItem(LIVE_KEY, isOn ? 'off' : 'on'));
@@ -50,6 +63,7 @@ export function useLiveKeys(): LiveKeys {
   return {
     list: { isActive, onShow: setPage },
     detail: { isActive, onShow: setKey },
+    hasExpired,
     isOn,
     toggle,
     state: states.find(({ type }) => type !== 'live') ?? states[0],
@@ -79,7 +93,10 @@ export function useLiveLoad<T extends { readonly range: KeyRange }>(
 }
 
 /** The state survives a change of the range, which on a busy page happens at every refresh. */
-function useFeed(range: KeyRange | undefined, onChange: () => void): FeedState | undefined {
+function useFeed(
+  range: KeyRange | undefined,
+  onChange: (changes: readonly Change[]) => void,
+): FeedState | undefined {
   const [state, onState] = useState(CONNECTING);
   const path = range && watchPath(range);
   useLayoutEffect(() => {

@@ -10,12 +10,12 @@ export type FeedState =
   | { readonly type: 'connecting' | 'live' }
   | { readonly type: 'retrying' | 'unavailable'; readonly reason: string };
 
-export interface FeedOptions {
+export interface FeedOptions<Changes = unknown> {
   /** Yields when the watch is established, and after changes. It may end at any time. */
-  readonly watch: (signal: AbortSignal) => AsyncIterable<unknown>;
+  readonly watch: (signal: AbortSignal) => AsyncIterable<Changes>;
   /** True if the same request will probably fail again. */
   readonly isLasting: (error: unknown) => boolean;
-  readonly onChange: () => void;
+  readonly onChange: (changes: Changes) => void;
   readonly onState: (state: FeedState) => void;
 }
 
@@ -26,7 +26,8 @@ const BACKOFF_MS_MAX = 8_000;
 const UNAVAILABLE_MS = 60_000;
 
 /** Keeps a watch open. Returns a function that closes it. */
-export function startFeed({ watch, isLasting, onChange, onState }: FeedOptions): () => void {
+export function startFeed<Changes>(options: FeedOptions<Changes>): () => void {
+  const { watch, isLasting, onChange, onState } = options;
   const controller = new AbortController();
   const { signal } = controller;
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -35,12 +36,12 @@ export function startFeed({ watch, isLasting, onChange, onState }: FeedOptions):
     let pauseMs = REOPEN_MS;
     let isEstablished = false;
     try {
-      for await (const _ of watch(signal)) {
+      for await (const changes of watch(signal)) {
         if (signal.aborted) return;
         if (!isEstablished) onState({ type: 'live' });
         isEstablished = true;
         failures = 0;
-        onChange();
+        onChange(changes);
       }
     } catch (error) {
       if (signal.aborted) return;

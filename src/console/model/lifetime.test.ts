@@ -32,7 +32,7 @@ test('a choice survives a conflict, unless there is no TTL left to keep', () => 
   );
   assert.equal(
     lifetimeDraftOf({ isLeased: true }, { mode: 'Keep TTL', text: '' }).mode,
-    'No expiry',
+    'Keep lease',
   );
 });
 

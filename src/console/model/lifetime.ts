@@ -1,5 +1,4 @@
-// When a key is deleted automatically. Every write replaces a key's lifetime, so the editor must
-// send it again in order to keep it.
+// When a key is deleted automatically, and what the editor does about it.
 
 import { parseDuration } from '../../kernel/quantity.ts';
 
@@ -11,7 +10,7 @@ export interface Lifetime {
 }
 
 export interface LifetimeDraft {
-  readonly mode: 'Keep TTL' | 'Set TTL' | 'No expiry';
+  readonly mode: 'Keep TTL' | 'Keep lease' | 'Set TTL' | 'No expiry';
   /** The duration for `Set TTL`. */
   readonly text: string;
 }
@@ -27,10 +26,12 @@ export function isPermanent({ expiresAtMs, isLeased }: Lifetime): boolean {
   return expiresAtMs === undefined && !isLeased;
 }
 
-/** The first mode is the default. A lease cannot be kept, because a read does not return its id. */
+/** The first mode is the default. */
 export function modesFor({
   expiresAtMs,
+  isLeased,
 }: Lifetime): readonly [LifetimeDraft['mode'], ...LifetimeDraft['mode'][]] {
+  if (isLeased) return ['Keep lease', 'No expiry', 'Set TTL'];
   return expiresAtMs === undefined
     ? ['No expiry', 'Set TTL']
     : ['Keep TTL', 'No expiry', 'Set TTL'];
@@ -47,12 +48,12 @@ export function lifetimeDraftOf(
     : { mode: modes[0], text: chosen?.text ?? '' };
 }
 
-/** The TTL of a write that is sent now. */
+/** The TTL of a write that is sent now without `keepTtl`. */
 export function ttlOfDraft(
   { mode, text }: LifetimeDraft,
   { expiresAtMs = 0 }: Lifetime,
 ): number | undefined {
-  if (mode === 'No expiry') return undefined;
+  if (mode === 'No expiry' || mode === 'Keep lease') return undefined;
   if (mode === 'Keep TTL') {
     const remainingMs = expiresAtMs - Date.now();
     if (remainingMs > 0) return remainingMs;
