@@ -133,9 +133,13 @@ export const LIFETIMES: readonly Mutant[] = [
         file: 'node/kv/state/transactions/two-phase-commit.ts',
         replace: "return { type: 'locked' };",
         // The scenario's other conditional deletes may fail at any time.
-        by: `return command.type === 'delete' && command.precondition !== undefined
-          ? { type: 'written', applied: false, existed: true, version: 0 }
-          : { type: 'locked' };`,
+        by: `{
+          const skipped = { applied: false, conditionHeld: false, existed: false, version: 0 };
+          if (command.type === 'delete' && command.precondition !== undefined)
+            return { type: 'written', ...skipped };
+          if (command.writes?.[0]?.sweep === undefined) return { type: 'locked' };
+          return { type: 'batch-written', applied: false, results: [skipped] };
+        }`,
       },
     ],
     scenario: 'locked-leases',
