@@ -1,13 +1,14 @@
 // An in-memory store with one deliberate bug, served through a node's real APIs. Tests use it to
 // show that `mkv verify` detects the bug.
 
-import { type KeyRange, toMapKey } from '../../src/kernel/bytes.ts';
+import { EMPTY, type KeyRange, toMapKey } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type {
   BatchEntry,
   BatchResult,
   CountResult,
   GetResult,
+  KeyTouch,
   ScanRequest,
   ScanResult,
   WriteResult,
@@ -32,14 +33,19 @@ export const BUGS = [
   'a rejected write that is applied',
 ] as const;
 
-/** The bug that each invariant workload must detect. */
-export const INVARIANT_BUGS = {
-  transfers: 'half a batch',
-  lock: 'an ignored check',
-  mirror: 'a repeated event',
-} as const;
+/** The bugs that each invariant workload must detect. */
+export const INVARIANT_BUGS = [
+  ['transfers', 'half a batch'],
+  ['lock', 'an ignored check'],
+  ['mirror', 'a repeated event'],
+  ['counter', 'a doubled increment'],
+  ['counter', 'half a batch of increments'],
+  ['counter', 'a touch that loses an increment'],
+  ['counter', 'a touch that creates its key'],
+  ['counter', 'an expiry despite a touch'],
+] as const;
 
-export type Bug = (typeof BUGS)[number] | (typeof INVARIANT_BUGS)[keyof typeof INVARIANT_BUGS];
+export type Bug = (typeof BUGS)[number] | (typeof INVARIANT_BUGS)[number][1];
 
 /** The bug affects every n-th call. All other calls are correct. */
 const EVERY = 20;
@@ -90,6 +96,14 @@ export class FaultyKv implements KvService {
 
   async batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
     const [first, second, ...others] = writes;
+    if (first?.type === 'touch') return await this.#touch(first, context);
+    if (first?.type === 'increment') {
+      if (this.#happens('a doubled increment')) await this.#kv.batch(writes, context);
+      if (second !== undefined && this.#happens('half a batch of increments')) {
+        await this.#kv.batch([first], context);
+        throw new MatrixError('OUTCOME_UNKNOWN', 'The coordinator is gone');
+      }
+    }
     const isPair = first !== undefined && second !== undefined && others.length === 0;
     const skipsFirst =
       isPair &&
@@ -129,6 +143,22 @@ export class FaultyKv implements KvService {
 
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
     return this.#kv.scan(request, context);
+  }
+
+  async #touch(touch: KeyTouch, context: CallContext): Promise<BatchResult> {
+    const { key, ttlMs } = touch;
+    const { found } = await this.#kv.get(key, context);
+    if (!found && this.#happens('a touch that creates its key')) {
+      await this.#kv.put({ key, value: EMPTY }, context);
+    }
+    const result = await this.#kv.batch([touch], context);
+    if (found && ttlMs === undefined && this.#happens('a touch that loses an increment')) {
+      await this.#kv.batch([{ type: 'increment', key, by: -1n }], context);
+    }
+    if (ttlMs !== undefined && this.#happens('an expiry despite a touch')) {
+      await this.#kv.delete({ key }, context);
+    }
+    return result;
   }
 
   #happens(bug: Bug): boolean {

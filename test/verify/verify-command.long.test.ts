@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { runProgram } from '../../src/cli/program.ts';
+import { MatrixError } from '../../src/kernel/errors.ts';
 import { isObject } from '../../src/kernel/json-reader.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import {
@@ -199,10 +200,11 @@ describe('--workload', () => {
     const { code, out, notes } = await verifyCalls(kv, '-e', url, ...flags);
     assert.equal(code, 0, `${out}${notes}`);
     assert.match(out, /^Linearizable: .*\nPassed transfers: .*\nPassed lock: .*\nPassed mirror: /);
+    assert.match(out, /^Passed counter: /m);
     assert.equal(kv.size, 0);
   });
 
-  for (const [name, bug] of Object.entries(INVARIANT_BUGS)) {
+  for (const [name, bug] of INVARIANT_BUGS) {
     test(`${name} detects ${bug}, and saves the history`, async () => {
       const { url } = await startNode({ before: (sound) => new FaultyKv(sound, bug) });
       const place = await mkdtemp(join(directory, 'place-'));
@@ -242,6 +244,14 @@ describe('when verification is impossible', () => {
     } finally {
       clearInterval(failing);
     }
+  });
+
+  test('a cluster without increments: the counter workload says so, and does not start', async () => {
+    const { url, kv } = await startNode();
+    kv.failure = new MatrixError('UNSUPPORTED', 'A touch needs cluster version 10');
+    const { code, notes } = await verify('-e', url, '--workload', 'counter');
+    assert.equal(code, 5);
+    assert.match(notes, /needs cluster version 10\. The counter workload needs/);
   });
 
   test('nodes of two clusters: exit code 2, and no operation is sent', async () => {

@@ -55,6 +55,7 @@ export async function verifyLive(request: LiveRequest, ports: LivePorts): Promis
     kv = await nodes.connect();
     if (request.historyPath !== undefined) history = await HistoryOutput.open(request.historyPath);
     await checkPermissions(kv, prefixOf(runId));
+    if (request.workloads.includes('counter')) await checkHasUpdates(kv, prefixOf(runId));
     const outcome = await new LiveRun({ request, ports, nodes, kv, runId, history }).run();
     await history?.close();
     return { ...outcome, historyFailure: history?.failure };
@@ -71,6 +72,17 @@ async function checkPermissions(kv: Client, prefix: string): Promise<void> {
     const { code, text } = MatrixError.from(result.reason);
     if (code !== 'PERMISSION_DENIED') continue;
     throw new MatrixError(code, `${text}. A run needs monitor, and read and write on mkv-verify/`);
+  }
+}
+
+/** An older cluster would reject every increment and touch. The key does not exist. */
+async function checkHasUpdates(kv: Client, key: string): Promise<void> {
+  try {
+    await kv.touch(key, { ttlMs: null, timeoutMs: CALL_MS_MAX });
+  } catch (error) {
+    const { code, text } = MatrixError.from(error);
+    if (code !== 'UNSUPPORTED') return;
+    throw new MatrixError(code, `${text}. The counter workload needs increments and touches`);
   }
 }
 

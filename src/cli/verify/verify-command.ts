@@ -79,6 +79,7 @@ That is the register workload. --workload selects others, which run concurrently
   transfers   transactions move money between shards; the total must stay constant
   lock        clients increment a counter under a lock; no update may be lost
   mirror      watches must report each write once, in order per key
+  counter     increments must count exactly once; a touched key must not expire early
 They split the shards at mkv-verify/x/ and mkv-verify/y/, which is permanent and needs admin, and
 also use keys after these borders. Without admin, they run on the existing shards.
 

@@ -141,6 +141,7 @@ const INVARIANTS: Readonly<Record<InvariantName, string>> = {
   transfers: 'the total stayed constant, and no transfer was lost',
   lock: 'no update was lost, and the fencing tokens grew',
   mirror: 'each write arrived once and in order, and the mirrors equal the store',
+  counter: 'each increment counted once, and no touched key changed or expired early',
 };
 
 function invariantHeadline({ name, verdict }: InvariantResult): string {

@@ -1,6 +1,11 @@
 // The part of the client library that the invariant workloads call. Failures throw a MatrixError.
 
-import type { BatchResult, Precondition, WriteResult } from '../../kernel/kv/kv-types.ts';
+import type {
+  BatchResult,
+  IncrementResult,
+  Precondition,
+  WriteResult,
+} from '../../kernel/kv/kv-types.ts';
 
 export interface Call {
   readonly timeoutMs: number;
@@ -20,6 +25,16 @@ export type Entry =
     }
   | { readonly type: 'delete'; readonly key: string }
   | { readonly type: 'check'; readonly key: string; readonly onlyIf: Precondition };
+
+export interface Increment {
+  readonly type: 'increment';
+  readonly key: string;
+}
+
+export interface PutCall extends Call {
+  readonly ttlMs?: number;
+  readonly onlyIf?: Precondition;
+}
 
 export interface LockCheck {
   readonly type: 'check';
@@ -45,9 +60,11 @@ export interface CheckedWatch {
 
 export interface CheckedStore {
   get(key: string, call: Call): Promise<Stored | undefined>;
-  put(key: string, value: string, call: Call): Promise<WriteResult>;
+  put(key: string, value: string, call: PutCall): Promise<WriteResult>;
   delete(key: string, call: Call): Promise<WriteResult>;
-  batch(entries: readonly (Entry | LockCheck)[], call: Call): Promise<BatchResult>;
+  increment(key: string, call: Call): Promise<IncrementResult>;
+  touch(key: string, call: Call & { readonly ttlMs: number | null }): Promise<WriteResult>;
+  batch(entries: readonly (Entry | Increment | LockCheck)[], call: Call): Promise<BatchResult>;
   lock(key: string, options: Call & { readonly ttlMs: number }): Promise<CheckedLock>;
   watch(
     range: Call & { readonly start: string; readonly end: string; readonly initial: true },

@@ -3,6 +3,7 @@
 import { sleep } from '../../kernel/clock.ts';
 import { between, fork, type Random } from '../../kernel/random.ts';
 import type { Counts } from '../availability.ts';
+import { CounterRound } from './counter.ts';
 import { LockRound } from './lock.ts';
 import { MirrorRound } from './mirror.ts';
 import { Caller, type CallerOptions, type Round, type RoundVerdict } from './round.ts';
@@ -13,6 +14,7 @@ const WORKLOADS = {
   transfers: { Round: TransferRound, unit: 'transfer' },
   lock: { Round: LockRound, unit: 'increment' },
   mirror: { Round: MirrorRound, unit: 'write' },
+  counter: { Round: CounterRound, unit: 'increment' },
 } as const;
 
 /** Keeps a history small enough for a linearizability search over all of its keys. */
