@@ -10,6 +10,11 @@ import { BackupAdministrator } from './backup/backup-administrator.ts';
 import { BACKUP_KEYS, BACKUP_SHARD_BYTES, runLostCluster } from './backup/lost-cluster.ts';
 import { RestoreAdministrator } from './backup/restore-administrator.ts';
 import { drawBatchPercent, drawLoad, drawRestMs, STEADY } from './clients/load.ts';
+import {
+  COUNTER_PREFIXES,
+  CounterClients,
+  type CounterSettings,
+} from './counters/counter-clients.ts';
 import { maySpareDisk, maySpareRecords } from './faults/disk-losses.ts';
 import type { MayLose } from './faults/fault-injector.ts';
 import type { FaultKind, PlannedFault } from './faults/faults.ts';
@@ -76,10 +81,12 @@ const DRAWN_ADDITIONS = [
   { name: 'watches', salt: 0x5a7c4e5, oneIn: 5, add: withWatches },
   { name: 'merges', salt: 0x3e26e5, oneIn: 3, add: withMerges },
   { name: 'load', salt: 0x10ad, oneIn: 4, add: withLoad },
+  { name: 'counters', salt: 0xc0047, oneIn: 4, add: withCounters },
 ] as const;
 const WATCHES_CLIENTS = 4;
 const MERGES_CLIENTS = 3;
 const MERGES_KEYS_MIN = 5;
+const COUNTERS_CLIENTS = 4;
 const LOAD_KEYS = 12;
 const KEYSPACES_CLIENTS = 2;
 const KEYSPACES_SALT = 0xe7cd;
@@ -95,13 +102,14 @@ export const AUTH = {
 interface Workloads {
   readonly watches: WatchClientsOptions | undefined;
   readonly keyspaces: KeyspaceSettings | undefined;
+  readonly counters: CounterSettings | undefined;
 }
 
 /** The participants that these additions need. Throws SimulationFailure. */
 export async function actorsOf(
   seed: number,
-  additions: Omit<Additions, 'watches' | 'keyspaces'>,
-  { watches, keyspaces }: Workloads,
+  additions: Omit<Additions, 'watches' | 'keyspaces' | 'counters'>,
+  { watches, keyspaces, counters }: Workloads,
 ): Promise<readonly CreateActor[]> {
   const actors: CreateActor[] = additions.auth === true ? [...AUTH.actors] : [];
   const backUp: CreateActor = (context) => new BackupAdministrator(context);
@@ -114,6 +122,7 @@ export async function actorsOf(
   // A watched keyspace stays awake, so its watches must end before all shards have to hibernate.
   if (keyspaces !== undefined) actors.push((context) => new KeyspaceClients(context, keyspaces));
   if (watches !== undefined) actors.push((context) => new WatchClients(context, watches));
+  if (counters !== undefined) actors.push((context) => new CounterClients(context, counters));
   return actors;
 }
 
@@ -187,6 +196,8 @@ async function runDrawn(
   const mayHibernate = settings.hashCheckIntervalMs === 0;
   const watches = run.watches && { ...run.watches, keys, mayHibernate };
   const { keyspaces, headStartMs = 0 } = run;
+  const isSupported = settings.releases !== 'reverted';
+  const counters = run.counters === true ? { firstKey: usedKeys(run), isSupported } : undefined;
   const versionNeeded = keyspaces === undefined ? 0 : KEYSPACE_VERSION;
   const deployment = founders === undefined ? undefined : deploymentOf(nodes, founders);
   return simulate({
@@ -200,7 +211,7 @@ async function runDrawn(
     clients,
     keys,
     scanPercent: SCAN_PERCENT,
-    hasLaterKeys: watches !== undefined,
+    hasLaterKeys: watches !== undefined || counters !== undefined,
     load,
     programs,
     mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings, versionNeeded) : undefined,
@@ -224,7 +235,7 @@ async function runDrawn(
       return reducePlan({ ...plan, faults, lossiness }, { reduction, nodes });
     },
     errands,
-    actors: await actorsOf(seed, reduction, { watches, keyspaces }),
+    actors: await actorsOf(seed, reduction, { watches, keyspaces, counters }),
     settings: JSON.stringify({
       ...settings,
       ...errands,
@@ -235,6 +246,7 @@ async function runDrawn(
       programs,
       watches,
       keyspaces,
+      counters,
       nodes: nodes.length,
     }),
   });
@@ -302,7 +314,7 @@ function withMerges(run: DrawnRun, random: Random): DrawnRun {
   // Such a cluster never reaches the version of merges.
   if (run.settings.releases === 'reverted') return run;
   const keys = Math.max(run.keys, MERGES_KEYS_MIN);
-  const splitsAmongKeys = keys + (run.watches === undefined ? 0 : EXTRA_KEYS);
+  const splitsAmongKeys = usedKeys({ ...run, keys });
   const limits = { ...run.watches?.limits, historyMs: between(random, 1_000, 2_000) };
   return {
     ...run,
@@ -323,6 +335,16 @@ function withMerges(run: DrawnRun, random: Random): DrawnRun {
 function withLoad(run: DrawnRun, random: Random): DrawnRun {
   const settings = { ...run.settings, loadWindowMs: between(random, 200, 800) };
   return { ...run, settings, keys: Math.max(run.keys, LOAD_KEYS) };
+}
+
+/** The workload has fewer clients, so that the run takes about as long as without counters. */
+function withCounters(run: DrawnRun): DrawnRun {
+  const errands = { ...run.errands, splitsAmongKeys: usedKeys(run) + COUNTER_PREFIXES };
+  return { ...run, counters: true, errands, clients: Math.min(run.clients, COUNTERS_CLIENTS) };
+}
+
+function usedKeys({ keys, watches }: DrawnRun): number {
+  return keys + (watches === undefined ? 0 : EXTRA_KEYS);
 }
 
 /** Keyspaces need the current cluster version. The native workload has fewer clients. */

@@ -71,6 +71,10 @@ describe('a simulated cluster of real nodes', () => {
     assert.ok(seen.has('put with a TTL'));
     assert.ok(seen.has('lease revoked'));
     assert.ok(seen.has('lock acquired'));
+    assert.ok(seen.has('watch saw an expiry'));
+    assert.ok(seen.has('put that keeps a TTL'));
+    assert.ok(seen.has('put that keeps a lease'));
+    assert.ok(seen.has('touch'));
   });
 
   test('serves the etcd API linearizably, while keyspaces are created and deleted', async () => {

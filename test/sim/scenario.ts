@@ -13,7 +13,7 @@ import type { Additions } from './faults/reduction.ts';
 import { readProphet } from './invariants/disk-inspection.ts';
 import type { KeyspaceSettings } from './keyspaces/keyspace-clients.ts';
 import { type CreateActor, type RunSeen, type SimulationReport, simulate } from './simulation.ts';
-import type { WatchSettings } from './watches/watch-settings.ts';
+import { EXTRA_KEYS, type WatchSettings } from './watches/watch-settings.ts';
 import type { Lossiness } from './world/lossy-transport.ts';
 import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
 import { THREE } from './world/topologies.ts';
@@ -120,6 +120,8 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
   } = scene;
   const mayHibernate = (scene.hashCheckIntervalMs ?? 0) === 0;
   const watches = scene.watches && { ...scene.watches, keys, mayHibernate };
+  const firstKey = keys + (watches === undefined ? 0 : EXTRA_KEYS);
+  const counters = scene.counters === true ? { firstKey, isSupported: true } : undefined;
   return simulate({
     ...EVERY_RUN,
     mayLose: lossesOf({ drains, awaitsRestore: scene.restores ?? false }),
@@ -148,8 +150,11 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
       awaitsRestore: scene.restores ?? false,
       limits: watches?.limits,
     }),
-    actors: [...(await actorsOf(seed, scene, { watches, keyspaces })), ...(scene.actors ?? [])],
-    hasLaterKeys: watches !== undefined,
+    actors: [
+      ...(await actorsOf(seed, scene, { watches, keyspaces, counters })),
+      ...(scene.actors ?? []),
+    ],
+    hasLaterKeys: watches !== undefined || counters !== undefined,
     keys,
     scanPercent: scene.scanPercent ?? 0,
     load: {

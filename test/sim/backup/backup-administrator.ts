@@ -11,6 +11,7 @@ import { must } from '../../../src/kernel/assert.ts';
 import { EMPTY } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import { between, chance, fork, SeededRandom } from '../../../src/kernel/random.ts';
+import { checkCountersIn, isOfCounters } from '../counters/counter-clients.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { checkAtomicRead, type Span } from './atomic-read.ts';
 import { CommandProcess } from './command-process.ts';
@@ -61,7 +62,8 @@ export class BackupAdministrator implements Actor {
 
   check(): void {
     for (const { name, entries, span } of this.backups) {
-      const items = this.#versions.itemsOf(entries);
+      checkCountersIn(`Backup ${name}`, entries);
+      const items = this.#versions.itemsOf(entries.filter((entry) => !isOfCounters(entry)));
       checkAtomicRead(this.#context.history.operations(), { name: `Backup ${name}`, items, span });
     }
   }

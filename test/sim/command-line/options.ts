@@ -131,6 +131,11 @@ function command(): Command {
       .default(false)
       .conflicts('restores'),
   );
+  program.addOption(
+    new Option('--counters', 'increment and touch keys in every run')
+      .default(false)
+      .conflicts(['auth', 'restores']),
+  );
   program.option(
     '--mutants [names]',
     'check that planted bugs are detected: all, or the named ones',

@@ -20,6 +20,7 @@ import type { Fault } from './faults.ts';
  * - `merges`: clients delete often, and shards merge while an administrator splits them.
  * - `load`: shards split by load, and Prophet balances it.
  * - `keyspaces`: further clients use the etcd API, while keyspaces are created and deleted.
+ * - `counters`: further clients increment and touch keys.
  */
 export const ADDITIONS = [
   'wipes',
@@ -31,6 +32,7 @@ export const ADDITIONS = [
   'merges',
   'load',
   'keyspaces',
+  'counters',
 ] as const;
 export type Additions = { readonly [Name in (typeof ADDITIONS)[number]]?: boolean };
 
@@ -60,6 +62,7 @@ export interface DrawnRun {
   /** Some calls go through the client library. */
   readonly programs: boolean;
   readonly watches?: WatchSettings | undefined;
+  readonly counters?: boolean;
   readonly keyspaces?: KeyspaceSettings;
   /** Delays all planned faults, and the end of the fault phase. */
   readonly headStartMs?: number;
@@ -87,6 +90,7 @@ const MOVES = {
   'uneven-load': (run) => ({ ...run, load: STEADY }),
   programs: (run) => ({ ...run, programs: false }),
   watches: (run) => ({ ...run, watches: undefined }),
+  counters: (run) => ({ ...run, counters: false }),
   'one-by-one': (run) => withSetting(run, 'oneByOne'),
   sleep: (run) => withSetting(run, 'quietTicks'),
   zones: (run) => withSetting(run, 'zones'),

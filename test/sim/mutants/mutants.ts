@@ -14,6 +14,7 @@ import { PLACEMENT } from './placement.ts';
 import { SHARDS } from './shards.ts';
 import { STORES } from './stores.ts';
 import { TRANSACTIONS } from './transactions.ts';
+import { UPDATES } from './updates.ts';
 import { WATCHES } from './watches.ts';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...WATCHES,
   ...MERGES,
   ...KEYSPACES,
+  ...UPDATES,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

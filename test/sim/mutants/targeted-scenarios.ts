@@ -3,6 +3,7 @@
 
 import { between, type Random, SeededRandom } from '../../../src/kernel/random.ts';
 import { runCluster, runMemberChanges } from '../cluster-run.ts';
+import { COUNTER_PREFIXES } from '../counters/counter-clients.ts';
 import { NOTHING_LOST } from '../faults/fault-plan.ts';
 import type { PlannedFault } from '../faults/faults.ts';
 import { simulateScene } from '../scenario.ts';
@@ -449,6 +450,19 @@ const SCENARIOS = {
     fromMs: 3_000,
     gapMsMax: 2_000,
   },
+  /** Connections break while clients increment and touch keys in several shards. */
+  counters: {
+    scene: {
+      keys: 1,
+      clients: 1,
+      pauseMsMax: 200,
+      counters: true,
+      errands: { splitsAmongKeys: 1 + COUNTER_PREFIXES, pauseMsMax: 400 },
+      faultsMs: 4_000,
+    },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 300,
+  },
   ...WATCH_SCENARIOS,
   ...MERGE_SCENARIOS,
 } satisfies Readonly<Record<string, TargetedScenario>>;
@@ -465,8 +479,8 @@ export function runTargetedScenario(
   name: ScenarioName | undefined,
   seed: number,
 ): Promise<SimulationReport> {
-  // No such mutant needs watches or merges, which would take the place of other clients.
-  if (name === undefined) return runCluster(seed, { without: ['watches', 'merges'] });
+  // No such mutant needs watches, merges or counters, which would take the place of other clients.
+  if (name === undefined) return runCluster(seed, { without: ['watches', 'merges', 'counters'] });
   if (name === 'member-changes') return runMemberChanges(seed);
   const scenario: TargetedScenario = SCENARIOS[name];
   return simulateScene({

@@ -67,6 +67,16 @@ export const WATCH_SCENARIOS = {
     strikes: [DISCONNECT],
     gapMsMax: 3_000,
   },
+  /** Puts keep TTLs and leases, and touches replace them. */
+  updates: {
+    scene: {
+      ...clientsOf({ watchers: 2, ttlWriters: 1, leaseHolders: 3, updates: true }),
+      errands: { splitsAmongKeys: 1 + EXTRA_KEYS, pauseMsMax: 400 },
+      faultsMs: 4_000,
+    },
+    strikes: [DISCONNECT],
+    gapMsMax: 3_000,
+  },
   /** Leases end while batches of checks keep locking their keys. */
   'locked-leases': {
     scene: {

@@ -31,7 +31,9 @@ export class KnownChanges {
     const known = changes.get(version) ?? { key, version, value };
     if (known.value !== value) violated(`Both ${describe(known)} and ${describe(change)} happened`);
     this.#byKey.set(key, changes.set(version, known));
-    if (value !== undefined) this.#versions.set(`${key}=${value}`, version);
+    if (value !== undefined && version > (this.versionOf(key, value) ?? 0)) {
+      this.#versions.set(`${key}=${value}`, version);
+    }
     return known;
   }
 
@@ -58,6 +60,7 @@ export class KnownChanges {
     return [...(this.#byKey.get(key)?.values() ?? [])].sort((a, b) => a.version - b.version);
   }
 
+  /** The highest one, because a touch writes a value again. */
   versionOf(key: string, value: string): number | undefined {
     return this.#versions.get(`${key}=${value}`);
   }

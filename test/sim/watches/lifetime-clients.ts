@@ -9,7 +9,7 @@ import {
   LEASE_TTL_MS_MIN,
 } from '../../../src/kernel/kv/kv-limits.ts';
 import type { LeaseId } from '../../../src/kernel/kv/lease-id.ts';
-import { between, chance } from '../../../src/kernel/random.ts';
+import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { ActorContext } from '../simulation.ts';
 import type { LifetimeKeys } from './lifetime-keys.ts';
 import { Term } from './lifetimes.ts';
@@ -34,20 +34,16 @@ const REWRITTEN_KEYS = 6;
 
 export async function writeTtls(client: LifetimeClient): Promise<void> {
   const { random, clock, calls, world } = client;
-  const drawTerm = (): Term => {
-    if (chance(random, 1, 5)) return new Term(Number.POSITIVE_INFINITY);
-    return new Term(between(random, 1, pick(random, [100, 500, TERM_MS_MAX])));
-  };
   while (!client.isOver()) {
     await sleep(clock, between(random, 1, PAUSE_MS_MAX));
     const keys = drawKeys(client);
-    const term = drawTerm();
+    const term = drawTerm(random);
     if (chance(random, 1, 8)) await calls.delete(pick(random, keys));
     else if ((await calls.put(keys, term)) && Number.isFinite(term.ttlMs)) {
       world.count('put with a TTL');
       if (chance(random, 1, 2)) continue;
       await sleepUntilEnd(client, term);
-      await calls.put(keys, drawTerm());
+      await calls.put(keys, drawTerm(random));
     }
   }
 }
@@ -92,7 +88,7 @@ export async function fillLeases(client: LifetimeClient): Promise<void> {
   }
 }
 
-async function grant(client: LifetimeClient): Promise<Term | undefined> {
+export async function grant(client: LifetimeClient): Promise<Term | undefined> {
   const { random, clock, scheduler, all } = client;
   await sleep(clock, between(random, 1, PAUSE_MS_MAX));
   // A lease is not a key, so it may have the name of one.
@@ -150,7 +146,7 @@ async function renew(client: LifetimeClient, term: Term, id: LeaseId): Promise<v
   }
 }
 
-async function revoke(client: LifetimeClient, term: Term, id: LeaseId): Promise<void> {
+export async function revoke(client: LifetimeClient, term: Term, id: LeaseId): Promise<void> {
   const { scheduler, world } = client;
   term.release(scheduler.now());
   const { type } = await callNode(client, (kv, context) => kv.revoke(id, context));
@@ -161,12 +157,17 @@ async function revoke(client: LifetimeClient, term: Term, id: LeaseId): Promise<
   world.count('lease revoked');
 }
 
+export function drawTerm(random: Random): Term {
+  if (chance(random, 1, 5)) return new Term(Number.POSITIVE_INFINITY);
+  return new Term(between(random, 1, pick(random, [100, 500, TERM_MS_MAX])));
+}
+
 function sleepUntilEnd({ clock, scheduler, random }: LifetimeClient, term: Term): Promise<void> {
   const dueMs = Math.min(term.dueMs, term.mayEndMs + PAUSE_MS_MAX);
   return sleep(clock, Math.max(0, dueMs - scheduler.now() + between(random, -RACE_MS, RACE_MS)));
 }
 
-function drawKeys({ random, own, all }: LifetimeClient): readonly string[] {
+export function drawKeys({ random, own, all }: LifetimeClient): readonly string[] {
   const length = chance(random, 2, 3) ? 1 : 3;
   const drawKey = (): string => pick(random, chance(random, 1, 8) ? all : own);
   return [...new Set(Array.from({ length }, drawKey))];

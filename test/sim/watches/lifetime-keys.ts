@@ -1,5 +1,6 @@
 // Reads and writes the keys with lifetimes, and records the calls in a history of their own.
 
+import { must } from '../../../src/kernel/assert.ts';
 import { utf8, view } from '../../../src/kernel/bytes.ts';
 import type { GetResult, KeyWrite, Lifetime } from '../../../src/kernel/kv/kv-types.ts';
 import { type Action, History, type Result } from '../../../src/verify/history.ts';
@@ -27,12 +28,16 @@ export class LifetimeKeys {
     this.history = new History(() => context.scheduler.now());
   }
 
+  /** Returns a value for each key that no other write has. */
+  newValues(keys: readonly string[]): readonly string[] {
+    this.#values += 1;
+    return keys.map((_, position) => `t${this.#values}.${position}`);
+  }
+
   /** Writes one key with a put, or several with a batch. Returns true if that succeeded. */
-  async put(keys: readonly string[], term: Term): Promise<boolean> {
+  async put(keys: readonly string[], term: Term, values = this.newValues(keys)): Promise<boolean> {
     const { scheduler, world } = this.#context;
     const sentMs = scheduler.now();
-    this.#values += 1;
-    const values = keys.map((_, position) => `t${this.#values}.${position}`);
     const puts = keys.map((key, position) => {
       const value = values[position] ?? '';
       this.#options.lifetimes.add(value, term);
@@ -54,6 +59,48 @@ export class LifetimeKeys {
     term.accepted(sentMs);
     if (term.lease === undefined) term.dueMs = scheduler.now() + term.ttlMs;
     return true;
+  }
+
+  /** Replaces the values that reads find and keeps their terms, unless a write comes between. */
+  async keep(keys: readonly string[]): Promise<void> {
+    const { lifetimes } = this.#options;
+    const values = this.newValues(keys);
+    const reads = await Promise.all(keys.map((key) => this.get(key)));
+    const calls = keys.flatMap((key, at) => {
+      const [read, value = ''] = [reads[at], values[at]];
+      if (read?.found !== true) return [];
+      const term = must(lifetimes.termOf(view(read.value).toString()), 'Nobody touches the key');
+      lifetimes.add(value, term);
+      const precondition = { type: 'version', version: read.version } as const;
+      return [{ key, term, action: { type: 'put', value, precondition } as const }];
+    });
+    if (calls.length === 0) return;
+    const puts = calls.map(({ key, action }) => {
+      return { ...action, key: utf8(key), value: utf8(action.value), keepTtl: true } as const;
+    });
+    const response = await this.#record(calls, () => this.#write(puts));
+    const [result] = response.type === 'ok' ? response.result : [];
+    if (result?.type !== 'written' || !result.applied) return;
+    for (const { term } of calls.filter((call) => Number.isFinite(call.term.ttlMs))) {
+      this.#context.world.count(`put that keeps a ${term.lease === undefined ? 'TTL' : 'lease'}`);
+    }
+  }
+
+  /** Gives `value` a term without a lease. The key must never have another value. */
+  async touch({ key, value }: { key: string; value: string }, term: Term): Promise<void> {
+    const { scheduler, world } = this.#context;
+    const { lifetimes } = this.#options;
+    const before = must(lifetimes.termOf(value), 'The value has a term');
+    lifetimes.forget(value);
+    term.extend(scheduler.now());
+    const touch = { type: 'touch', key: utf8(key), ...lifetimeOf(term) } as const;
+    const response = await callNode(this.#context, (kv, context) => kv.batch([touch], context));
+    scheduler.record(`touch of ${key} with the ${term.name}: ${JSON.stringify(response)}`);
+    if (response.type === 'unknown') return;
+    const isApplied = response.type === 'ok' && response.result.applied;
+    term.dueMs = scheduler.now() + term.ttlMs;
+    lifetimes.add(value, isApplied ? term : before);
+    if (isApplied) world.count('touch');
   }
 
   /** Returns undefined if the call failed. */
@@ -93,9 +140,11 @@ export class LifetimeKeys {
   #checkFound(read: Extract<GetResult, { found: true }>, sentMs: number): void {
     const { lifetimes, lateMsMax } = this.#options;
     const value = view(read.value).toString();
-    const term = lifetimes.termOf(value) ?? violated(`No client wrote the value ${value}`);
+    if (!lifetimes.has(value)) violated(`No client wrote the value ${value}`);
+    const term = lifetimes.termOf(value);
+    if (term === undefined) return;
     const { ttlMs, lease } = lifetimeOf(term);
-    const found = `A read finds the value ${value} with the ${term.name}`;
+    const found = `A read finds the value ${shorten(value)} with the ${term.name}`;
     if ((read.ttlMs === undefined) !== (ttlMs === undefined) || !read.isLeased !== !lease) {
       violated(`${found} as ${JSON.stringify({ ttlMs: read.ttlMs, isLeased: read.isLeased })}`);
     }
@@ -126,7 +175,7 @@ export class LifetimeKeys {
     calls: readonly { readonly key: string; readonly action: Action }[],
     send: () => Promise<Response<readonly Result[]>>,
   ): Promise<Response<readonly Result[]>> {
-    const ids = calls.map((call) => this.history.begin({ ...call, process: 0 }));
+    const ids = calls.map(({ key, action }) => this.history.begin({ key, action, process: 0 }));
     const response = await send();
     ids.forEach((id, position) => {
       const result = response.type === 'ok' ? response.result[position] : undefined;

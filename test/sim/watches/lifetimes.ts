@@ -5,7 +5,7 @@ import { formatLeaseId, type LeaseId } from '../../../src/kernel/kv/lease-id.ts'
 import type { Operation } from '../../../src/verify/history.ts';
 import { DRIFT_PPM_MAX } from '../faults/fault-plan.ts';
 import { violated } from '../invariants/violation.ts';
-import { type Change, type KnownChanges, mayHaveWritten } from './known-changes.ts';
+import { type Change, type KnownChanges, mayHaveWritten, shorten } from './known-changes.ts';
 
 /** What the clients know about the end of a TTL or a lease, in global simulated time. */
 export class Term {
@@ -32,6 +32,14 @@ export class Term {
   /** The earliest time at which it may end. */
   get mayEndMs(): number {
     return Math.min(this.#trustedUntilMs, this.#releasedMs);
+  }
+
+  mayHaveExpired(nowMs: number): boolean {
+    return nowMs >= this.#trustedUntilMs;
+  }
+
+  get isReleased(): boolean {
+    return Number.isFinite(this.#releasedMs);
   }
 
   /** Called when a put with this TTL is sent, or when a grant or renewal has succeeded. */
@@ -68,7 +76,7 @@ interface Put {
 
 export class Lifetimes {
   /** By value. */
-  readonly #terms = new Map<string, Term>();
+  readonly #terms = new Map<string, Term | undefined>();
   /** When a client first asked to delete the value. */
   readonly #deletedMs = new Map<string, number>();
   /** When a watch first reported that the value was deleted. */
@@ -80,6 +88,27 @@ export class Lifetimes {
 
   termOf(value: string): Term | undefined {
     return this.#terms.get(value);
+  }
+
+  /** While the outcome of a touch is unknown, the value may have either term. */
+  forget(value: string): void {
+    this.#terms.set(value, undefined);
+  }
+
+  has(value: string): boolean {
+    return this.#terms.has(value);
+  }
+
+  /** Checks what a watch reports as the cause of a delete. */
+  checkCause({ value = '' }: Change, report: { isExpired: boolean; nowMs: number }): void {
+    const term = this.#terms.get(value);
+    if (term === undefined) return;
+    const reports = `A watch reports the value ${shorten(value)} with the ${term.name} as`;
+    if (report.isExpired) {
+      if (!term.mayHaveExpired(report.nowMs)) violated(`${reports} expired before its end`);
+    } else if (!term.isReleased && !this.#deletedMs.has(value)) {
+      violated(`${reports} deleted, but no client has deleted it`);
+    }
   }
 
   deleting(value: string, nowMs: number): void {

@@ -1,12 +1,15 @@
-// Sends one call to a node, and stops waiting if the node never responds.
+// How clients reach the nodes: with one call that they may abandon, or through the client library.
 
+import { Client } from '../../../src/client/client.ts';
 import { must } from '../../../src/kernel/assert.ts';
 import type { ErrorCode } from '../../../src/kernel/errors.ts';
-import { between, type Random } from '../../../src/kernel/random.ts';
+import { between, fork, type Random } from '../../../src/kernel/random.ts';
 import type { KvService } from '../../../src/node/kv/kv-service.ts';
 import type { CallContext } from '../../../src/node/routing/call-context.ts';
 import { isRejection } from '../clients/rejections.ts';
+import { DRIFT_PPM_MAX } from '../faults/fault-plan.ts';
 import type { ActorContext } from '../simulation.ts';
+import { SimulatedClock } from '../world/simulated-clock.ts';
 
 export type Response<Result> =
   | { readonly type: 'ok'; readonly result: Result }
@@ -39,6 +42,15 @@ export function callNode<Result>(
     const timer = clock.after(timeoutMs + PATIENCE_MS, () => resolve({ type: 'unknown' }));
     response.then(resolve, reject).finally(() => timer.cancel());
   });
+}
+
+/** The application has the slowest clock, with which it trusts its leases the longest. */
+export function openClient({ world, scheduler, random }: ActorContext): Client {
+  const machine = pick(random, world.targets()).name;
+  const clock = new SimulatedClock({ scheduler, driftPpm: -DRIFT_PPM_MAX });
+  const endpoints = [...new Set([machine, ...world.targets().map(({ name }) => name)])];
+  const ports = { clock, random: fork(random), dial: world.dialFrom(machine) };
+  return new Client(ports, { endpoints });
 }
 
 function responseOf(error: unknown): Response<never> {

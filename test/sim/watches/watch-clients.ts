@@ -1,23 +1,21 @@
 // Runs the clients of watches, TTLs, leases and locks, and checks what must follow after healing:
 // keys expire, watches catch up, and the watched shards hibernate.
 
-import { Client } from '../../../src/client/client.ts';
 import { describeBytes, EMPTY, view } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import { fork } from '../../../src/kernel/random.ts';
 import { decodeValue } from '../../../src/node/kv/state/record.ts';
 import { isDataKey, userKeyOf } from '../../../src/node/storage/keys.ts';
-import { DRIFT_PPM_MAX } from '../faults/fault-plan.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
-import { SimulatedClock } from '../world/simulated-clock.ts';
 import { probeLeases, probeTtls } from './expiry-probe.ts';
 import { KnownChanges, shorten } from './known-changes.ts';
 import { fillLeases, holdLeases, readKeys, TERM_MS_MAX, writeTtls } from './lifetime-clients.ts';
 import { LifetimeKeys } from './lifetime-keys.ts';
 import { Lifetimes } from './lifetimes.ts';
 import { LockHolders } from './lock-holders.ts';
-import { callNode, pick } from './node-calls.ts';
+import { callNode, openClient } from './node-calls.ts';
+import { keepLifetimes, touchKeys } from './update-clients.ts';
 import { keysAfter, type WatchSettings } from './watch-settings.ts';
 import { WatchView } from './watch-view.ts';
 import { pollNodes, type Watcher, type WatchSpec, watchWithLibrary } from './watchers.ts';
@@ -70,7 +68,7 @@ export class WatchClients implements Actor {
     const { withTtl, leased, lock } = this.#keys;
     const isOver = (): boolean => this.#isHealed;
     const common = { calls: this.#calls, all: [...withTtl, ...leased], isOver };
-    const clients = Array.from({ length: applications }, () => this.#openClient());
+    const clients = Array.from({ length: applications }, () => openClient(this.#context));
     const holders = new LockHolders(lock, isOver);
     const fillers = this.#options.fillsLeases === true ? 1 : 0;
     const writing = [
@@ -85,7 +83,11 @@ export class WatchClients implements Actor {
       ...this.#several(watchers, (own) => pollNodes(this.#watcher(own))),
       ...clients.map((client) => watchWithLibrary(this.#watcher(this.#ownContext()), client)),
     ];
-    const expiring = Promise.all(writing).then(() => this.#awaitExpiry());
+    const updaters = this.#options.updates === true ? 1 : 0;
+    const updating = [keepLifetimes, keepLifetimes, touchKeys].flatMap((run) =>
+      this.#several(updaters, (own) => run({ ...own, ...common, own: common.all })),
+    );
+    const expiring = Promise.all([...writing, ...updating]).then(() => this.#awaitExpiry());
     for (const task of [expiring, ...watching]) {
       task.catch((error: unknown) => this.#context.scheduler.fail(error));
     }
@@ -207,24 +209,16 @@ export class WatchClients implements Actor {
       initial,
       known: this.#known,
       record: (line) => scheduler.record(line),
-      onDeleted: (put) => {
+      onDeleted: (put, isExpired) => {
         world.count('watch saw a delete');
+        if (isExpired) world.count('watch saw an expiry');
+        this.#lifetimes.checkCause(put, { isExpired, nowMs: scheduler.now() });
         this.#lifetimes.gone(put, scheduler.now());
       },
     });
     this.#views.push(opened);
     this.#open.add(opened);
     return opened;
-  }
-
-  /** The application has the slowest clock, with which it trusts its leases the longest. */
-  #openClient(): Client {
-    const { world, scheduler, random } = this.#context;
-    const machine = pick(random, world.targets()).name;
-    const clock = new SimulatedClock({ scheduler, driftPpm: -DRIFT_PPM_MAX });
-    const endpoints = [...new Set([machine, ...world.targets().map(({ name }) => name)])];
-    const ports = { clock, random: fork(random), dial: world.dialFrom(machine) };
-    return new Client(ports, { endpoints });
   }
 
   #several(length: number, run: (context: ActorContext) => Promise<void>): Promise<void>[] {

@@ -11,6 +11,8 @@ export interface WatchSettings {
   readonly leaseHolders: number;
   /** Whether a client keeps filling leases with long keys. */
   readonly fillsLeases?: boolean;
+  /** Adds the clients of `update-clients.ts`. */
+  readonly updates?: boolean;
   /** They read the keys with lifetimes, and lock them with batches of checks. */
   readonly readers: number;
   /** The applications with the client library. Each watches, and competes for one lock. */
@@ -39,7 +41,7 @@ export function drawWatchSettings(random: Random): WatchSettings {
   };
   const applications = chance(random, 1, 2) ? 2 : 0;
   const clients = { watchers: 5, ttlWriters: 4, leaseHolders: 4, readers: 2, applications };
-  return { ...clients, limits, probeTtlMs: between(random, 1_000, 2_000) };
+  return { ...clients, limits, updates: true, probeTtlMs: between(random, 1_000, 2_000) };
 }
 
 /** The keys with lifetimes follow those of the workload, whose scans must end before them. */

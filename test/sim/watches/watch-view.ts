@@ -13,7 +13,7 @@ export interface WatchViewOptions {
   /** Adds a line to the trace. */
   readonly record: (line: string) => void;
   /** Called with each value that an event reports as deleted. */
-  readonly onDeleted: (put: Change) => void;
+  readonly onDeleted: (put: Change, isExpired: boolean) => void;
 }
 
 /** An event of a node or of the client library. */
@@ -112,7 +112,7 @@ export class WatchView {
       this.#violated(`${reports} after ${describe(last)}`);
     }
     if (value === undefined) {
-      if (last?.value !== undefined) onDeleted(last);
+      if (last?.value !== undefined) onDeleted(last, event.isExpired === true);
       else if (last !== undefined || initial) this.#violated(`${reports}, which was absent`);
     }
     if (event.isInitial === true) this.#listed.add(key);
