@@ -22,10 +22,12 @@ import { NONSENSE } from './targets/nonsense.ts';
 import { PEERS } from './targets/peers.ts';
 import { SNAPSHOTS } from './targets/snapshots.ts';
 import { TEXTS } from './targets/texts.ts';
+import { UPDATES } from './targets/updates.ts';
 
 export const TARGETS: readonly Target[] = [
   ...LOG_ENTRIES,
   ...EXPIRY_AND_WATCH,
+  ...UPDATES,
   ...MAINTENANCE,
   ...KEYSPACES,
   ...LOG_FILES,

@@ -111,7 +111,10 @@ export const DISK_RECORDS: readonly Target[] = [
   identity('identity-format-3', NO_FACTS),
   sealed('value', {
     key: dataKey,
-    samples: [encodeValue(dataKey, { version: 4, value: utf8('value') })],
+    samples: [
+      encodeValue(dataKey, { version: 4, value: utf8('value') }),
+      encodeValue(dataKey, { version: 4, value: utf8('value'), isLeased: true, boundVersion: 2 }),
+    ],
     decode: decodeValue,
     encode: (value) => encodeValue(dataKey, value),
   }),

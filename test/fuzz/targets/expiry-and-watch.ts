@@ -38,6 +38,8 @@ const HISTORY: readonly HistoryCommand[] = [
 const EXPIRY: readonly ExpiryCommand[] = [
   { type: 'grant', generation, key, ttlMs: 1000 },
   { type: 'expire', generation, keys: [key, utf8('key2')] },
+  { type: 'expire', generation, keys: [key], isMarked: true },
+  { type: 'expire-lease', generation, lease, isMarked: true },
   { type: 'prune', generation, lease, bindings: [{ key, version: 2 }] },
   ...(['renew', 'expire-lease', 'revoke', 'drop'] as const).map((type) => ({
     type,
@@ -49,10 +51,20 @@ const writes = [
   { type: 'put', key, value: key, ttlMs: 1 },
   { type: 'put', key: utf8('key2'), value: key, lease },
 ] as const;
+const UPDATES = [
+  { type: 'touch', key, ttlMs: 5 },
+  { type: 'increment', key: utf8('key3'), by: 1n, ttlMs: 5 },
+  { type: 'put', key: utf8('key2'), value: key, keepTtl: true },
+  { type: 'delete', key: utf8('key2'), sweep: { boundVersion: 2, isExpired: true } },
+] as const;
 const STAMPED = [
   ...HISTORY.slice(0, 1),
   ...EXPIRY.slice(0, 1),
   { type: 'batch', generation, session, writes } as const,
+  ...UPDATES.map((write, at) => {
+    const stamp = { ...session, sequence: 8 + at };
+    return { type: 'batch', generation, session: stamp, writes: [write] } as const;
+  }),
   ...EXPIRY.slice(1),
   ...HISTORY.slice(1),
 ].map((command, at) => withTimestamp(1000 * at, encodeShardCommand(command)));

@@ -58,6 +58,8 @@ const unary = fc.oneof(
       { write: { case: 'delete', value: { key: Buffer.from('b') } } },
     ],
   }),
+  publicCalls(KV.methods.increment, { key: Buffer.from('a'), by: -5n, ttlMs: 9 }),
+  publicCalls(KV.methods.touch, { key: Buffer.from('key'), ttlMs: 9 }),
   publicCalls(KV.methods.count, { start: Buffer.from('a'), end: Buffer.from('z') }),
   publicCalls(KV.methods.scan, {
     start: Buffer.from('a'),

@@ -21,6 +21,8 @@ const TIMEOUT_STATUS = 504;
 const BATCH =
   '{"writes":[{"type":"put","key":"YQ==","value":"AP8=","encoding":"base64"},' +
   '{"type":"delete","key":"b","if":3}]}';
+const INCREMENT = '{"key":"a","by":"-5","ttlMs":9}';
+const TOUCH = '{"key":"key","ttlMs":null}';
 const MEMBER = '{"name":"node3","address":"node3.kv.:9080","force":true}';
 /** The start of an HTTP/2 connection: the preface, settings, and a call without a path. */
 const HTTP2 =
@@ -57,6 +59,8 @@ const SAMPLES = [
   request('GET http://localhost/v1/kv/key?timeout=5000'),
   request('DELETE /v1/kv/key', { 'If-Match': '"1"' }) + request('GET /v1/kv/key'),
   request('POST /v1/batch', { 'Content-Length': BATCH.length }, BATCH),
+  request('POST /v1/increment', { 'Content-Length': INCREMENT.length }, INCREMENT),
+  request('POST /v1/touch', { 'Content-Length': TOUCH.length }, TOUCH),
   request('GET /v1/count?prefix=a&continue=AQBr'),
   request('DELETE /v1/range?prefix=z&dryRun=true&continue=AQBr'),
   request('POST /set', { 'Content-Length': 25 }, '{"key":"k","value":"v\\n"}'),

@@ -65,6 +65,18 @@ const WRITES: readonly Command[] = [
       { type: 'delete', key: utf8('b'), precondition: { type: 'version', version: 3 } },
     ],
   },
+  ...(
+    [
+      [
+        { type: 'increment', key: utf8('a'), by: -5n, ttlMs: 9 },
+        { type: 'put', key: utf8('key'), value: utf8('value'), keepTtl: true },
+        { type: 'delete', key: utf8('b'), sweep: { boundVersion: 3, isExpired: true } },
+      ],
+      [{ type: 'touch', key: utf8('key'), ttlMs: 9, padding: 4 }],
+    ] as const
+  ).map((writes, at): Command => {
+    return { type: 'batch', ...header, session: { ...session, sequence: 10 + at }, writes };
+  }),
 ];
 const transaction = {
   id: transactionIdOf({ ...session, sequence: 9 }),
@@ -84,6 +96,7 @@ const TRANSACTION_STEPS: readonly Uint8Array[] = (
       session: { ...session, sequence: 8 },
       writes: [
         { type: 'put', key: utf8('l'), value: utf8('value') },
+        { type: 'increment', key: utf8('lm'), by: 1n },
         { type: 'check', key: utf8('ll'), precondition: { type: 'absent' } },
       ],
     },
@@ -93,7 +106,10 @@ const TRANSACTION_STEPS: readonly Uint8Array[] = (
       session,
       versionFloor: 4,
       writes: [{ type: 'delete', key: utf8('key') }],
-      prepared: [{ position: 1, key: utf8('l'), isCheck: false, ...held }],
+      prepared: [
+        { position: 1, key: utf8('l'), isCheck: false, ...held },
+        { position: 2, key: utf8('lm'), isCheck: false, ...held, value: 1n },
+      ],
     },
     { type: 'abort', ...step },
     { type: 'resolve', ...step, key: utf8('l'), version: 5 },
@@ -125,12 +141,16 @@ const RESULTS: readonly CommandResult[] = [
   { type: 'written', applied: true, existed: false, version: 8 },
   { type: 'session-expired', floor: new Uint8Array(16).fill(2) },
   { type: 'split-done' },
+  { type: 'value-grown' },
+  { type: 'lease-expired', bindings: [{ key: utf8('key'), version: 2 }] },
   {
     type: 'batch-written',
     applied: false,
     results: [
       { conditionHeld: true, existed: false, version: 0 },
       { conditionHeld: false, existed: true, version: 8 },
+      { ...held, value: -7n },
+      { ...held, failure: 'overflow' },
     ],
   },
 ];

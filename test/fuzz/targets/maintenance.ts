@@ -23,7 +23,10 @@ const source = {
   lastVersion: 12,
   historyBytesMax: 100,
   sessions: { floor: clientId(1), sessions: [{ clientId: clientId(2), results }] },
-  keys: [{ key: utf8('b'), value: utf8('value'), version: 5, isLeased: false, ttlMs: 9 }],
+  keys: [
+    { key: utf8('b'), value: utf8('value'), version: 5, isLeased: false, ttlMs: 9 },
+    { key: utf8('c'), value: utf8('1'), version: 5, isLeased: true, boundVersion: 2, ttlMs: 0 },
+  ],
 };
 const STEPS: readonly MaintenanceStep[] = [
   { type: 'start-count' },
