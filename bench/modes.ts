@@ -7,6 +7,7 @@ import { formatBackupCosts } from './backup/backup-table.ts';
 import { type ComparisonPlan, compare } from './compare/comparison.ts';
 import { formatComparison } from './compare/summary.ts';
 import { cellsOf } from './compare/workloads.ts';
+import { formatCounter, measureCounter } from './counter/counter-run.ts';
 import { measureGrowth } from './grow/growth.ts';
 import { formatGrowth } from './grow/growth-table.ts';
 import { measureKeyspaces } from './keyspaces/keyspace-run.ts';
@@ -77,6 +78,10 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
     case 'queue': {
       const queue = await measureQueue(options.queue, stop);
       return { text: formatQueue(queue), data: { versions: versionsOf([MATRIXKV]), queue } };
+    }
+    case 'counter': {
+      const counter = await measureCounter(options.comparison, stop);
+      return { text: formatCounter(counter), data: { versions: versionsOf([MATRIXKV]), counter } };
     }
     case 'keyspaces':
       return await withEtcd({ stop }, async (etcd) => {

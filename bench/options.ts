@@ -50,6 +50,7 @@ const SPECIAL_MODES = [
   'shards',
   'prophet',
   'queue',
+  'counter',
   'keyspaces',
   'scale-out',
   'scenarios',
@@ -61,6 +62,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   grow: { seconds: '5', data: '100MB,1GB,4GB' },
   shards: { seconds: '30' },
   queue: { data: '32MB' },
+  counter: { seconds: '5' },
   keyspaces: { data: '1GiB' },
   'scale-out': { seconds: '10' },
 };
@@ -96,6 +98,7 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --shards N [options]       CPU time and memory of an idle cluster with N shards
   npm run bench -- --prophet                  CPU time of Prophet's leader with up to 300 simulated stores and 100000 shards
   npm run bench -- --queue [--data SIZE]      shards, disk and read time of a queue of 32MB that is replaced 100 times (--quick: 5)
+  npm run bench -- --counter [options]        64 clients that increment one counter, beside 64 clients that put
   npm run bench -- --keyspaces [--data SIZE]  the etcd API beside etcd, with etcd's benchmark tool; 100 idle keyspaces; and the
                                               restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
   npm run bench -- --scale-out                YCSB on 3, 6 and 12 nodes with equal CPU quotas, beside etcd with 3 and 5 members.
@@ -111,7 +114,7 @@ Use an idle machine: check the load average that the benchmark prints first.
   --values SIZES      value sizes (default 128B,1KiB,16KiB)
   --clients NUMBERS   concurrent clients, each with one operation in flight (default 1,64,256)
   --keys N            number of keys (default 10000)
-  --seconds N         duration of each measurement, excluding warm-up (default 1.5; 5 with --grow, 30 with --shards)
+  --seconds N         duration of each measurement, excluding warm-up (default 1.5; 5 with --grow and --counter, 30 with --shards)
   --data SIZE         data size for --recover (default 1GB) and --backup (500MB); a list for --grow, such as 100MB,1GB
   --rounds N          number of repetitions; the median is reported (default 3)
   --quick             default to one round, values of 128 B and 100MB of data; with --prophet, only 1000 shards
@@ -211,7 +214,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --keyspaces, --scale-out and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --scale-out and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -273,6 +276,7 @@ function parse(argv: readonly string[]) {
       prophet: { type: 'boolean', default: false },
       keyspaces: { type: 'boolean', default: false },
       'scale-out': { type: 'boolean', default: false },
+      counter: { type: 'boolean', default: false },
       queue: { type: 'boolean', default: false },
       shards: { type: 'string' },
       scenarios: { type: 'string' },

@@ -92,6 +92,11 @@ function operationOf(client: Client, plan: LoadPlan): () => Promise<void> {
       expectFound(found, size);
     };
   }
+  if (plan.operation === 'increment') {
+    return async () => {
+      await client.increment('counter');
+    };
+  }
   if (plan.operation === 'batch') {
     return async () => {
       const first = drawFirst();

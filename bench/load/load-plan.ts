@@ -7,9 +7,9 @@ import type { Latencies } from './latencies.ts';
 export interface Workload {
   /**
    * `point` reads or writes one key, `scan` reads consecutive keys, and `batch` writes consecutive
-   * keys atomically.
+   * keys atomically. `increment` always adds to the same key, and only MatrixKV's generator has it.
    */
-  readonly operation: 'point' | 'scan' | 'batch';
+  readonly operation: 'point' | 'scan' | 'batch' | 'increment';
   /** The fraction of point operations that are reads, from 0 to 1. */
   readonly getShare: number;
   /** If true, a few keys get most of the load. Otherwise the distribution is uniform. */

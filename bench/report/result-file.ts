@@ -2,6 +2,7 @@
 
 import type { BackupCosts } from '../backup/backup-costs.ts';
 import type { Measurement } from '../compare/comparison.ts';
+import type { CounterRound } from '../counter/counter-run.ts';
 import type { GrowthStage } from '../grow/growth.ts';
 import type { KeyspaceCosts } from '../keyspaces/keyspace-run.ts';
 import type { Machine } from '../machine.ts';
@@ -28,6 +29,7 @@ export interface Result {
   readonly growth?: readonly GrowthStage[];
   readonly idleShards?: IdleShards;
   readonly queue?: readonly QueueStage[];
+  readonly counter?: readonly CounterRound[];
   readonly keyspaces?: KeyspaceCosts;
   readonly scaleOut?: ScaleOut;
   readonly prophetLoads?: readonly ProphetLoad[];
