@@ -3,10 +3,12 @@
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { EXIT_CODES } from '../../../src/cli/exit-codes.ts';
+import { CliError, EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { runProgram } from '../../../src/cli/program.ts';
+import { parseOperands } from '../../../src/cli/watch/watch-arguments.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
 import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
+import { textDecoder } from '../decoder.ts';
 import { mutatedText } from '../mutations.ts';
 import { type Target, target } from '../target.ts';
 
@@ -41,6 +43,16 @@ export const CLI: readonly Target[] = [
       };
     },
     show: (text) => JSON.stringify(text.split('\n')),
+  }),
+  // This only parses, because `mkv watch` would run the command.
+  textDecoder('watch-operands', {
+    samples: ['key\n--\necho\nchanged', '--\n-key\n--\necho'],
+    decode: (text) => {
+      const words = text.split('\n');
+      const operands = words.filter((_, at) => at !== words.indexOf('--'));
+      return parseOperands(operands, { argv: ['watch', ...words] });
+    },
+    isRejection: (error) => error instanceof CliError,
   }),
 ];
 
