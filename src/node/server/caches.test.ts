@@ -39,6 +39,7 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
   'POST /v1/keyspaces/{name}/open': { query: '?source=7' },
   'POST /v1/watch': { body: '{}' },
   'POST /v1/leases': { body: '{"name":"7","ttlMs":7000}' },
+  'GET /v1/lock': { query: '?name=7' },
   'DELETE /v1/range': { query: '?prefix=x' },
   'POST /v1/auth/tokens': { body: '{"user":"7"}' },
 };
