@@ -128,6 +128,30 @@ test('large batches of increments do not fill the session of an older call', asy
   assert.ok((await cluster.settle(Promise.all(calls))).every(({ applied }) => applied));
 });
 
+test('a counter expires although batches that fail lock it all the time', async () => {
+  const { cluster, begin, lead, put } = await start();
+  await lead('n1');
+  await lead('n2', 'a');
+  const { clock } = cluster.member('n4');
+  for (const ttlMs of [100, 107, 114]) {
+    await put('c', '1', { ttlMs });
+    const end = clock.now() + ttlMs + 300;
+    const loop = async (own: string) => {
+      const check = { type: 'check', key: utf8(own), precondition: { type: 'present' } } as const;
+      while (clock.now() < end) {
+        const { results } = await begin((kv, context) =>
+          kv.batch([check, increment('c')], context),
+        );
+        if (results[1]?.existed === false) return true;
+      }
+      return false;
+    };
+    assert.ok(
+      (await cluster.settle(Promise.all(['a0', 'a1', 'a2', 'a3'].map(loop)))).includes(true),
+    );
+  }
+});
+
 test('a counter expires although batches across shards lock it all the time', async () => {
   const { cluster, begin, lead } = await start();
   await lead('n1');

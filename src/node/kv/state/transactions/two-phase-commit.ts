@@ -116,10 +116,11 @@ export class TwoPhaseCommit {
     const locks = table.unlock(transaction);
     if (locks === undefined) return;
     values.nextVersion();
-    if (version === NOT_COMMITTED) return;
-    values.raiseVersion(version);
     const found = values.find(locks.writes, batch);
-    values.writeAll(found, version);
+    if (version !== NOT_COMMITTED) {
+      values.raiseVersion(version);
+      values.writeAll(found, version);
+    }
     values.expireKept(found, batch);
   }
 
