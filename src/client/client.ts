@@ -191,7 +191,7 @@ export class Client implements AsyncDisposable {
     const send = this.#calls.send.bind(this.#calls);
     const starts = new Semaphore({ clock, callsMax: limits.watchesStarting });
     this.#forWatches = { clock, limits, startTask, starts, polls: new SharedPolls() };
-    this.#locks = new Locks({ clock, startTask, send, kv: this });
+    this.#locks = new Locks({ clock, limits, startTask, send, kv: this });
     this.#leases = new Leases({ clock, limits, startTask, send });
   }
 

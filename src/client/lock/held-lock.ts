@@ -2,14 +2,17 @@
 // every later change.
 
 import { equalBytes, keyAfter } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { MatrixError, type Outcome } from '../../kernel/errors.ts';
 import { describeKey } from '../../kernel/kv/batches.ts';
 import type { Precondition } from '../../kernel/kv/kv-types.ts';
+import { unlessAborted } from '../../kernel/promised.ts';
+import { Semaphore } from '../../kernel/semaphore.ts';
 import { type Bytes, type CallOptions, type Check, ownCopy, toBytes } from '../item.ts';
 import type { Lease } from '../lease.ts';
+import { deadlineAfter } from '../limits.ts';
 import type { Lock } from '../lock.ts';
 import { scanRequest } from '../requests.ts';
-import type { Task } from '../task.ts';
+import { abortedBy, type Task } from '../task.ts';
 import type { Watch } from '../watch.ts';
 import { checkOptions, WRITE_CALLS } from '../write-options.ts';
 import { discard, isTransient } from './failures.ts';
@@ -34,7 +37,7 @@ export class HeldLock implements Lock {
   #version: number;
   /** The values of the puts on `#version` whose outcome is open. At most one of them can apply. */
   readonly #proposals = new Set<Uint8Array>();
-  #lastProclaim: Promise<unknown> = Promise.resolve();
+  readonly #turns: Semaphore;
   #watch: Watch;
 
   constructor(ports: LockPorts, { key, version, lease, watch }: Holding) {
@@ -50,6 +53,7 @@ export class HeldLock implements Lock {
       },
     };
     this.#ports = ports;
+    this.#turns = new Semaphore({ clock: ports.clock, callsMax: 1 });
     this.#key = key;
     this.#lease = lease;
     this.#watch = watch;
@@ -73,10 +77,25 @@ export class HeldLock implements Lock {
   async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
     checkOptions(WRITE_CALLS.proclaim, [options]);
     const copy = ownCopy(toBytes(value));
-    const turn = this.#lastProclaim.then(() => this.#put(copy, options));
-    // Only its own caller learns of a failure.
-    this.#lastProclaim = turn.catch(() => {});
-    await turn;
+    const { clock, limits } = this.#ports;
+    const deadline = deadlineAfter(clock, options.timeoutMs ?? limits.timeoutMs);
+    const { signal } = options;
+    let outcome: Outcome = 'not-applied';
+    const turn = (async (): Promise<void> => {
+      await this.#turns.acquire(deadline);
+      try {
+        if (signal?.aborted !== true && !this.signal.aborted) outcome = 'unknown';
+        await this.#put(copy, { ...options, timeoutMs: deadline - clock.now() });
+      } finally {
+        this.#turns.release();
+      }
+    })();
+    const call = signal ? unlessAborted(turn, signal, () => abortedBy(signal, outcome)) : turn;
+    await this.#task.unlessEnded(call).catch((error: unknown) => {
+      // The reason of the loss knows nothing of a put in flight.
+      const isLost = error instanceof MatrixError && error === this.#task.reason;
+      throw isLost ? new MatrixError(error.code, error.text, { retry: 'no', outcome }) : error;
+    });
   }
 
   release(options: CallOptions = {}): Promise<void> {

@@ -9,6 +9,7 @@ import type { Watch, WatchedRange, WatchOptions } from '../watch.ts';
 
 export interface LockPorts {
   readonly clock: Clock;
+  readonly limits: LeasePorts['limits'];
   readonly startTask: () => Task;
   readonly send: LeasePorts['send'];
   readonly kv: {
