@@ -57,6 +57,13 @@ test('inspection', async (t) => {
     await settle(revoking);
   });
 
+  await t.test('a lease without a secret is shown with its whole name', async () => {
+    const name = 'tenant\0worker-00001';
+    const lease = await settle(kv.grant(name, MINUTE));
+    assert.equal(textOf((await settle(kv.showLease(lease))).name), name);
+    await settle(lease.revoke());
+  });
+
   await t.test('continues after a page that is full by its size', async () => {
     const name = `big${'\0'.repeat(4000)}x`;
     await settle(Promise.all(Array.from({ length: 300 }, () => kv.grant(name, MINUTE))));
@@ -242,4 +249,58 @@ test('below cluster version 10, only locks can be shown, and a lock survives pro
   await assert.rejects(cluster.settle(lock.proclaim('new')), unsupported);
   const { holder } = await cluster.settle(kv.showLock('a'));
   assert.deepEqual([holder?.text, lock.signal.aborted], ['old', false]);
+});
+
+test('proclaim() in a partition', async (t) => {
+  const { cluster } = await startFeatures();
+  const settle = cluster.settle.bind(cluster);
+  const other = cluster.client('other', ['n1']);
+  const { kv } = observedClient(cluster, { name: 'leader' });
+  const track = (promise: Promise<unknown>) => {
+    const state = { result: 'pending' };
+    promise.then(
+      () => Object.assign(state, { result: 'resolved' }),
+      ({ code }) => Object.assign(state, { result: code }),
+    );
+    return state;
+  };
+
+  await t.test('honors the signal and timeout of a queued call', async () => {
+    const lock = await settle(kv.lock('q', { ttlMs: 60_000 }));
+    freeze(cluster, 'leader');
+    const abort = new AbortController();
+    track(lock.proclaim('1'));
+    const timed = track(lock.proclaim('2', { timeoutMs: 300 }));
+    const aborted = track(lock.proclaim('3', { signal: abort.signal }));
+    abort.abort();
+    await cluster.run(3000);
+    const results = [timed.result, aborted.result];
+    heal(cluster);
+    await cluster.run(8000);
+    const value = (await settle(other.get('q')))?.text;
+    assert.deepEqual([...results, value], ['TIMEOUT', 'CANCELLED', '1']);
+  });
+
+  await t.test('rejects when the lock is lost', async () => {
+    const lock = await settle(kv.lock('r', { ttlMs: 2000 }));
+    freeze(cluster, 'leader');
+    const call = track(lock.proclaim('1', { timeoutMs: Number.POSITIVE_INFINITY }));
+    await cluster.run(6000);
+    const { result } = call;
+    heal(cluster);
+    await cluster.run(8000);
+    assert.deepEqual([lock.signal.aborted, result], [true, 'TIMEOUT']);
+  });
+
+  await t.test('does not resolve for a lock that is lost', async () => {
+    const lock = await settle(kv.lock('s', { ttlMs: 2000 }));
+    cluster.isCut = ({ to }) => to === 'leader';
+    const call = track(lock.proclaim('1', { timeoutMs: 60_000 }));
+    const successor = await settle(other.lock('s', { value: 'successor' }));
+    heal(cluster);
+    await cluster.run(20_000);
+    await settle(successor.release());
+    assert.equal(lock.signal.aborted, true);
+    assert.notEqual(call.result, 'resolved');
+  });
 });

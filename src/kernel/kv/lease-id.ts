@@ -39,7 +39,7 @@ export function withSecret(name: Uint8Array, random: Random): Uint8Array {
   return concatBytes(name, Uint8Array.of(0), secret).subarray(0, KEY_BYTES_MAX);
 }
 
-/** Only for messages, because a name without a secret can look like one with a secret. */
+/** Only with `--auth`, because a name without a secret can look like one with a secret. */
 export function withoutSecret(name: Uint8Array): Uint8Array {
   const end = name.length - SECRET_BYTES - 1;
   return name[end] === 0 ? name.subarray(0, end) : name;

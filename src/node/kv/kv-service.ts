@@ -81,6 +81,8 @@ export interface Lease {
 export interface LiveLease extends Lease {
   /** Approximate, and at least 1. */
   readonly remainingMs: number;
+  /** Set with `--auth`, where the name in the id ends with a secret. */
+  readonly hasSecret?: true;
 }
 
 export interface LeaseKeys extends LiveLease {

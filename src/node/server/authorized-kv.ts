@@ -44,6 +44,8 @@ interface Call {
   readonly caller: Caller;
 }
 
+const HAS_SECRET = { hasSecret: true } as const;
+
 /** Without `--auth` it returns the service itself. */
 export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvService {
   if (!access.isEnabled) return kv;
@@ -72,18 +74,20 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
       kv.deleteRange(request, context),
     ),
     grant: guarded('grant', checkLease, (grant: GrantRequest, context) =>
-      kv.grant({ ...grant, hasSecret: true }, context),
+      kv.grant({ ...grant, ...HAS_SECRET }, context),
     ),
     renew: guarded('renew', checkLease, (id: LeaseId, context) => kv.renew(id, context)),
     revoke: guarded('revoke', checkLease, (id: LeaseId, context) =>
       kv.revoke(id, withWritableKeys(id, context)),
     ),
-    listLeases: guarded('listLeases', checkListing, (request, context) =>
-      kv.listLeases(request, context),
-    ),
-    showLease: guarded('showLease', checkLease, (id: LeaseId, context) => {
+    listLeases: guarded('listLeases', checkListing, async (request, context) => {
+      const page = await kv.listLeases(request, context);
+      return { ...page, leases: page.leases.map((lease) => ({ ...lease, ...HAS_SECRET })) };
+    }),
+    showLease: guarded('showLease', checkLease, async (id: LeaseId, context) => {
       const { grants } = authenticate('showLease', context).caller;
-      return kv.showLease(id, { ...context, mayRead: (key) => grants.coversKey('read', key) });
+      const mayRead = (key: Uint8Array): boolean => grants.coversKey('read', key);
+      return { ...(await kv.showLease(id, { ...context, mayRead })), ...HAS_SECRET };
     }),
     watch: guarded('watch', checkRange, async (request: WatchRequest, context) => {
       const result = await kv.watch(request, context);

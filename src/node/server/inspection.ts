@@ -77,8 +77,13 @@ export class Inspection {
   }
 }
 
-function statusOf({ id, ttlMs, remainingMs }: LiveLease): LeaseStatus {
-  return { id: formatLeaseId(id), name: withoutSecret(id.name), ttlMs, remainingMs };
+function statusOf({ id, ttlMs, remainingMs, hasSecret }: LiveLease): LeaseStatus {
+  return {
+    id: formatLeaseId(id),
+    name: hasSecret ? withoutSecret(id.name) : id.name,
+    ttlMs,
+    remainingMs,
+  };
 }
 
 /** The length makes a truncated cursor invalid. */

@@ -101,8 +101,8 @@ async function readPage(
   const leases: StoredLease[] = [];
   let last = from;
   for (const { key, value } of entries) {
-    last = must(leaseIdOf(key), 'The range of leases holds only leases');
     const state = shards.checked(shardId, () => readLease(key, value));
+    last = must(leaseIdOf(key), 'The range of leases holds only leases');
     if (state.isEnded) continue;
     const remainingMs = replica.machine.clock.remainingMs(state.deadline);
     const bindings = withBindings ? state.bindings : [];
