@@ -651,7 +651,7 @@ paths:
                       value: { type: string }
                       encoding: { $ref: '#/components/schemas/Encoding' }
                       fencingToken: { $ref: '#/components/schemas/Version' }
-                      leased: { type: boolean, description: 'False for an ordinary key, which blocks the lock until it is deleted.' }
+                      leased: { type: boolean, description: 'False for an ordinary key, which blocks the lock while it exists.' }
                   waiters:
                     type: array
                     description: In the order in which they get the lock.

@@ -37,7 +37,7 @@ export interface LockWaiter {
 
 export interface LockHolder extends LockWaiter {
   readonly fencingToken: number;
-  /** False for an ordinary key, which blocks the lock until it is deleted. */
+  /** False for an ordinary key, which blocks the lock while it exists. */
   readonly isLeased: boolean;
 }
 

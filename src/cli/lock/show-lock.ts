@@ -30,7 +30,7 @@ export async function showLock(
   );
   if (hasMoreWaiters) terminal.note('More waiters may follow.');
   if (holder?.isLeased === false)
-    terminal.note('Warning: the key has no lease, so it blocks the lock until it is deleted.');
+    terminal.note('Warning: the key has no lease, so it blocks the lock while it exists.');
 }
 
 function toJson({ holder, waiters, hasMoreWaiters }: LockStatus): object {

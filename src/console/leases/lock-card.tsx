@@ -58,9 +58,7 @@ function LockView({ name }: { name: string }) {
       <Table columns={COLUMNS} rows={rows} keyOf={({ role }) => role} />
       {hasMoreWaiters && <Notice tone="info">More waiters may follow.</Notice>}
       {holder?.isLeased === false && (
-        <Notice tone="warning">
-          The key has no lease, so it blocks the lock until it is deleted.
-        </Notice>
+        <Notice tone="warning">The key has no lease, so it blocks the lock while it exists.</Notice>
       )}
     </>
   );

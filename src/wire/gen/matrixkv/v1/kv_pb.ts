@@ -1615,7 +1615,7 @@ export function readShowLockRequest(
 export interface LockHolder {
   value: Uint8Array;
   fencingToken: number;
-  /** False for an ordinary key, which blocks the lock until it is deleted. */
+  /** False for an ordinary key, which blocks the lock while it exists. */
   leased: boolean;
 }
 
