@@ -1,6 +1,7 @@
 // Lists leases, and shows a lease or a lock.
 
 import { EMPTY, view } from '../kernel/bytes.ts';
+import { invalid } from '../kernel/errors.ts';
 import { formatLeaseId } from '../kernel/kv/lease-id.ts';
 import type { LeaseStatus as StatusMessage } from '../wire/gen/matrixkv/v1/kv_pb.ts';
 import { type Bytes, type CallOptions, ownCopy, toBytes, toLeaseId, toNumber } from './item.ts';
@@ -16,7 +17,9 @@ export interface ListLeasesOptions extends CallOptions {
 
 export interface LeaseStatus {
   readonly id: string;
-  readonly name: Uint8Array;
+  /** Decoded as UTF-8, like the name of an item. */
+  readonly name: string;
+  readonly nameBytes: Uint8Array;
   /** The TTL of the grant. */
   readonly ttlMs: number;
   /** The approximate time until the lease expires. At least 1. */
@@ -56,6 +59,7 @@ export async function* listLeases(
   send: LeasePorts['send'],
   options: ListLeasesOptions,
 ): AsyncGenerator<LeaseStatus, void, undefined> {
+  if (typeof options !== 'object') throw invalid('listLeases takes options: { prefix, limit }');
   const prefix = toBytes(options.prefix ?? EMPTY);
   let left = Math.floor(toNumber('limit', options.limit ?? Number.POSITIVE_INFINITY));
   let cursor: string | undefined;
@@ -116,7 +120,7 @@ export function showLockRequest(name: Uint8Array): TypedRequest<LockStatus> {
 }
 
 function statusOf({ id, name, ttlMs, remainingMs }: StatusMessage): LeaseStatus {
-  return { id, name: ownCopy(name), ttlMs, remainingMs };
+  return { id, name: view(name).toString('utf8'), nameBytes: ownCopy(name), ttlMs, remainingMs };
 }
 
 function waiterOf({ value }: { readonly value: Uint8Array }): LockWaiter {

@@ -40,8 +40,9 @@ test('inspection', async (t) => {
     } while (from !== undefined);
     assert.deepEqual(paged, ids);
     const namesOf = async (options: ListLeasesOptions) =>
-      (await list(options)).map(({ name }) => textOf(name));
+      (await list(options)).map(({ name }) => name);
     assert.deepEqual(await namesOf({ prefix: 'b' }), ['b', 'bb']);
+    await assert.rejects(list('b' as never), { code: 'INVALID_ARGUMENT' });
     assert.deepEqual(await namesOf({ limit: 3 }), ['a', 'a', 'a\0']);
     assert.deepEqual(await namesOf({ prefix: 'c' }), []);
   });
@@ -60,7 +61,7 @@ test('inspection', async (t) => {
   await t.test('a lease without a secret is shown with its whole name', async () => {
     const name = 'tenant\0worker-00001';
     const lease = await settle(kv.grant(name, MINUTE));
-    assert.equal(textOf((await settle(kv.showLease(lease))).name), name);
+    assert.equal((await settle(kv.showLease(lease))).name, name);
     await settle(lease.revoke());
   });
 

@@ -77,14 +77,14 @@ async function runShow(id: string, options: GlobalOptions, context: CommandConte
     return;
   }
   const rows = lease.keys.map((key) => [describeBytes(key)]);
-  const keys = rows.length === 0 ? 'No keys.\n' : formatTable(['KEY'], rows);
+  const keys = rows.length === 0 ? 'No keys that you may read.\n' : formatTable(['KEY'], rows);
   terminal.out(`${formatTable(HEADS, [toRow(lease)])}\n${keys}`);
 }
 
-function toRow({ id, name, ttlMs, remainingMs }: LeaseStatus): readonly string[] {
+function toRow({ id, nameBytes: name, ttlMs, remainingMs }: LeaseStatus): readonly string[] {
   return [describeBytes(name), formatDuration(ttlMs), formatDuration(remainingMs), id];
 }
 
-function toJson({ id, name, ttlMs, remainingMs }: LeaseStatus): object {
+function toJson({ id, nameBytes: name, ttlMs, remainingMs }: LeaseStatus): object {
   return { lease: id, ...bytesToJson({ name }), ttlMs, remainingMs };
 }
