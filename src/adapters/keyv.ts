@@ -25,6 +25,7 @@ export class KeyvMatrix extends EventEmitter {
   constructor(options: KeyvMatrixOptions) {
     super();
     this.#connection = new Connection(options);
+    if ('namespace' in options) throw invalid('Pass the namespace to Keyv, and not to its store');
     const { prefix = 'keyv:' } = options;
     checkNotEmpty({ prefix });
     this.#prefix = prefix;
@@ -54,7 +55,8 @@ export class KeyvMatrix extends EventEmitter {
 
   async set(key: string, value: string, ttl?: number): Promise<boolean> {
     // Bytes could be written, but `get` would corrupt them when it decodes them as text.
-    if (typeof value !== 'string') throw invalid("Keyv's serializer must return a string");
+    if (typeof value !== 'string')
+      throw invalid("Keyv's serializer must return a string: use the store as new Keyv({ store })");
     const stored = this.#keyPrefix + key;
     const client = await this.#connection.client();
     await client.put(stored, value, { ttlMs: toTtlMs(ttl) });
