@@ -3,7 +3,7 @@
 import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
 import { invalid } from '../kernel/errors.ts';
-import { COUNTER_RULE, isInCounterRange } from '../kernel/kv/counters.ts';
+import { isInCounterRange } from '../kernel/kv/counters.ts';
 import { TTL_MS_MAX } from '../kernel/kv/kv-limits.ts';
 import type {
   BatchEntry,
@@ -162,7 +162,7 @@ export function toBatchEntry(entry: Write | Check | Increment): BatchEntry {
 export function toIncrement(key: Bytes, { by = 1, ttlMs }: IncrementFields): KeyIncrement {
   const isValid = typeof by === 'bigint' ? isInCounterRange(by) : Number.isSafeInteger(by);
   if (!isValid)
-    throw invalid(`by is ${describe(by)}, but must be ${COUNTER_RULE}: above 2^53, use a bigint`);
+    throw invalid(`by is ${describe(by)}, but must be a safe integer, or a bigint of 64 bits`);
   return { type: 'increment', key: toBytes(key), by: BigInt(by), ...toLifetime({ ttlMs }) };
 }
 

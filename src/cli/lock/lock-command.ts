@@ -80,7 +80,8 @@ export function addLockCommand(
       const commandLine = [first, ...rest] as const;
       // Otherwise `mkv` would take the command's -e or -o as its own.
       if (!argv.slice(0, -commandLine.length).includes('--')) {
-        throw new CliError('usage', 'Put -- before the command: mkv lock NAME -- COMMAND');
+        const usage = 'mkv lock NAME -- COMMAND, or mkv lock --show NAME';
+        throw new CliError('usage', `Put -- before the command: ${usage}`);
       }
       const run = { name, commandLine, options, context };
       throw new ProgramEnded(await withClient(options, context, (kv) => runLocked(kv, run)));

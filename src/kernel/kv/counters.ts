@@ -34,7 +34,7 @@ export function checkIncrements(writes: readonly BatchEntry[], result: BatchResu
   const reason =
     results[at]?.failure === 'overflow'
       ? `the increment of key ${key} would overflow 64 bits`
-      : `the value of key ${key} is not ${COUNTER_RULE}`;
+      : `the value of key ${key} is not ${COUNTER_RULE}, without spaces or a line break`;
   throw invalid(`Nothing was written because ${reason}`);
 }
 

@@ -46,7 +46,8 @@ const ADMIN_WRITE: WriteCall = {
 export function checkWriteHeaders(route: Route, headers: Headers): void {
   const isGiven = (name: string): boolean => headers[name] !== undefined;
   if (route.isConditional !== true && TAG_HEADERS.some(isGiven)) {
-    const advice = 'only a write of one key does, and a batch takes "if" on each write';
+    const advice =
+      'only a put or delete of one key does, and a touch or the entry of a batch takes "if"';
     throw invalid(`This route does not accept precondition headers: ${advice}`);
   }
   // If-Match takes precedence (RFC 9110, 13.1.4).
