@@ -14,7 +14,7 @@ await using kv = await connect({ endpoints: endpoints.split(',') });
 const prefix = 'jobs/done/';
 const results = kv.watch({ prefix });
 await results.ready;
-const open = new Set(Array.from({ length: JOBS }, (_, index) => String(index + 1)));
+const open = new Set(Array.from({ length: JOBS }, (_, index) => `${index + 1}`.padStart(2, '0')));
 await kv.putMany([...open].map((id) => [`jobs/open/${id}`, JSON.stringify({ durationMs: 300 })]));
 
 cluster.setupPrimary({ exec: join(import.meta.dirname, 'worker.ts') });

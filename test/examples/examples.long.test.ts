@@ -31,7 +31,7 @@ test('the job queue completes each job once while its workers are killed', async
   const main = startExample(t, { path: 'job-queue/main.ts' });
   assert.equal((await main.ended).code, 0, main.output());
   assert.equal(main.output().match(/^Killed worker \d+$/gm)?.length, 3);
-  const ids = Array.from({ length: 20 }, (_, index) => String(index + 1));
+  const ids = Array.from({ length: 20 }, (_, index) => `${index + 1}`.padStart(2, '0'));
   assert.deepEqual((await completions()).map(({ id }) => id).sort(), ids.sort());
   assert.equal(await kv.count({ prefix: 'jobs/open/' }), 0);
 });
