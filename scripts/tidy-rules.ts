@@ -200,6 +200,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'telemetry/metric-table.ts',
     'node/prophet/operators/plan.ts',
     'node/server/admission.ts',
+    'node/server/operations.ts',
     'node/server/request-metrics.ts',
     'node/transport/transport-context.ts',
   ],

@@ -3,12 +3,8 @@
 import { ERROR_CODES } from '../../kernel/errors.ts';
 import { allOf, type MetricTable } from '../../telemetry/metric-table.ts';
 import type { RejectionReason } from '../server/admission.ts';
-import {
-  OPERATIONS,
-  ORDINARY_CODES,
-  PROTOCOLS,
-  REQUEST_SECONDS,
-} from '../server/request-metrics.ts';
+import { OPERATIONS } from '../server/operations.ts';
+import { ORDINARY_CODES, PROTOCOLS, REQUEST_SECONDS } from '../server/request-metrics.ts';
 import { SECONDS } from './buckets.ts';
 
 const ROUTE = 'the method and path pattern of a route';

@@ -6,25 +6,9 @@ import { countInBucket, doubling } from '../../kernel/buckets.ts';
 import type { ErrorCode } from '../../kernel/errors.ts';
 import type { Metrics, Series } from '../../kernel/observer.ts';
 import type { RequestTotals } from '../admin/admin-service.ts';
+import { type KvOperation, mapOperations } from './operations.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
-/** Watches are not among them, because their duration says nothing about the node's latency. */
-export const OPERATIONS = [
-  'get',
-  'put',
-  'delete',
-  'increment',
-  'touch',
-  'batch',
-  'scan',
-  'count',
-  'grant',
-  'renew',
-  'revoke',
-  'listLeases',
-  'showLease',
-  'showLock',
-] as const;
 /** From 62.5 µs to 33 s. */
 export const REQUEST_SECONDS = doubling(0.0000625, 20);
 /** Results, and errors that the client caused. Every other code is a server failure. */
@@ -42,7 +26,6 @@ export const ORDINARY_CODES: readonly RequestCode[] = [
 ];
 
 export type Protocol = (typeof PROTOCOLS)[number];
-export type KvOperation = (typeof OPERATIONS)[number];
 export type RequestCode = 'OK' | ErrorCode;
 
 export interface FinishedRequest {
@@ -77,23 +60,12 @@ export class RequestMetrics {
 
   #metersOf(protocol: Protocol): Meters {
     const metrics = this.#metrics;
-    const meter = (operation: KvOperation, totals: Totals): RequestMeter =>
-      new RequestMeter({ metrics, labels: { protocol, operation }, totals });
+    const meter = (operation: KvOperation, isWrite: boolean): RequestMeter => {
+      const totals = isWrite ? this.#writes : this.#reads;
+      return new RequestMeter({ metrics, labels: { protocol, operation }, totals });
+    };
     return {
-      get: meter('get', this.#reads),
-      scan: meter('scan', this.#reads),
-      count: meter('count', this.#reads),
-      listLeases: meter('listLeases', this.#reads),
-      showLease: meter('showLease', this.#reads),
-      showLock: meter('showLock', this.#reads),
-      put: meter('put', this.#writes),
-      delete: meter('delete', this.#writes),
-      increment: meter('increment', this.#writes),
-      touch: meter('touch', this.#writes),
-      batch: meter('batch', this.#writes),
-      grant: meter('grant', this.#writes),
-      renew: meter('renew', this.#writes),
-      revoke: meter('revoke', this.#writes),
+      ...mapOperations(meter),
       unknown: {
         rejected: (code) => {
           metrics.count('matrixkv_requests_total', 1, { protocol, operation: 'unknown', code });

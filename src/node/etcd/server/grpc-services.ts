@@ -15,7 +15,8 @@ import { discardRequest, whenVerified } from '../../server/grpc/call-authorizer.
 import { OpenStreams } from '../../server/grpc/open-streams.ts';
 import type { MessageLimit } from '../../server/grpc/request-message.ts';
 import { UnaryRunner, type UnaryRunnerOptions } from '../../server/grpc/unary-runner.ts';
-import type { KvOperation, RequestMetrics } from '../../server/request-metrics.ts';
+import type { KvOperation } from '../../server/operations.ts';
+import type { RequestMetrics } from '../../server/request-metrics.ts';
 import { notImplemented } from '../api/cluster-calls.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError } from '../etcd-error.ts';

@@ -31,15 +31,15 @@ import type { Admission, Ticket } from '../admission.ts';
 import { authorizedPlaces } from '../authorized-kv.ts';
 import { toFailure } from '../failure.ts';
 import { checkBound, type ServerLimits } from '../limits.ts';
+import type { KvOperation } from '../operations.ts';
 import {
   codeOfResult,
-  type KvOperation,
   type Meters,
   type RequestCode,
   type RequestMetrics,
 } from '../request-metrics.ts';
 import { WatchPoller } from '../watch-poller.ts';
-import type { GrpcKv } from './grpc-kv.ts';
+import { callKv, type GrpcKv } from './grpc-kv.ts';
 import { OperationFeed } from './operation-feed.ts';
 import { StreamAccount } from './stream-account.ts';
 import { StreamIntake } from './stream-intake.ts';
@@ -308,32 +308,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       case 'expiringPut':
       case 'keepingPut':
         return kv.put(request.value, context);
-      case 'delete':
-        return kv.delete(request.value, context);
-      case 'increment':
-        return kv.increment(request.value, context);
-      case 'touch':
-        return kv.touch(request.value, context);
-      case 'scan':
-        return kv.scan(request.value, context);
-      case 'batch':
-        return kv.batch(request.value, context);
-      case 'count':
-        return kv.count(request.value, context);
       case 'deleteRange':
         return kv.deleteRange(request.value, context);
-      case 'grant':
-        return kv.grant(request.value, context);
-      case 'renew':
-        return kv.renew(request.value, context);
-      case 'revoke':
-        return kv.revoke(request.value, context);
-      case 'listLeases':
-        return kv.inspection.listLeases(request.value, context);
-      case 'showLease':
-        return kv.inspection.showLease(request.value, context);
-      case 'showLock':
-        return kv.inspection.showLock(request.value, context);
       case 'places':
         checkBound(request.value.start);
         checkBound(request.value.end);
@@ -344,6 +320,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         return Promise.resolve({});
       case undefined:
         throw new MatrixError('UNSUPPORTED', 'This node does not support the operation type');
+      default:
+        return callKv(kv, request.case, request.value, context);
     }
   }
 

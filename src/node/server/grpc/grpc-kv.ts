@@ -55,15 +55,27 @@ import {
   SCAN_LIMIT_DEFAULT,
   type ServerLimits,
 } from '../limits.ts';
+import type { KvOperation } from '../operations.ts';
+
+type Requests = { [Name in KvOperation]: Parameters<GrpcKv[Name]>[0] };
+type Responses = { [Name in KvOperation]: ReturnType<GrpcKv[Name]> };
+type Methods = {
+  [Name in KvOperation]: (request: Requests[Name], context: KvContext) => Responses[Name];
+};
 
 export class GrpcKv {
-  readonly inspection: Inspection;
+  readonly listLeases: Inspection['listLeases'];
+  readonly showLease: Inspection['showLease'];
+  readonly showLock: Inspection['showLock'];
   readonly #kv: KvService;
   readonly #limits: ServerLimits;
 
   constructor(options: AuthorizedKvOptions & { readonly limits: ServerLimits }) {
     this.#kv = authorizedKv(options);
-    this.inspection = new Inspection(this.#kv);
+    const inspection = new Inspection(this.#kv);
+    this.listLeases = inspection.listLeases.bind(inspection);
+    this.showLease = inspection.showLease.bind(inspection);
+    this.showLock = inspection.showLock.bind(inspection);
     this.#limits = options.limits;
   }
 
@@ -146,4 +158,13 @@ export class GrpcKv {
     checkBatch([write], this.#limits);
     return this.#kv.batch([write], context);
   }
+}
+
+export function callKv<Name extends KvOperation>(
+  kv: Methods,
+  name: Name,
+  request: Requests[Name],
+  context: KvContext,
+): Responses[Name] {
+  return kv[name](request, context);
 }

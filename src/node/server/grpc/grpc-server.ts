@@ -24,25 +24,23 @@ import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toServiceError, toServiceOfBytes } from '../../../wire/grpc/grpc.ts';
 import type { CallGuard, ServiceHost } from '../../../wire/grpc/grpc-host.ts';
 import { allowSmallMessages } from '../../../wire/grpc/grpc-intake.ts';
-import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
-import { fileDescriptorsOf, type Method } from '../../../wire/protobuf/service.ts';
+import { fileDescriptorsOf } from '../../../wire/protobuf/service.ts';
 import type { AdminService } from '../../admin/admin-service.ts';
-import type { KvContext, KvService } from '../../kv/kv-service.ts';
+import type { KvService } from '../../kv/kv-service.ts';
 import { type Account, Admission } from '../admission.ts';
 import { waitAtMost } from '../failure.ts';
 import { assertLimits, type ServerLimits } from '../limits.ts';
+import { type KvOperation, mapOperations, OPERATIONS } from '../operations.ts';
 import {
   codeOfResult,
-  type KvOperation,
   type Meters,
-  OPERATIONS,
   type RequestCode,
   type RequestMeter,
   RequestMetrics,
 } from '../request-metrics.ts';
 import { WatchPoller } from '../watch-poller.ts';
 import { CallAuthorizer, denialOf } from './call-authorizer.ts';
-import { GrpcKv } from './grpc-kv.ts';
+import { callKv, GrpcKv } from './grpc-kv.ts';
 import { OpenStreams } from './open-streams.ts';
 import { kvMessageLimit } from './request-message.ts';
 import { UnaryIntake } from './unary-intake.ts';
@@ -169,44 +167,12 @@ function addHealth(server: ServiceHost): HealthImplementation {
 }
 
 function rpcsOf(kv: GrpcKv): Record<KvOperation, Rpc> {
-  const { get, put, delete: remove, batch, count, scan, grant, renew, revoke } = KV.methods;
-  return {
-    get: rpcOf(get, 'read', (request, context) => kv.get(request, context)),
-    put: rpcOf(put, 'write', (request, context) => kv.put(request, context)),
-    delete: rpcOf(remove, 'write', (request, context) => kv.delete(request, context)),
-    increment: rpcOf(KV.methods.increment, 'write', (request, context) =>
-      kv.increment(request, context),
-    ),
-    touch: rpcOf(KV.methods.touch, 'write', (request, context) => kv.touch(request, context)),
-    batch: rpcOf(batch, 'write', (request, context) => kv.batch(request, context)),
-    count: rpcOf(count, 'read', (request, context) => kv.count(request, context)),
-    scan: rpcOf(scan, 'read', (request, context) => kv.scan(request, context)),
-    grant: rpcOf(grant, 'write', (request, context) => kv.grant(request, context)),
-    renew: rpcOf(renew, 'write', (request, context) => kv.renew(request, context)),
-    revoke: rpcOf(revoke, 'write', (request, context) => kv.revoke(request, context)),
-    listLeases: rpcOf(KV.methods.listLeases, 'read', (request, context) =>
-      kv.inspection.listLeases(request, context),
-    ),
-    showLease: rpcOf(KV.methods.showLease, 'read', (request, context) =>
-      kv.inspection.showLease(request, context),
-    ),
-    showLock: rpcOf(KV.methods.showLock, 'read', (request, context) =>
-      kv.inspection.showLock(request, context),
-    ),
-  };
-}
-
-function rpcOf<Request>(
-  method: Method & { readonly request: MessageCodec<never, Request> },
-  kind: 'read' | 'write',
-  run: (request: Request, context: KvContext) => Promise<object>,
-): Rpc {
-  const codec: MessageCodec<never, Request> = method.request;
-  return {
-    method,
-    isWrite: kind === 'write',
-    run: (bytes, context) => run(codec.decodeRequest(bytes), context),
-  };
+  return mapOperations((name, isWrite) => {
+    const method = KV.methods[name];
+    const run: Rpc['run'] = (bytes, context) =>
+      callKv(kv, name, method.request.decodeRequest(bytes), context);
+    return { method, isWrite, run };
+  });
 }
 
 /** The handlers also encode their responses, because the budget needs the encoded size. */

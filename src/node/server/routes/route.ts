@@ -7,7 +7,7 @@ import type { Requirement } from '../../../auth/policy.ts';
 import type { ErrorCode, MatrixError } from '../../../kernel/errors.ts';
 import type { KvContext } from '../../kv/kv-service.ts';
 import type { Account, Ticket } from '../admission.ts';
-import type { KvOperation } from '../request-metrics.ts';
+import type { KvOperation } from '../operations.ts';
 import type { Query } from './input/query.ts';
 
 /**
