@@ -78,7 +78,9 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
 
     test('gives the cluster each TTL that it can hold', async () => {
       const { keyv, errors } = open('ttl');
-      const ttls = { a: 600_000.5, b: 0, c: TTL_MS_MAX * 2, d: Number.POSITIVE_INFINITY, e: 0.2 };
+      // Keyv 6 drops a TTL that has passed by the time it calls the store.
+      const e = version === '5' ? 0.2 : 2000.2;
+      const ttls = { a: 600_000.5, b: 0, c: TTL_MS_MAX * 2, d: Number.POSITIVE_INFINITY, e };
       await keyv.setMany(Object.entries(ttls).map(([key, ttl]) => ({ key, value: key, ttl })));
       const prefix = `v${version}/ttl:`;
       await until({ what: 'the short TTL has passed', withinMs: 60_000 }, async () =>
