@@ -76,6 +76,8 @@ export const MERGES: readonly Mutant[] = [
     text: 'A merge is applied again after a split at the same key',
     edits: [
       { file: PARTICIPANT, replace: ' || this.#startGeneration > source.generation', by: '' },
+      // A leader sends its merge only once, which makes duplicates too rare for a short search.
+      { file: 'node/kv/resizing/merger.ts', replace: 'this.#handedOver.add(replica);', by: '' },
     ],
     scenario: 'distant-merges',
     runsMax: 15,
