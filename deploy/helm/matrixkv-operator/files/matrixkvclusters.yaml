@@ -139,17 +139,12 @@ spec:
                       type: object
                       default: {size: 2Gi}
                       description: The volume of each pod.
-                      x-kubernetes-validations:
-                        - rule: >-
-                            has(self.storageClassName) == has(oldSelf.storageClassName)
-                            && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                          message: 'storageClassName is immutable: restore the previous value'
                       properties:
                         size:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           default: 2Gi
-                          description: The size of each volume, at least 64Mi. It can only be increased, but you can revert an increase until the volume has been expanded.
+                          description: The size of each volume, at least 64Mi. A larger size expands the volumes. With a smaller size, or storage that cannot expand, the operator replaces them one at a time.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Mi'))
                               message: 'must be a size of at least 64Mi, such as 20Gi'
@@ -157,7 +152,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: The StorageClass of the volumes. If omitted, the default class is used. Immutable.
+                          description: The StorageClass of the volumes. If omitted, new volumes get the default class. After a change, the operator replaces the volumes one at a time.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: 'must be the name of a StorageClass: see `kubectl get storageclasses`'
@@ -210,8 +205,8 @@ spec:
                     template:
                       type: object
                       description: >-
-                        Merged into the generated pod template. Objects are merged, lists of named items are merged by name,
-                        and other values are replaced. The name of the MatrixKV container is node.
+                        Merged into the generated pod template like a strategic merge patch. The name of the MatrixKV container
+                        is node. The operator rejects a template that removes something that the node needs.
                       properties:
                         metadata:
                           type: object
@@ -250,16 +245,11 @@ spec:
                       type: object
                       required: [size]
                       description: The volume of each pod.
-                      x-kubernetes-validations:
-                        - rule: >-
-                            has(self.storageClassName) == has(oldSelf.storageClassName)
-                            && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                          message: 'storageClassName is immutable: restore the previous value'
                       properties:
                         size:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
-                          description: The size of each volume, at least 64Mi. It can only be increased, but you can revert an increase until the volume has been expanded.
+                          description: The size of each volume, at least 64Mi. A larger size expands the volumes. With a smaller size, or storage that cannot expand, the operator replaces them one at a time.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Mi'))
                               message: 'must be a size of at least 64Mi, such as 20Gi'
@@ -267,7 +257,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: The StorageClass of the volumes. If omitted, the default class is used. Immutable.
+                          description: The StorageClass of the volumes. If omitted, new volumes get the default class. After a change, the operator replaces the volumes one at a time.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: 'must be the name of a StorageClass: see `kubectl get storageclasses`'
@@ -321,8 +311,8 @@ spec:
                     template:
                       type: object
                       description: >-
-                        Merged into the generated pod template. Objects are merged, lists of named items are merged by name,
-                        and other values are replaced. The name of the MatrixKV container is node.
+                        Merged into the generated pod template like a strategic merge patch. The name of the MatrixKV container
+                        is node. The operator rejects a template that removes something that the node needs.
                       properties:
                         metadata:
                           type: object
@@ -683,7 +673,7 @@ spec:
                     type:
                       type: string
                       maxLength: 32
-                      description: ScaleIn, Upgrade, Replace, AddMember, RemoveMember or ReplaceMember.
+                      description: ScaleIn, Upgrade, Replace, MoveVolume, AddMember, RemoveMember or ReplaceMember.
                     pod: {type: string, maxLength: 253, description: The pod that the operation affects.}
                     step: {type: string, maxLength: 64, description: 'The current step, such as Draining or Restarting.'}
                     startedAt: {type: string, format: date-time, description: When the operation on this pod started.}
