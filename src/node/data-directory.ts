@@ -1,6 +1,6 @@
 // Opens a node's data directory: the storage in `db`, and the ballast file next to it.
 
-import { mkdir } from 'node:fs/promises';
+import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DiskSpace } from '../kernel/cluster/disk-level.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -9,6 +9,7 @@ import type { Config } from './config/config.ts';
 import { BallastFile } from './disk/ballast-file.ts';
 import { diskSpaceOf, shareOf } from './disk/disk-space.ts';
 import { freeSpaceToOpen } from './disk/disk-watch.ts';
+import { describeEphemeralStorage } from './disk/persistent-volume.ts';
 import type { Engine } from './storage/engine.ts';
 import { isRecentlyUpgraded, openStorage, type StorageOptions } from './storage/open-storage.ts';
 
@@ -45,6 +46,17 @@ export async function openDataDirectory(
   });
   const isUpgraded = await isRecentlyUpgraded(directory, options.clock);
   return { engine, diskSpace, ballast, capacityBytes, isUpgraded };
+}
+
+/** Implements `--require-volume`. An existing store opens anywhere, so that its data can move. */
+export async function checkVolume({ dataDirectory, requiresVolume }: Config): Promise<void> {
+  if (!requiresVolume || (await stat(join(dataDirectory, 'db')).catch(() => false))) return;
+  const storage = await describeEphemeralStorage(dataDirectory);
+  if (storage === '') return;
+  throw new MatrixError(
+    'INVALID_ARGUMENT',
+    `Data directory ${dataDirectory} is on ${storage}, so a restart would lose the data: mount a persistent volume there`,
+  );
 }
 
 async function makeDirectory(path: string): Promise<void> {

@@ -16,6 +16,8 @@ export interface NodeConfig {
   readonly isJoining?: boolean;
   /** Clients are rejected until a restore has filled the cluster. */
   readonly awaitsRestore?: boolean;
+  /** The node is not ready while shards lack a replica because of it. */
+  readonly isReadyWhenReplicated?: boolean;
   /** The first etcd call to the keyspace `default` creates it. */
   readonly createsDefaultKeyspace?: boolean | undefined;
   readonly maxReplicas: number;

@@ -116,6 +116,26 @@ test('lesson 23: corrupt replicas and a corrupt Prophet member are warnings, and
   ]);
 });
 
+test('with --ready-when-replicated, a missing replica makes a node unready unless its disk is full', () => {
+  const problemsWith = (isData: boolean, level: DiskLevel, missingReplicas?: number) => {
+    const health = new NodeHealth({
+      roles: { isProphet: !isData, isData },
+      disk: () => ({ level, space: { capacityBytes: 2 ** 40, freeBytes: 2 ** 36 } }),
+      corrupt: () => [{ meta: shardMeta(0, ['1@1']), replicaId: 1, reason: 'page 0' }],
+      hasProphetLeader: () => true,
+      replication: { missingReplicas },
+    });
+    health.opened();
+    health.registered();
+    return problemsOf(health);
+  };
+  assert.deepEqual(problemsWith(true, 'roomy'), ['replication']);
+  assert.deepEqual(problemsWith(true, 'roomy', 2), ['replication']);
+  assert.deepEqual(problemsWith(true, 'roomy', 0), []);
+  assert.deepEqual(problemsWith(true, 'full', 2), []);
+  assert.deepEqual(problemsWith(false, 'roomy'), ['prophet']);
+});
+
 test('a missing policy makes a data node unready, and an old one is only a warning', () => {
   const checkOf = (isData: boolean, auth: NonNullable<NodeHealthOptions['auth']>) =>
     new NodeHealth({

@@ -11,10 +11,13 @@ import {
   type DiskSpace,
   describeUsed,
   isOutOfSpace,
+  rejectsWrites,
 } from '../kernel/cluster/disk-level.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
+import { counted } from '../kernel/quantity.ts';
 import type { Health, HealthCheck, TlsHealth } from './admin/admin-service.ts';
 import type { MemberState } from './disk-identity/prophet-member.ts';
+import type { ReplicationWatch } from './prophet-client/replication-watch.ts';
 import type { QuarantinedShard } from './store/local-store.ts';
 
 export interface DiskState {
@@ -32,6 +35,8 @@ export interface NodeHealthOptions {
   /** Absent with `--tls off`. */
   readonly tls?: (() => TlsHealth) | undefined;
   readonly auth?: AuthState;
+  /** Absent without `--ready-when-replicated`. */
+  readonly replication?: Pick<ReplicationWatch, 'missingReplicas'> | undefined;
 }
 
 interface AuthState extends Pick<Verifiers, 'serviceAccounts'> {
@@ -57,19 +62,22 @@ export class NodeHealth {
   readonly #hasProphetLeader: NodeHealthOptions['hasProphetLeader'];
   readonly #tls: NodeHealthOptions['tls'];
   readonly #auth: AuthState;
+  readonly #replication: NodeHealthOptions['replication'];
   #isOpen = false;
   #isRegistered = false;
   #member: MemberState = 'waiting';
   #isStopping = false;
   #isDraining = false;
 
-  constructor({ roles, disk, corrupt, hasProphetLeader, tls, auth = {} }: NodeHealthOptions) {
+  constructor(options: NodeHealthOptions) {
+    const { roles, disk, corrupt, hasProphetLeader, tls, auth = {}, replication } = options;
     this.#roles = roles;
     this.#disk = disk;
     this.#corrupt = corrupt;
     this.#hasProphetLeader = hasProphetLeader;
     this.#tls = tls;
     this.#auth = auth;
+    this.#replication = replication;
   }
 
   /** The replicas on disk are open and the transport has started. */
@@ -113,6 +121,7 @@ export class NodeHealth {
       checks.push(check('store', this.#isRegistered, 'Prophet has not registered the store yet'));
       checks.push(check('draining', !this.#isDraining, 'the store is draining'));
       checks.push(replicasCheck(corrupt.filter(({ meta }) => meta.id !== PROPHET_SHARD)));
+      if (this.#replication) checks.push(replicationCheck(this.#replication, this.#disk()));
     }
     if (this.#roles.isProphet) {
       checks.push(this.#memberCheck(corrupt.find(({ meta }) => meta.id === PROPHET_SHARD)));
@@ -129,7 +138,11 @@ export class NodeHealth {
 
   #memberCheck(corrupt: QuarantinedShard | undefined): HealthCheck {
     const name = 'prophet';
-    if (corrupt !== undefined) return { name, problem: '', warning: describeMember(corrupt) };
+    if (corrupt !== undefined) {
+      const text = describeMember(corrupt);
+      const isUnready = this.#replication !== undefined && !this.#roles.isData;
+      return isUnready ? { name, problem: text } : { name, problem: '', warning: text };
+    }
     if (this.#member === 'waiting') {
       return { name, problem: 'waiting for a majority of the Prophet members' };
     }
@@ -181,6 +194,18 @@ function replicasCheck(corrupt: readonly QuarantinedShard[]): HealthCheck {
   const more = corrupt.length > listed.length ? ` and ${corrupt.length - listed.length} more` : '';
   const warning = `corrupt and out of service until they are replaced: ${listed.join(', ')}${more}`;
   return { name: 'replicas', problem: '', warning };
+}
+
+/** A full disk may block the repair on every node, and clients must be able to delete. */
+function replicationCheck(
+  { missingReplicas: missing }: NonNullable<NodeHealthOptions['replication']>,
+  { level }: DiskState,
+): HealthCheck {
+  const name = 'replication';
+  if (missing === undefined) return { name, problem: 'Prophet has not checked the replicas yet' };
+  if (missing === 0) return { name, problem: '' };
+  const text = `the replicas of ${counted(missing, 'shard')} are being restored`;
+  return rejectsWrites(level) ? { name, problem: '', warning: text } : { name, problem: text };
 }
 
 /** Its group continues without it, and the store on this node is not affected. */

@@ -38,6 +38,7 @@ import { AddressBook } from './prophet-client/address-book.ts';
 import { AddressRefresh } from './prophet-client/address-refresh.ts';
 import type { ProphetService } from './prophet-client/prophet-calls.ts';
 import { createProphetClient } from './prophet-client/prophet-client.ts';
+import { ReplicationWatch } from './prophet-client/replication-watch.ts';
 import { ProphetRole } from './prophet-role.ts';
 import { Router } from './routing/router.ts';
 import { Admission } from './server/admission.ts';
@@ -263,7 +264,16 @@ export class Node {
     // What the servers share, and the admin API.
     this.admission = new Admission(limits, ports);
     this.requests = new RequestMetrics(observer.metrics);
+    const replication = config.isReadyWhenReplicated
+      ? new ReplicationWatch({
+          ...cluster,
+          storeId: () => identity.storeId,
+          hasCorruptReplicas: () => store.quarantined().length > 0,
+        })
+      : undefined;
+    if (replication !== undefined) this.#data.addJob(replication);
     this.#health = new NodeHealth({
+      replication,
       roles: config.roles,
       disk: () => storage.disk,
       tls: ports.tlsHealth,

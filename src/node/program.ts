@@ -11,7 +11,7 @@ import { readVersion } from '../telemetry/version.ts';
 import { ANONYMOUS_LIMITS, AnonymousConnections } from '../wire/tcp/anonymous-connections.ts';
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
-import { openDataDirectory } from './data-directory.ts';
+import { checkVolume, openDataDirectory } from './data-directory.ts';
 import { addEtcdServices } from './etcd/server/grpc-services.ts';
 import { gatewayRoutes } from './etcd/server/json-gateway.ts';
 import { CallOpener } from './etcd/server/open-call.ts';
@@ -69,6 +69,7 @@ export async function runNode(
     onPlaintextCredentials: (socket, header) => node?.access.auditExposure(socket, header),
   });
   const { tls, verifiers } = security ?? {};
+  await checkVolume(config).catch((error: unknown) => host.die(error, NODE_EXIT_CODES.usage));
   const opening = { clock, random, observer, v8Version: host.v8Version, onFailure: onFatal };
   const { engine, diskSpace, ballast, capacityBytes, isUpgraded } = await openDataDirectory(
     config,

@@ -125,7 +125,8 @@ export class Admin implements AdminService {
 
   async safety(storeId: StoreId, context: CallContext): Promise<SafetyView> {
     const safety = await this.#query((prophet) => prophet.safety({ storeId }, context.deadline));
-    return { storeId, ...safety };
+    const { canRestart, canForget, blockers, warnings } = safety;
+    return { storeId, canRestart, canForget, blockers, warnings };
   }
 
   async drain(storeId: StoreId, context: CallContext): Promise<void> {

@@ -119,6 +119,16 @@ export const OPTIONS = {
     isSwitch: true,
     help: 'in a new cluster, reject reads and writes until `mkv restore` has finished; set it on all nodes; no effect afterwards',
   },
+  'ready-when-replicated': {
+    default: 'false',
+    isSwitch: true,
+    help: 'fail the readiness probe while replicas of this node are being restored: after a start, a lost disk or corruption',
+  },
+  'require-volume': {
+    default: 'false',
+    isSwitch: true,
+    help: "refuse to create a store on the root file system, in memory, in an emptyDir or in the image's VOLUME",
+  },
   'max-replicas': {
     value: 'N',
     default: '3',
@@ -231,7 +241,7 @@ type ExitCode = (typeof NODE_EXIT_CODES)[keyof typeof NODE_EXIT_CODES];
 const EXITS: Readonly<Record<ExitCode, string>> = {
   [NODE_EXIT_CODES.stopped]: 'graceful shutdown',
   [NODE_EXIT_CODES.failed]: 'failure; restart the node',
-  [NODE_EXIT_CODES.usage]: 'invalid option or TLS files',
+  [NODE_EXIT_CODES.usage]: 'invalid option, TLS files or volume',
   [NODE_EXIT_CODES.storeRemoved]:
     'the store was decommissioned; the node can rejoin only with an empty data directory',
   [NODE_EXIT_CODES.leftBehind]:

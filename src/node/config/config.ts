@@ -44,6 +44,8 @@ export interface Config extends SecurityConfig {
   readonly isJoining: boolean;
   /** Clients are rejected until a restore has filled the cluster. */
   readonly awaitsRestore?: boolean;
+  readonly isReadyWhenReplicated?: boolean;
+  readonly requiresVolume?: boolean;
   readonly maxReplicas: number;
   /** The node was started without `--max-replicas`. */
   readonly isMaxReplicasDefault?: boolean;
@@ -120,6 +122,8 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     prophetMembers,
     isJoining,
     ...(source.isSet('await-restore') && { awaitsRestore: true }),
+    ...(source.isSet('ready-when-replicated') && { isReadyWhenReplicated: true }),
+    ...(source.isSet('require-volume') && { requiresVolume: true }),
     maxReplicas,
     isMaxReplicasDefault: !source.isGiven('max-replicas'),
     bootstrapExpect:

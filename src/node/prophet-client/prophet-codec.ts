@@ -156,8 +156,10 @@ export function toSafety({ blockers, warnings, ...flags }: SafetyResponse): Safe
   return { ...flags, blockers: blockers.map(toRemark), warnings: warnings.map(toRemark) };
 }
 
-export function fromSafety({ blockers, warnings, ...flags }: WireSafety): SafetyResponse {
-  return { ...flags, blockers: blockers.map(fromRemark), warnings: warnings.map(fromRemark) };
+export function fromSafety(safety: WireSafety): SafetyResponse {
+  const { blockers, warnings, missingReplicas, ...flags } = safety;
+  const remarks = { blockers: blockers.map(fromRemark), warnings: warnings.map(fromRemark) };
+  return { ...flags, ...remarks, ...(missingReplicas > 0 && { missingReplicas }) };
 }
 
 export function fromMemberProbe({ name, nonce, replicaId }: WireProbe): ProbeMemberRequest {

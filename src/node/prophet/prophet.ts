@@ -25,6 +25,7 @@ import { instanceIdOf } from './instance-id.ts';
 import { Leadership } from './leadership.ts';
 import type { LocalMember, MemberGroup } from './members/local-member.ts';
 import { rejected } from './members/member-changes.ts';
+import { countMissingReplicas } from './missing-replicas.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
 import type * as protocol from './protocol.ts';
@@ -239,12 +240,18 @@ export class Prophet {
     const { heartbeats } = leadership;
     const hasContact = (id: StoreId): boolean =>
       heartbeats.hasContact(id) && heartbeats.heartbeatAgeMs(id, now) < LIMITS.safetyTimeoutMs;
-    return checkSafety(leadership.cluster(now), {
+    const cluster = leadership.cluster(now);
+    const safety = checkSafety(cluster, {
       storeId,
       uncertainty: leadership.uncertainty(now),
       alive: new Set([...stores.keys()].filter(hasContact)),
       prophet: store.isProphetMember ? leadership.members.votersBeside(store.name) : undefined,
     });
+    const predecessors = [...stores.values()]
+      .filter(({ id, name }) => name === store.name && cluster.stores.get(id)?.isReplaced)
+      .map(({ id }) => id);
+    const missingReplicas = countMissingReplicas(cluster, { storeId, predecessors });
+    return { ...safety, ...(missingReplicas > 0 && { missingReplicas }) };
   }
 
   /** The store's incarnation in this member's local state, which may be stale. Needs no leader. */

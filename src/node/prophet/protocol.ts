@@ -292,6 +292,8 @@ export interface SafetyResponse {
   readonly canRestart: boolean;
   /** True if the disk can be destroyed, because every shard on it has a quorum on other stores. */
   readonly canForget: boolean;
+  /** The shards that lack a working replica because of the store's node. Absent if none do. */
+  readonly missingReplicas?: number;
   /** Human-readable reasons why either flag is false. */
   readonly blockers: readonly string[];
   /** Human-readable consequences of a restart that do not block it. */
