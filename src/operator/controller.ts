@@ -7,13 +7,16 @@ import { Executor, type ExecutorOptions } from './execute/executor.ts';
 import { ObjectWriter } from './execute/object-writer.ts';
 import { KINDS, type ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
+import { describeOffVolume } from './model/data-location.ts';
 import { checkLostTlsSpec } from './model/tls-mode.ts';
 import { type ClusterObjects, clusterIdOf, type World } from './model/world.ts';
 import { checkReservedOptions } from './objects/reserved-options.ts';
+import { checkTemplates } from './objects/template-checks.ts';
 import { liveSource, type ObjectSource, readObjects } from './observe/cluster-objects.ts';
 import { withConflicts } from './observe/conflicts.ts';
 import { readVolumes } from './observe/persistent-volumes.ts';
 import { RestoreObserver } from './observe/restore-observer.ts';
+import { readStorageClasses } from './observe/storage-classes.ts';
 import { TlsForbiddenError } from './observe/tls-objects.ts';
 import { TlsObserver, type TlsObserverOptions } from './observe/tls-observer.ts';
 import { type Plan, plan } from './plan/plan.ts';
@@ -56,7 +59,7 @@ export class Controller {
 
   constructor(options: ControllerOptions) {
     this.#options = options;
-    this.#writer = new ObjectWriter(options.kube);
+    this.#writer = new ObjectWriter(options);
     this.#tls = new TlsObserver(options);
     this.#restore = new RestoreObserver(options.database);
     this.#executor = new Executor({
@@ -109,7 +112,8 @@ export class Controller {
   async #reconcileInvalid(objects: ClusterObjects, specError: string): Promise<ReconcileResult> {
     const { cluster } = objects;
     const { actions, volumesDeletedWithCluster } = retainClaims(objects, { isFrozen: true });
-    const invalid = invalidSpecStatus(cluster, specError, this.#options.clock.wallNow());
+    const message = [specError, describeOffVolume(objects)].filter(Boolean).join('; ');
+    const invalid = invalidSpecStatus(cluster, message, this.#options.clock.wallNow());
     const status = { ...invalid, volumesDeletedWithCluster };
     await writeStatus(cluster, status, this.#options);
     await this.#executor.retain(actions, cluster);
@@ -127,6 +131,9 @@ export class Controller {
       ...observed,
       spec,
       volumes: mayReadNodes ? await readVolumes(kube, objects) : undefined,
+      storageClasses: mayReadNodes
+        ? await readStorageClasses(kube, { ...objects, spec })
+        : undefined,
       ...contact,
       restore: await this.#restore.observe(id, { database: contact.database, spec }),
       imageRepository,
@@ -164,7 +171,8 @@ function keepForbidden(error: unknown): TlsForbiddenError {
 function describeInvalid(objects: ClusterObjects): string {
   try {
     const spec = readSpec(objects.cluster);
-    return checkReservedOptions(spec) || checkLostTlsSpec({ ...objects, spec });
+    const input = { ...objects, spec };
+    return checkReservedOptions(spec) || checkTemplates(input) || checkLostTlsSpec(input);
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

@@ -17,6 +17,11 @@ import { KINDS } from '../../src/operator/kube/kube-client.ts';
 import type { StatefulSet } from '../../src/operator/kube/objects.ts';
 import { type ControlPlane, post, Scenario, startControlPlane } from './operator-harness.ts';
 import {
+  correctStorage,
+  protectClaimsFromPruning,
+  rejectHarmfulTemplate,
+} from './operator-storage-scenarios.ts';
+import {
   enableAndDisableTls,
   installDefinition,
   replaceAuthorities,
@@ -55,6 +60,9 @@ suite('The operator on a control plane', { skip: kube.skip, concurrency: 4 }, ()
 
   scenario('TLS is enabled and disabled through Prefer', enableAndDisableTls);
   scenario('TLS certificates and authorities are replaced without a restart', replaceAuthorities);
+  scenario('PVCs that were never bound follow a corrected class and size', correctStorage);
+  scenario('PVCs are annotated against pruning, also while paused', protectClaimsFromPruning);
+  scenario('a template that unmounts the data is rejected', rejectHarmfulTemplate);
   testScaling();
   testMembers();
   testDeletion();

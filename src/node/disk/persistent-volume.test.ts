@@ -5,7 +5,9 @@ import { describeMountOf } from './persistent-volume.ts';
 const ID = 'ab'.repeat(32);
 const ROOT = '900 800 0:90 / / ro,relatime master:1 - overlay overlay rw,lowerdir=/a';
 
-function mountinfo(...mounts: readonly (readonly [string, string, string?])[]): string {
+type Mount = readonly [source: string, point: string, type?: string];
+
+function mountinfo(...mounts: Mount[]): string {
   const lines = mounts.map(
     ([source, point, type = 'ext4']) => `901 900 254:0 ${source} ${point} rw - ${type} /dev/vda rw`,
   );
@@ -33,7 +35,7 @@ for (const [source, type, expected] of CASES) {
 
 test('the deepest mount that contains the path decides', () => {
   const volume = ['/', '/data'] as const;
-  const describe = (...mounts: Parameters<typeof mountinfo>) =>
+  const describe = (...mounts: Mount[]) =>
     describeMountOf('/data/matrixkv', mountinfo(...mounts));
   assert.equal(describe(['/', '/dat'], ['/', '/data/matrix']), 'the root file system');
   assert.equal(describe(['/', '/data/matrixkv', 'tmpfs'], volume), 'a volume in memory');

@@ -78,6 +78,7 @@ export type OperationType =
   | 'ScaleIn'
   | 'Upgrade'
   | 'Replace'
+  | 'MoveVolume'
   | 'AddMember'
   | 'RemoveMember'
   | 'ReplaceMember';
@@ -111,7 +112,7 @@ export interface ClusterStatus {
   readonly stores?: readonly StoreStatus[];
   readonly operation?: Operation;
   readonly tls?: TlsStatus;
-  /** The data pod that the operator is draining for a scale-in. */
+  /** The data pod that the operator is draining, for a scale-in or to move its volume. */
   readonly leavingPod?: string;
   /** At least one PVC has an owner reference that deletes it with the cluster. */
   readonly volumesDeletedWithCluster?: boolean;

@@ -68,6 +68,8 @@ export function peerAddress(cluster: MatrixKVCluster, pod: string): string {
 }
 
 export const CLAIM_TEMPLATE = 'data';
+/** A subdirectory, because the root of a volume may contain `lost+found`. */
+export const DATA_DIRECTORY = '/data/matrixkv';
 
 export function claimName(pod: string): string {
   return `${CLAIM_TEMPLATE}-${pod}`;

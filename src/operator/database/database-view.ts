@@ -42,6 +42,12 @@ export interface StoreView {
   /** The peer address. Empty for a store that was replaced, or abandoned in a recovery. */
   readonly address: string;
   readonly leaders: number;
+  readonly shards: number;
+  /** The size of its shards, which excludes logs and garbage. */
+  readonly sizeBytes: number;
+  readonly capacityBytes: number;
+  /** Its disk has room for new replicas. */
+  readonly isRoomy: boolean;
   /** Why a drain is blocked, or '' if it is not. */
   readonly blockedBy: string;
   readonly corruptReplicas: number;
@@ -133,6 +139,10 @@ export function readDatabase(
       state: STORE_STATES[stringIn(store, 'state')] ?? 'Disconnected',
       address: stringIn(store, 'address'),
       leaders: numberIn(store, 'leaders'),
+      shards: optionalNumberIn(store, 'shards') ?? Number.NaN,
+      sizeBytes: optionalNumberIn(store, 'sizeBytes') ?? Number.NaN,
+      capacityBytes: optionalNumberIn(store, 'capacityBytes') ?? 0,
+      isRoomy: store['diskLevel'] === 'roomy',
       blockedBy: stringIn(store, 'blockedBy'),
       corruptReplicas: numberIn(store, 'damagedReplicas'),
     })),

@@ -1,7 +1,6 @@
 // Executes the actions of `policies/retain-claims.ts` and `policies/annotate-claims.ts`.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { MEMBERS_ANNOTATION } from '../cluster/names.ts';
 import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import { keyOf } from '../kube/object-key.ts';
 import type { RetentionAction } from '../model/actions.ts';
@@ -24,9 +23,8 @@ export async function changeRetention(
       return true;
     }
     if (action.type === 'annotate-claim') {
-      const annotations = { [MEMBERS_ANNOTATION]: String(action.members) };
       await kube.patch(KINDS.volumeClaim, keyOf(action.claim), {
-        metadata: { uid: action.claim.metadata.uid, annotations },
+        metadata: { uid: action.claim.metadata.uid, annotations: action.annotations },
       });
       return true;
     }

@@ -176,6 +176,8 @@ function describeAction(action: AnyAction): string {
     case 'replace-volume':
     case 'replace-member-volume':
       return `replace the volume of pod ${action.pod.metadata.name}: ${action.reason}`;
+    case 'move-volume':
+      return `move the data of pod ${action.pod.metadata.name}: ${action.reason}`;
     case 'fit-claim':
       return `set PVC ${action.claim.metadata.name} to size ${action.size} and cluster ID ${action.clusterId}`;
     case 'delete-claim':
@@ -187,7 +189,7 @@ function describeAction(action: AnyAction): string {
     case 'disown-claim':
       return `remove owner references from PVC ${action.claim.metadata.name}`;
     case 'annotate-claim':
-      return `record Prophet's member count ${action.members} on PVC ${action.claim.metadata.name}`;
+      return `set ${Object.keys(action.annotations).join(' and ')} on PVC ${action.claim.metadata.name}`;
     case 'add-member':
       return `add Prophet member ${action.pod}`;
     case 'remove-member':

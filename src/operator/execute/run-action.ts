@@ -25,9 +25,10 @@ export async function runAction(
       return await deleteObject(kube, action.pod);
     case 'replace-volume':
     case 'replace-member-volume':
+    case 'move-volume':
       // Delete the PVC first; it stays Terminating until its pod is gone. In the opposite order, a
       // new pod could still mount the old volume.
-      await deleteObject(kube, action.claim);
+      if (action.claim !== undefined) await deleteObject(kube, action.claim);
       return await deleteObject(kube, action.pod);
     case 'delete-claim':
       return await deleteObject(kube, action.claim);
@@ -87,11 +88,13 @@ export async function checkSafety(
 ): Promise<string> {
   switch (action.type) {
     case 'restart-pod':
-      return action.pod.metadata.labels?.[LABELS.component] === 'prophet'
-        ? checkMember(world, action.pod)
-        : checkStore(world, { pod: action.pod, may: 'canRestart' }, database);
     case 'replace-volume':
-      return checkStore(world, { pod: action.pod, may: 'canForget' }, database);
+    case 'move-volume': {
+      const { pod, type } = action;
+      if (pod.metadata.labels?.[LABELS.component] === 'prophet') return checkMember(world, pod);
+      const may = type === 'restart-pod' ? 'canRestart' : 'canForget';
+      return checkStore(world, { pod, may }, database);
+    }
     default:
       return '';
   }

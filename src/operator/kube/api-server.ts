@@ -8,6 +8,7 @@ import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import type { Credentials } from './credentials.ts';
 import { Connections, type Exchange, readLines, readText } from './http-exchange.ts';
 import {
+  type DeleteOptions,
   KINDS,
   type Kind,
   type KubeClient,
@@ -156,9 +157,11 @@ class HttpApiServer implements ApiServer {
     return readObject(await this.#call({ method: 'PUT', path, body: object }), kind);
   }
 
-  async delete(kind: Kind, key: ObjectKey, { uid }: { readonly uid: string }): Promise<boolean> {
+  async delete(kind: Kind, key: ObjectKey, options: DeleteOptions): Promise<boolean> {
+    const { uid, orphansDependents } = options;
     // Unlike the other kinds, a Job orphans its pods by default.
-    const cascade = kind === KINDS.job && { propagationPolicy: 'Background' };
+    const propagationPolicy = orphansDependents ? 'Orphan' : kind === KINDS.job && 'Background';
+    const cascade = propagationPolicy && { propagationPolicy };
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid }, ...cascade };
     try {
       await this.#call({ method: 'DELETE', path: pathOf(kind, key), body });

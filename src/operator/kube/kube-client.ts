@@ -33,6 +33,10 @@ export const KINDS = {
   certificate: kind('cert-manager.io/v1', 'Certificate', 'certificates'),
   node: { ...kind('v1', 'Node', 'nodes'), isNamespaced: false },
   volume: { ...kind('v1', 'PersistentVolume', 'persistentvolumes'), isNamespaced: false },
+  storageClass: {
+    ...kind('storage.k8s.io/v1', 'StorageClass', 'storageclasses'),
+    isNamespaced: false,
+  },
   lease: kind('coordination.k8s.io/v1', 'Lease', 'leases'),
   event: kind('events.k8s.io/v1', 'Event', 'events'),
 } as const satisfies Readonly<Record<string, Kind>>;
@@ -60,6 +64,11 @@ export interface ListOptions extends Where {
 export interface ReadOptions {
   /** Keeps `metadata.managedFields`, which is otherwise removed from every object. */
   readonly withManagedFields?: boolean;
+}
+
+export interface DeleteOptions {
+  readonly uid: string;
+  readonly orphansDependents?: boolean;
 }
 
 export interface KubeClient {
@@ -97,9 +106,10 @@ export interface KubeClient {
 
   /**
    * Deletes the object only if it has this uid, so that a successor with the same name is safe.
-   * Garbage collection deletes its dependents. Returns false if it is gone or was replaced.
+   * Garbage collection deletes its dependents, unless they are orphaned. Returns false if it is
+   * gone or was replaced.
    */
-  delete(kind: Kind, key: ObjectKey, options: { readonly uid: string }): Promise<boolean>;
+  delete(kind: Kind, key: ObjectKey, options: DeleteOptions): Promise<boolean>;
 }
 
 /** An error response from the API server, or no valid response at all (`status` is 0). */

@@ -18,6 +18,8 @@ export interface ManagedFieldsEntry {
   readonly fieldsV1?: Readonly<Record<string, unknown>>;
 }
 
+export type Annotations = Readonly<Record<string, string>>;
+
 export interface ObjectMeta {
   readonly name: string;
   readonly namespace?: string;
@@ -27,7 +29,7 @@ export interface ObjectMeta {
   readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
   readonly labels?: Readonly<Record<string, string>>;
-  readonly annotations?: Readonly<Record<string, string>>;
+  readonly annotations?: Annotations;
   readonly ownerReferences?: readonly OwnerReference[];
   readonly finalizers?: readonly string[];
   readonly managedFields?: readonly ManagedFieldsEntry[];
@@ -68,10 +70,30 @@ export interface ContainerStatus {
   readonly lastState?: ContainerState;
 }
 
+export interface Container {
+  readonly name: string;
+  readonly image?: string;
+  readonly command?: readonly string[];
+  readonly args?: readonly string[];
+  readonly env?: readonly {
+    readonly name: string;
+    readonly value?: string;
+    readonly valueFrom?: { readonly fieldRef?: { readonly fieldPath: string } };
+  }[];
+  readonly ports?: readonly { readonly name?: string }[];
+  readonly volumeMounts?: readonly {
+    readonly name: string;
+    readonly mountPath: string;
+    readonly subPath?: string;
+    readonly subPathExpr?: string;
+    readonly readOnly?: boolean;
+  }[];
+}
+
 export interface Pod extends KubeObject {
   readonly spec?: {
     readonly nodeName?: string;
-    readonly containers?: readonly { readonly name: string; readonly image?: string }[];
+    readonly containers?: readonly Container[];
     readonly volumes?: readonly {
       readonly name: string;
       readonly persistentVolumeClaim?: { readonly claimName: string };
@@ -92,6 +114,9 @@ export interface Pod extends KubeObject {
 export interface VolumeClaim extends KubeObject {
   readonly spec?: {
     readonly volumeName?: string;
+    readonly dataSource?: object;
+    readonly dataSourceRef?: object;
+    readonly selector?: object;
     readonly storageClassName?: string;
     readonly resources?: { readonly requests?: { readonly storage?: string } };
   };
@@ -101,6 +126,15 @@ export interface VolumeClaim extends KubeObject {
     readonly allocatedResourceStatuses?: { readonly storage?: string };
     readonly conditions?: readonly Condition[];
   };
+}
+
+export interface ClaimTemplate extends Pick<VolumeClaim, 'spec' | 'status'> {
+  readonly metadata?: Pick<ObjectMeta, 'annotations'>;
+}
+
+export interface StorageClass extends KubeObject {
+  readonly provisioner?: string;
+  readonly allowVolumeExpansion?: boolean;
 }
 
 export interface NodeSelectorRequirement {
@@ -141,13 +175,16 @@ export interface Certificate extends KubeObject {
   readonly status?: { readonly conditions?: readonly Condition[] };
 }
 
+export interface PodTemplate {
+  readonly metadata?: Pick<ObjectMeta, 'annotations' | 'labels'>;
+  readonly spec?: Pod['spec'];
+}
+
 export interface StatefulSet extends KubeObject {
   readonly spec?: {
     readonly replicas?: number;
-    readonly template?: {
-      readonly metadata?: Pick<ObjectMeta, 'annotations' | 'labels'>;
-      readonly spec?: Pod['spec'];
-    };
+    readonly template?: PodTemplate;
+    readonly volumeClaimTemplates?: readonly ClaimTemplate[];
     readonly persistentVolumeClaimRetentionPolicy?: {
       readonly whenDeleted?: 'Retain' | 'Delete';
       readonly whenScaled?: 'Retain' | 'Delete';

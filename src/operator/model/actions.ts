@@ -3,7 +3,14 @@
 
 import type { CertificateProfile } from '../cluster/tls-names.ts';
 import type { Holder } from '../cluster/tls-spec.ts';
-import type { KubeObject, OwnerReference, Pod, StatefulSet, VolumeClaim } from '../kube/objects.ts';
+import type {
+  Annotations,
+  KubeObject,
+  OwnerReference,
+  Pod,
+  StatefulSet,
+  VolumeClaim,
+} from '../kube/objects.ts';
 
 export type Action =
   /** Deletes a pod that is not serving. Its StatefulSet recreates it from the newest template. */
@@ -18,13 +25,20 @@ export type Action =
       readonly storeId: number;
       readonly reason: string;
     }
+  /** Deletes a pod with its data, and its PVC if one is given. Requires Prophet's approval. */
+  | {
+      readonly type: 'move-volume';
+      readonly pod: Pod;
+      readonly claim: VolumeClaim | undefined;
+      readonly reason: string;
+    }
   | {
       readonly type: 'fit-claim';
       readonly claim: VolumeClaim;
       readonly size: string;
       readonly clusterId: string;
     }
-  /** Deletes the PVC of a pod that a scale-in removed. */
+  /** Deletes the PVC of a pod that a scale-in removed, or one that was never bound. */
   | {
       readonly type: 'delete-claim';
       readonly claim: VolumeClaim;
@@ -71,7 +85,11 @@ export type TlsAction =
 
 /** Decides which PVCs outlive the cluster, and what they record. Runs before all other changes. */
 export type RetentionAction =
-  | { readonly type: 'annotate-claim'; readonly claim: VolumeClaim; readonly members: number }
+  | {
+      readonly type: 'annotate-claim';
+      readonly claim: VolumeClaim;
+      readonly annotations: Annotations;
+    }
   | { readonly type: 'retain-claims'; readonly set: StatefulSet }
   /** Replaces the owner references. Only `own-claim` adds one, which points to the cluster. */
   | {
@@ -87,6 +105,7 @@ export const EVENT_REASONS: Readonly<Record<AnyAction['type'], string | undefine
   'remake-pod': 'PodRemade',
   'restart-pod': 'PodRestarted',
   'replace-volume': 'VolumeReplaced',
+  'move-volume': 'VolumeReplaced',
   'fit-claim': 'VolumeClaimChanged',
   'delete-claim': 'VolumeClaimDeleted',
   'add-member': 'MemberAdded',
@@ -95,7 +114,7 @@ export const EVENT_REASONS: Readonly<Record<AnyAction['type'], string | undefine
   'replace-member-volume': 'VolumeReplaced',
   drain: 'StoreDraining',
   'cancel-drain': 'StoreTakenBack',
-  // A membership change annotates every PVC, and has an event of its own.
+  // The change that causes it has an event of its own.
   'annotate-claim': undefined,
   'retain-claims': 'VolumeRetentionChanged',
   'own-claim': 'VolumeRetentionChanged',
@@ -113,5 +132,5 @@ export function needsLiveCheck({ type }: Action): boolean {
 
 /** Whether the action removes something that may be in use. A plan has at most one such action. */
 export function isDisruptive({ type }: Action): boolean {
-  return type === 'restart-pod' || type === 'replace-volume' || type === 'replace-member-volume';
+  return ['restart-pod', 'replace-volume', 'replace-member-volume', 'move-volume'].includes(type);
 }

@@ -316,9 +316,11 @@ describe('no second cluster forms', () => {
 
   test('every PVC of a bootstrapped cluster records the member count', () => {
     const world = changeClaims(worldOf(), { annotations: {} });
-    assert.equal(plan(world).retention.length, 7);
+    const recordsIn = (one: World) =>
+      plan(one).retention.flatMap((action) => Object(action).annotations[MEMBERS_ANNOTATION] ?? []);
+    assert.deepEqual(recordsIn(world), new Array(7).fill('3'));
     assert.deepEqual(
-      plan({ ...world, database: databaseWith({ isBootstrapped: false }) }).retention,
+      recordsIn({ ...world, database: databaseWith({ isBootstrapped: false }) }),
       [],
     );
   });

@@ -7,7 +7,15 @@ import type { ContainerState, ContainerStatus, Pod } from '../kube/objects.ts';
 import { CONTAINER } from '../objects/pod-template.ts';
 import { isOverdue, nodeContainerOf } from './pod-state.ts';
 import { lostHostsOf } from './volume-affinity.ts';
-import { claimOf, conditionOf, heldMs, isNodeLost, isReady, type World } from './world.ts';
+import {
+  claimOf,
+  conditionOf,
+  heldMs,
+  isClassMissing,
+  isNodeLost,
+  isReady,
+  type World,
+} from './world.ts';
 
 export interface PodFailure {
   readonly kind:
@@ -75,17 +83,35 @@ function containersOf({ status }: Pod): readonly ContainerStatus[] {
 
 function schedulingFailure(world: World, pod: Pod): PodFailure | undefined {
   const scheduled = conditionOf(pod, 'PodScheduled');
+  const unbound = describeUnbound(world, pod);
   if (scheduled?.status !== 'False') {
-    const text = 'no scheduler has handled it: check schedulerName in the template';
+    // The scheduler also reports nothing while it waits for a volume to be provisioned.
+    const cause = 'no scheduler has handled it: check schedulerName in the template';
+    const text = unbound === '' ? cause : `${unbound}, or ${cause}`;
     return isOverdue(world, pod) ? { kind: 'PodUnschedulable', text } : undefined;
   }
   if (heldMs(scheduled, world.now) < SCHEDULING_MS) return undefined;
   // The scheduler's message is the same for a Node that is full, cordoned or deleted.
   const volume = world.volumes?.get(claimOf(world, pod)?.spec?.volumeName ?? '');
   const hosts = volume && world.nodes ? lostHostsOf(volume, world.nodes) : [];
-  if (hosts.length === 0) return { kind: 'PodUnschedulable', text: scheduled.message ?? '' };
+  if (hosts.length === 0) {
+    const text = [unbound, scheduled.message].filter(Boolean).join(': ');
+    return { kind: 'PodUnschedulable', text };
+  }
   const text = `its volume is on Node ${hosts.join(' or ')}, which is gone`;
   return { kind: 'VolumeUnreachable', text };
+}
+
+/** The scheduler's message does not name the StorageClass. */
+function describeUnbound(world: World, pod: Pod): string {
+  const claim = claimOf(world, pod);
+  if (claim?.status?.phase !== 'Pending') return '';
+  const name = claim.spec?.storageClassName;
+  const subject = `its PVC ${claim.metadata.name}`;
+  if (!name) return `${subject} has no StorageClass, because none is the default`;
+  if (isClassMissing(world, name))
+    return `${subject} needs StorageClass ${name}, which does not exist`;
+  return `${subject} has no volume of StorageClass ${name} yet`;
 }
 
 function containerFailure({ name, state, lastState }: ContainerStatus): PodFailure | undefined {

@@ -19,6 +19,7 @@ import type {
   PersistentVolume,
   Pod,
   StatefulSet,
+  StorageClass,
   VolumeClaim,
 } from '../kube/objects.ts';
 import type { TlsState } from './tls-state.ts';
@@ -40,6 +41,11 @@ export interface World extends ClusterObjects, Contact {
    * cannot read them.
    */
   readonly volumes: ReadonlyMap<string, PersistentVolume> | undefined;
+  /**
+   * The classes of PVCs that are unbound or differ from the resource. The value is undefined for a
+   * class that does not exist, and the map when the operator cannot read them.
+   */
+  readonly storageClasses: ReadonlyMap<string, StorageClass | undefined> | undefined;
   /** One message for each foreign object that has a name which this cluster needs. */
   readonly conflicts: readonly string[];
   /** The results of recent applies, as `admissionOf` identifies them. */
@@ -88,7 +94,7 @@ export function setOf(
 }
 
 /** Sorted by ascending ordinal. */
-export function podsOf(world: World, component: Component): readonly Pod[] {
+export function podsOf(world: Pick<World, 'pods'>, component: Component): readonly Pod[] {
   return world.pods
     .filter((pod) => pod.metadata.labels?.[LABELS.component] === component)
     .sort((a, b) => ordinalOf(a.metadata.name) - ordinalOf(b.metadata.name));
@@ -108,6 +114,22 @@ export function podNamed({ pods }: World, name: string): Pod | undefined {
 export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | undefined {
   const name = claimName(pod.metadata.name);
   return world.claims.find((claim) => claim.metadata.name === name);
+}
+
+/** Excludes PVCs that are being deleted. */
+export function claimsOf(
+  { claims }: Pick<World, 'claims'>,
+  component: Component,
+): readonly VolumeClaim[] {
+  return claims.filter(
+    ({ metadata }) =>
+      metadata.labels?.[LABELS.component] === component && metadata.deletionTimestamp === undefined,
+  );
+}
+
+/** False if it is unknown. */
+export function isClassMissing({ storageClasses }: World, name = ''): boolean {
+  return storageClasses?.has(name) === true && storageClasses.get(name) === undefined;
 }
 
 export function databaseOf(world: World): DatabaseView | undefined {

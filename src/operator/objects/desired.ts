@@ -3,11 +3,10 @@
 
 import { MEMBERS_MAX } from '../../kernel/cluster/membership.ts';
 import type { JsonObject } from '../../kernel/json-reader.ts';
-import { isObject } from '../../kernel/json-reader.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import {
-  CLAIM_TEMPLATE,
   CLIENT_PORT,
+  DATA_DIRECTORY,
   LABELS,
   PEER_PORT,
   peerAddress,
@@ -17,14 +16,20 @@ import {
   setName,
 } from '../cluster/names.ts';
 import { KINDS } from '../kube/kube-client.ts';
-import type { KubeObject } from '../kube/objects.ts';
+import type { KubeObject, Pod, StatefulSet } from '../kube/objects.ts';
+import { isOffVolume, nodeIn, pathOnClaim } from '../model/data-location.ts';
+import { claimTemplateFor } from './claim-template.ts';
 import { hashOf } from './hash.ts';
-import { ownedObject } from './owned-object.ts';
-import { imageOf, podTemplate } from './pod-template.ts';
+import { covers } from './is-covered.ts';
+import { ownedObject, specHashOf } from './owned-object.ts';
+import { imageOf, podTemplate, type TemplateInput } from './pod-template.ts';
 import { type PodTls, withTls } from './pod-tls.ts';
 
 /** Otherwise `kubectl scale` would delete data. The operator deletes PVCs itself. */
 export const RETAIN_CLAIMS = { whenDeleted: 'Retain', whenScaled: 'Retain' } as const;
+
+/** They restart no pod: a node applies them at its next start, and an older one ignores them. */
+const SAFEGUARDS = { MATRIXKV_READY_WHEN_REPLICATED: 'true', MATRIXKV_REQUIRE_VOLUME: 'true' };
 
 export interface DesiredInput {
   readonly cluster: MatrixKVCluster;
@@ -45,11 +50,9 @@ export interface DesiredInput {
   readonly platformAssignsUserIds: boolean;
   /** The current step, which differs from the spec while the mode changes. */
   readonly tls: PodTls;
-  /**
-   * The volumeClaimTemplates of existing StatefulSets. They are immutable, so the operator resizes
-   * each PVC directly.
-   */
-  readonly claimTemplates: Readonly<Record<Component, readonly unknown[] | undefined>>;
+  /** The existing StatefulSets, and the pods that are not terminating. */
+  readonly sets: Readonly<Record<Component, StatefulSet | undefined>>;
+  readonly runningPods: Readonly<Record<Component, readonly Pod[]>>;
 }
 
 export interface DesiredObjects {
@@ -108,14 +111,16 @@ function port(name: string, number: number): JsonObject {
 /**
  * Uses an integer `minAvailable`, because `maxUnavailable` is computed from the pods that remain. A
  * component with a single pod allows its eviction, or its Node could never be drained.
+ * The budget protects quorums because a pod is not Ready while its replicas are being restored.
  */
 function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
   const { cluster } = input;
-  const replicas = input.replicas[of];
-  const minAvailable =
-    of === 'data' || replicas === 1 ? replicas - 1 : Math.floor(replicas / 2) + 1;
+  const pods = input.runningPods[of];
+  // A pod that is about to be scaled in is still Ready, and must not pay for an eviction.
+  const replicas = Math.max(input.replicas[of], pods.length);
+  const needed = of === 'data' || replicas === 1 ? replicas - 1 : Math.floor(replicas / 2) + 1;
   const spec = {
-    minAvailable,
+    minAvailable: pods.some(isOffVolume) ? replicas : needed,
     selector: { matchLabels: selectorOf(cluster, of) },
     unhealthyPodEvictionPolicy: 'AlwaysAllow',
   };
@@ -125,7 +130,7 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
 function component(input: DesiredInput, of: Component): readonly KubeObject[] {
   const join = input.isFounded ? { MATRIXKV_JOIN: 'true' } : {};
   const name = setName(input.cluster, of);
-  const data = { ...nodeSettings(input, of), ...join };
+  const data = { ...nodeSettings(input, of), ...SAFEGUARDS, ...join };
   const configMap = ownedObject(input.cluster, { ...KINDS.configMap, name }, { data });
   return [configMap, statefulSet(input, of, configHashOf(input, of))];
 }
@@ -161,19 +166,43 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
     MATRIXKV_STORE_DOWN_AFTER: `${spec.failover.downAfterMs}ms`,
     MATRIXKV_LISTEN: `[::]:${PEER_PORT}`,
     MATRIXKV_HTTP: `[::]:${CLIENT_PORT}`,
-    // A subdirectory, because the root of a volume may contain `lost+found`.
-    MATRIXKV_DATA_DIR: '/data/matrixkv',
+    MATRIXKV_DATA_DIR: DATA_DIRECTORY,
     MATRIXKV_LOG_FORMAT: 'json',
     ...(spec.awaitsRestore && { MATRIXKV_AWAIT_RESTORE: 'true' }),
   };
 }
 
+/**
+ * Keeps a template that an earlier release merged differently, so that a new operator restarts no
+ * pod. The next change of the template ends that, and so does data outside the PVC.
+ */
 function statefulSet(input: DesiredInput, of: Component, configHash: string): KubeObject {
-  const { cluster, spec, imageRepository, replicas } = input;
-  const image = imageOf(spec, imageRepository);
-  const template = podTemplate({ ...input, component: of, image, configHash });
+  const live = input.sets[of];
+  const build = (replicas: number, isLegacyMerge: boolean): StatefulSet =>
+    statefulSetWith(input, { component: of, configHash, replicas, isLegacyMerge });
+  // The hash still matches after a webhook's change, and the template after `kubectl scale`.
+  const isInUse = (set: StatefulSet): boolean =>
+    specHashOf(live) === specHashOf(set) || covers(live?.spec?.template, set.spec?.template);
+  const replicas = live?.spec?.replicas ?? 0;
+  const legacy = build(replicas, true);
+  const isLegacy =
+    isInUse(legacy) &&
+    !isInUse(build(replicas, false)) &&
+    pathOnClaim(nodeIn(legacy.spec?.template?.spec)) !== undefined;
+  return build(input.spec.isSuspended ? 0 : input.replicas[of], isLegacy);
+}
+
+type SetInput = Pick<TemplateInput, 'component' | 'configHash' | 'isLegacyMerge'> & {
+  readonly replicas: number;
+};
+
+function statefulSetWith(input: DesiredInput, set: SetInput): KubeObject {
+  const { cluster, spec, imageRepository, clusterId } = input;
+  const { component: of, replicas } = set;
+  const template = podTemplate({ ...input, ...set, image: imageOf(spec, imageRepository) });
+  const labels = { ...selectorOf(cluster, of), [LABELS.clusterId]: clusterId };
   const setSpec = {
-    replicas: spec.isSuspended ? 0 : replicas[of],
+    replicas,
     serviceName: peerServiceName(cluster),
     podManagementPolicy: 'Parallel',
     // The operator restarts pods, one at a time and only when no shard loses its majority.
@@ -181,40 +210,11 @@ function statefulSet(input: DesiredInput, of: Component, configHash: string): Ku
     persistentVolumeClaimRetentionPolicy: RETAIN_CLAIMS,
     selector: { matchLabels: selectorOf(cluster, of) },
     template: withTls(template, { cluster, ...input.tls }),
-    volumeClaimTemplates: input.claimTemplates[of] ?? [claimTemplate(input, of)],
+    volumeClaimTemplates: [claimTemplateFor(spec[of].storage, { set: input.sets[of], labels })],
   };
   return ownedObject(
     cluster,
     { ...KINDS.statefulSet, name: setName(cluster, of) },
     { spec: setSpec },
   );
-}
-
-function claimTemplate({ cluster, spec, clusterId }: DesiredInput, of: Component): JsonObject {
-  const { size, storageClassName } = spec[of].storage;
-  return {
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: {
-      name: CLAIM_TEMPLATE,
-      labels: { ...selectorOf(cluster, of), [LABELS.clusterId]: clusterId },
-    },
-    spec: {
-      accessModes: ['ReadWriteOnce'],
-      volumeMode: 'Filesystem',
-      ...(storageClassName === undefined ? {} : { storageClassName }),
-      resources: { requests: { storage: size } },
-    },
-  };
-}
-
-/**
- * The volumeClaimTemplates of an existing StatefulSet, for the next apply: unchanged, except that
- * the status which the API server added is removed.
- */
-export function claimTemplatesOf(set: KubeObject | undefined): readonly unknown[] | undefined {
-  const spec: unknown = set === undefined ? undefined : Reflect.get(set, 'spec');
-  const templates = isObject(spec) ? spec['volumeClaimTemplates'] : undefined;
-  if (!Array.isArray(templates)) return undefined;
-  return templates.filter(isObject).map(({ status: _status, ...template }) => template);
 }

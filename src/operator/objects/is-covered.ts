@@ -11,7 +11,7 @@ export function isCovered(wanted: KubeObject, live: KubeObject): boolean {
   return isSame && covers(live, wanted);
 }
 
-function covers(live: unknown, wanted: unknown): boolean {
+export function covers(live: unknown, wanted: unknown): boolean {
   // The API server omits empty values.
   if (live === undefined) return isEmpty(wanted);
   if (Array.isArray(wanted)) {

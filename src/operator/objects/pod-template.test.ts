@@ -3,7 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Component } from '../cluster/custom-resource.ts';
 import { readSpec } from '../cluster/custom-resource.ts';
-import { clusterOf } from '../testing/test-world.ts';
+import type { World } from '../model/world.ts';
+import { applied, clusterOf, setIn, worldOf } from '../testing/test-world.ts';
 import { overlay, podTemplate } from './pod-template.ts';
 import { withTls } from './pod-tls.ts';
 
@@ -75,7 +76,7 @@ test('a larger volume changes no pod', () => {
   assert.deepEqual(sized('1Gi'), sized('1Ti'));
 });
 
-test('overlay() merges objects, merges lists of named items by name, and replaces the rest', () => {
+test('overlay() merges objects, merges lists by their key, and replaces the rest', () => {
   const base = {
     tolerations: [{ key: 'a' }],
     containers: [{ name: 'node', image: 'x', env: [{ name: 'A', value: '1' }] }],
@@ -102,4 +103,42 @@ test('overlay() merges objects, merges lists of named items by name, and replace
       { name: 'sidecar', image: 'y' },
     ],
   });
+});
+
+function nodeWith(fields: object) {
+  const template = { spec: { containers: [{ name: 'node', ...fields }] } };
+  return Object(templateOf('data', { data: { storage: { size: '1Gi' }, template } })).spec
+    .containers[0];
+}
+
+test('a template that an earlier release merged differently stays until it changes', () => {
+  const zone = { maxSkew: 1, topologyKey: 'topology.kubernetes.io/zone' };
+  const template = { spec: { topologySpreadConstraints: [zone] } };
+  const data = { replicas: 4, storage: { size: '1Gi' }, template };
+  const constraintsIn = (world: World) =>
+    Object(setIn(world, 'data')).spec.template.spec.topologySpreadConstraints;
+  const current = applied(worldOf({ spec: { data } }));
+  assert.equal(constraintsIn(applied(current)).length, 2);
+
+  const owned = structuredClone(current.owned);
+  const set = Object(setIn({ ...current, owned }, 'data'));
+  set.spec.template.spec.topologySpreadConstraints = [zone];
+  set.metadata.annotations = {};
+  const after = (spec: object) => applied(applied({ ...worldOf({ spec: { ...spec } }), owned }));
+  assert.deepEqual(constraintsIn(after({ data })), [zone]);
+  assert.deepEqual(constraintsIn(after({ data: { ...data, replicas: 5 } })), [zone]);
+  assert.equal(constraintsIn(after({ data, version: '0.2.0' })).length, 2);
+});
+
+test('a second mount of the data volume keeps the first', () => {
+  const tmp = { name: 'data', mountPath: '/tmp', subPath: 'tmp' };
+  const { volumeMounts } = nodeWith({ volumeMounts: [tmp] });
+  assert.deepEqual(volumeMounts, [{ name: 'data', mountPath: '/data' }, tmp]);
+});
+
+test("the node's ConfigMap is in envFrom once, whatever the user lists", () => {
+  const [own, mine] = [{ configMapRef: { name: 'demo-data' } }, { secretRef: { name: 'mine' } }];
+  assert.deepEqual(nodeWith({ envFrom: [mine] }).envFrom, [mine, own]);
+  assert.deepEqual(nodeWith({ envFrom: [own, mine] }).envFrom, [own, mine]);
+  assert.deepEqual(nodeWith({ envFrom: null }).envFrom, [own]);
 });

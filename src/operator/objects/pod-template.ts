@@ -1,6 +1,5 @@
 // Builds the pod template: one container that runs the node, is configured through the environment
-// and meets the restricted Pod Security Standard. The user's template takes precedence, and
-// containers are merged by name.
+// and meets the restricted Pod Security Standard. The user's template is a strategic merge patch.
 //
 // Any change to the output restarts every pod of every cluster when the operator is upgraded. So
 // the template depends only on the resource and on two operator options, and a golden test in
@@ -18,6 +17,8 @@ import {
   selectorOf,
   setName,
 } from '../cluster/names.ts';
+import { list, part } from '../cluster/spec-fields.ts';
+import { strategicMerge } from './strategic-merge.ts';
 
 export const CONTAINER = 'node';
 export const CONFIG_HASH_ANNOTATION = 'matrixkv.io/config-hash';
@@ -39,6 +40,23 @@ const GRACE_SECONDS = 30;
  */
 const START_SECONDS_MAX = 3_600;
 
+/** The `patchMergeKey` of each list in a PodSpec that has one. All other lists are atomic. */
+const MERGE_KEYS: ReadonlyMap<string, string> = new Map([
+  ['containers', 'name'],
+  ['env', 'name'],
+  ['ephemeralContainers', 'name'],
+  ['hostAliases', 'ip'],
+  ['imagePullSecrets', 'name'],
+  ['initContainers', 'name'],
+  ['ports', 'containerPort'],
+  ['resourceClaims', 'name'],
+  ['schedulingGates', 'name'],
+  ['topologySpreadConstraints', 'topologyKey'],
+  ['volumeDevices', 'devicePath'],
+  ['volumeMounts', 'mountPath'],
+  ['volumes', 'name'],
+]);
+
 export interface TemplateInput {
   readonly cluster: MatrixKVCluster;
   readonly spec: ClusterSpec;
@@ -48,6 +66,8 @@ export interface TemplateInput {
   readonly configHash: string;
   /** OpenShift assigns IDs from a range per namespace, and rejects pods that request others. */
   readonly platformAssignsUserIds: boolean;
+  /** Merges lists as the release did that created the running pods. */
+  readonly isLegacyMerge?: boolean;
 }
 
 export function podTemplate(input: TemplateInput): JsonObject {
@@ -73,7 +93,11 @@ export function podTemplate(input: TemplateInput): JsonObject {
       containers: [container(input)],
     },
   };
-  return overlay(template, spec[component].template);
+  const patch = spec[component].template;
+  const merged = input.isLegacyMerge
+    ? strategicMerge(template, patch, legacyKeyOf)
+    : overlay(template, patch);
+  return withSettings(merged, settingsSource(input));
 }
 
 export function podSecurity(input: Pick<TemplateInput, 'platformAssignsUserIds'>): JsonObject {
@@ -90,7 +114,8 @@ export function imageOf({ image, version }: ClusterSpec, defaultRepository: stri
   return `${image.repository ?? defaultRepository}:${version}`;
 }
 
-function container({ cluster, spec, component, image }: TemplateInput): JsonObject {
+function container(input: TemplateInput): JsonObject {
+  const { cluster, spec, component, image } = input;
   const { resources, config } = spec[component];
   const host = podHost(cluster, '$(POD_NAME)');
   const options = Object.entries(config).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -101,7 +126,7 @@ function container({ cluster, spec, component, image }: TemplateInput): JsonObje
     imagePullPolicy: spec.image.pullPolicy,
     // Passed as flags, so that the node rejects an unknown option.
     ...(options.length === 0 ? {} : { args: options.flatMap(flagsOf) }),
-    envFrom: [{ configMapRef: { name: setName(cluster, component) } }],
+    envFrom: [settingsSource(input)],
     env: [
       fromField('POD_NAME', 'metadata.name'),
       fromField('NODE_NAME', 'spec.nodeName'),
@@ -163,39 +188,33 @@ function spread(cluster: MatrixKVCluster, component: Component): JsonObject {
   };
 }
 
-/**
- * Merges objects recursively and lists of named items by name. `null` deletes a field, and any
- * other value replaces it.
- */
+/** Applies a patch to a pod template, or a part of one, as `kubectl patch` does. */
 export function overlay(base: JsonObject, over: JsonObject): JsonObject {
-  const result: Record<string, unknown> = { ...base };
-  for (const [name, value] of Object.entries(over)) {
-    const below = result[name];
-    if (value === null) delete result[name];
-    else if (isObject(value) && isObject(below)) result[name] = overlay(below, value);
-    else if (isNamedList(value) && isNamedList(below)) result[name] = overlayNamed(below, value);
-    else result[name] = value;
-  }
-  return result;
+  return strategicMerge(base, over, (field) => MERGE_KEYS.get(field));
 }
 
-type Named = JsonObject & { readonly name: string };
+/** How earlier releases merged lists: by name if all items have one, and otherwise not at all. */
+function legacyKeyOf(_field: string, patch: readonly unknown[]): string | undefined {
+  return patch.length > 0 && patch.every((item) => isObject(item) && 'name' in item)
+    ? 'name'
+    : undefined;
+}
 
-function isNamedList(value: unknown): value is readonly Named[] {
-  return (
-    Array.isArray(value) &&
-    value.length > 0 &&
-    value.every((item: unknown) => isObject(item) && typeof item['name'] === 'string')
+/** `envFrom` is an atomic list, but no node starts without its ConfigMap. The last source wins. */
+function withSettings(template: JsonObject, source: SettingsSource): JsonObject {
+  const containers = list(part(template, 'spec'), 'containers').filter(isObject);
+  const node = containers.find(({ name }) => name === CONTAINER);
+  const sources = list(node ?? {}, 'envFrom').filter(isObject);
+  const isListed = sources.some(
+    (one) => part(one, 'configMapRef')['name'] === source.configMapRef.name && !one['prefix'],
   );
+  if (node === undefined || isListed) return template;
+  const patch = { name: CONTAINER, envFrom: [...sources, source] };
+  return overlay(template, { spec: { containers: [patch] } });
 }
 
-function overlayNamed(base: readonly Named[], over: readonly Named[]): readonly JsonObject[] {
-  const known = new Set(base.map(({ name }) => name));
-  return [
-    ...base.map((item) => {
-      const match = over.find(({ name }) => name === item.name);
-      return match === undefined ? item : overlay(item, match);
-    }),
-    ...over.filter(({ name }) => !known.has(name)),
-  ];
+type SettingsSource = { readonly configMapRef: { readonly name: string } };
+
+function settingsSource({ cluster, component }: TemplateInput): SettingsSource {
+  return { configMapRef: { name: setName(cluster, component) } };
 }

@@ -15,6 +15,8 @@ const RESERVED: Readonly<Record<string, string>> = {
   'http-advertise': '',
   'initial-prophet': '',
   join: '',
+  'ready-when-replicated': '',
+  'require-volume': '',
   'max-replicas': 'spec.replication',
   'store-down-after': 'spec.failover.downAfter',
   labels: '',

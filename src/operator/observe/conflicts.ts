@@ -13,6 +13,7 @@ import { hasServed } from '../model/history.ts';
 import { memberCountOf, prophetReplicasNow } from '../model/membership.ts';
 import { setOf, type World } from '../model/world.ts';
 import { desiredOf, liveOf } from '../plan/object-changes.ts';
+import { withTemporarySpec } from '../policies/move-volumes.ts';
 import { dataReplicasNow } from '../policies/scale-in.ts';
 
 /** Returns the world with its conflicts, and with any owned objects that the caches missed. */
@@ -24,7 +25,7 @@ export async function withConflicts(world: World, kube: KubeClient): Promise<Wor
   const objects = await found(unseen.map((object) => kube.get(kindOf(object), keyOf(object))));
   const owned = [...world.owned, ...objects.filter((object) => isOwnObject(object, cluster))];
   const claims = await found(
-    upcomingClaims({ ...world, owned }).map((name) =>
+    upcomingClaims(withTemporarySpec({ ...world, owned })).map((name) =>
       kube.get(KINDS.volumeClaim, { namespace, name }),
     ),
   );

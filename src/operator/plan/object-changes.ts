@@ -5,11 +5,13 @@
 // no responses, so it applies the object once more, which changes nothing.
 
 import type { Component } from '../cluster/custom-resource.ts';
-import type { KubeObject, StatefulSet } from '../kube/objects.ts';
+import { isOwnPod } from '../cluster/ownership.ts';
+import type { KubeObject, Pod, StatefulSet } from '../kube/objects.ts';
 import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
 import { enablingBlocker, nextMode } from '../model/tls-mode.ts';
 import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
-import { claimTemplatesOf, type DesiredObjects, desiredObjects } from '../objects/desired.ts';
+import { changesClaimTemplate } from '../objects/claim-template.ts';
+import { type DesiredObjects, desiredObjects } from '../objects/desired.ts';
 import { hashOf } from '../objects/hash.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { specHashOf } from '../objects/owned-object.ts';
@@ -38,8 +40,11 @@ export function objectChanges(world: World): ObjectChanges {
     !prophet.some((object) => outdated.includes(object)) && isProphetRolledOut(world);
   const isDataFree = setOf(world, 'data') === undefined || world.spec.isSuspended || isProphetReady;
   // Repeating an earlier apply is not progress: Ready would flap with every operator restart.
-  const isRepeat = (object: KubeObject): boolean =>
-    world.obstacle === '' && specHashOf(liveOf(world, object)) === specHashOf(object);
+  const isRepeat = (object: KubeObject): boolean => {
+    const live = liveOf(world, object);
+    if (live === undefined || changesClaimTemplate(live, object)) return false;
+    return world.obstacle === '' && specHashOf(live) === specHashOf(object);
+  };
   // The first pods of a new cluster would wait for their certificates with a growing backoff.
   const lacksCertificates = nextMode(world) !== 'Off' && enablingBlocker(world) !== undefined;
   const held = lacksCertificates ? [...prophet, ...data] : isDataFree ? [] : data;
@@ -50,8 +55,10 @@ export function objectChanges(world: World): ObjectChanges {
 }
 
 export function desiredOf(world: World): DesiredObjects {
-  const templatesOf = (component: Component): ReturnType<typeof claimTemplatesOf> =>
-    claimTemplatesOf(setOf(world, component));
+  const running = (component: Component): readonly Pod[] =>
+    podsOf(world, component).filter(
+      (pod) => isOwnPod(pod, world) && !pod.metadata.deletionTimestamp,
+    );
   const desired = desiredObjects({
     ...world,
     clusterId: clusterIdOf(world),
@@ -63,7 +70,8 @@ export function desiredOf(world: World): DesiredObjects {
       prophet: configHashesOf(world, 'prophet'),
       data: configHashesOf(world, 'data'),
     },
-    claimTemplates: { prophet: templatesOf('prophet'), data: templatesOf('data') },
+    sets: { prophet: setOf(world, 'prophet'), data: setOf(world, 'data') },
+    runningPods: { prophet: running('prophet'), data: running('data') },
     tls: { mode: nextMode(world), accountIssuer: world.tls?.accounts?.issuer },
   });
   return { ...desired, shared: [...desired.shared, ...desiredTlsObjects(world)] };
@@ -95,6 +103,6 @@ export function admissionOf(objects: {
 
 function isUpToDate(world: World, desired: KubeObject): boolean {
   const live = liveOf(world, desired);
-  if (live === undefined) return false;
+  if (live === undefined || changesClaimTemplate(live, desired)) return false;
   return isCovered(desired, live) || world.admissions.has(admissionOf({ desired, live }));
 }

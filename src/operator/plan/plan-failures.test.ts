@@ -216,13 +216,12 @@ test('the status is stable while a replacement is pending, and names its time', 
   assert.equal(progressIn(worldAt(NOW + 150)).message, message);
 });
 
-test('a size below the capacity of the volumes is reported, and changes nothing', () => {
-  const world = applied(worldOf({ spec: { data: { replicas: 4, storage: { size: '512Mi' } } } }));
+test('volumes that something else has expanded are reported, and stay', () => {
+  const spec = { resources: { requests: { storage: '8Gi' } } };
+  const status = { phase: 'Bound', capacity: { storage: '8Gi' } };
+  const world = applied(worldOf({ claims: (all) => all.map((one) => ({ ...one, spec, status })) }));
   assert.deepEqual(actionsIn(world), []);
-  assert.equal(
-    progressIn(world).message,
-    'data volumes have a capacity of 1Gi and cannot shrink to 512Mi',
-  );
+  assert.match(progressIn(world).message ?? '', /have a capacity of 8Gi and cannot shrink to 2Gi/);
 });
 
 test('PVCs get the new cluster id after a recovery', () => {

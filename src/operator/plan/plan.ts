@@ -2,7 +2,7 @@
 // randomness or I/O.
 //
 // plan.test.ts checks these invariants on random worlds: a plan has at most one disruptive action;
-// no volume is deleted while its store is up; a cluster in its desired state gets an empty plan.
+// no volume that fits the resource is deleted while its store is up; a cluster in its desired state gets an empty plan.
 
 import type { ClusterStatus } from '../cluster/custom-resource.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -16,7 +16,9 @@ import { clusterIdOf, conditionOf, databaseOf, hasConflicts, type World } from '
 import { annotateClaims } from '../policies/annotate-claims.ts';
 import { deleteClaims } from '../policies/delete-claims.ts';
 import { fitClaims } from '../policies/fit-claims.ts';
+import { moveVolumes, withTemporarySpec } from '../policies/move-volumes.ts';
 import { firstActive, type Move, type Policy } from '../policies/policy.ts';
+import { recreateClaims } from '../policies/recreate-claims.ts';
 import { recreateStuckPods } from '../policies/recreate-stuck-pods.ts';
 import { replaceMembers } from '../policies/replace-members.ts';
 import { replaceStores } from '../policies/replace-stores.ts';
@@ -48,6 +50,7 @@ const POLICIES: readonly Policy[] = [
   rollOutProphet,
   replaceStores,
   scaleIn,
+  moveVolumes,
   rollOutData,
 ];
 
@@ -55,7 +58,8 @@ const POLICIES: readonly Policy[] = [
 const REQUEUE_BUSY_MS = 2_000;
 const REQUEUE_IDLE_MS = 15_000;
 
-export function plan(world: World): Plan {
+export function plan(observed: World): Plan {
+  const world = withTemporarySpec(observed);
   const { isPaused, isSuspended } = world.spec;
   const clusterId = clusterIdOf(world);
   const isFrozen = isPaused || hasConflicts(world);
@@ -66,7 +70,9 @@ export function plan(world: World): Plan {
   const move = isRunning ? firstMove(world) : undefined;
   const actions = [
     ...(isFrozen ? [] : fitClaims(world, clusterId)),
-    ...(isRunning ? [...deleteClaims(world), ...recreateStuckPods(world)] : []),
+    ...(isRunning
+      ? [...deleteClaims(world), ...recreateClaims(world), ...recreateStuckPods(world)]
+      : []),
     ...(move?.actions ?? []),
   ];
   const tls = tlsActions(world);

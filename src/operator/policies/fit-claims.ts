@@ -2,11 +2,12 @@
 // progress. This also runs while the cluster is unhealthy, because a full disk may be the cause.
 
 import type { Component } from '../cluster/custom-resource.ts';
-import { COMPONENTS, LABELS } from '../cluster/names.ts';
+import { COMPONENTS, LABELS, ordinalOf } from '../cluster/names.ts';
 import { isSameQuantity, quantityOf } from '../cluster/quantity.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
-import { conditionOf, type World } from '../model/world.ts';
+import { describeMismatch } from '../model/misplaced-data.ts';
+import { claimsOf, conditionOf, type World } from '../model/world.ts';
 
 const MIB = 2 ** 20;
 
@@ -26,7 +27,11 @@ export interface Resize {
 export function fitClaims(world: World, clusterId: string): readonly Action[] {
   return COMPONENTS.flatMap((component) =>
     boundClaims(world, component).flatMap((claim): Action[] => {
-      const size = sizeFor(claim, world.spec[component].storage.size);
+      const isMoving = describeMismatch(world, claim, component) !== '';
+      const size = sizeFor(
+        claim,
+        isMoving ? capacityOf(claim) : world.spec[component].storage.size,
+      );
       const isLabelled = claim.metadata.labels?.[LABELS.clusterId] === clusterId;
       if (isLabelled && isSameQuantity(size, requestOf(claim))) return [];
       return [{ type: 'fit-claim', claim, size, clusterId }];
@@ -37,12 +42,17 @@ export function fitClaims(world: World, clusterId: string): readonly Action[] {
 /** Returns undefined if every volume has the requested size. */
 export function resizeOf(world: World): Resize | undefined {
   const resizes = COMPONENTS.flatMap((component) => {
-    const { size } = world.spec[component].storage;
+    const {
+      storage: { size },
+      replicas,
+    } = world.spec[component];
     return boundClaims(world, component).flatMap((claim): Resize[] => {
+      const isUnused = ordinalOf(claim.metadata.name) >= replicas;
+      if (isUnused || describeMismatch(world, claim, component) !== '') return [];
       const capacity = quantityOf(capacityOf(claim));
-      if (quantityOf(sizeFor(claim, size)) > capacity) return [describeGrowth(claim, size)];
+      if (quantityOf(sizeFor(claim, size)) > capacity) return [describeGrowth(world, claim, size)];
       const isLarger = Math.min(capacity, quantityOf(requestOf(claim))) > quantityOf(above(size));
-      const message = `${component} volumes have a capacity of ${capacityOf(claim)} and cannot shrink to ${size}`;
+      const message = `${component} volumes have a capacity of ${capacityOf(claim)} and cannot shrink to ${size}: to replace them, raise the size to their capacity and then lower it`;
       return isLarger ? [{ reason: 'VolumesCannotShrink', message }] : [];
     });
   });
@@ -66,9 +76,12 @@ function above(size: string): string {
   return `${Math.floor(quantityOf(size) / MIB) + 1}Mi`;
 }
 
-function describeGrowth(claim: VolumeClaim, wanted: string): Resize {
+function describeGrowth({ obstacle }: World, claim: VolumeClaim, wanted: string): Resize {
   const { name, namespace = 'default' } = claim.metadata;
   const subject = `resizing PVC ${name} from ${capacityOf(claim)} to ${sizeFor(claim, wanted)}`;
+  if (obstacle !== '' && quantityOf(requestOf(claim)) < quantityOf(wanted)) {
+    return { reason: 'VolumeResizeFailed', message: `${subject} was refused: ${obstacle}` };
+  }
   const state = claim.status?.allocatedResourceStatuses?.storage ?? '';
   const holds = (type: string): boolean => conditionOf(claim, type)?.status === 'True';
   const error = ['ControllerResizeError', 'NodeResizeError'].find(holds);
@@ -87,13 +100,8 @@ function describeGrowth(claim: VolumeClaim, wanted: string): Resize {
   return { reason: 'VolumeResizePending', message: `${subject} ${cause}` };
 }
 
-function boundClaims({ claims }: World, component: Component): readonly VolumeClaim[] {
-  return claims.filter(
-    ({ metadata, status }) =>
-      metadata.labels?.[LABELS.component] === component &&
-      metadata.deletionTimestamp === undefined &&
-      status?.phase === 'Bound',
-  );
+function boundClaims(world: World, component: Component): readonly VolumeClaim[] {
+  return claimsOf(world, component).filter(({ status }) => status?.phase === 'Bound');
 }
 
 function requestOf({ spec }: VolumeClaim): string {

@@ -8,6 +8,7 @@ import type { World } from '../model/world.ts';
 /** The values of `status.operation.step`. */
 export type Step =
   | 'Adding'
+  | 'Blocked'
   | 'CatchingUp'
   | 'Draining'
   | 'Leaving'

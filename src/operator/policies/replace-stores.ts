@@ -11,6 +11,7 @@ import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
 import { ordinalOf } from '../cluster/names.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
+import { isOffVolume } from '../model/data-location.ts';
 import { failureOf, type PodFailure } from '../model/pod-failure.ts';
 import { isNodeReady } from '../model/pod-state.ts';
 import { claimOf, podsOf, storeOn, unschedulableSince, type World } from '../model/world.ts';
@@ -40,8 +41,8 @@ function restartHung(world: World, pod: Pod, store: StoreView): Move | undefined
   // Restart only once per outage, because a second restart would not help.
   if (since === undefined || createdAt > since) return undefined;
   if (world.now - since < world.spec.failover.replaceAfterMs) return undefined;
-  // The PVC is terminating, so deleting the pod would delete the volume too.
-  if (claimOf(world, pod)?.metadata.deletionTimestamp !== undefined) return undefined;
+  // Deleting the pod would delete its data too.
+  if (claimOf(world, pod)?.metadata.deletionTimestamp || isOffVolume(pod)) return undefined;
   const reason = `store ${store.id} is down although its pod is ready`;
   return moveOf(pod, 'Restarting', [{ type: 'restart-pod', pod, reason }]);
 }

@@ -1,4 +1,4 @@
-// Controls what Kubernetes may delete by itself. StatefulSets retain their PVCs in every case, and
+// Controls what Kubernetes and Argo CD may delete. StatefulSets retain their PVCs in every case, and
 // `whenDeleted: Delete` is an owner reference from each PVC to the MatrixKVCluster.
 //
 // The StatefulSet controller updates the references of a PVC only while its pod exists. Those that
@@ -8,9 +8,10 @@ import { isObject } from '../../kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { COMPONENTS, claimName, setName } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
-import type { OwnerReference, StatefulSet, VolumeClaim } from '../kube/objects.ts';
+import type { Annotations, OwnerReference, StatefulSet, VolumeClaim } from '../kube/objects.ts';
 import type { RetentionAction } from '../model/actions.ts';
 import { setOf, type World } from '../model/world.ts';
+import { pruneProtection } from '../objects/claim-template.ts';
 
 export interface Retention {
   readonly actions: readonly RetentionAction[];
@@ -33,9 +34,17 @@ export function retainClaims(
       // These come first, or the StatefulSet controller would restore its references.
       ...sets.filter(deletesClaims).map((set) => ({ type: 'retain-claims', set }) as const),
       ...claims.flatMap((claim) => correctOwners(claim, { cluster, mayAdd })),
+      ...claims.flatMap((claim) => annotate(claim, pruneProtection(claim.metadata.annotations))),
     ],
     volumesDeletedWithCluster: mayAdd || canLoseClaims(objects),
   };
+}
+
+/** Returns no action if the PVC has these annotations, or is being deleted. */
+export function annotate(claim: VolumeClaim, annotations: Annotations): readonly RetentionAction[] {
+  const { annotations: current, deletionTimestamp } = claim.metadata;
+  const isMissing = Object.entries(annotations).some(([name, value]) => current?.[name] !== value);
+  return isMissing && !deletionTimestamp ? [{ type: 'annotate-claim', claim, annotations }] : [];
 }
 
 /** Reads the raw resource, because retention also applies while the rest of the spec is invalid. */

@@ -18,6 +18,7 @@ import { counted } from '../../kernel/quantity.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';
+import { isOffVolume, nodeIn } from '../model/data-location.ts';
 import { hasServed } from '../model/history.ts';
 import { isLostUntilUpgrade } from '../model/member-loss.ts';
 import { isNodeReady, isOverdue, isUpForProphet, nodeContainerOf } from '../model/pod-state.ts';
@@ -34,7 +35,6 @@ import {
   storeOn,
   type World,
 } from '../model/world.ts';
-import { CONTAINER } from '../objects/pod-template.ts';
 import { votersOf } from './member-changes.ts';
 import type { Move } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';
@@ -60,12 +60,17 @@ export function isProphetRolledOut(world: World): boolean {
   return outdatedPods(world, 'prophet').length === 0;
 }
 
-/** Recreating a pod whose volume is unreachable would not start it either. */
+/**
+ * Recreating a pod whose volume is unreachable would not start it either. A pod that would lose its
+ * data is left to `move-volumes.ts`.
+ */
 function outdatedPods(world: World, component: Component): readonly Pod[] {
   const set = setOf(world, component);
   const isStranded = (pod: Pod): boolean =>
     pod.spec?.nodeName === undefined && isLostUntilUpgrade(world, pod);
-  return podsOf(world, component).filter((pod) => isOutdated(pod, set) && !isStranded(pod));
+  return podsOf(world, component).filter(
+    (pod) => isOutdated(pod, set) && !isStranded(pod) && !isOffVolume(pod),
+  );
 }
 
 function rollOut(world: World, component: Component): Move | undefined {
@@ -119,9 +124,7 @@ function describeBlocker(world: World, component: Component, next: Pod): string 
 }
 
 function getsNewImage(world: World, pod: Pod, component: Component): boolean {
-  const imageIn = (spec: Pod['spec']): string | undefined =>
-    spec?.containers?.find(({ name }) => name === CONTAINER)?.image;
-  return imageIn(pod.spec) !== imageIn(setOf(world, component)?.spec?.template?.spec);
+  return nodeIn(pod.spec)?.image !== nodeIn(setOf(world, component)?.spec?.template?.spec)?.image;
 }
 
 /** Two voters have no majority without either one, and occur only during a membership change. */
@@ -133,7 +136,7 @@ function describeMemberBlocker(world: World, next: string): string {
   return isChanging && isVoter ? "Prophet's membership is changing" : '';
 }
 
-function describeDataBlocker(database: DatabaseView, next: string): string {
+export function describeDataBlocker(database: DatabaseView, next: string): string {
   const missing = database.stores.find(
     ({ name, state }) => state !== 'Up' && state !== 'Removed' && name !== next,
   );
@@ -144,7 +147,7 @@ function describeDataBlocker(database: DatabaseView, next: string): string {
   return leaderless > 0 ? `${counted(leaderless, 'shard')} without a leader` : '';
 }
 
-function isPodSettled({ now }: World, pod: Pod): boolean {
+export function isPodSettled({ now }: World, pod: Pod): boolean {
   return isReady(pod) && heldMs(conditionOf(pod, 'Ready'), now) >= SETTLED_MS;
 }
 
@@ -163,7 +166,7 @@ function isStuck(world: World, pod: Pod): boolean {
 }
 
 /** Each leadership costs a transfer when its pod restarts. */
-function leadershipsOf(world: World, { metadata: { name } }: Pod): number {
+export function leadershipsOf(world: World, { metadata: { name } }: Pod): number {
   const isProphetLeader = databaseOf(world)?.leader === name;
   return isProphetLeader ? Number.POSITIVE_INFINITY : (storeOn(world, name)?.leaders ?? 0);
 }

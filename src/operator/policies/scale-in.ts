@@ -3,6 +3,7 @@
 // drain.
 
 import { LABELS, ordinalOf, podName, setName } from '../cluster/names.ts';
+import { describeUnfit, misplacedPods } from '../model/misplaced-data.ts';
 import { databaseOf, isReady, setOf, storeOn, type World } from '../model/world.ts';
 import type { Move } from './policy.ts';
 
@@ -29,10 +30,12 @@ export function scaleIn(world: World): Move | undefined {
 }
 
 /**
- * The pod that the operator is draining for a scale-in. It is recorded so that the operator never
- * cancels a drain that an administrator started.
+ * The pod that the operator is draining. It is recorded so that the operator never cancels a drain
+ * that an administrator started.
  */
-export function leavingPod(world: World): string | undefined {
+export function leavingPod(world: World, move: Move | undefined): string | undefined {
+  const drain = move?.actions.find((action) => action.type === 'drain');
+  if (drain !== undefined && move?.operation.type === 'MoveVolume') return drain.pod;
   const current = currentReplicas(world);
   if (current > world.spec.data.replicas) return podNamed(world, current - 1);
   const before = world.cluster.status?.leavingPod;
@@ -44,7 +47,9 @@ function cancelDrain(world: World): Move | undefined {
   const pod = world.cluster.status?.leavingPod;
   const store = pod === undefined ? undefined : storeOn(world, pod);
   if (pod === undefined || store?.state !== 'Draining') return undefined;
-  if (ordinalOf(pod) >= world.spec.data.replicas) return undefined;
+  const isMoving = misplacedPods(world, 'data').some((one) => one.pod.metadata.name === pod);
+  const mayMove = world.spec.failover.isAutomatic && describeUnfit(world, 'data') === '';
+  if (ordinalOf(pod) >= world.spec.data.replicas || (isMoving && mayMove)) return undefined;
   return {
     operation: { type: 'ScaleIn', pod, step: 'TakingBack' },
     waitsFor: '',

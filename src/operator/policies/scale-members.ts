@@ -14,7 +14,8 @@ import {
   memberName,
   membersOf,
 } from '../model/membership.ts';
-import { podNamed, podsOf, type World } from '../model/world.ts';
+import { isOverdue } from '../model/pod-state.ts';
+import { isReady, podNamed, podsOf, type World } from '../model/world.ts';
 import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
 import type { Move, Step } from './policy.ts';
 
@@ -68,7 +69,9 @@ function describeUnsteady(world: World, members: readonly MemberView[]): string 
     if (isUp !== true) return `member ${name} is down`;
     if (isCaughtUp !== true) return `member ${name} is lagging`;
     const pod = podNamed(world, name);
-    if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) {
+    // Prophet takes a few seconds to notice that a new pod has come without its member.
+    const isStarting = pod !== undefined && !isReady(pod) && !isOverdue(world, pod);
+    if (pod === undefined || pod.metadata.deletionTimestamp !== undefined || isStarting) {
       return `pod ${name} is restarting`;
     }
     if (isClaimTerminating(world, name)) return `the PVC of pod ${name} is being deleted`;

@@ -28,6 +28,7 @@ const PROGRESS_REASONS: Readonly<Record<OperationType, string>> = {
   ScaleIn: 'Draining',
   Upgrade: 'Upgrading',
   Replace: 'ReplacingStore',
+  MoveVolume: 'MovingVolumes',
   AddMember: 'AddingMember',
   RemoveMember: 'RemovingMember',
   ReplaceMember: 'ReplacingMember',
@@ -45,6 +46,14 @@ interface Findings {
 }
 
 type WithConditions = KubeObject & { readonly status?: Pick<ClusterStatus, 'conditions'> };
+
+/** With these reasons of Progressing, the cluster does not match the resource. */
+const UNMET: ReadonlySet<string> = new Set([
+  'Paused',
+  'VolumeMoveBlocked',
+  'VolumeResizeFailed',
+  'VolumeResizePending',
+]);
 
 const PROBLEMS_SHOWN_MAX = 5;
 const APPLYING = yes('Applying', 'objects are being updated');
@@ -181,6 +190,7 @@ function describeWork(
   const { move, isApplied, available, problems } = found;
   if (move !== undefined) {
     const { type, step } = move.operation;
+    if (step === 'Blocked') return no('VolumeMoveBlocked', describeMove(move));
     const reason = step === 'WaitingForHuman' ? 'WaitingForHuman' : PROGRESS_REASONS[type];
     return yes(reason, describeMove(move));
   }
@@ -202,8 +212,9 @@ function describeWork(
 }
 
 function describeIdle(world: World): Finding {
-  if (world.obstacle !== '') return no('Retrying', world.obstacle);
   const resize = resizeOf(world);
+  if (world.obstacle !== '' && !UNMET.has(resize?.reason ?? ''))
+    return no('Retrying', world.obstacle);
   if (resize === undefined) return no('Reconciled', 'all objects match the resource');
   return (resize.reason === 'ResizingVolumes' ? yes : no)(resize.reason, resize.message);
 }
@@ -231,7 +242,7 @@ function describeCause({ available, progressing, degraded }: Findings): Finding 
   const isDegraded = degraded.status === 'True';
   // A failure explains more than the operation that waits for it.
   if (isDegraded && !isRoutine(degraded)) return no(degraded.reason, degraded.message);
-  const isBusy = progressing.status !== 'False' || progressing.reason === 'Paused';
+  const isBusy = progressing.status !== 'False' || UNMET.has(progressing.reason);
   const cause = available.status !== 'True' ? available : isBusy ? progressing : undefined;
   if (cause === undefined) return (isDegraded ? no : yes)(degraded.reason, degraded.message);
   if (!isDegraded || degraded.message.includes(cause.message)) {

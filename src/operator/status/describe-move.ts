@@ -5,6 +5,7 @@ import type { Move, Step } from '../policies/policy.ts';
 
 const STEPS: Readonly<Record<Step, string>> = {
   Adding: 'adding the member to Prophet',
+  Blocked: 'waiting for a correction of the spec',
   CatchingUp: 'the new member is catching up',
   Draining: 'draining the store',
   Leaving: 'the member is leaving Prophet',
@@ -26,6 +27,7 @@ const GOALS: Readonly<Record<OperationType, string>> = {
   ScaleIn: 'drain the store',
   Upgrade: 'restart the pod',
   Replace: 'replace the store',
+  MoveVolume: 'move the data',
   AddMember: 'add the member',
   RemoveMember: 'remove the member',
   ReplaceMember: 'replace the member',

@@ -7,6 +7,7 @@ import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, podName, setName } from '../cluster/names.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';
+import { describeOffVolume } from '../model/data-location.ts';
 import { hasServed } from '../model/history.ts';
 import { memberCountOf } from '../model/membership.ts';
 import { failureOf, type PodFailure, recentCrashOf } from '../model/pod-failure.ts';
@@ -23,6 +24,7 @@ import {
 
 export type ProblemReason =
   | PodFailure['kind']
+  | 'DataNotOnVolume'
   | 'MajorityLost'
   | 'ProphetMemberDown'
   | 'ProphetMemberLost'
@@ -52,7 +54,9 @@ export function problemsOf(world: World): readonly Problem[] {
     ...missingPods(world, component),
   ]);
   const database = databaseOf(world);
+  const offVolume = describeOffVolume(world);
   return [
+    ...(offVolume === '' ? [] : [{ reason: 'DataNotOnVolume', text: offVolume } as const]),
     ...ofPods.filter((problem) => !isRoutine(problem)),
     ...ofPods.filter(isRoutine),
     ...(database === undefined ? [] : databaseProblems(world, database)),

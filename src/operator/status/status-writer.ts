@@ -21,6 +21,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'ChangingTLSMode',
   'Draining',
   'IssuingCertificates',
+  'MovingVolumes',
   'Paused',
   'RemovingMember',
   'ReplacingMember',

@@ -13,6 +13,7 @@ import type {
   StoreStatus,
 } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT, PEER_PORT, peerServiceName, selectorOf } from '../cluster/names.ts';
+import { nodeIn } from '../model/data-location.ts';
 import { memberStatusOf } from '../model/member-loss.ts';
 import { activeTlsOf } from '../model/tls-mode.ts';
 import {
@@ -25,7 +26,6 @@ import {
   trustedDatabaseOf,
   type World,
 } from '../model/world.ts';
-import { CONTAINER } from '../objects/pod-template.ts';
 import type { Move } from '../policies/policy.ts';
 import { leavingPod } from '../policies/scale-in.ts';
 import { conditionsOf } from './conditions.ts';
@@ -48,7 +48,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
   const version = runningVersion(world);
   const clusterVersion = clusterVersionOf(world);
   const operation = operationOf(world, planned.move);
-  const leaving = leavingPod(world);
+  const leaving = leavingPod(world, planned.move);
   // `status.tls` makes the operator look for TLS objects, so it stays until they are deleted.
   const tls = planned.hasTlsActions ? world.tls : activeTlsOf(world);
   const selector = Object.entries(selectorOf(cluster, 'data')).map((pair) => pair.join('='));
@@ -85,10 +85,7 @@ function runningVersion(world: World): string | undefined {
   const { cluster, pods } = world;
   if (databaseOf(world)?.isBootstrapped !== true) return cluster.status?.version;
   const versions = new Set(
-    pods.map((pod) => {
-      const node = pod.spec?.containers?.find(({ name }) => name === CONTAINER);
-      return isReady(pod) ? tagOf(node?.image) : undefined;
-    }),
+    pods.map((pod) => (isReady(pod) ? tagOf(nodeIn(pod.spec)?.image) : undefined)),
   );
   const [version] = versions;
   return versions.size === 1 && version !== undefined ? version : cluster.status?.version;

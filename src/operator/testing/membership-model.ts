@@ -6,7 +6,7 @@ import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
 import { type ClusterStatus, type MemberState, readSpec } from '../cluster/custom-resource.ts';
-import { claimName, MEMBERS_ANNOTATION, ordinalOf } from '../cluster/names.ts';
+import { claimName, ordinalOf } from '../cluster/names.ts';
 import type { ConfigMap, KubeObject, Pod, VolumeClaim } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { podsOf, type World } from '../model/world.ts';
@@ -94,7 +94,10 @@ export class MembershipModel {
     this.status = status;
     for (const action of retention) {
       if (action.type !== 'annotate-claim') continue;
-      const annotations = { [MEMBERS_ANNOTATION]: String(action.members) };
+      const claim = this.world.claims.find(
+        ({ metadata }) => metadata.uid === action.claim.metadata.uid,
+      );
+      const annotations = { ...claim?.metadata.annotations, ...action.annotations };
       this.#changeClaim(action.claim, { annotations });
     }
     for (const object of asStored(apply)) this.#put(object);

@@ -25,6 +25,7 @@ import type {
   VolumeClaim,
 } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';
+import { pruneProtection, SIZE_ANNOTATION } from '../objects/claim-template.ts';
 import type { TlsOptions } from '../objects/tls-objects.ts';
 import { plan } from '../plan/plan.ts';
 
@@ -169,7 +170,7 @@ export function claimFor(cluster: MatrixKVCluster, pod: string, phase = 'Bound')
       namespace: 'kv',
       uid: `uid-of-claim-${pod}`,
       labels: { ...selectorOf(cluster, component), [LABELS.clusterId]: 'demo-0a1b2c3d' },
-      annotations: { [MEMBERS_ANNOTATION]: '3' },
+      annotations: { [MEMBERS_ANNOTATION]: '3', [SIZE_ANNOTATION]: size, ...pruneProtection() },
     },
     spec: { volumeName: `pv-${pod}`, resources: { requests: { storage: size } } },
     status: { phase, capacity: { storage: size } },
@@ -178,7 +179,9 @@ export function claimFor(cluster: MatrixKVCluster, pod: string, phase = 'Bound')
 
 export function storeFacts(id: number, name: string, more: Partial<StoreView> = {}): StoreView {
   const address = `${name}.demo-peers.kv.svc:9080`;
-  return { id, name, address, state: 'Up', leaders: 1, blockedBy: '', corruptReplicas: 0, ...more };
+  const disk = { shards: 3, sizeBytes: 2 ** 20, capacityBytes: 2 ** 30, isRoomy: true };
+  const health = { state: 'Up', blockedBy: '', corruptReplicas: 0 } as const;
+  return { id, name, address, leaders: 1, ...disk, ...health, ...more };
 }
 
 export function memberFacts(ordinal: number, more: Partial<MemberView> = {}): MemberView {
@@ -232,6 +235,7 @@ export function worldOf(facts: WorldFacts = {}): World {
     claims: facts.claims?.(claims) ?? claims,
     nodes: undefined,
     volumes: new Map<string, PersistentVolume>(),
+    storageClasses: new Map(),
     conflicts: [],
     tls: undefined,
     admissions: new Set(),

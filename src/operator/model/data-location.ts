@@ -1,0 +1,59 @@
+// Determines where the node of a pod or pod template keeps its data.
+
+import { posix } from 'node:path';
+import { CLAIM_TEMPLATE, COMPONENTS, DATA_DIRECTORY } from '../cluster/names.ts';
+import type { Container, Pod } from '../kube/objects.ts';
+import { CONTAINER } from '../objects/pod-template.ts';
+import { type ClusterObjects, podsOf } from './world.ts';
+
+export function nodeIn(spec: Pod['spec']): Container | undefined {
+  return spec?.containers?.find(({ name }) => name === CONTAINER);
+}
+
+/** The value of a node option that the container sets itself, and not through the ConfigMap. */
+export function optionOf(node: Container, option: string): string | undefined {
+  const words = [...(node.command ?? []), ...(node.args ?? [])];
+  const index = words.findLastIndex((word) => `${word}=`.startsWith(`--${option}=`));
+  if (index >= 0) return words[index]?.slice(option.length + 3) || (words[index + 1] ?? '');
+  const name = `MATRIXKV_${option.toUpperCase().replaceAll('-', '_')}`;
+  const variable = node.env?.findLast((one) => one.name === name);
+  return variable && (variable.value ?? '');
+}
+
+export function dataDirectoryOf(node: Container): string {
+  return optionOf(node, 'data-dir') ?? DATA_DIRECTORY;
+}
+
+/** The data directory as a path within the pod's PVC. Undefined unless the node can write there. */
+export function pathOnClaim(node: Container | undefined): string | undefined {
+  if (node === undefined) return undefined;
+  const directory = posix.normalize(`${dataDirectoryOf(node)}/`);
+  const mounts = (node.volumeMounts ?? []).map((one) => ({
+    ...one,
+    mountPath: posix.normalize(`/${one.mountPath}/`),
+  }));
+  const mount = mounts
+    .filter(({ mountPath }) => directory.startsWith(mountPath))
+    .sort((a, b) => a.mountPath.length - b.mountPath.length)
+    .at(-1);
+  if (mount?.name !== CLAIM_TEMPLATE || mount.readOnly === true) return undefined;
+  // The store is in `db`, which another mount could cover.
+  if (mounts.some(({ mountPath }) => mountPath === `${directory}db/`)) return undefined;
+  const subPath = mount.subPath ?? mount.subPathExpr ?? '';
+  return posix.resolve('/', subPath, directory.slice(mount.mountPath.length));
+}
+
+/** The node writes to storage that ends with its pod, so deleting the pod deletes its data. */
+export function isOffVolume({ spec, metadata }: Pod): boolean {
+  const node = nodeIn(spec);
+  if (node === undefined || spec?.nodeName === undefined) return false;
+  return metadata.deletionTimestamp === undefined && pathOnClaim(node) === undefined;
+}
+
+/** A message that names such pods, or '' if there are none. */
+export function describeOffVolume(objects: ClusterObjects): string {
+  const pods = COMPONENTS.flatMap((component) => podsOf(objects, component)).filter(isOffVolume);
+  if (pods.length === 0) return '';
+  const names = pods.map(({ metadata }) => metadata.name).join(', ');
+  return `these pods keep their data outside their PVCs, so do not delete them: ${names}`;
+}

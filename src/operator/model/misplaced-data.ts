@@ -1,0 +1,87 @@
+// Finds the pods whose data must move to other storage, and checks whether it can.
+
+import { formatSize } from '../../kernel/quantity.ts';
+import type { Component } from '../cluster/custom-resource.ts';
+import { ordinalOf } from '../cluster/names.ts';
+import { quantityOf } from '../cluster/quantity.ts';
+import type { StoreView } from '../database/database-view.ts';
+import type { Pod, VolumeClaim } from '../kube/objects.ts';
+import { SIZE_ANNOTATION, storageOf } from '../objects/claim-template.ts';
+import { isOffVolume } from './data-location.ts';
+import { claimOf, databaseOf, isClassMissing, podsOf, type World } from './world.ts';
+
+export interface Misplaced {
+  readonly pod: Pod;
+  /** The PVC to replace. Undefined if the pod does not use its PVC, which is then kept. */
+  readonly claim: VolumeClaim | undefined;
+  readonly reason: string;
+}
+
+/** Headroom, ballast, the log and garbage take a third of a volume (docs/operate/sizing.md). */
+const VOLUME_PER_DATA = 1.5;
+
+export function misplacedPods(world: World, component: Component): readonly Misplaced[] {
+  return podsOf(world, component).flatMap((pod): Misplaced[] => {
+    // A pod that is being scaled in needs no new volume.
+    if (ordinalOf(pod.metadata.name) >= world.spec[component].replicas) return [];
+    if (isOffVolume(pod)) return [{ pod, claim: undefined, reason: 'its data is not on its PVC' }];
+    const claim = claimOf(world, pod);
+    const reason = claim === undefined ? '' : describeMismatch(world, claim, component);
+    return reason === '' ? [] : [{ pod, claim, reason }];
+  });
+}
+
+/** Why only a new volume can give a PVC what the resource asks for, or '' if that is not so. */
+export function describeMismatch(world: World, claim: VolumeClaim, component: Component): string {
+  if (claim.status?.phase !== 'Bound') return '';
+  const { size, storageClassName: wanted } = world.spec[component].storage;
+  const actual = claim.spec?.storageClassName;
+  if (wanted !== undefined && wanted !== actual && wanted !== storageOf(claim).storageClassName) {
+    return `its volume is not of StorageClass ${wanted}`;
+  }
+  const [bytes, capacity] = [quantityOf(size), quantityOf(claim.status.capacity?.storage ?? '')];
+  const askedBefore = quantityOf(claim.metadata.annotations?.[SIZE_ANNOTATION] ?? '');
+  if (bytes < askedBefore && bytes < capacity) return `its volume is larger than ${size}`;
+  const mustGrow = bytes > capacity && bytes !== askedBefore;
+  return mustGrow && growsByReplacement(world, actual) ? `its volume cannot expand to ${size}` : '';
+}
+
+/** If in doubt, the operator tries an expansion, which does no harm, and reports its failure. */
+function growsByReplacement({ storageClasses }: World, name = ''): boolean {
+  const storageClass = storageClasses?.get(name);
+  if (storageClass === undefined || storageClass.allowVolumeExpansion === true) return false;
+  // Nothing would create a larger volume.
+  return storageClass.provisioner !== 'kubernetes.io/no-provisioner';
+}
+
+/** Why the storage in the resource cannot take the data, or '' if it can. */
+export function describeUnfit(world: World, component: Component): string {
+  const { size, storageClassName } = world.spec[component].storage;
+  if (isClassMissing(world, storageClassName)) {
+    return `StorageClass ${storageClassName} does not exist`;
+  }
+  if (component === 'prophet') return '';
+  const stores = liveStores(world);
+  const total = stores.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const largest = Math.max(0, ...stores.map(({ sizeBytes }) => sizeBytes));
+  const needed = VOLUME_PER_DATA * Math.max(largest, total / world.spec.data.replicas);
+  if (needed <= quantityOf(size)) return '';
+  return `the data does not fit into ${size}: each volume needs ${formatSize(Math.ceil(needed))}`;
+}
+
+/** Whether the other stores can take all replicas of this one, and keep their headroom. */
+export function canDrain(world: World, store: StoreView): boolean {
+  const others = liveStores(world).filter(({ id }) => id !== store.id);
+  const share = store.sizeBytes / others.length;
+  return (
+    others.length >= world.spec.replication &&
+    others.every(
+      ({ sizeBytes, capacityBytes, isRoomy }) =>
+        isRoomy && VOLUME_PER_DATA * (sizeBytes + share) <= capacityBytes,
+    )
+  );
+}
+
+function liveStores(world: World): readonly StoreView[] {
+  return databaseOf(world)?.stores.filter(({ state }) => state === 'Up') ?? [];
+}

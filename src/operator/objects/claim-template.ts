@@ -1,0 +1,80 @@
+// The volumeClaimTemplate of a StatefulSet, and the annotations of its PVCs.
+
+import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { ComponentSpec } from '../cluster/custom-resource.ts';
+import { CLAIM_TEMPLATE } from '../cluster/names.ts';
+import { isSameQuantity } from '../cluster/quantity.ts';
+import type { Annotations, ClaimTemplate, StatefulSet } from '../kube/objects.ts';
+
+type Storage = ComponentSpec['storage'];
+
+/**
+ * What the resource asked of a PVC. Its own fields cannot tell, because webhooks and volume
+ * autoscalers change them, and the operator must not undo that over and over.
+ */
+export const SIZE_ANNOTATION = 'matrixkv.io/storage-size';
+const CLASS_ANNOTATION = 'matrixkv.io/storage-class';
+
+const ARGO_SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
+
+/**
+ * With label tracking, Argo CD claims every object without an owner whose
+ * `app.kubernetes.io/instance` is the name of an Application, and deletes it as not being in Git.
+ */
+export function pruneProtection(current: Annotations = {}): Annotations {
+  const others = (current[ARGO_SYNC_OPTIONS] ?? '')
+    .split(',')
+    .filter((option) => !/^\s*(?:Prune=|Delete=|$)/.test(option));
+  return {
+    [ARGO_SYNC_OPTIONS]: [...others, 'Prune=false', 'Delete=false'].join(','),
+    'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
+  };
+}
+
+/** An existing template stays as it is while it fits, because a change recreates the set. */
+export function claimTemplateFor(
+  storage: Storage,
+  { set, labels }: { readonly set: StatefulSet | undefined; readonly labels: JsonObject },
+): unknown {
+  const { status: _, ...existing } = claimTemplateOf(set) ?? {};
+  if (hasClaimTemplateFor(set, storage)) return existing;
+  const { size, storageClassName } = storage;
+  const requested = { [SIZE_ANNOTATION]: size, [CLASS_ANNOTATION]: storageClassName ?? '' };
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: CLAIM_TEMPLATE, labels, annotations: { ...requested, ...pruneProtection() } },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      volumeMode: 'Filesystem',
+      ...(storageClassName === undefined ? {} : { storageClassName }),
+      resources: { requests: { storage: size } },
+    },
+  };
+}
+
+export function hasClaimTemplateFor(set: StatefulSet | undefined, wanted: Storage): boolean {
+  const template = claimTemplateOf(set);
+  if (template === undefined || set?.metadata.deletionTimestamp !== undefined) return false;
+  const { size, storageClassName } = storageOf(template);
+  return isSameQuantity(size, wanted.size) && storageClassName === wanted.storageClassName;
+}
+
+/** Kubernetes rejects a change of the template, so such a StatefulSet must be recreated. */
+export function changesClaimTemplate(live: StatefulSet, desired: StatefulSet): boolean {
+  const template = claimTemplateOf(desired);
+  return template !== undefined && !hasClaimTemplateFor(live, storageOf(template));
+}
+
+/** The storage that a PVC or template was requested with. */
+export function storageOf({ metadata, spec }: ClaimTemplate): Storage {
+  const { [SIZE_ANNOTATION]: size, [CLASS_ANNOTATION]: className } = metadata?.annotations ?? {};
+  return {
+    size: size ?? spec?.resources?.requests?.storage ?? '',
+    storageClassName: (className ?? spec?.storageClassName) || undefined,
+  };
+}
+
+function claimTemplateOf(set: StatefulSet | undefined): ClaimTemplate | undefined {
+  return set?.spec?.volumeClaimTemplates?.[0];
+}

@@ -1,0 +1,90 @@
+// Rejects a user's pod template that takes away something that the node needs.
+
+import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import type { ClusterSpec, Component } from '../cluster/custom-resource.ts';
+import {
+  CLAIM_TEMPLATE,
+  CLIENT_PORT,
+  COMPONENTS,
+  PEER_PORT,
+  selectorOf,
+} from '../cluster/names.ts';
+import { list, part } from '../cluster/spec-fields.ts';
+import type { Container, PodTemplate } from '../kube/objects.ts';
+import { dataDirectoryOf, nodeIn, optionOf, pathOnClaim } from '../model/data-location.ts';
+import { type ClusterObjects, setOf } from '../model/world.ts';
+import { CONTAINER, podTemplate } from './pod-template.ts';
+
+type Input = ClusterObjects & { readonly spec: ClusterSpec };
+
+/** With another value, a node would not find its cluster, or would start a second one. */
+const IDENTITY_OPTIONS = ['cluster-id', 'roles', 'initial-prophet'];
+const PORTS = { http: CLIENT_PORT, peer: PEER_PORT };
+
+/** Returns an error message for the user, or '' if both templates are valid. */
+export function checkTemplates(input: Input): string {
+  for (const component of COMPONENTS) {
+    const malformed = describeMalformed(input.spec[component].template);
+    if (malformed !== '') return `spec.${component}.template: ${malformed}`;
+    const placeholders = { image: 'image', configHash: '', platformAssignsUserIds: false };
+    const template: PodTemplate = podTemplate({ ...input, ...placeholders, component });
+    const problem = describePod(template, input, component);
+    if (problem !== '') return `spec.${component}.template ${problem}`;
+  }
+  return '';
+}
+
+/** The CRD has no schema for the PodSpec, and the checks below rely on these types. */
+function describeMalformed(template: JsonObject): string {
+  const isListOf = (value: unknown, isItem: (item: unknown) => boolean): boolean =>
+    value === undefined || value === null || (Array.isArray(value) && value.every(isItem));
+  const spec = part(template, 'spec');
+  if (!isListOf(spec['containers'], isObject)) return 'spec.containers must be a list of objects';
+  const containers = list(spec, 'containers').filter(isObject);
+  const node = containers.find(({ name }) => name === CONTAINER) ?? {};
+  const field = ['env', 'envFrom', 'ports', 'volumeMounts'].find(
+    (name) => !isListOf(node[name], isObject),
+  );
+  if (field !== undefined) return `${field} must be a list of objects`;
+  const isText = (item: unknown): boolean => typeof item === 'string';
+  const words = ['command', 'args'].find((name) => !isListOf(node[name], isText));
+  return words === undefined ? '' : `${words} must be a list of strings`;
+}
+
+function describePod({ metadata, spec }: PodTemplate, input: Input, of: Component): string {
+  for (const [name, value] of Object.entries(selectorOf(input.cluster, of))) {
+    if (metadata?.labels?.[name] !== value) return `changes the label ${name}, which selects pods`;
+  }
+  const node = nodeIn(spec);
+  if (node === undefined) return `removes the container ${CONTAINER}`;
+  const imageless = spec?.containers?.find(({ image }) => !image);
+  if (imageless !== undefined) {
+    return `has no image for the container ${imageless.name}: the name of MatrixKV's container is ${CONTAINER}`;
+  }
+  const running = nodeIn(setOf(input, of)?.spec?.template?.spec);
+  return describeStorage(node, pathOnClaim(running)) || describeIdentity(node);
+}
+
+function describeStorage(node: Container, pathInUse: string | undefined): string {
+  const path = pathOnClaim(node);
+  if (path === undefined) {
+    return `leaves the data directory ${dataDirectoryOf(node)} without a writable mount of the volume ${CLAIM_TEMPLATE}`;
+  }
+  if (pathInUse === undefined || path === pathInUse) return '';
+  return `moves the data directory from ${pathInUse} to ${path} within the volume, where the nodes would not find their data`;
+}
+
+function describeIdentity(node: Container): string {
+  for (const [name, number] of Object.entries(PORTS)) {
+    if (!node.ports?.some((port) => port.name === name)) {
+      return `removes or renames the port ${name} (${number}), which the Services use`;
+    }
+  }
+  const option = IDENTITY_OPTIONS.find((name) => optionOf(node, name) !== undefined);
+  if (option !== undefined) return `overrides the option ${option}, which the operator sets`;
+  const podName = node.env?.find(({ name }) => name === 'POD_NAME')?.valueFrom?.fieldRef?.fieldPath;
+  if (podName !== 'metadata.name' || optionOf(node, 'name') !== '$(POD_NAME)') {
+    return 'changes POD_NAME or MATRIXKV_NAME, but a node must have the name of its pod';
+  }
+  return optionOf(node, 'advertise') ? '' : 'removes MATRIXKV_ADVERTISE, the address of the node';
+}

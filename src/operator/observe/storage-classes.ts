@@ -1,0 +1,33 @@
+// Reads the StorageClasses that matter while a PVC is unbound or differs from the resource. A
+// settled cluster therefore costs no request.
+
+import type { ClusterSpec } from '../cluster/custom-resource.ts';
+import { COMPONENTS } from '../cluster/names.ts';
+import { quantityOf } from '../cluster/quantity.ts';
+import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
+import { claimsOf, type World } from '../model/world.ts';
+
+/** Undefined when a read fails, for example because an older chart does not permit it. */
+export async function readStorageClasses(
+  kube: KubeClient,
+  objects: Pick<World, 'claims'> & { readonly spec: ClusterSpec },
+): Promise<World['storageClasses']> {
+  const names = COMPONENTS.flatMap((component) => {
+    const { size, storageClassName: wanted } = objects.spec[component].storage;
+    return claimsOf(objects, component).flatMap(({ spec, status }) => {
+      const actual = spec?.storageClassName;
+      const isLargeEnough = quantityOf(status?.capacity?.storage ?? '') >= quantityOf(size);
+      return isLargeEnough && (wanted ?? actual) === actual ? [] : [actual || [], wanted ?? []];
+    });
+  });
+  try {
+    const reads = [...new Set(names.flat())].map(
+      async (name) =>
+        [name, await kube.get(KINDS.storageClass, { namespace: undefined, name })] as const,
+    );
+    return new Map(await Promise.all(reads));
+  } catch (error) {
+    if (error instanceof KubeError) return undefined;
+    throw error;
+  }
+}

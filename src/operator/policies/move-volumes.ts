@@ -1,0 +1,127 @@
+// Moves data to the storage that the resource asks for, one pod at a time: to another StorageClass,
+// to a size that the volume cannot reach, or onto a PVC that the pod does not use.
+//
+// If the other stores have room, the store is drained first, and no shard loses a replica.
+// Otherwise its volume is replaced like a lost one, and so is that of a Prophet member. Data that
+// has no second copy gets temporary pods.
+
+import type { Component } from '../cluster/custom-resource.ts';
+import { COMPONENTS } from '../cluster/names.ts';
+import type { Action } from '../model/actions.ts';
+import { isOffVolume, nodeIn, pathOnClaim } from '../model/data-location.ts';
+import { membersOf } from '../model/membership.ts';
+import { canDrain, describeUnfit, type Misplaced, misplacedPods } from '../model/misplaced-data.ts';
+import {
+  isOutdated,
+  podsOf,
+  setOf,
+  storeOn,
+  trustedDatabaseOf,
+  type World,
+} from '../model/world.ts';
+import { hasClaimTemplateFor } from '../objects/claim-template.ts';
+import { describeVersionBlocker } from './member-changes.ts';
+import type { Move, Step } from './policy.ts';
+import { describeDataBlocker, isPodSettled, leadershipsOf } from './rollout.ts';
+
+const MEMBERS_MIN = 3;
+
+/** Returns the world with the spec that applies until all data has moved. */
+export function withTemporarySpec(world: World): World {
+  const { spec } = world;
+  const needsSpare = (component: Component): boolean => {
+    if (misplacedPods(world, component).length === 0 || !spec.failover.isAutomatic) return false;
+    const hasSpare = (setOf(world, component)?.spec?.replicas ?? 0) > spec[component].replicas;
+    const isKnown = trustedDatabaseOf(world) !== undefined;
+    return isKnown ? describeUnfit(world, component) === '' : hasSpare;
+  };
+  const prophet = Math.max(spec.prophet.replicas, needsSpare('prophet') ? MEMBERS_MIN : 0);
+  const data = spec.data.replicas + (spec.replication === 1 && needsSpare('data') ? 1 : 0);
+  return {
+    ...world,
+    spec: {
+      ...spec,
+      prophet: { ...spec.prophet, replicas: prophet },
+      data: { ...spec.data, replicas: data },
+      // Stopping such a pod would delete its data.
+      isSuspended: spec.isSuspended && !world.pods.some(isOffVolume),
+    },
+  };
+}
+
+export function moveVolumes(world: World): Move | undefined {
+  const moves = COMPONENTS.flatMap((component) => {
+    const [next] = misplacedPods(world, component).toSorted(
+      (a, b) =>
+        Number(hasBegun(world, b)) - Number(hasBegun(world, a)) ||
+        leadershipsOf(world, a.pod) - leadershipsOf(world, b.pod),
+    );
+    return next === undefined ? [] : [{ next, move: moveVolume(world, next, component) }];
+  });
+  // Only one pod at a time, but storage that one component lacks does not hold up the other.
+  const chosen =
+    moves.find(({ next }) => hasBegun(world, next)) ??
+    moves.find(({ move }) => move.actions.length > 0) ??
+    moves[0];
+  return chosen?.move;
+}
+
+/** A store without replicas goes first, because its PVC may hold data that the others lack. */
+function hasBegun(world: World, { pod, claim }: Misplaced): boolean {
+  if (claim?.metadata.deletionTimestamp !== undefined) return true;
+  const store = storeOn(world, pod.metadata.name);
+  if (store?.state === 'Draining' || store?.state === 'Removed') return true;
+  return claim === undefined && store?.shards === 0;
+}
+
+function moveVolume(world: World, misplaced: Misplaced, component: Component): Move {
+  const { pod, claim, reason } = misplaced;
+  const { name } = pod.metadata;
+  const moveOf = (step: Step, waitsFor: string, ...actions: Action[]): Move => ({
+    operation: { type: 'MoveVolume', pod: name, step },
+    waitsFor: waitsFor && `${reason}; ${waitsFor}`,
+    actions,
+  });
+  if (!world.spec.failover.isAutomatic) {
+    return moveOf('WaitingForHuman', 'failover.mode is Manual: set it to Automatic');
+  }
+  const unfit = claim === undefined ? '' : describeUnfit(world, component);
+  if (unfit !== '') return moveOf('Blocked', unfit);
+  const store = storeOn(world, name);
+  if (store?.state === 'Draining') return moveOf('Draining', store.blockedBy);
+  const blocker = describeBlocker(world, misplaced, component);
+  if (blocker !== '') return moveOf('Waiting', blocker);
+  const mustDrain = world.spec.replication === 1;
+  if (store && !hasBegun(world, misplaced) && (mustDrain || canDrain(world, store))) {
+    return moveOf('Draining', '', { type: 'drain', storeId: store.id, pod: name });
+  }
+  return moveOf('ReplacingVolume', '', { type: 'move-volume', pod, claim, reason });
+}
+
+function describeBlocker(world: World, misplaced: Misplaced, component: Component): string {
+  const { pod, claim } = misplaced;
+  const database = trustedDatabaseOf(world);
+  if (database === undefined) return 'Prophet does not respond';
+  if (pod.metadata.deletionTimestamp !== undefined) return 'the pod is stopping';
+  const set = setOf(world, component);
+  const isSetCurrent =
+    hasClaimTemplateFor(set, world.spec[component].storage) &&
+    pathOnClaim(nodeIn(set?.spec?.template?.spec)) !== undefined &&
+    (claim !== undefined || isOutdated(pod, set));
+  if (!isSetCurrent) return 'the StatefulSet must be updated first';
+  if (hasBegun(world, misplaced)) return '';
+  for (const of of COMPONENTS) {
+    const pods = podsOf(world, of);
+    const { replicas } = world.spec[of];
+    if (pods.length !== replicas) return `${pods.length} of ${replicas} ${of} pods exist`;
+    const unready = pods.find((one) => !isPodSettled(world, one));
+    if (unready !== undefined) return `pod ${unready.metadata.name} is not ready yet`;
+  }
+  const members = membersOf(world) ?? [];
+  const isSteady =
+    members.length === world.spec.prophet.replicas &&
+    members.every(({ state }) => state === 'Voter');
+  if (!isSteady) return "Prophet's membership is changing";
+  const tooOld = component === 'prophet' ? describeVersionBlocker(world, pod.metadata.name) : '';
+  return tooOld || describeDataBlocker(database, '');
+}
