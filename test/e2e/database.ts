@@ -34,6 +34,7 @@ const MAKE_MS = 180_000;
 export interface Cluster {
   readonly metadata: Meta;
   readonly spec: {
+    readonly replication: number;
     readonly data: {
       readonly replicas: number;
       readonly config?: Readonly<Record<string, string>>;
@@ -85,6 +86,10 @@ export interface Variant {
   readonly dataPods?: number;
   readonly whenDeleted?: 'Retain' | 'Delete';
   readonly tls?: object;
+  readonly replication?: number;
+  readonly storageClassName?: string;
+  /** For both components. */
+  readonly template?: object;
 }
 
 function manifest(variant: Variant = {}): object {
@@ -92,8 +97,8 @@ function manifest(variant: Variant = {}): object {
   const { dataPods: replicas = DATA_PODS, whenDeleted = 'Retain' } = variant;
   const { repository, version } = image;
   const resources = { requests: { cpu: '50m', memory: '128Mi' } };
-  const storage = { size: '1Gi' };
-  const each = { storage, resources, config: CONFIG };
+  const storage = { size: '1Gi', storageClassName: variant.storageClassName };
+  const each = { storage, resources, config: CONFIG, template: variant.template };
   return {
     apiVersion: 'matrixkv.io/v1alpha1',
     kind: 'MatrixKVCluster',
@@ -101,6 +106,7 @@ function manifest(variant: Variant = {}): object {
     spec: {
       version,
       image: { repository },
+      replication: variant.replication,
       prophet: { replicas: prophetPods, ...each },
       data: { replicas, ...each },
       failover: { downAfter: `${DOWN_AFTER_MS / 1_000}s`, replaceAfter: '60s' },
@@ -126,8 +132,24 @@ export async function wholeDatabase(): Promise<void> {
 /** Replaces an existing cluster. The next `wholeDatabase()` restores the usual spec. */
 export async function createDatabase(variant: Variant = {}): Promise<void> {
   await deleteDatabase();
+  await applyDatabase(variant);
+  await untilWhole(MAKE_MS);
+}
+
+/** Does not wait. */
+export async function applyDatabase(variant: Variant): Promise<void> {
   await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
   await apply(manifest(variant));
+}
+
+/** Writes enough to give the cluster at least one shard for each MiB. */
+export async function fill(mebibytes: number): Promise<void> {
+  const program = `for (let n = 0; n < ${mebibytes * 16}; n += 1) {
+    const init = { method: 'PUT', body: require('node:crypto').randomBytes(65536) };
+    while (!(await fetch('http://127.0.0.1:8080/v1/kv/filler-' + n, init)).ok);
+  }`;
+  const node = ['node', '--eval', `(async () => { ${program} })()`];
+  await kubectl('exec', '-n', NAMESPACE, `${NAME}-data-0`, '--', ...node);
   await untilWhole(MAKE_MS);
 }
 
@@ -177,9 +199,15 @@ export function allPods(): Promise<readonly Pod[]> {
   return podsOf(NAMESPACE, SELECTOR);
 }
 
-export async function allClaims(): Promise<readonly { readonly metadata: Meta }[]> {
+interface Claim {
+  readonly metadata: Meta;
+  readonly spec: { readonly storageClassName?: string };
+  readonly status: { readonly capacity?: { readonly storage: string } };
+}
+
+export async function allClaims(): Promise<readonly Claim[]> {
   const path = `/api/v1/namespaces/${NAMESPACE}/persistentvolumeclaims`;
-  return (await look<{ readonly items: readonly { readonly metadata: Meta }[] }>(path)).items;
+  return (await look<{ readonly items: readonly Claim[] }>(path)).items;
 }
 
 /** Does not wait for the deletion. */
@@ -236,6 +264,7 @@ async function whatIsMissing(): Promise<string> {
   if (idle !== undefined) return `${idle.metadata.name} is not ready`;
   // The API server's proxy cannot authenticate to a node, so the operator's verdict must suffice.
   if (cluster.status?.tls?.mode === 'Require') return '';
+  if (cluster.spec.replication !== REPLICATION) return '';
   return await missingReplicas(cluster.spec.data.replicas);
 }
 

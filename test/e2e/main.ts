@@ -13,9 +13,9 @@ import { installChart } from './chart.ts';
 import { succeeds } from './command.ts';
 import { saveEvidence } from './evidence.ts';
 import { type EndToEndOptions, HELP, readOptions } from './options.ts';
-import { buildPreviousImage } from './previous-release.ts';
+import { buildReleaseImages } from './previous-release.ts';
 import { say, step } from './progress.ts';
-import { fileOf } from './scenarios.ts';
+import { CORE, fileOf } from './scenarios.ts';
 import { type Session, sessionVariable } from './session.ts';
 import { findPlace, prepare } from './set-up.ts';
 
@@ -48,7 +48,7 @@ async function runEndToEnd(options: EndToEndOptions): Promise<number> {
   const { signal } = stop;
   if (options.isPreparation) {
     await prepare({ undo, signal });
-    await buildPreviousImage(signal);
+    await buildReleaseImages(CORE, signal);
     return EXIT.good;
   }
   const place = await findPlace({ options, undo, signal });

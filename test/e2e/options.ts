@@ -26,12 +26,12 @@ ${SCENARIO_NAMES.map((name) => `  ${name.padEnd(WIDTH)}${SCENARIOS[name]}`).join
   --keep          keep the cluster, and print how to access it
   --reuse NAME    use a cluster from an earlier --keep, and keep it again
   --prepare       only build the cached prerequisites: the node image, kind, kubectl, helm,
-                  and the image of the previous release
+                  and the image of the last release
   --image NAME    test this image (REPOSITORY:VERSION) instead of building one; the cluster must be able to pull it
 
 By default the command creates a kind cluster on this machine. That needs Go 1.26, and either root on Debian or
-Docker, debootstrap and jq. If KUBECONFIG is set, it uses that cluster with --image, and skips from-release and
-the scenarios that stop Nodes.
+Docker, debootstrap and jq. If KUBECONFIG is set, it uses that cluster with --image, and skips the scenarios
+that stop or drain Nodes, or install a release or a StorageClass.
 
 Exit codes: 0 all scenarios passed, 1 failure, 2 usage error, 130 interrupted.
 `;

@@ -1,53 +1,87 @@
-// The release that the upgrade scenario starts from. Its image and chart come from Git history,
-// and its own scripts build the image.
+// The releases that upgrade scenarios start from. Their images and charts come from Git history,
+// and their own scripts build the images.
 
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { CHART_PATH, type Image, installChart, nameOf } from './chart.ts';
+import { CHART_PATH, type Image, installChart, nameOf, purgeChart } from './chart.ts';
 import { run, succeeds } from './command.ts';
+import { createDatabase, deleteDatabase, type Variant } from './database.ts';
 import { step } from './progress.ts';
+import type { ScenarioName } from './scenarios.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const COMMIT = 'eb52e34b6a12456be265a3c7f473d3790b999574';
 
-export const PREVIOUS_IMAGE: Image = {
-  repository: 'localhost/matrixkv',
-  version: `0.1.0-${COMMIT.slice(0, 7)}`,
-};
-
-/** For the options of the scenario. A shallow clone or a source archive lacks the commit. */
-export async function needsHistory(): Promise<{ readonly skip?: string }> {
-  if (await succeeds(['git', '-C', ROOT, 'cat-file', '-e', `${COMMIT}^{commit}`])) return {};
-  return { skip: `This checkout lacks commit ${COMMIT.slice(0, 7)}: run git fetch --unshallow` };
+export interface Release {
+  readonly commit: string;
+  readonly image: Image;
+  readonly scenarios: readonly ScenarioName[];
 }
 
-/** False if the checkout lacks the release. Builds nothing if the image exists. */
-export async function buildPreviousImage(signal: AbortSignal): Promise<boolean> {
-  if ((await needsHistory()).skip !== undefined) return false;
-  const name = nameOf(PREVIOUS_IMAGE);
-  if (await succeeds(['docker', 'image', 'inspect', name])) return true;
+/** The first release with an operator. */
+export const FIRST_RELEASE = releaseAt('eb52e34b6a12456be265a3c7f473d3790b999574', [
+  'from-first-release',
+]);
+export const LAST_RELEASE = releaseAt('c3fd86d82db2f5761d99049a495b771ffd91612e', [
+  'from-release',
+  'off-volume',
+]);
+
+function releaseAt(commit: string, scenarios: readonly ScenarioName[]): Release {
+  const image = { repository: 'localhost/matrixkv', version: `0.1.0-${commit.slice(0, 7)}` };
+  return { commit, image, scenarios };
+}
+
+/** For the options of a scenario. A shallow clone or a source archive lacks the commit. */
+export async function needsHistory({ commit }: Release): Promise<{ readonly skip?: string }> {
+  if (await succeeds(['git', '-C', ROOT, 'cat-file', '-e', `${commit}^{commit}`])) return {};
+  return { skip: `This checkout lacks commit ${commit.slice(0, 7)}: run git fetch --unshallow` };
+}
+
+/** Returns the names of the images that these scenarios need, and builds the missing ones. */
+export async function buildReleaseImages(
+  scenarios: readonly ScenarioName[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const release of [FIRST_RELEASE, LAST_RELEASE]) {
+    const isNeeded = release.scenarios.some((name) => scenarios.includes(name));
+    if (!isNeeded || (await needsHistory(release)).skip !== undefined) continue;
+    await buildImage(release, signal);
+    names.push(nameOf(release.image));
+  }
+  return names;
+}
+
+async function buildImage(release: Release, signal: AbortSignal): Promise<void> {
+  const name = nameOf(release.image);
+  if (await succeeds(['docker', 'image', 'inspect', name])) return;
   await step(`Building ${name}`, async () => {
-    await using source = await extractSource();
+    await using source = await extractSource(release);
     const options = { directory: source.path, signal };
     await run(['npm', 'ci', '--prefer-offline', '--no-audit'], options);
     // The version becomes the tag, which must not replace that of the current image.
-    await run(['npm', 'pkg', 'set', `version=${PREVIOUS_IMAGE.version}`], options);
+    await run(['npm', 'pkg', 'set', `version=${release.image.version}`], options);
     await run(['npm', 'run', 'image'], options);
   });
-  return true;
 }
 
-export async function installPreviousChart(): Promise<void> {
-  await using source = await extractSource();
-  await installChart(PREVIOUS_IMAGE, { chart: join(source.path, CHART_PATH) });
+/** Replaces the chart, the CRDs and the shared cluster with those of a release. */
+export async function installRelease(release: Release, variant: Variant): Promise<void> {
+  await deleteDatabase();
+  await purgeChart();
+  await using source = await extractSource(release);
+  await installChart(release.image, { chart: join(source.path, CHART_PATH) });
+  await createDatabase({ ...variant, image: release.image });
 }
 
-async function extractSource(): Promise<AsyncDisposable & { readonly path: string }> {
+async function extractSource({
+  commit,
+}: Release): Promise<AsyncDisposable & { readonly path: string }> {
   const source = await mkdtempDisposable(join(tmpdir(), 'matrixkv-release-'));
   const archive = join(source.path, 'source.tar');
-  await run(['git', '-C', ROOT, 'archive', '--output', archive, COMMIT]);
+  await run(['git', '-C', ROOT, 'archive', '--output', archive, commit]);
   await run(['tar', '--extract', '--file', archive, '--directory', source.path]);
   return source;
 }

@@ -1,11 +1,19 @@
 // Observes which pods of the shared cluster restart.
 
 import assert from 'node:assert/strict';
-import { allPods, untilTrue } from './database.ts';
-import { isReady, type Pod } from './kubernetes.ts';
+import { allPods, NAME, NAMESPACE, untilTrue } from './database.ts';
+import { isReady, look, type Pod } from './kubernetes.ts';
 import { seconds } from './load.ts';
 
 const ROLL_MS = 360_000;
+
+interface StatefulSet {
+  readonly metadata: { readonly generation: number };
+  readonly spec: {
+    readonly persistentVolumeClaimRetentionPolicy: Record<'whenDeleted' | 'whenScaled', string>;
+  };
+  readonly status: { readonly observedGeneration: number; readonly updateRevision: string };
+}
 
 /** Maps each pod to a value that changes when the pod is recreated or a container restarts. */
 export function incarnationsOf(pods: readonly Pod[]): Readonly<Record<string, string>> {
@@ -33,4 +41,15 @@ export async function rollOut(change: () => Promise<void>): Promise<string> {
   });
   assert.equal(mostAway, 1, 'Pods unavailable at the same time');
   return `${old.size} pods replaced in ${seconds(tookMs)}`;
+}
+
+export function readSets(): Promise<readonly StatefulSet[]> {
+  const sets = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets`;
+  return Promise.all(
+    ['prophet', 'data'].map((part) => look<StatefulSet>(`${sets}/${NAME}-${part}`)),
+  );
+}
+
+export async function readRevisions(): Promise<readonly string[]> {
+  return (await readSets()).map(({ status }) => status.updateRevision);
 }

@@ -5,8 +5,12 @@ import { fileURLToPath } from 'node:url';
 
 export const SCENARIOS = {
   install: 'the chart installs, and a new cluster with TLS becomes ready',
+  'off-volume': 'a cluster that runs outside its volumes is reported and moved onto them',
+  'storage-class': 'a mistyped StorageClass is corrected, and data moves to other volumes',
+  drain: 'drains of one Node after another cost no quorum, even without the operator',
+  'from-first-release': 'operator and nodes are upgraded from the first release',
   'from-release':
-    'operator and nodes are upgraded from the previous release without a failed operation',
+    'operator and nodes are upgraded from the last release without a failed operation',
   monitoring: 'Prometheus discovers and scrapes every pod, and no alert fires',
   failover: 'leadership fails over when the pod of a leader is deleted or killed',
   volume: 'the replicas of a lost volume are re-replicated',

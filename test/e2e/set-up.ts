@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { type Image, nameOf } from './chart.ts';
+import type { Image } from './chart.ts';
 import { run, succeeds } from './command.ts';
 import { findDocker } from './docker.ts';
 import {
@@ -15,7 +15,7 @@ import {
   PROGRAMS,
 } from './kind-cluster.ts';
 import type { EndToEndOptions } from './options.ts';
-import { buildPreviousImage, PREVIOUS_IMAGE } from './previous-release.ts';
+import { buildReleaseImages } from './previous-release.ts';
 import { say, step } from './progress.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -68,8 +68,7 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   if (options.image === undefined) {
     await step(`Building ${image}`, () => run([process.execPath, BUILD], { signal }));
   }
-  const isUpgraded =
-    options.scenarios.includes('from-release') && (await buildPreviousImage(signal));
+  const releases = await buildReleaseImages(options.scenarios, signal);
   const cluster = reuse === undefined ? await createCluster(signal) : await findCluster(reuse);
   process.env['KUBECONFIG'] = cluster.kubeconfig;
   if (isKept || reuse !== undefined) {
@@ -83,7 +82,7 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   } else {
     undo.defer(() => deleteCluster(cluster));
   }
-  await loadImages(cluster, isUpgraded ? [image, nameOf(PREVIOUS_IMAGE)] : [image]);
+  await loadImages(cluster, [image, ...releases]);
   return { image: imageOf(image), ownsMachines: true };
 }
 

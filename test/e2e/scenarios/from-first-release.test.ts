@@ -1,51 +1,38 @@
-// An installation of the previous release is upgraded: first the operator, which must migrate the
+// An installation of the first release is upgraded: first the operator, which must migrate the
 // cluster without restarting a pod, then the nodes.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SUPPORTED_CLUSTER_VERSION } from '../../../src/kernel/cluster/cluster-version.ts';
-import { installChart, purgeChart } from '../chart.ts';
+import { installChart } from '../chart.ts';
 import {
   allClaims,
   allPods,
   changeCluster,
-  createDatabase,
   DATA_PODS,
-  deleteDatabase,
-  NAME,
-  NAMESPACE,
   PROPHET_PODS,
   readCluster,
   untilTrue,
   untilWhole,
 } from '../database.ts';
-import { look } from '../kubernetes.ts';
 import { seconds, underLoad } from '../load.ts';
-import { installPreviousChart, needsHistory, PREVIOUS_IMAGE } from '../previous-release.ts';
+import { FIRST_RELEASE, installRelease, needsHistory } from '../previous-release.ts';
 import { readReport } from '../prophet.ts';
-import { incarnationsOf, rollOut } from '../rollout.ts';
+import { incarnationsOf, readRevisions, readSets, rollOut } from '../rollout.ts';
 import { needsMachines, readSession } from '../session.ts';
 
 const MIGRATE_MS = 120_000;
 
-interface StatefulSet {
-  readonly metadata: { readonly generation: number };
-  readonly spec: {
-    readonly persistentVolumeClaimRetentionPolicy: Record<'whenDeleted' | 'whenScaled', string>;
-  };
-  readonly status: { readonly observedGeneration: number; readonly updateRevision: string };
-}
-
 // It deletes the CRD, so it runs only in a Kubernetes cluster that the tests created.
-test('operator and nodes are upgraded from the previous release', {
+test('operator and nodes are upgraded from the first release', {
   ...needsMachines(),
-  ...(await needsHistory()),
+  ...(await needsHistory(FIRST_RELEASE)),
 }, async (context) => {
   const { image } = readSession();
   // The scenarios that follow need the current operator, even after a failure.
   context.after(() => installChart(image));
   // Applications keep their old client library during an upgrade.
-  const load = { context, setUp: installPreviousRelease, image: PREVIOUS_IMAGE };
+  const load = { context, setUp: installPreviousRelease, image: FIRST_RELEASE.image };
   await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
     assert.equal((await readReport()).clusterVersion, undefined);
     const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
@@ -71,10 +58,7 @@ test('operator and nodes are upgraded from the previous release', {
 });
 
 async function installPreviousRelease(): Promise<void> {
-  await deleteDatabase();
-  await purgeChart();
-  await installPreviousChart();
-  await createDatabase({ image: PREVIOUS_IMAGE, whenDeleted: 'Delete' });
+  await installRelease(FIRST_RELEASE, { whenDeleted: 'Delete' });
   await untilTrue('the StatefulSets own the PVCs', {
     withinMs: MIGRATE_MS,
     problem: () => claimsNotOwnedBy('StatefulSet'),
@@ -105,15 +89,4 @@ async function claimsNotOwnedBy(kind: string): Promise<string> {
     .filter(({ metadata }) => metadata.ownerReferences?.map((owner) => owner.kind).join() !== kind)
     .map(({ metadata }) => `${metadata.name}: ${JSON.stringify(metadata.ownerReferences)}`)
     .join(', ');
-}
-
-function readSets(): Promise<readonly StatefulSet[]> {
-  const sets = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets`;
-  return Promise.all(
-    ['prophet', 'data'].map((part) => look<StatefulSet>(`${sets}/${NAME}-${part}`)),
-  );
-}
-
-async function readRevisions(): Promise<readonly string[]> {
-  return (await readSets()).map(({ status }) => status.updateRevision);
 }

@@ -1,0 +1,87 @@
+// A managed upgrade drains one Node after another and discards its local volumes. It asks only the
+// PodDisruptionBudget, which must work while no operator runs.
+
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { OPERATOR_NAMESPACE, RELEASE } from '../chart.ts';
+import {
+  createDatabase,
+  dataPods,
+  fill,
+  machineOf,
+  NAME,
+  NAMESPACE,
+  readStores,
+  thinShards,
+  untilTrue,
+} from '../database.ts';
+import { isReady, kubectl } from '../kubernetes.ts';
+import { seconds, underLoad } from '../load.ts';
+import { needsMachines } from '../session.ts';
+
+/** With no spare store, every shard needs every pod. */
+const PODS = [0, 1, 2].map((ordinal) => `${NAME}-data-${ordinal}`);
+const REPAIR_MS = 240_000;
+
+test(
+  'Nodes are drained one after another, and lose their data volumes',
+  needsMachines(),
+  async (context) => {
+    const setUp = async (): Promise<void> => {
+      await createDatabase({ dataPods: PODS.length });
+      await fill(24);
+    };
+    await underLoad({ context, setUp, noFailuresAt: ['library'] }, async ({ tell }) => {
+      await using _ = await stopOperator();
+      let repair = Promise.resolve();
+      for (const pod of PODS) {
+        const machine = await machineOf(pod);
+        await Promise.all([drain(context, machine), repair]);
+        await kubectl('delete', 'pvc', `data-${pod}`, '-n', NAMESPACE);
+        await kubectl('delete', 'pod', pod, '-n', NAMESPACE);
+        await kubectl('uncordon', machine);
+        repair = untilReplicated(pod).then((tookMs) =>
+          tell(`${pod} ready after ${seconds(tookMs)}`),
+        );
+      }
+      await repair;
+
+      // An unhealthy pod uses up the budget, but can itself be evicted.
+      const [broken = ''] = PODS;
+      const machine = await machineOf(broken);
+      await kubectl('set', 'image', '-n', NAMESPACE, `pod/${broken}`, 'node=localhost/missing:1');
+      await kubectl('wait', '-n', NAMESPACE, `pod/${broken}`, '--for=condition=Ready=false');
+      await drain(context, machine);
+      await kubectl('uncordon', machine);
+    });
+  },
+);
+
+/** The load has no controller, so it must stay. */
+async function drain(context: TestContext, machine: string): Promise<void> {
+  context.after(() => kubectl('uncordon', machine));
+  const selector = `--pod-selector=app.kubernetes.io/instance=${NAME}`;
+  await kubectl('drain', machine, selector, `--timeout=${REPAIR_MS}ms`);
+}
+
+/** The budget allows the next eviction once the pod is Ready, so no replica may be missing then. */
+async function untilReplicated(pod: string): Promise<number> {
+  const tookMs = await untilTrue(`${pod} is ready`, {
+    withinMs: REPAIR_MS,
+    problem: async () =>
+      (await dataPods()).some((one) => one.metadata.name === pod && isReady(one)) ? '' : pod,
+  });
+  const up = (await readStores()).filter(({ state }) => state === 'up');
+  assert.equal(await thinShards(up), '');
+  return tookMs;
+}
+
+async function stopOperator(): Promise<AsyncDisposable> {
+  const deployment = [`deployment/${RELEASE}`, '-n', OPERATOR_NAMESPACE];
+  const replicas = await kubectl('get', ...deployment, '-o', 'jsonpath={.spec.replicas}');
+  const scale = async (count: string): Promise<void> => {
+    await kubectl('scale', ...deployment, `--replicas=${count}`);
+  };
+  await scale('0');
+  return { [Symbol.asyncDispose]: () => scale(replicas) };
+}

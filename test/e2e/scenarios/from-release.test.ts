@@ -1,0 +1,51 @@
+// An installation of the last release is upgraded: first the operator, which must not restart a
+// pod, then the nodes.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { installChart } from '../chart.ts';
+import { allClaims, allPods, changeCluster, untilTrue, untilWhole } from '../database.ts';
+import { underLoad } from '../load.ts';
+import { installRelease, LAST_RELEASE, needsHistory } from '../previous-release.ts';
+import { incarnationsOf, readRevisions, rollOut } from '../rollout.ts';
+import { needsMachines, readSession } from '../session.ts';
+
+const MIGRATE_MS = 120_000;
+/** As in production.yaml. The last release replaced this list, and the current one merges it. */
+const topologySpreadConstraints = [
+  { maxSkew: 1, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'ScheduleAnyway' },
+];
+
+test('operator and nodes are upgraded from the last release', {
+  ...needsMachines(),
+  ...(await needsHistory(LAST_RELEASE)),
+}, async (context) => {
+  const { image } = readSession();
+  // The scenarios that follow need the current operator, even after a failure.
+  context.after(() => installChart(image));
+  const template = { spec: { topologySpreadConstraints } };
+  const setUp = () => installRelease(LAST_RELEASE, { template });
+  // Applications keep their old client library during an upgrade.
+  const load = { context, setUp, image: LAST_RELEASE.image };
+  await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
+    const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
+    await installChart(image);
+    await untilTrue('the PVCs are protected from pruning', {
+      withinMs: MIGRATE_MS,
+      problem: async () =>
+        (await allClaims())
+          .filter(({ metadata }) => !metadata.annotations?.['argocd.argoproj.io/sync-options'])
+          .map(({ metadata }) => metadata.name)
+          .join(),
+    });
+    await untilWhole(MIGRATE_MS);
+    assert.deepEqual(await readRevisions(), revisions, 'The pod templates changed');
+    assert.deepEqual(incarnationsOf(await allPods()), pods);
+
+    const { repository, version } = image;
+    // Without the template, the scenarios that follow find the usual cluster.
+    const each = { template: null };
+    const spec = { version, image: { repository }, prophet: each, data: each };
+    tell(await rollOut(() => changeCluster(spec)));
+  });
+});
