@@ -43,7 +43,7 @@ spec:
     # Two per zone, so a lost node's shards can be re-replicated in the same zone. To scale later, run
     # `kubectl scale mkv orders --replicas=9`. A node is drained before it is removed.
     replicas: 6
-    # Increase the size to expand the volumes, if the StorageClass allows it. The class is immutable.
+    # You can change both later: the operator expands the volumes, or replaces them one at a time.
     storage: {size: 200Gi, storageClassName: fast-ssd}
     resources:
       requests: {cpu: "2", memory: 8Gi}
