@@ -11,7 +11,6 @@ import { describeOffVolume } from './model/data-location.ts';
 import { checkLostTlsSpec } from './model/tls-mode.ts';
 import { type ClusterObjects, clusterIdOf, type World } from './model/world.ts';
 import { checkReservedOptions } from './objects/reserved-options.ts';
-import { checkTemplates } from './objects/template-checks.ts';
 import { liveSource, type ObjectSource, readObjects } from './observe/cluster-objects.ts';
 import { withConflicts } from './observe/conflicts.ts';
 import { readVolumes } from './observe/persistent-volumes.ts';
@@ -20,6 +19,7 @@ import { readStorageClasses } from './observe/storage-classes.ts';
 import { TlsForbiddenError } from './observe/tls-objects.ts';
 import { TlsObserver, type TlsObserverOptions } from './observe/tls-observer.ts';
 import { type Plan, plan } from './plan/plan.ts';
+import { checkTemplates, checkTemplateTypes } from './plan/template-checks.ts';
 import { retainClaims } from './policies/retain-claims.ts';
 import { invalidSpecStatus } from './status/conditions.ts';
 import { writeStatus } from './status/status-writer.ts';
@@ -93,6 +93,8 @@ export class Controller {
       const result = await this.#reconcileInvalid(objects, world.message);
       return { ...result, requeueAfterMs: result.requeueAfterMs ?? FORBIDDEN_RETRY_MS };
     }
+    const templateError = checkTemplates(world);
+    if (templateError !== '') return this.#reconcileInvalid(objects, templateError);
     const planned = plan(world);
     if (!isLive && mayChangeTlsMode(world, planned)) return this.reconcile(key, { isLive: true });
     // The status comes first: it must record the cluster id before a pod uses it, and
@@ -171,8 +173,11 @@ function keepForbidden(error: unknown): TlsForbiddenError {
 function describeInvalid(objects: ClusterObjects): string {
   try {
     const spec = readSpec(objects.cluster);
-    const input = { ...objects, spec };
-    return checkReservedOptions(spec) || checkTemplates(input) || checkLostTlsSpec(input);
+    return (
+      checkReservedOptions(spec) ||
+      checkTemplateTypes(spec) ||
+      checkLostTlsSpec({ ...objects, spec })
+    );
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

@@ -19,7 +19,12 @@ export async function correctStorage(s: Scenario): Promise<void> {
   const untilClaims = (text: string) => s.untilEqual(() => dataClaims(s), new Array(4).fill(text));
   await s.runCluster({ data: { replicas: 4, storage: { size: '1Ti', storageClassName: 'fats' } } });
   const pods = await s.uids(POD);
-  await s.changeSpec({ data: { storage: { size: '1Gi', storageClassName: 'fast' } } });
+  const sets = await s.uids(SET);
+  const storage = { size: '1Gi', storageClassName: 'fast' };
+  await s.changeSpec({ data: { storage, template: { spec: { nodeSelektor: {} } } } });
+  await s.untilEqual(async () => /nodeSelektor/.test(await s.untilReason('Applying')), true);
+  assert.deepEqual(await s.uids(SET), sets, 'No StatefulSet gives way to an invalid one');
+  await s.changeSpec({ data: { template: null } });
   await untilClaims('1Gi fast');
   await s.untilReason('AllHealthy');
   assert.deepEqual(await s.uids(POD), pods, 'The new StatefulSet adopts the pods');

@@ -38,3 +38,11 @@ test('a shard counts while it waits for a store, but not after it lost its quoru
   world.setStore(2, REPLACED);
   assert.equal(missing(world, 4, 3), 0);
 });
+
+test('a shard that has not reported to a new leader of Prophet counts', () => {
+  const world = worldOf(3, [[1, 2, 3]]);
+  world.leaders.clear();
+  const count = (awaitsReports: boolean) =>
+    countMissingReplicas(world.view(), { storeId: 3, predecessors: [], awaitsReports });
+  assert.deepEqual([count(true), count(false)], [1, 0]);
+});

@@ -10,14 +10,16 @@ export interface NodeStores {
   readonly storeId: StoreId;
   /** The stores of the node's earlier disks. */
   readonly predecessors: readonly StoreId[];
+  /** Prophet's leader is so new that a shard without a leader may only not have reported yet. */
+  readonly awaitsReports?: boolean;
 }
 
 /** Ignores shards that cannot recover by themselves, because they have no quorum to protect. */
 export function countMissingReplicas(cluster: ClusterInfo, node: NodeStores): number {
-  const { storeId, predecessors } = node;
+  const { storeId, predecessors, awaitsReports = false } = node;
   const { shards } = cluster;
   const lagging = shardsOf(cluster, shards.heldBy(storeId)).filter((shard) =>
-    hasLaggingVoter(cluster, shard, storeId),
+    shard.leader === undefined ? awaitsReports : hasLaggingVoter(cluster, shard, storeId),
   );
   const lost = predecessors
     .flatMap((id) => shardsOf(cluster, shards.heldBy(id)))
@@ -34,8 +36,7 @@ export function countMissingReplicas(cluster: ClusterInfo, node: NodeStores): nu
 
 function hasLaggingVoter(cluster: ClusterInfo, shard: ShardInfo, storeId: StoreId): boolean {
   const replica = replicaOn(shard.meta, storeId);
-  if (shard.leader === undefined || replica?.role !== 'voter') return false;
-  return !isCaughtUp(cluster, shard, replica);
+  return replica?.role === 'voter' && !isCaughtUp(cluster, shard, replica);
 }
 
 function hasLostQuorum({ stores }: ClusterInfo, shard: ShardInfo): boolean {

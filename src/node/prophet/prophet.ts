@@ -250,7 +250,8 @@ export class Prophet {
     const predecessors = [...stores.values()]
       .filter(({ id, name }) => name === store.name && cluster.stores.get(id)?.isReplaced)
       .map(({ id }) => id);
-    const missingReplicas = countMissingReplicas(cluster, { storeId, predecessors });
+    const awaitsReports = heartbeats.ageMs(now) < LIMITS.safetyTimeoutMs;
+    const missingReplicas = countMissingReplicas(cluster, { storeId, predecessors, awaitsReports });
     return { ...safety, ...(missingReplicas > 0 && { missingReplicas }) };
   }
 

@@ -1,21 +1,17 @@
 // Writes objects without ever overwriting a foreign object: a new object is created
 // with POST, and an existing one is applied with its uid as a precondition.
 
-import { type Clock, sleep } from '../../kernel/clock.ts';
+import type { Clock } from '../../kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { MANAGER } from '../cluster/names.ts';
 import { isOwnObject } from '../cluster/ownership.ts';
-import { KINDS, type KubeClient } from '../kube/kube-client.ts';
+import type { KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
-import type { KubeObject, ManagedFieldsEntry, StatefulSet } from '../kube/objects.ts';
+import type { KubeObject, ManagedFieldsEntry } from '../kube/objects.ts';
 import { kindOf } from '../kube/resource-paths.ts';
-import { changesClaimTemplate } from '../objects/claim-template.ts';
+import { recreateSet } from './recreate-set.ts';
 import { describeConflict } from '../observe/conflicts.ts';
 import { admissionOf } from '../plan/object-changes.ts';
-
-/** The garbage collector releases the pods of a StatefulSet before it disappears. */
-const DELETION_MS_MAX = 10_000;
-const DELETION_POLL_MS = 100;
 
 export class ObjectWriter {
   readonly #kube: KubeClient;
@@ -29,7 +25,7 @@ export class ObjectWriter {
   }
 
   async write(desired: KubeObject, cluster: MatrixKVCluster): Promise<void> {
-    if (desired.kind === KINDS.statefulSet.kind) await this.#makeWayFor(desired, cluster);
+    if (await recreateSet(desired, { kube: this.#kube, clock: this.#clock, cluster })) return;
     const response = await writeObject(desired, {
       kube: this.#kube,
       conflictOf: (live) => (isOwnObject(live, cluster) ? '' : describeConflict(live, cluster)),
@@ -50,23 +46,6 @@ export class ObjectWriter {
 
   forget(clusterKey: string): void {
     this.#admissions.delete(clusterKey);
-  }
-
-  /** Deletes a StatefulSet whose claim template must change. Its successor adopts the pods. */
-  async #makeWayFor(desired: StatefulSet, cluster: MatrixKVCluster): Promise<void> {
-    const read = (): Promise<StatefulSet | undefined> =>
-      this.#kube.get(KINDS.statefulSet, keyOf(desired));
-    const live = await read();
-    if (!live || !isOwnObject(live, cluster) || !changesClaimTemplate(live, desired)) return;
-    const { uid = '', deletionTimestamp } = live.metadata;
-    if (deletionTimestamp === undefined) {
-      await this.#kube.delete(KINDS.statefulSet, keyOf(live), { uid, orphansDependents: true });
-    }
-    const deadline = this.#clock.now() + DELETION_MS_MAX;
-    while ((await read()) !== undefined) {
-      if (this.#clock.now() > deadline) throw new Error('its predecessor is still being deleted');
-      await sleep(this.#clock, DELETION_POLL_MS);
-    }
   }
 }
 

@@ -140,9 +140,10 @@ class HttpApiServer implements ApiServer {
     return readObject(response, kind);
   }
 
-  async create(object: KubeObject): Promise<KubeObject> {
+  async create(object: KubeObject, { isDryRun = false } = {}): Promise<KubeObject> {
     const kind = kindOf(object);
-    const path = collectionPathOf(kind, object.metadata.namespace) + STRICT_WRITE;
+    const query = isDryRun ? `${STRICT_WRITE}&dryRun=All` : STRICT_WRITE;
+    const path = collectionPathOf(kind, object.metadata.namespace) + query;
     return readObject(await this.#call({ method: 'POST', path, body: object }), kind);
   }
 

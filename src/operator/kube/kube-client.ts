@@ -94,8 +94,8 @@ export interface KubeClient {
    */
   apply(object: KubeObject, options?: { readonly subresource?: 'status' }): Promise<KubeObject>;
 
-  /** Fails with the reason `AlreadyExists` when an object of this name exists. */
-  create(object: KubeObject): Promise<KubeObject>;
+  /** Fails with the reason `AlreadyExists` when it is valid, but an object of this name exists. */
+  create(object: KubeObject, options?: { readonly isDryRun: boolean }): Promise<KubeObject>;
 
   /**
    * JSON merge patch (RFC 7386): `null` removes a field, and a list is replaced as a whole. A

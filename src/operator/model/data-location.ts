@@ -24,7 +24,7 @@ export function dataDirectoryOf(node: Container): string {
   return optionOf(node, 'data-dir') ?? DATA_DIRECTORY;
 }
 
-/** The data directory as a path within the pod's PVC. Undefined unless the node can write there. */
+/** The data directory as a path within the pod's PVC. Undefined if data would not last there. */
 export function pathOnClaim(node: Container | undefined): string | undefined {
   if (node === undefined) return undefined;
   const directory = posix.normalize(`${dataDirectoryOf(node)}/`);
@@ -40,7 +40,9 @@ export function pathOnClaim(node: Container | undefined): string | undefined {
   // The store is in `db`, which another mount could cover.
   if (mounts.some(({ mountPath }) => mountPath === `${directory}db/`)) return undefined;
   const subPath = mount.subPath ?? mount.subPathExpr ?? '';
-  return posix.resolve('/', subPath, directory.slice(mount.mountPath.length));
+  const path = posix.resolve('/', subPath, directory.slice(mount.mountPath.length));
+  // Any other variable may differ for the next pod.
+  return /\$\((?!POD_NAME\))/.test(path) ? undefined : path;
 }
 
 /** The node writes to storage that ends with its pod, so deleting the pod deletes its data. */

@@ -6,9 +6,9 @@ import { ordinalOf } from '../cluster/names.ts';
 import { quantityOf } from '../cluster/quantity.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
-import { SIZE_ANNOTATION, storageOf } from '../objects/claim-template.ts';
+import { recordsStorage, SIZE_ANNOTATION, storageOf } from '../objects/claim-template.ts';
 import { isOffVolume } from './data-location.ts';
-import { claimOf, databaseOf, isClassMissing, podsOf, type World } from './world.ts';
+import { claimOf, databaseOf, isClassMissing, podsOf, setOf, type World } from './world.ts';
 
 export interface Misplaced {
   readonly pod: Pod;
@@ -36,22 +36,21 @@ export function describeMismatch(world: World, claim: VolumeClaim, component: Co
   if (claim.status?.phase !== 'Bound') return '';
   const { size, storageClassName: wanted } = world.spec[component].storage;
   const actual = claim.spec?.storageClassName;
-  if (wanted !== undefined && wanted !== actual && wanted !== storageOf(claim).storageClassName) {
+  const isOfClass =
+    wanted === undefined || [actual, storageOf(claim).storageClassName].includes(wanted);
+  if (!isOfClass && recordsStorage(setOf(world, component))) {
     return `its volume is not of StorageClass ${wanted}`;
   }
+  const storageClass = world.storageClasses?.get(actual ?? '');
+  // Nothing would create a volume of another size.
+  if (storageClass?.provisioner === 'kubernetes.io/no-provisioner') return '';
   const [bytes, capacity] = [quantityOf(size), quantityOf(claim.status.capacity?.storage ?? '')];
   const askedBefore = quantityOf(claim.metadata.annotations?.[SIZE_ANNOTATION] ?? '');
   if (bytes < askedBefore && bytes < capacity) return `its volume is larger than ${size}`;
+  // If in doubt, the operator tries an expansion, which does no harm, and reports its failure.
+  const canExpand = storageClass === undefined || storageClass.allowVolumeExpansion === true;
   const mustGrow = bytes > capacity && bytes !== askedBefore;
-  return mustGrow && growsByReplacement(world, actual) ? `its volume cannot expand to ${size}` : '';
-}
-
-/** If in doubt, the operator tries an expansion, which does no harm, and reports its failure. */
-function growsByReplacement({ storageClasses }: World, name = ''): boolean {
-  const storageClass = storageClasses?.get(name);
-  if (storageClass === undefined || storageClass.allowVolumeExpansion === true) return false;
-  // Nothing would create a larger volume.
-  return storageClass.provisioner !== 'kubernetes.io/no-provisioner';
+  return mustGrow && !canExpand ? `its volume cannot expand to ${size}` : '';
 }
 
 /** Why the storage in the resource cannot take the data, or '' if it can. */
@@ -61,10 +60,9 @@ export function describeUnfit(world: World, component: Component): string {
     return `StorageClass ${storageClassName} does not exist`;
   }
   if (component === 'prophet') return '';
-  const stores = liveStores(world);
-  const total = stores.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const largest = Math.max(0, ...stores.map(({ sizeBytes }) => sizeBytes));
-  const needed = VOLUME_PER_DATA * Math.max(largest, total / world.spec.data.replicas);
+  // The average, because each drain enlarges the other stores for a while.
+  const total = liveStores(world).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const needed = (VOLUME_PER_DATA * total) / world.spec.data.replicas;
   if (needed <= quantityOf(size)) return '';
   return `the data does not fit into ${size}: each volume needs ${formatSize(Math.ceil(needed))}`;
 }

@@ -60,6 +60,14 @@ export function hasClaimTemplateFor(set: StatefulSet | undefined, wanted: Storag
   return isSameQuantity(size, wanted.size) && storageClassName === wanted.storageClassName;
 }
 
+/**
+ * False for the template of an earlier release. Its class was immutable, so a PVC of another class
+ * is the work of a webhook or an administrator, and its successor could be the same.
+ */
+export function recordsStorage(set: StatefulSet | undefined): boolean {
+  return claimTemplateOf(set)?.metadata?.annotations?.[CLASS_ANNOTATION] !== undefined;
+}
+
 /** Kubernetes rejects a change of the template, so such a StatefulSet must be recreated. */
 export function changesClaimTemplate(live: StatefulSet, desired: StatefulSet): boolean {
   const template = claimTemplateOf(desired);

@@ -119,10 +119,11 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
   // A pod that is about to be scaled in is still Ready, and must not pay for an eviction.
   const replicas = Math.max(input.replicas[of], pods.length);
   const needed = of === 'data' || replicas === 1 ? replicas - 1 : Math.floor(replicas / 2) + 1;
+  const wouldLoseData = pods.some(isOffVolume);
   const spec = {
-    minAvailable: pods.some(isOffVolume) ? replicas : needed,
+    minAvailable: wouldLoseData ? replicas : needed,
     selector: { matchLabels: selectorOf(cluster, of) },
-    unhealthyPodEvictionPolicy: 'AlwaysAllow',
+    unhealthyPodEvictionPolicy: wouldLoseData ? 'IfHealthyBudget' : 'AlwaysAllow',
   };
   return ownedObject(cluster, { ...KINDS.disruptionBudget, name: setName(cluster, of) }, { spec });
 }

@@ -18,7 +18,8 @@ import {
   setName,
 } from '../cluster/names.ts';
 import { list, part } from '../cluster/spec-fields.ts';
-import { strategicMerge } from './strategic-merge.ts';
+import { legacyMerge } from './legacy-merge.ts';
+import { type MergeKeys, strategicMerge } from './strategic-merge.ts';
 
 export const CONTAINER = 'node';
 export const CONFIG_HASH_ANNOTATION = 'matrixkv.io/config-hash';
@@ -40,8 +41,8 @@ const GRACE_SECONDS = 30;
  */
 const START_SECONDS_MAX = 3_600;
 
-/** The `patchMergeKey` of each list in a PodSpec that has one. All other lists are atomic. */
-const MERGE_KEYS: ReadonlyMap<string, string> = new Map([
+/** The `patchMergeKey` of each list in a PodSpec that has one. */
+const MERGE_KEYS: MergeKeys = new Map([
   ['containers', 'name'],
   ['env', 'name'],
   ['ephemeralContainers', 'name'],
@@ -93,11 +94,8 @@ export function podTemplate(input: TemplateInput): JsonObject {
       containers: [container(input)],
     },
   };
-  const patch = spec[component].template;
-  const merged = input.isLegacyMerge
-    ? strategicMerge(template, patch, legacyKeyOf)
-    : overlay(template, patch);
-  return withSettings(merged, settingsSource(input));
+  const merge = input.isLegacyMerge ? legacyMerge : overlay;
+  return withSettings(merge(template, spec[component].template), settingsSource(input));
 }
 
 export function podSecurity(input: Pick<TemplateInput, 'platformAssignsUserIds'>): JsonObject {
@@ -190,14 +188,7 @@ function spread(cluster: MatrixKVCluster, component: Component): JsonObject {
 
 /** Applies a patch to a pod template, or a part of one, as `kubectl patch` does. */
 export function overlay(base: JsonObject, over: JsonObject): JsonObject {
-  return strategicMerge(base, over, (field) => MERGE_KEYS.get(field));
-}
-
-/** How earlier releases merged lists: by name if all items have one, and otherwise not at all. */
-function legacyKeyOf(_field: string, patch: readonly unknown[]): string | undefined {
-  return patch.length > 0 && patch.every((item) => isObject(item) && 'name' in item)
-    ? 'name'
-    : undefined;
+  return strategicMerge(base, over, MERGE_KEYS);
 }
 
 /** `envFrom` is an atomic list, but no node starts without its ConfigMap. The last source wins. */

@@ -3,13 +3,14 @@
 
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 
-/** Returns the field that identifies the items of a list, or undefined if the list is atomic. */
-export type MergeKeyOf = (field: string, patch: readonly unknown[]) => string | undefined;
+/** For each list that is merged, the field that identifies its items. Other lists are atomic. */
+export type MergeKeys = ReadonlyMap<string, string>;
 
 const DIRECTIVE = '$patch';
+const KNOWN_DIRECTIVES: readonly unknown[] = [undefined, 'replace', 'delete'];
 
 /** Merges objects recursively and lists by key. `null` deletes a field, and the rest replaces. */
-export function strategicMerge(base: JsonObject, patch: JsonObject, keyOf: MergeKeyOf): JsonObject {
+export function strategicMerge(base: JsonObject, patch: JsonObject, keys: MergeKeys): JsonObject {
   const { [DIRECTIVE]: directive, ...fields } = patch;
   if (directive === 'delete') return {};
   const result: Record<string, unknown> = directive === 'replace' ? {} : { ...base };
@@ -17,11 +18,11 @@ export function strategicMerge(base: JsonObject, patch: JsonObject, keyOf: Merge
     const below = result[name];
     if (value === null) delete result[name];
     else if (isObject(value)) {
-      result[name] = strategicMerge(isObject(below) ? below : {}, value, keyOf);
+      result[name] = strategicMerge(isObject(below) ? below : {}, value, keys);
     } else if (Array.isArray(value)) {
-      const key = keyOf(name, value);
+      const key = keys.get(name);
       const items = Array.isArray(below) ? below.filter(isObject) : [];
-      result[name] = key === undefined ? value : mergeList(items, value, { key, keyOf });
+      result[name] = key === undefined ? value : mergeList(items, value, { key, keys });
     } else result[name] = value;
   }
   return result;
@@ -30,7 +31,7 @@ export function strategicMerge(base: JsonObject, patch: JsonObject, keyOf: Merge
 function mergeList(
   base: readonly JsonObject[],
   patch: readonly unknown[],
-  { key, keyOf }: { readonly key: string; readonly keyOf: MergeKeyOf },
+  { key, keys }: { readonly key: string; readonly keys: MergeKeys },
 ): readonly unknown[] {
   // Kubernetes rejects an item without its key. Earlier releases matched it by name.
   const matches = (item: JsonObject, change: JsonObject): boolean => {
@@ -45,13 +46,11 @@ function mergeList(
   const changes = directed(undefined);
   const matched = kept.map((item) => changes.find((change) => matches(item, change)));
   return [
-    ...kept.map((item, index) => strategicMerge(item, matched[index] ?? {}, keyOf)),
+    ...kept.map((item, index) => strategicMerge(item, matched[index] ?? {}, keys)),
     ...changes
       .filter((change) => !matched.includes(change))
-      .map((change) => strategicMerge({}, change, keyOf)),
+      .map((change) => strategicMerge({}, change, keys)),
     // The API server names what is wrong with these.
     ...patch.filter((item) => !isObject(item) || !KNOWN_DIRECTIVES.includes(item[DIRECTIVE])),
   ];
 }
-
-const KNOWN_DIRECTIVES: readonly unknown[] = [undefined, 'replace', 'delete'];

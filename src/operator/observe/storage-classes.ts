@@ -3,9 +3,10 @@
 
 import type { ClusterSpec } from '../cluster/custom-resource.ts';
 import { COMPONENTS } from '../cluster/names.ts';
-import { quantityOf } from '../cluster/quantity.ts';
+import { isSameQuantity, quantityOf } from '../cluster/quantity.ts';
 import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import { claimsOf, type World } from '../model/world.ts';
+import { storageOf } from '../objects/claim-template.ts';
 
 /** Undefined when a read fails, for example because an older chart does not permit it. */
 export async function readStorageClasses(
@@ -14,10 +15,14 @@ export async function readStorageClasses(
 ): Promise<World['storageClasses']> {
   const names = COMPONENTS.flatMap((component) => {
     const { size, storageClassName: wanted } = objects.spec[component].storage;
-    return claimsOf(objects, component).flatMap(({ spec, status }) => {
+    return claimsOf(objects, component).flatMap((claim) => {
+      const { spec, status } = claim;
       const actual = spec?.storageClassName;
-      const isLargeEnough = quantityOf(status?.capacity?.storage ?? '') >= quantityOf(size);
-      return isLargeEnough && (wanted ?? actual) === actual ? [] : [actual || [], wanted ?? []];
+      const hasSize =
+        status?.phase === 'Bound' &&
+        isSameQuantity(storageOf(claim).size, size) &&
+        quantityOf(status.capacity?.storage ?? '') >= quantityOf(size);
+      return hasSize && (wanted ?? actual) === actual ? [] : [actual || [], wanted ?? []];
     });
   });
   try {

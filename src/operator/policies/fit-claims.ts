@@ -52,7 +52,7 @@ export function resizeOf(world: World): Resize | undefined {
       const capacity = quantityOf(capacityOf(claim));
       if (quantityOf(sizeFor(claim, size)) > capacity) return [describeGrowth(world, claim, size)];
       const isLarger = Math.min(capacity, quantityOf(requestOf(claim))) > quantityOf(above(size));
-      const message = `${component} volumes have a capacity of ${capacityOf(claim)} and cannot shrink to ${size}: to replace them, raise the size to their capacity and then lower it`;
+      const message = `${component} volumes have a capacity of ${capacityOf(claim)} and cannot shrink to ${size}`;
       return isLarger ? [{ reason: 'VolumesCannotShrink', message }] : [];
     });
   });

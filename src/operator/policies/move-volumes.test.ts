@@ -159,6 +159,29 @@ test("Prophet's leader moves last, and a single member gets two more first", () 
   assert.deepEqual(actionsIn({ ...one, pods }), ['add-member demo-prophet-1']);
 });
 
+test('a PVC that is being deleted waits for the other members like any other', () => {
+  const prophet = { storage: { size: '2Gi', storageClassName: 'fast' } };
+  const members = [memberFacts(0, { state: 'Learner' }), memberFacts(1), memberFacts(2)];
+  const claims = (all: readonly VolumeClaim[]) =>
+    all.map((one) => ({ ...one, metadata: { ...one.metadata, deletionTimestamp: 'now' } }));
+  const facts = { spec: { prophet }, database: databaseWith({ members }), claims };
+  assert.deepEqual(actionsIn(asking({ size: '1Gi' }, facts)), []);
+});
+
+test('a drain that enlarges the other stores does not stop a shrink', () => {
+  const { status } = plan(asking({ size: '512Mi' }));
+  const at = (state: StoreView['state']) => {
+    const database = storesWith({ sizeBytes: 400 * MIB }, { state, sizeBytes: 0 });
+    return actionsIn(asking({ size: '512Mi' }, { status, database }));
+  };
+  assert.deepEqual([at('Draining'), at('Removed')], [[], ['move-volume demo-data-0']]);
+});
+
+test('a pod that is unready, as with a full volume, moves first', () => {
+  const pods = { 'demo-data-2': { isReady: false } };
+  assert.deepEqual(actionsIn(asking(FAST, { pods })), ['move-volume demo-data-2']);
+});
+
 test('without replication, a pod is added first', () => {
   const world = asking(FAST, { spec: { replication: 1 } });
   assert.equal(setIn(applied(world), 'data')?.spec?.replicas, 5);
@@ -190,6 +213,10 @@ test('a pod whose data is not on its PVC is reported and drained, and keeps its 
   assert.deepEqual(actionsIn(offVolume()), ['drain demo-data-0']);
   const [action] = plan(offVolume({ database: storesWith({}, { state: 'Removed' }) })).actions;
   assert.deepEqual([action?.type, Object(action).claim], ['move-volume', undefined]);
+  const exited = { isReady: false, waiting: { reason: 'CrashLoopBackOff' }, exitCode: 3 };
+  const database = storesWith({}, { state: 'Removed' });
+  const { actions } = plan(offVolume({ database, pods: { 'demo-data-0': exited } }));
+  assert.deepEqual(actions.flatMap((one) => Object(one).claim ?? []), []);
 });
 
 test('such a pod is neither restarted, suspended nor evicted', () => {

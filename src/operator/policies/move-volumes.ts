@@ -5,6 +5,7 @@
 // Otherwise its volume is replaced like a lost one, and so is that of a Prophet member. Data that
 // has no second copy gets temporary pods.
 
+import { assert } from '../../kernel/assert.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS } from '../cluster/names.ts';
 import type { Action } from '../model/actions.ts';
@@ -13,6 +14,7 @@ import { membersOf } from '../model/membership.ts';
 import { canDrain, describeUnfit, type Misplaced, misplacedPods } from '../model/misplaced-data.ts';
 import {
   isOutdated,
+  isReady,
   podsOf,
   setOf,
   storeOn,
@@ -54,6 +56,7 @@ export function moveVolumes(world: World): Move | undefined {
     const [next] = misplacedPods(world, component).toSorted(
       (a, b) =>
         Number(hasBegun(world, b)) - Number(hasBegun(world, a)) ||
+        Number(isReady(a.pod)) - Number(isReady(b.pod)) ||
         leadershipsOf(world, a.pod) - leadershipsOf(world, b.pod),
     );
     return next === undefined ? [] : [{ next, move: moveVolume(world, next, component) }];
@@ -66,9 +69,11 @@ export function moveVolumes(world: World): Move | undefined {
   return chosen?.move;
 }
 
-/** A store without replicas goes first, because its PVC may hold data that the others lack. */
+/**
+ * The store is draining or holds nothing. An empty store outside its PVC must not wait for a healthy
+ * cluster, because the PVC may hold the data that the cluster lacks.
+ */
 function hasBegun(world: World, { pod, claim }: Misplaced): boolean {
-  if (claim?.metadata.deletionTimestamp !== undefined) return true;
   const store = storeOn(world, pod.metadata.name);
   if (store?.state === 'Draining' || store?.state === 'Removed') return true;
   return claim === undefined && store?.shards === 0;
@@ -85,14 +90,14 @@ function moveVolume(world: World, misplaced: Misplaced, component: Component): M
   if (!world.spec.failover.isAutomatic) {
     return moveOf('WaitingForHuman', 'failover.mode is Manual: set it to Automatic');
   }
-  const unfit = claim === undefined ? '' : describeUnfit(world, component);
+  const unfit = hasBegun(world, misplaced) ? '' : describeUnfit(world, component);
   if (unfit !== '') return moveOf('Blocked', unfit);
   const store = storeOn(world, name);
   if (store?.state === 'Draining') return moveOf('Draining', store.blockedBy);
   const blocker = describeBlocker(world, misplaced, component);
   if (blocker !== '') return moveOf('Waiting', blocker);
   const mustDrain = world.spec.replication === 1;
-  if (store && !hasBegun(world, misplaced) && (mustDrain || canDrain(world, store))) {
+  if (store && !hasBegun(world, misplaced) && (mustDrain || (isReady(pod) && canDrain(world, store)))) {
     return moveOf('Draining', '', { type: 'drain', storeId: store.id, pod: name });
   }
   return moveOf('ReplacingVolume', '', { type: 'move-volume', pod, claim, reason });
@@ -114,7 +119,8 @@ function describeBlocker(world: World, misplaced: Misplaced, component: Componen
     const pods = podsOf(world, of);
     const { replicas } = world.spec[of];
     if (pods.length !== replicas) return `${pods.length} of ${replicas} ${of} pods exist`;
-    const unready = pods.find((one) => !isPodSettled(world, one));
+    // The pod itself may be unready because its volume is full.
+    const unready = pods.find((one) => one !== pod && !isPodSettled(world, one));
     if (unready !== undefined) return `pod ${unready.metadata.name} is not ready yet`;
   }
   const members = membersOf(world) ?? [];
@@ -122,6 +128,9 @@ function describeBlocker(world: World, misplaced: Misplaced, component: Componen
     members.length === world.spec.prophet.replicas &&
     members.every(({ state }) => state === 'Voter');
   if (!isSteady) return "Prophet's membership is changing";
-  const tooOld = component === 'prophet' ? describeVersionBlocker(world, pod.metadata.name) : '';
-  return tooOld || describeDataBlocker(database, '');
+  if (database.isAwaitingReports) return "Prophet's new leader has not heard from all stores yet";
+  const { name } = pod.metadata;
+  if (component === 'data') return describeDataBlocker(database, name);
+  assert(members.length >= MEMBERS_MIN, 'A single member gets two more before it moves');
+  return describeVersionBlocker(world, name);
 }

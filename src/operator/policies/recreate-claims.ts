@@ -7,7 +7,12 @@ import { isSameQuantity } from '../cluster/quantity.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { claimsOf, isClassMissing, podNamed, setOf, type World } from '../model/world.ts';
-import { hasClaimTemplateFor, SIZE_ANNOTATION, storageOf } from '../objects/claim-template.ts';
+import {
+  hasClaimTemplateFor,
+  recordsStorage,
+  SIZE_ANNOTATION,
+  storageOf,
+} from '../objects/claim-template.ts';
 
 export function recreateClaims(world: World): readonly Action[] {
   return COMPONENTS.flatMap((component) => {
@@ -35,6 +40,7 @@ function isOutdated(world: World, claim: VolumeClaim, component: Component): boo
   if (wanted.storageClassName === asked.storageClassName) return false;
   // The PVC of an earlier release does not record whether its class was the default.
   const isRecorded = claim.metadata.annotations?.[SIZE_ANNOTATION] !== undefined;
-  if (isRecorded || wanted.storageClassName !== undefined) return true;
-  return isClassMissing(world, asked.storageClassName);
+  const isChanged =
+    wanted.storageClassName !== undefined && recordsStorage(setOf(world, component));
+  return isRecorded || isChanged || isClassMissing(world, asked.storageClassName);
 }

@@ -50,7 +50,8 @@ function restartHung(world: World, pod: Pod, store: StoreView): Move | undefined
 function replaceVolume(world: World, pod: Pod, store: StoreView): Move | undefined {
   // A store that still sends heartbeats has its disk, whatever Kubernetes reports.
   if (store.state !== 'Down' && store.state !== 'Removed') return undefined;
-  const claim = claimOf(world, pod);
+  // A PVC that the pod does not use is not the cause.
+  const claim = isOffVolume(pod) ? undefined : claimOf(world, pod);
   const loss = claim && describeLoss(claim, failureOf(world, pod), store);
   if (claim === undefined || loss === undefined) return undefined;
   const { isAutomatic, replaceAfterMs } = world.spec.failover;

@@ -3,7 +3,7 @@
 // drain.
 
 import { LABELS, ordinalOf, podName, setName } from '../cluster/names.ts';
-import { describeUnfit, misplacedPods } from '../model/misplaced-data.ts';
+import { misplacedPods } from '../model/misplaced-data.ts';
 import { databaseOf, isReady, setOf, storeOn, type World } from '../model/world.ts';
 import type { Move } from './policy.ts';
 
@@ -48,8 +48,8 @@ function cancelDrain(world: World): Move | undefined {
   const store = pod === undefined ? undefined : storeOn(world, pod);
   if (pod === undefined || store?.state !== 'Draining') return undefined;
   const isMoving = misplacedPods(world, 'data').some((one) => one.pod.metadata.name === pod);
-  const mayMove = world.spec.failover.isAutomatic && describeUnfit(world, 'data') === '';
-  if (ordinalOf(pod) >= world.spec.data.replicas || (isMoving && mayMove)) return undefined;
+  if (ordinalOf(pod) >= world.spec.data.replicas || (isMoving && world.spec.failover.isAutomatic))
+    return undefined;
   return {
     operation: { type: 'ScaleIn', pod, step: 'TakingBack' },
     waitsFor: '',

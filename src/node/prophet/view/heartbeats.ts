@@ -222,6 +222,11 @@ export class Heartbeats {
     return this.#contactAt.has(storeId);
   }
 
+  /** How long this leader has been receiving heartbeats. */
+  ageMs(now: number): number {
+    return now - this.#options.startedAt;
+  }
+
   heartbeatAgeMs(storeId: StoreId, now: number): number {
     return now - (this.#contactAt.get(storeId) ?? this.#options.startedAt);
   }

@@ -12,47 +12,54 @@ import {
 import { list, part } from '../cluster/spec-fields.ts';
 import type { Container, PodTemplate } from '../kube/objects.ts';
 import { dataDirectoryOf, nodeIn, optionOf, pathOnClaim } from '../model/data-location.ts';
-import { type ClusterObjects, setOf } from '../model/world.ts';
-import { CONTAINER, podTemplate } from './pod-template.ts';
-
-type Input = ClusterObjects & { readonly spec: ClusterSpec };
+import { setOf, type World } from '../model/world.ts';
+import { CONTAINER } from '../objects/pod-template.ts';
+import { desiredOf } from './object-changes.ts';
 
 /** With another value, a node would not find its cluster, or would start a second one. */
 const IDENTITY_OPTIONS = ['cluster-id', 'roles', 'initial-prophet'];
 const PORTS = { http: CLIENT_PORT, peer: PEER_PORT };
 
-/** Returns an error message for the user, or '' if both templates are valid. */
-export function checkTemplates(input: Input): string {
+/** The CRD has no schema for the PodSpec. Returns an error message, or '' if the types are right. */
+export function checkTemplateTypes(spec: ClusterSpec): string {
+  return firstProblem((component) => describeMalformed(spec[component].template));
+}
+
+/** Checks the templates that the operator would apply. Returns an error message, or ''. */
+export function checkTemplates(world: World): string {
+  const desired = desiredOf(world);
+  return firstProblem((component) => {
+    const set = setOf({ ...world, owned: desired[component] }, component);
+    return describePod(set?.spec?.template ?? {}, world, component);
+  });
+}
+
+function firstProblem(describe: (component: Component) => string): string {
   for (const component of COMPONENTS) {
-    const malformed = describeMalformed(input.spec[component].template);
-    if (malformed !== '') return `spec.${component}.template: ${malformed}`;
-    const placeholders = { image: 'image', configHash: '', platformAssignsUserIds: false };
-    const template: PodTemplate = podTemplate({ ...input, ...placeholders, component });
-    const problem = describePod(template, input, component);
+    const problem = describe(component);
     if (problem !== '') return `spec.${component}.template ${problem}`;
   }
   return '';
 }
 
-/** The CRD has no schema for the PodSpec, and the checks below rely on these types. */
 function describeMalformed(template: JsonObject): string {
   const isListOf = (value: unknown, isItem: (item: unknown) => boolean): boolean =>
     value === undefined || value === null || (Array.isArray(value) && value.every(isItem));
   const spec = part(template, 'spec');
-  if (!isListOf(spec['containers'], isObject)) return 'spec.containers must be a list of objects';
+  if (!isListOf(spec['containers'], isObject)) return 'needs a list of objects in spec.containers';
   const containers = list(spec, 'containers').filter(isObject);
   const node = containers.find(({ name }) => name === CONTAINER) ?? {};
   const field = ['env', 'envFrom', 'ports', 'volumeMounts'].find(
     (name) => !isListOf(node[name], isObject),
   );
-  if (field !== undefined) return `${field} must be a list of objects`;
+  if (field !== undefined) return `needs a list of objects in ${field}`;
   const isText = (item: unknown): boolean => typeof item === 'string';
   const words = ['command', 'args'].find((name) => !isListOf(node[name], isText));
-  return words === undefined ? '' : `${words} must be a list of strings`;
+  return words === undefined ? '' : `needs a list of strings in ${words}`;
 }
 
-function describePod({ metadata, spec }: PodTemplate, input: Input, of: Component): string {
-  for (const [name, value] of Object.entries(selectorOf(input.cluster, of))) {
+function describePod({ metadata, spec }: PodTemplate, world: World, of: Component): string {
+  for (const [name, value] of Object.entries(selectorOf(world.cluster, of))) {
     if (metadata?.labels?.[name] !== value) return `changes the label ${name}, which selects pods`;
   }
   const node = nodeIn(spec);
@@ -61,7 +68,7 @@ function describePod({ metadata, spec }: PodTemplate, input: Input, of: Componen
   if (imageless !== undefined) {
     return `has no image for the container ${imageless.name}: the name of MatrixKV's container is ${CONTAINER}`;
   }
-  const running = nodeIn(setOf(input, of)?.spec?.template?.spec);
+  const running = nodeIn(setOf(world, of)?.spec?.template?.spec);
   return describeStorage(node, pathOnClaim(running)) || describeIdentity(node);
 }
 

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { worldOf } from '../testing/test-world.ts';
-import { checkTemplates } from './template-checks.ts';
+import { checkTemplates, checkTemplateTypes } from './template-checks.ts';
 
 function check(template: object): string {
-  return checkTemplates(worldOf({ spec: { data: { storage: { size: '1Gi' }, template } } }));
+  const world = worldOf({ spec: { data: { storage: { size: '1Gi' }, template } } });
+  return checkTemplateTypes(world.spec) || checkTemplates(world);
 }
 
 function node(fields: object): object {
@@ -26,6 +27,7 @@ const REJECTED: readonly (readonly [object, RegExp])[] = [
   [node({ args: ['--data-dir', '/tmp'] }), NO_MOUNT],
   [node({ args: ['--data-dir=/data/other'] }), /from \/matrixkv to \/other/],
   [node({ volumeMounts: [{ mountPath: '/data', subPath: 'kv' }] }), /to \/kv\/matrixkv/],
+  [node({ volumeMounts: [{ mountPath: '/data', subPathExpr: '$(NODE_NAME)' }] }), NO_MOUNT],
   [node({ env: null }), /POD_NAME or MATRIXKV_NAME/],
   [node({ env: [{ name: 'MATRIXKV_ADVERTISE', $patch: 'delete' }] }), /MATRIXKV_ADVERTISE/],
   [node({ env: [{ name: 'MATRIXKV_CLUSTER_ID', value: 'other' }] }), /option cluster-id/],
@@ -35,9 +37,9 @@ const REJECTED: readonly (readonly [object, RegExp])[] = [
     { spec: { containers: [{ name: 'matrixkv', env: [] }] } },
     /no image for the container matrixkv/,
   ],
-  [{ spec: { containers: { name: 'node' } } }, /spec.containers must be a list/],
-  [node({ volumeMounts: { name: 'data', mountPath: '/tmp' } }), /volumeMounts must be a list/],
-  [node({ env: ['A=1'] }), /env must be a list of objects/],
+  [{ spec: { containers: { name: 'node' } } }, /list of objects in spec.containers/],
+  [node({ volumeMounts: { name: 'data', mountPath: '/tmp' } }), /list of objects in volumeMounts/],
+  [node({ env: ['A=1'] }), /list of objects in env/],
   [{ metadata: { labels: { 'app.kubernetes.io/instance': 'x' } } }, /label app.kubernetes.io/],
 ];
 
