@@ -38,7 +38,11 @@ for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.values.y
   const name = file.replace('.values.yaml', '');
   test(`the objects of ${name} match the golden file`, { skip }, async () => {
     const path = join(GOLDEN, `${name}.yaml`);
-    const actual = await template('--values', join(GOLDEN, file));
+    // Versions of Helm differ in the blank lines after a document.
+    const actual = (await template('--values', join(GOLDEN, file))).replace(
+      /\n+(---\n|$)/g,
+      '\n$1',
+    );
     if (isRewriting) await writeFile(path, actual);
     assert.equal(actual, await readFile(path, 'utf8'));
   });

@@ -20,7 +20,6 @@ spec:
     matchLabels:
       app.kubernetes.io/name: matrixkv-operator
       app.kubernetes.io/instance: matrixkv-operator
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: v1
@@ -35,7 +34,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -108,7 +106,6 @@ rules:
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors]
     verbs: [get, create, patch, delete]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -129,7 +126,6 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
-
 ---
 # Source: matrixkv-operator/templates/user-roles.yaml
 # Kubernetes aggregates these rules into the built-in roles view, edit and admin.
@@ -149,7 +145,6 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch]
-
 ---
 # Source: matrixkv-operator/templates/user-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -169,7 +164,6 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -188,7 +182,6 @@ subjects:
   - kind: ServiceAccount
     name: matrixkv-operator
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -207,7 +200,6 @@ subjects:
   - kind: ServiceAccount
     name: matrixkv-operator
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 # The Lease for leader election among the operator's replicas.
@@ -231,7 +223,6 @@ rules:
     resources: [leases]
     resourceNames: [matrixkv-operator]
     verbs: [get, update, patch]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -251,7 +242,6 @@ subjects:
   - kind: ServiceAccount
     name: matrixkv-operator
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/deployment.yaml
 apiVersion: apps/v1
@@ -352,7 +342,6 @@ spec:
               app.kubernetes.io/name: matrixkv-operator
               app.kubernetes.io/instance: matrixkv-operator
           matchLabelKeys: [pod-template-hash]
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -390,7 +379,6 @@ spec:
         whenDeleted is Retain, but the PVCs still have owner references that would delete them with the
         cluster. Make sure that the operator is running and spec.paused is false, and retry when
         status.volumesDeletedWithCluster is false
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 # Evaluated once per MatrixKVCluster in the namespace: the request for a Namespace carries its own name
@@ -424,7 +412,6 @@ spec:
         + ', whose spec.deletionProtection is true. To delete the namespace and all its data, first run: ' +
         'kubectl patch mkv ' + params.metadata.name + ' -n ' + params.metadata.namespace
         + ' --type merge -p \'{"spec":{"deletionProtection":false}}\''
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -471,7 +458,6 @@ spec:
         'The PVC belongs to MatrixKVCluster ' + params.metadata.name
         + ', whose spec.deletionProtection is true. To delete this one volume, first run: kubectl annotate pvc '
         + oldObject.metadata.name + ' -n ' + params.metadata.namespace + ' matrixkv.io/allow-deletion=true'
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 # Deleting a CRD deletes its objects without admission checks, and a policy cannot look up clusters in
@@ -501,7 +487,6 @@ spec:
       message: >-
         Deleting this CRD deletes every MatrixKVCluster, including those with spec.deletionProtection.
         To do so, first run: helm uninstall matrixkv-operator -n matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -518,7 +503,6 @@ metadata:
 spec:
   policyName: matrixkv-operator.matrixkv-system.deletion-protection
   validationActions: [Deny]
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -536,7 +520,6 @@ spec:
   policyName: matrixkv-operator.matrixkv-system.namespace-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -554,7 +537,6 @@ spec:
   policyName: matrixkv-operator.matrixkv-system.volume-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -589,7 +571,6 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-weight: "-1"
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -616,7 +597,6 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list]
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -638,7 +618,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator-test}
 subjects:
   - {kind: ServiceAccount, name: matrixkv-operator-test, namespace: matrixkv-system}
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: v1
@@ -682,4 +661,3 @@ spec:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities: {drop: [ALL]}
-

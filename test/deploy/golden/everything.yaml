@@ -24,7 +24,6 @@ spec:
         - namespaceSelector:
             matchLabels:
               kubernetes.io/metadata.name: monitoring
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: v1
@@ -41,7 +40,6 @@ metadata:
     helm.sh/chart: matrixkv-operator-0.1.0
   annotations:
     example.com/role: keeper
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -101,7 +99,6 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -122,7 +119,6 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
-
 ---
 # Source: matrixkv-operator/templates/user-roles.yaml
 # Kubernetes aggregates these rules into the built-in roles view, edit and admin.
@@ -142,7 +138,6 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch]
-
 ---
 # Source: matrixkv-operator/templates/user-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -162,7 +157,6 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores, matrixkvkeyspaces]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -181,7 +175,6 @@ subjects:
   - kind: ServiceAccount
     name: keeper
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -200,7 +193,6 @@ subjects:
   - kind: ServiceAccount
     name: keeper
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 # The Lease for leader election among the operator's replicas.
@@ -224,7 +216,6 @@ rules:
     resources: [leases]
     resourceNames: [kv]
     verbs: [get, update, patch]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -244,7 +235,6 @@ subjects:
   - kind: ServiceAccount
     name: keeper
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/deployment.yaml
 apiVersion: apps/v1
@@ -364,7 +354,6 @@ spec:
       tolerations:
         - key: system
           operator: Exists
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -402,7 +391,6 @@ spec:
         whenDeleted is Retain, but the PVCs still have owner references that would delete them with the
         cluster. Make sure that the operator is running and spec.paused is false, and retry when
         status.volumesDeletedWithCluster is false
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 # Evaluated once per MatrixKVCluster in the namespace: the request for a Namespace carries its own name
@@ -436,7 +424,6 @@ spec:
         + ', whose spec.deletionProtection is true. To delete the namespace and all its data, first run: ' +
         'kubectl patch mkv ' + params.metadata.name + ' -n ' + params.metadata.namespace
         + ' --type merge -p \'{"spec":{"deletionProtection":false}}\''
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -483,7 +470,6 @@ spec:
         'The PVC belongs to MatrixKVCluster ' + params.metadata.name
         + ', whose spec.deletionProtection is true. To delete this one volume, first run: kubectl annotate pvc '
         + oldObject.metadata.name + ' -n ' + params.metadata.namespace + ' matrixkv.io/allow-deletion=true'
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 # Deleting a CRD deletes its objects without admission checks, and a policy cannot look up clusters in
@@ -513,7 +499,6 @@ spec:
       message: >-
         Deleting this CRD deletes every MatrixKVCluster, including those with spec.deletionProtection.
         To do so, first run: helm uninstall matrixkv-operator -n matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -530,7 +515,6 @@ metadata:
 spec:
   policyName: kv.matrixkv-system.deletion-protection
   validationActions: [Deny]
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -548,7 +532,6 @@ spec:
   policyName: kv.matrixkv-system.namespace-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -566,7 +549,6 @@ spec:
   policyName: kv.matrixkv-system.volume-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
-
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -601,7 +583,6 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-weight: "-1"
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -628,7 +609,6 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list]
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -650,7 +630,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: kv-test}
 subjects:
   - {kind: ServiceAccount, name: kv-test, namespace: matrixkv-system}
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: v1
@@ -701,4 +680,3 @@ spec:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities: {drop: [ALL]}
-

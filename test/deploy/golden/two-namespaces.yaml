@@ -20,7 +20,6 @@ spec:
     matchLabels:
       app.kubernetes.io/name: matrixkv-operator
       app.kubernetes.io/instance: matrixkv-operator
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: v1
@@ -35,7 +34,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -109,7 +107,6 @@ rules:
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors]
     verbs: [get, create, patch, delete]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -183,7 +180,6 @@ rules:
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors]
     verbs: [get, create, patch, delete]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 # The Lease for leader election among the operator's replicas.
@@ -207,7 +203,6 @@ rules:
     resources: [leases]
     resourceNames: [matrixkv-operator]
     verbs: [get, update, patch]
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -227,7 +222,6 @@ subjects:
   - kind: ServiceAccount
     name: matrixkv-operator
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -247,7 +241,6 @@ subjects:
   - kind: ServiceAccount
     name: matrixkv-operator
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -267,7 +260,6 @@ subjects:
   - kind: ServiceAccount
     name: matrixkv-operator
     namespace: matrixkv-system
-
 ---
 # Source: matrixkv-operator/templates/deployment.yaml
 apiVersion: apps/v1
@@ -365,7 +357,6 @@ spec:
               app.kubernetes.io/name: matrixkv-operator
               app.kubernetes.io/instance: matrixkv-operator
           matchLabelKeys: [pod-template-hash]
-
 ---
 # Source: matrixkv-operator/templates/pod-monitors.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -398,7 +389,6 @@ spec:
           sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
           targetLabel: matrixkv_operator
         - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
-
 ---
 # Source: matrixkv-operator/templates/pod-monitors.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -455,7 +445,6 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-weight: "-1"
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -488,7 +477,6 @@ rules:
     resources: [secrets]
     resourceNames: [demo-operator]
     verbs: [get]
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -510,7 +498,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator-test}
 subjects:
   - {kind: ServiceAccount, name: matrixkv-operator-test, namespace: matrixkv-system}
-
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: v1
@@ -553,4 +540,3 @@ spec:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities: {drop: [ALL]}
-
