@@ -22,8 +22,8 @@ interface Rendered {
 
 const promtool = findProgram('promtool');
 
-const MONITORS_ONLY = ['--api-versions', 'monitoring.coreos.com/v1'];
-const ALL_CRDS = [...MONITORS_ONLY, '--api-versions', 'monitoring.coreos.com/v1/PrometheusRule'];
+const MONITORS_ONLY = served('ServiceMonitor', 'PodMonitor');
+const ALL_CRDS = served('ServiceMonitor', 'PodMonitor', 'PrometheusRule');
 const MONITORS = ['PodMonitor', 'PodMonitor'];
 const BOTH = [...MONITORS, 'PrometheusRule'];
 
@@ -31,6 +31,8 @@ const MODES: readonly (readonly [when: string, options: string[], kinds: string[
   ['without the CRDs', [], []],
   ['with the CRDs', ALL_CRDS, BOTH],
   ['with only the CRDs of the monitors', MONITORS_ONLY, MONITORS],
+  ['with only the CRD of ServiceMonitors', served('ServiceMonitor'), []],
+  ['without the CRD of PodMonitors', served('ServiceMonitor', 'PrometheusRule'), []],
   ['with podMonitors=Never', [...ALL_CRDS, '--set', 'monitoring.podMonitors=Never'], []],
   ['with prometheusRule=Never', [...ALL_CRDS, '--set=monitoring.prometheusRule=Never'], MONITORS],
   ['with prometheusRule=Always', ['--set', 'monitoring.prometheusRule=Always'], ['PrometheusRule']],
@@ -158,6 +160,12 @@ suite('relabeling', { skip: helm.skip || promtool.skip, concurrency: true }, () 
     assert.deepEqual(targets, [NODE_TARGET, OPERATOR_TARGET, { instance: '192.0.2.2:8080' }]);
   });
 });
+
+/** Helm lists the group as well as each of its kinds. */
+function served(...kinds: readonly string[]): string[] {
+  const group = 'monitoring.coreos.com/v1';
+  return [group, ...kinds.map((kind) => `${group}/${kind}`)].map((api) => `--api-versions=${api}`);
+}
 
 async function render(options: readonly string[]): Promise<readonly Rendered[]> {
   const text = await template('--set', 'crds.install=false,monitoring.dashboard=false', ...options);

@@ -74,7 +74,7 @@ networkPolicy:
 
 monitoring:
   # Whether to create PodMonitors for the operator and its clusters: Auto, Always or Never. Auto creates
-  # them if the Prometheus Operator is installed. Otherwise, scrape by the pods' prometheus.io annotations.
+  # them if their CRD is installed. Otherwise, scrape by the pods' prometheus.io annotations.
   # A cluster with spec.tls gets its own PodMonitor from the operator, with the same labels and interval.
   podMonitors: Auto
   # Whether to create a PrometheusRule with the alerts in files/alerts.yaml: Auto, Always or Never. Auto

@@ -54,18 +54,18 @@ yes
 {{- end -}}
 {{- end }}
 
-{{/* Non-empty if the chart should create PodMonitors. */}}
+{{/* Non-empty if the chart should create PodMonitors. Some collectors install only a few CRDs of the group. */}}
 {{- define "operator.podMonitors" -}}
 {{- $mode := .Values.monitoring.podMonitors -}}
-{{- if or (eq $mode "Always") (and (eq $mode "Auto") (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1")) -}}
+{{- if or (eq $mode "Always") (and (eq $mode "Auto") (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1/PodMonitor")) -}}
 yes
 {{- end -}}
 {{- end }}
 
 {{/*
-Non-empty if the chart should create the PrometheusRule. Auto needs the kind itself, because some
-collectors install only the CRDs of the monitors. It also needs the PodMonitors, because the rules select
-by their target labels. The value is absent after `helm upgrade --reuse-values` from an older chart.
+Non-empty if the chart should create the PrometheusRule. Auto also needs the PodMonitors, because the
+rules select by their target labels. The value is absent after `helm upgrade --reuse-values` from an older
+chart.
 */}}
 {{- define "operator.prometheusRule" -}}
 {{- $mode := .Values.monitoring.prometheusRule | default "Auto" -}}
