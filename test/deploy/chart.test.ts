@@ -4,7 +4,8 @@
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { cp, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
@@ -128,6 +129,21 @@ for (const [options, areFixed] of USER_IDS) {
     assert.equal(text.match(/runAsNonRoot: true/g)?.length, 2);
   });
 }
+
+test('the chart is a conditional subchart, also under an alias', { skip }, async () => {
+  await using parent = await mkdtempDisposable(join(tmpdir(), 'matrixkv-parent-'));
+  await cp(CHART, join(parent.path, 'charts/matrixkv-operator'), { recursive: true });
+  const dependency = { name: 'matrixkv-operator', version: '*', alias: 'kvOperator' };
+  const dependencies = [{ ...dependency, condition: 'kvOperator.enabled' }];
+  const chart = { apiVersion: 'v2', name: 'platform', version: '1.0.0', dependencies };
+  await writeFile(join(parent.path, 'Chart.yaml'), JSON.stringify(chart));
+  const render = (isEnabled: boolean): Promise<string> => {
+    const values = `global.region=eu,kvOperator.enabled=${isEnabled}`;
+    return runProgram(helm, ['template', 'all', parent.path, '--set', values]);
+  };
+  assert.match(await render(true), /^kind: Deployment\nmetadata:\n {2}name: all-kvoperator$/m);
+  assert.equal((await render(false)).trim(), '');
+});
 
 const MISTAKES: readonly (readonly [mistake: string, complaint: RegExp])[] = [
   ['replica=1', /replica/],

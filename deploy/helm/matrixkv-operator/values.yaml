@@ -1,5 +1,6 @@
 # Values of the MatrixKV operator chart. All are optional: `helm install matrixkv-operator <this chart>`.
-# values.schema.json rejects unknown names and wrong types.
+# values.schema.json rejects unknown names and wrong types. It accepts `enabled` and `global` for a parent
+# chart, and no template reads them.
 
 image:
   # Also the default for clusters without spec.image.repository. Their tag is their spec.version.

@@ -1,5 +1,6 @@
+{{/* In a subchart, .Chart.Name is the alias, which need not be a valid name for an object. */}}
 {{- define "operator.name" -}}
-{{- .Values.nameOverride | default .Chart.Name | trunc 40 | trimSuffix "-" -}}
+{{- .Values.nameOverride | default (.Chart.Name | lower | replace "_" "-") | trunc 40 | trimSuffix "-" -}}
 {{- end }}
 
 {{/* The release name, with the chart name appended unless the release name already contains it. */}}
