@@ -9,7 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
+import { must } from '../../src/kernel/assert.ts';
 import { isObject, type JsonObject } from '../../src/kernel/json-reader.ts';
+import { LABELS } from '../../src/operator/cluster/names.ts';
 import { runProgram } from './programs.ts';
 import { CHART, helm, template } from './rendered-chart.ts';
 
@@ -23,7 +25,21 @@ const { skip } = helm;
 
 async function objects(...options: readonly string[]): Promise<readonly JsonObject[]> {
   const documents = parseAllDocuments(await template(...options));
+  // Helm accepts a duplicate key, but Flux and Kustomize do not.
+  assert.deepEqual(
+    documents.flatMap(({ errors }) => errors.map(({ message }) => message)),
+    [],
+  );
   return documents.map((document): unknown => document.toJS()).filter(isObject);
+}
+
+/** The first object of this kind with these values. */
+async function objectWith(values: object, kind: string): Promise<JsonObject> {
+  const options = Object.entries({ crds: { install: false }, ...values }).map(
+    ([name, value]) => `--set-json=${name}=${JSON.stringify(value)}`,
+  );
+  const found = (await objects(...options)).find((object) => object['kind'] === kind);
+  return must(found, `The chart has a ${kind}`);
 }
 
 function describe(object: JsonObject): string {
@@ -143,6 +159,26 @@ test('the chart is a conditional subchart, also under an alias', { skip }, async
   };
   assert.match(await render(true), /^kind: Deployment\nmetadata:\n {2}name: all-kvoperator$/m);
   assert.equal((await render(false)).trim(), '');
+});
+
+test("a user's labels and annotations replace the chart's, except in selectors", {
+  skip,
+}, async () => {
+  const own = { 'app.kubernetes.io/part-of': 'platform', 'app.kubernetes.io/version': '' };
+  const podLabels = { ...own, 'app.kubernetes.io/name': 'a', 'app.kubernetes.io/instance': 'b' };
+  const podAnnotations = { 'prometheus.io/scrape': 'false' };
+  const { spec } = Object(await objectWith({ podLabels, podAnnotations }, 'Deployment'));
+  assert.partialDeepStrictEqual(spec.template.metadata, {
+    labels: { ...own, ...spec.selector.matchLabels, [LABELS.operator]: 'true' },
+    annotations: { ...podAnnotations, 'prometheus.io/port': '8080' },
+  });
+  const monitoring = {
+    podMonitors: 'Always',
+    prometheusRule: 'Always',
+    podMonitorLabels: podLabels,
+  };
+  const rule = await objectWith({ monitoring }, 'PrometheusRule');
+  assert.partialDeepStrictEqual(rule['metadata'], { labels: podLabels });
 });
 
 const MISTAKES: readonly (readonly [mistake: string, complaint: RegExp])[] = [

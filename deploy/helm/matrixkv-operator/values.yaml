@@ -57,7 +57,8 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# Settings for the operator's pods.
+# Settings for the operator's pods. Labels and annotations replace the chart's own, except the labels that
+# selectors need: app.kubernetes.io/name, app.kubernetes.io/instance and matrixkv.io/operator.
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}

@@ -17,6 +17,8 @@ export const LABELS = {
   clusterId: 'matrixkv.io/cluster-id',
   /** On pods with TLS: their mode. */
   tls: 'matrixkv.io/tls',
+  /** On the operator's pods. The chart lets no user change it. */
+  operator: 'matrixkv.io/operator',
 } as const;
 
 /** On the PVCs of a bootstrapped cluster: the number of Prophet members. */

@@ -42,6 +42,12 @@ export interface AccountKeys {
   readonly keys: string;
 }
 
+/** The first also admits the pod of `helm test`, but the chart's `podLabels` may replace it. */
+const OPERATOR_LABELS = [
+  { 'app.kubernetes.io/part-of': 'matrixkv' },
+  { [LABELS.operator]: 'true' },
+];
+
 const ANY_PROMETHEUS = {
   namespaceSelector: {},
   podSelector: {
@@ -78,16 +84,16 @@ export function networkPolicy(
   const { clients } = tls.networkPolicy;
   const ports = (...numbers: number[]): JsonObject[] =>
     numbers.map((port) => ({ port, protocol: 'TCP' }));
-  const operator = {
+  const operators = OPERATOR_LABELS.map((matchLabels) => ({
     namespaceSelector: {
       matchLabels: { 'kubernetes.io/metadata.name': options.operatorNamespace },
     },
-    podSelector: { matchLabels: { 'app.kubernetes.io/part-of': 'matrixkv' } },
-  };
+    podSelector: { matchLabels },
+  }));
   const scrapers = options.metricsFrom.length > 0 ? options.metricsFrom : [ANY_PROMETHEUS];
   const ingress = [
     { from: [{ podSelector: {} }] },
-    { from: [operator, ...scrapers], ports: ports(CLIENT_PORT) },
+    { from: [...operators, ...scrapers], ports: ports(CLIENT_PORT) },
     // A rule with an empty `from` would admit everyone.
     ...(clients.length === 0 ? [] : [{ from: clients, ports: ports(CLIENT_PORT, PEER_PORT) }]),
   ];

@@ -258,19 +258,20 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: matrixkv-operator
         app.kubernetes.io/instance: matrixkv-operator
-        app.kubernetes.io/version: "0.1.0"
-        app.kubernetes.io/part-of: matrixkv
         app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: matrixkv-operator
+        app.kubernetes.io/part-of: matrixkv
+        app.kubernetes.io/version: 0.1.0
         helm.sh/chart: matrixkv-operator-0.1.0
+        matrixkv.io/operator: "true"
         team: storage
       annotations:
-        kubectl.kubernetes.io/default-container: operator
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "8080"
-        prometheus.io/path: /metrics
         example.com/note: hello
+        kubectl.kubernetes.io/default-container: operator
+        prometheus.io/path: /metrics
+        prometheus.io/port: "8080"
+        prometheus.io/scrape: "true"
     spec:
       serviceAccountName: keeper
       imagePullSecrets:

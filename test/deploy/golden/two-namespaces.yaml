@@ -283,12 +283,13 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: matrixkv-operator
         app.kubernetes.io/instance: matrixkv-operator
-        app.kubernetes.io/version: "0.1.0"
-        app.kubernetes.io/part-of: matrixkv
         app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: matrixkv-operator
+        app.kubernetes.io/part-of: matrixkv
+        app.kubernetes.io/version: 0.1.0
         helm.sh/chart: matrixkv-operator-0.1.0
+        matrixkv.io/operator: "true"
       annotations:
         kubectl.kubernetes.io/default-container: operator
     spec:
@@ -365,11 +366,11 @@ metadata:
   name: matrixkv-operator
   namespace: matrixkv-system
   labels:
-    app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/version: 0.1.0
     helm.sh/chart: matrixkv-operator-0.1.0
     release: prometheus
 spec:
@@ -397,11 +398,11 @@ metadata:
   name: matrixkv-operator-clusters
   namespace: matrixkv-system
   labels:
-    app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/version: 0.1.0
     helm.sh/chart: matrixkv-operator-0.1.0
     release: prometheus
 spec:

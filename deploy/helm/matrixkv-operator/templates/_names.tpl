@@ -78,10 +78,27 @@ yes
 
 {{/* The labels of the PodMonitors and the PrometheusRule, by which a Prometheus selects them. */}}
 {{- define "operator.monitoringLabels" -}}
-{{ include "operator.labels" . }}
-{{- with .Values.monitoring.podMonitorLabels }}
-{{ toYaml . }}
+{{- $labels := include "operator.labels" . | fromYaml -}}
+{{- mergeOverwrite $labels (.Values.monitoring.podMonitorLabels | default dict) | toYaml -}}
 {{- end }}
+
+{{/*
+podLabels replace the chart's labels, except those that a selector needs. The NetworkPolicy of a cluster
+with spec.tls admits the operator by matrixkv.io/operator.
+*/}}
+{{- define "operator.podLabels" -}}
+{{- $labels := include "operator.labels" . | fromYaml -}}
+{{- $selected := set (include "operator.selector" . | fromYaml) "matrixkv.io/operator" "true" -}}
+{{- mergeOverwrite $labels (.Values.podLabels | default dict) $selected | toYaml -}}
+{{- end }}
+
+{{- define "operator.podAnnotations" -}}
+{{- $annotations := dict "kubectl.kubernetes.io/default-container" "operator" -}}
+{{- if not (include "operator.podMonitors" .) -}}
+{{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "prometheus.io/path" "/metrics" -}}
+{{- $annotations = merge $annotations $scrape -}}
+{{- end -}}
+{{- mergeOverwrite $annotations (.Values.podAnnotations | default dict) | toYaml -}}
 {{- end }}
 
 {{/*

@@ -13,20 +13,9 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "operator.labels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "operator.podLabels" . | nindent 8 }}
       annotations:
-        kubectl.kubernetes.io/default-container: operator
-        {{- if not (include "operator.podMonitors" .) }}
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "8080"
-        prometheus.io/path: /metrics
-        {{- end }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "operator.podAnnotations" . | nindent 8 }}
     spec:
       serviceAccountName: {{ include "operator.serviceAccount" . }}
       {{- with .Values.image.pullSecrets }}
