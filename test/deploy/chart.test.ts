@@ -181,6 +181,62 @@ test("a user's labels and annotations replace the chart's, except in selectors",
   assert.partialDeepStrictEqual(rule['metadata'], { labels: podLabels });
 });
 
+const DIGEST = `sha256:${'0a'.repeat(32)}`;
+const APP_VERSION: string = parse(await readFile(join(CHART, 'Chart.yaml'), 'utf8')).appVersion;
+const IMAGES: readonly (readonly [values: object, image: string, version: string])[] = [
+  [{ tag: '1.2.3-rc.1' }, 'kv:1.2.3-rc.1', '1.2.3-rc.1'],
+  [{ tag: `1.2.3@${DIGEST}` }, `kv:1.2.3@${DIGEST}`, '1.2.3'],
+  [{ tag: DIGEST }, `kv:${APP_VERSION}@${DIGEST}`, APP_VERSION],
+  [{ tag: `@${DIGEST}` }, `kv:${APP_VERSION}@${DIGEST}`, APP_VERSION],
+  [{ repository: 'kv@sha256', tag: DIGEST.slice(7) }, `kv@${DIGEST}`, APP_VERSION],
+  [{ tag: 'latest' }, 'kv:latest', APP_VERSION],
+];
+
+for (const [values, image, version] of IMAGES) {
+  test(`helm test runs the operator's image ${image} in every pod`, { skip }, async () => {
+    const all = { image: { repository: 'kv', ...values } };
+    const [operator] = Object(await objectWith(all, 'Deployment')).spec.template.spec.containers;
+    const pod = await objectWith(all, 'Pod');
+    assert.deepEqual([operator.image, Object(pod).spec.containers[0].image], [image, image]);
+    const repository = { name: 'MATRIXKV_OPERATOR_IMAGE_REPOSITORY', value: 'kv' };
+    assert.partialDeepStrictEqual(operator.env, [repository]);
+    const node = { template: { spec: { containers: [{ name: 'node', image }] } } };
+    assert.partialDeepStrictEqual(testSpecOf(pod), { version, prophet: node, data: node });
+  });
+}
+
+test("helm test pulls and places its pods like the operator's", { skip }, async () => {
+  const terms = [{ matchExpressions: [{ key: 'pool', operator: 'Exists' }] }];
+  const nodeAffinity = {
+    requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms },
+  };
+  const placement = {
+    nodeSelector: { 'kubernetes.io/arch': 'arm64' },
+    tolerations: [{ key: 'system', operator: 'Exists' }],
+    affinity: { nodeAffinity },
+  };
+  const image = { pullPolicy: 'Always', pullSecrets: [{ name: 'registry' }] };
+  const podAntiAffinity = {
+    requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'a' }],
+  };
+  const affinity = { nodeAffinity, podAntiAffinity };
+  const pod = await objectWith({ ...placement, affinity, image, priorityClassName: 'high' }, 'Pod');
+  assert.partialDeepStrictEqual(pod['spec'], {
+    ...placement,
+    priorityClassName: 'high',
+    imagePullSecrets: image.pullSecrets,
+    containers: [{ imagePullPolicy: 'Always' }],
+  });
+  const node = { template: { spec: placement } };
+  assert.partialDeepStrictEqual(testSpecOf(pod), { image, prophet: node, data: node });
+  assert.doesNotMatch(JSON.stringify(pod), /podAntiAffinity/);
+});
+
+/** The spec of the cluster that the pod of `helm test` creates. */
+function testSpecOf(pod: JsonObject): unknown {
+  return JSON.parse(Object(pod).spec.containers[0].args.at(-1).replace('--make=', ''));
+}
+
 const MISTAKES: readonly (readonly [mistake: string, complaint: RegExp])[] = [
   ['replica=1', /replica/],
   ['image.repo=matrixkv', /repo/],

@@ -5,10 +5,10 @@
 image:
   # Also the default for clusters without spec.image.repository. Their tag is their spec.version.
   repository: matrixkv/matrixkv
-  # Defaults to the chart's appVersion.
+  # Defaults to the chart's appVersion. To pin the operator's image, append a digest: 0.1.0@sha256:...
   tag: ""
   pullPolicy: IfNotPresent
-  # For the operator only, such as [{name: my-registry}]. Clusters use spec.image.pullSecrets.
+  # For the operator and `helm test`, such as [{name: my-registry}]. Clusters use spec.image.pullSecrets.
   pullSecrets: []
 
 # The namespaces to watch, which must exist. The operator gets permissions in these namespaces only.
@@ -90,7 +90,8 @@ monitoring:
   # Creates a ConfigMap for each dashboard, with the label grafana_dashboard that Grafana's sidecar selects.
   dashboard: true
 
-# `helm test` writes and reads a key.
+# `helm test` writes and reads a key. Its pods use the operator's image, nodeSelector, tolerations and
+# affinity, except podAntiAffinity.
 test:
   # An existing MatrixKVCluster to test, in the first of watchNamespaces or else in the release namespace.
   # If empty, the test creates a small cluster and then deletes it with its volumes.

@@ -641,6 +641,9 @@ spec:
   restartPolicy: Never
   # Leaves time to delete the cluster after SIGTERM.
   terminationGracePeriodSeconds: 60
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
   securityContext:
     runAsNonRoot: true
     runAsUser: 10001
@@ -655,7 +658,7 @@ spec:
         - --namespace=matrixkv-system
         - --cluster=test-matrixkv-operator
         - --timeout=4m
-        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"}},"image":{"pullPolicy":"IfNotPresent","pullSecrets":[]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"}},"replication":1,"version":"0.1.0"}'
+        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.1.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"image":{"pullPolicy":"IfNotPresent","pullSecrets":[]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.1.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"replication":1,"version":"0.1.0"}'
       resources:
         requests: {cpu: 50m, memory: 64Mi}
       securityContext:

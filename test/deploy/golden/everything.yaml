@@ -655,11 +655,10 @@ spec:
   terminationGracePeriodSeconds: 60
   imagePullSecrets:
     - name: registry
-  nodeSelector:
-    kubernetes.io/os: linux
-  tolerations:
-    - key: system
-      operator: Exists
+  nodeSelector: {"kubernetes.io/os":"linux"}
+  tolerations: [{"key":"system","operator":"Exists"}]
+  affinity: {"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}}
+  priorityClassName: system-cluster-critical
   securityContext:
     runAsNonRoot: true
     runAsUser: 10001
@@ -674,7 +673,7 @@ spec:
         - --namespace=matrixkv-system
         - --cluster=test-kv
         - --timeout=90s
-        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"}},"image":{"pullPolicy":"Always","pullSecrets":[{"name":"registry"}]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"}},"replication":1,"version":"0.1.0-rc.1"}'
+        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.1.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"image":{"pullPolicy":"Always","pullSecrets":[{"name":"registry"}]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.1.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"replication":1,"version":"0.1.0-rc.1"}'
       resources:
         requests: {cpu: 50m, memory: 64Mi}
       securityContext:

@@ -521,6 +521,9 @@ spec:
   restartPolicy: Never
   # Leaves time to delete the cluster after SIGTERM.
   terminationGracePeriodSeconds: 60
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
   securityContext:
     runAsNonRoot: true
     runAsUser: 10001

@@ -28,8 +28,13 @@
 {{- end -}}
 {{- end }}
 
+{{/* image.tag is a tag, a digest, or TAG@DIGEST. */}}
 {{- define "operator.image" -}}
-{{- printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) -}}
+{{- $tag := .Values.image.tag | default .Chart.AppVersion | trimPrefix "@" -}}
+{{- if hasPrefix "sha256:" $tag -}}
+{{- $tag = printf "%s@%s" .Chart.AppVersion $tag -}}
+{{- end -}}
+{{- printf "%s:%s" .Values.image.repository $tag -}}
 {{- end }}
 
 {{- define "operator.selector" -}}

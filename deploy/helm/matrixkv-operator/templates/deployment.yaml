@@ -42,7 +42,7 @@ spec:
             - name: MATRIXKV_OPERATOR_WATCH_NODES
               value: {{ .Values.rbac.readNodes | quote }}
             - name: MATRIXKV_OPERATOR_IMAGE_REPOSITORY
-              value: {{ .Values.image.repository | quote }}
+              value: {{ .Values.image.repository | trimSuffix "@sha256" | quote }}
             - name: MATRIXKV_OPERATOR_LEASE_NAME
               value: {{ include "operator.fullname" . }}
             - name: MATRIXKV_OPERATOR_LOG_LEVEL

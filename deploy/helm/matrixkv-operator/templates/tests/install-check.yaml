@@ -3,9 +3,18 @@ helm.sh/hook: test
 helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- end }}
 
+{{/* The operator's placement. Its anti-affinity could leave no Node for another pod. */}}
+{{- define "operator.testPlacement" -}}
+nodeSelector: {{ .Values.nodeSelector | default dict | toJson }}
+tolerations: {{ .Values.tolerations | default list | toJson }}
+affinity: {{ omit (.Values.affinity | default dict) "podAntiAffinity" | toJson }}
+{{- end }}
+
 {{/* The smallest possible cluster. The test deletes it and its volumes afterwards. */}}
 {{- define "operator.testSpec" -}}
-version: {{ .Values.image.tag | default .Chart.AppVersion | quote }}
+{{- /* spec.version must be a version, so the pod template names the image. */ -}}
+{{- $version := regexFind "^[0-9]+[.][0-9]+[.][0-9]+(-[0-9A-Za-z.-]+)?" (.Values.image.tag | default "") -}}
+version: {{ $version | default .Chart.AppVersion | quote }}
 image:
   pullPolicy: {{ .Values.image.pullPolicy }}
   pullSecrets: {{ toJson .Values.image.pullSecrets }}
@@ -16,6 +25,10 @@ prophet: &node
   resources: {requests: {cpu: 50m, memory: 160Mi}}
   # The test stores one key, which must succeed even if the Node's disk is nearly full.
   config: {disk-crowded-percent: 97, disk-full-percent: 98, disk-exhausted-percent: 99, ballast: 0}
+  template:
+    spec:
+      containers: [{name: node, image: {{ include "operator.image" . | quote }}}]
+      {{- include "operator.testPlacement" . | nindent 6 }}
 data: *node
 persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}
 {{- end }}
@@ -32,6 +45,10 @@ metadata:
   annotations:
     {{- include "operator.testHook" . | nindent 4 }}
     helm.sh/hook-weight: "-1"
+{{- /* The operator may get its pull secrets from an existing ServiceAccount. */}}
+{{- with (lookup "v1" "ServiceAccount" .Release.Namespace (include "operator.serviceAccount" .)).imagePullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -102,13 +119,9 @@ spec:
   imagePullSecrets:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- with .Values.nodeSelector }}
-  nodeSelector:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with .Values.tolerations }}
-  tolerations:
-    {{- toYaml . | nindent 4 }}
+  {{- include "operator.testPlacement" . | nindent 2 }}
+  {{- with .Values.priorityClassName }}
+  priorityClassName: {{ . }}
   {{- end }}
   securityContext:
     {{- include "operator.podSecurityContext" . | nindent 4 }}
