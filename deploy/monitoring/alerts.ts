@@ -270,22 +270,21 @@ function integrityAlerts(): readonly Alert[] {
 }
 
 function securityAlerts(): readonly Alert[] {
-  const secondsLeft = `min ${BY_NODE} (matrixkv_tls_certificate_expiry_timestamp_seconds) - time()`;
   const expiry = `The certificate of ${NODE_NAME} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.`;
   return [
     {
       name: 'MatrixKVCertificateExpiring',
       severity: 'warning',
-      // The operator and cert-manager renew a certificate of 90 days when 30 are left.
-      when: [`${secondsLeft} < 14 * 86400`],
+      // The operator and cert-manager renew a certificate when a third of its lifetime is left.
+      when: expiresWithin({ lifetimeDivisor: 6, daysMax: 14 }),
       for: '5m',
-      summary: 'The certificate of a MatrixKV node expires within 14 days.',
+      summary: 'The certificate of a MatrixKV node is overdue for renewal.',
       description: expiry,
     },
     {
       name: 'MatrixKVCertificateExpiring',
       severity: 'critical',
-      when: [`${secondsLeft} < 86400`],
+      when: expiresWithin({ lifetimeDivisor: 12, daysMax: 1 }),
       for: '5m',
       summary: 'The certificate of a MatrixKV node expires within a day.',
       description: expiry,
@@ -299,6 +298,21 @@ function securityAlerts(): readonly Alert[] {
       summary: 'A MatrixKV node cannot refresh its users and permissions.',
       description: `The access policy of ${NODE_NAME} is {{ $value | humanizeDuration }} old. The node misses revocations, and rejects all users after --auth-max-age.`,
     },
+  ];
+}
+
+/** Older nodes export no lifetime. For them, an operator knows whether renewal is overdue. */
+function expiresWithin(limit: {
+  readonly lifetimeDivisor: number;
+  readonly daysMax: number;
+}): readonly string[] {
+  const secondsLeft = `min ${BY_NODE} (matrixkv_tls_certificate_expiry_timestamp_seconds) - time()`;
+  const lifetime = `max ${BY_NODE} (matrixkv_tls_certificate_lifetime_seconds)`;
+  const secondsMax = `${limit.daysMax} * 86400`;
+  const renewed = clustersOf(`${clusterCondition('TLSReady')} == 1`);
+  return [
+    `${secondsLeft} < clamp_max(${lifetime} / ${limit.lifetimeDivisor}, ${secondsMax})`,
+    `${secondsLeft} < ${secondsMax} unless ${lifetime} unless ${ON_CLUSTER} ${renewed}`,
   ];
 }
 
@@ -346,6 +360,12 @@ function undiscovered(role: 'data' | 'prophet', gauge: string): string {
 /** Prophet's gauges are absent for some seconds after a failover, which would reset the alert. */
 function acrossFailover(gauge: string): string {
   return `last_over_time((${gauge})[2m:15s])`;
+}
+
+/** A condition with the namespace of its cluster, which a job without honor_labels renames. */
+function clusterCondition(type: string): string {
+  const condition = select('matrixkv_operator_cluster_condition', `type="${type}"`);
+  return `label_replace(${condition}, "namespace", "$1", "exported_namespace", "(.+)")`;
 }
 
 /** Gives the operator's conditions the labels that the nodes of their cluster have. */

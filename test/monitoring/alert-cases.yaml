@@ -528,10 +528,48 @@ tests:
           - {labels: '{alertname="MatrixKVCertificateExpiring",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
           - {labels: '{alertname="MatrixKVCertificateExpiring",severity="critical",matrixkv_cluster="a",instance="n1"}', value: 1}
 
+  - name: MatrixKVCertificateExpiring fires for 720h with 4 days left, for 8760h with 13, and for 1h with 4 minutes
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 345600x40}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="a",instance="n1"}', values: 2592000x40}
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="b",instance="n1"}', values: 1123200x40}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="b",instance="n1"}', values: 31536000x40}
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="c",instance="n1"}', values: 240x40}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="c",instance="n1"}', values: 3600x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="warning",matrixkv_cluster="b",instance="n1"}', value: 1}
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="warning",matrixkv_cluster="c",instance="n1"}', value: 1}
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="critical",matrixkv_cluster="c",instance="n1"}', value: 1}
+
   - name: MatrixKVCertificateExpiring is silent for a renewal with 30 days left
     interval: 1m
     input_series:
       - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 2592000x19 7776000x20}
+    promql_expr_test: *silent
+
+  - name: MatrixKVCertificateExpiring is silent for renewals after two thirds of 720h, 24h, 1h and 10m
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="720h",instance="n1"}', values: 865000x19 2592000x20}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="720h",instance="n1"}', values: 2592000x40}
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="24h",instance="n1"}', values: 29800x19 87000x20}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="24h",instance="n1"}', values: 86400x40}
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="1h",instance="n1"}', values: 2160x18 4260x21}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="1h",instance="n1"}', values: 3600x40}
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="10m",instance="n1"}', values: 420x5 780x5 1140x5 1500x5 1860x5 2220x5 2580x5}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="10m",instance="n1"}', values: 600x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVCertificateExpiring is silent for an older node whose operator renews in time
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{namespace="kv",matrixkv_cluster="a",instance="n1"}', values: 865000x40}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="TLSReady"}', values: 1x40}
     promql_expr_test: *silent
 
   - name: MatrixKVAccessPolicyStale fires for a node that cannot reach Prophet

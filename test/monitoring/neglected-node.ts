@@ -6,6 +6,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import {
+  DAY_MS,
   TestAuthority,
   type TestCredentials,
   writeTlsDirectory,
@@ -29,7 +30,9 @@ export async function startNeglectedNode(
   const authority = await TestAuthority.create();
   const [nodeFiles, monitorFiles] = [join(directory, 'node'), join(directory, 'monitor')];
   const monitor = await authority.issue('matrixkv://process-test/monitor');
-  await writeTlsDirectory(nodeFiles, await authority.issue('matrixkv://process-test/node'));
+  const notBefore = Date.now() - 29 * DAY_MS;
+  const node = await authority.issue('matrixkv://process-test/node', { notBefore });
+  await writeTlsDirectory(nodeFiles, node);
   await writeTlsDirectory(monitorFiles, monitor);
   const nodes = await PlainNodes.prepare({ nodes: 2, flags: ['--tls-dir', nodeFiles, '--auth'] });
   stack.defer(() => nodes.close());

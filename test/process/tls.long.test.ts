@@ -182,6 +182,8 @@ test('the authority is replaced without a restart or a failed operation', async 
   for (const index of ALL) {
     const expiry = await metric(index, 'matrixkv_tls_certificate_expiry_timestamp_seconds');
     assert.equal(expiry * 1000, notAfter);
+    const lifetime = await metric(index, 'matrixkv_tls_certificate_lifetime_seconds');
+    assert.equal(Math.round((lifetime * 1000) / DAY_MS), 8);
     assert.doesNotMatch(nodes.output(index), /PRIVATE KEY/);
   }
 });

@@ -10,6 +10,11 @@ export const TLS_METRICS: MetricTable = {
     help: 'Unix time at which the certificate that this node presents expires. Absent with --tls off.',
     labels: { certificate: 'always node' },
   },
+  matrixkv_tls_certificate_lifetime_seconds: {
+    type: 'gauge',
+    help: 'Length of the validity period of the certificate that this node presents. Absent with --tls off.',
+    labels: { certificate: 'always node' },
+  },
   matrixkv_tls_authority_expiry_timestamp_seconds: {
     type: 'gauge',
     help: "Unix time at which the authority, or an intermediate, that signed this node's certificate expires. Absent with --tls off.",

@@ -146,10 +146,10 @@ export class NodeTls implements PeerSecurity {
   publishGauges(): void {
     const { observer, store } = this.#options;
     const { metrics } = observer;
-    const expiry = store.current.notAfter / 1000;
-    metrics.gauge('matrixkv_tls_certificate_expiry_timestamp_seconds', expiry, {
-      certificate: 'node',
-    });
+    const { notBefore, notAfter } = store.current;
+    const own = { certificate: 'node' };
+    metrics.gauge('matrixkv_tls_certificate_expiry_timestamp_seconds', notAfter / 1000, own);
+    metrics.gauge('matrixkv_tls_certificate_lifetime_seconds', (notAfter - notBefore) / 1000, own);
     metrics.gauge(
       'matrixkv_tls_authority_expiry_timestamp_seconds',
       store.current.authorityNotAfter / 1000,

@@ -173,16 +173,22 @@ groups:
           description: A consistency check on {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} found that the replicas of a shard differ. The log of that node names the shard.
           runbook: docs/operate/runbook.md#matrixkvhashmismatch
       - alert: MatrixKVCertificateExpiring
-        expr: min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        expr: |-
+          min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < clamp_max(max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) / 6, 14 * 86400)
+          or
+          min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400 unless max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="TLSReady"}, "namespace", "$1", "exported_namespace", "(.+)") == 1, "matrixkv_cluster", "$1", "name", "(.+)"))
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: The certificate of a MatrixKV node expires within 14 days.
+          summary: The certificate of a MatrixKV node is overdue for renewal.
           description: The certificate of {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.
           runbook: docs/operate/runbook.md#matrixkvcertificateexpiring
       - alert: MatrixKVCertificateExpiring
-        expr: min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < 86400
+        expr: |-
+          min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < clamp_max(max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) / 12, 1 * 86400)
+          or
+          min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < 1 * 86400 unless max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="TLSReady"}, "namespace", "$1", "exported_namespace", "(.+)") == 1, "matrixkv_cluster", "$1", "name", "(.+)"))
         for: 5m
         labels:
           severity: critical
