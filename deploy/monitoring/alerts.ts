@@ -44,6 +44,11 @@ const STARTS = 'process_start_time_seconds{matrixkv_cluster!=""}';
  */
 const UNLESS_ROLLING = `unless ${ON_CLUSTER} (changes(${STARTS}[5m]) > 0 and changes(${STARTS}[1h]) == 1)`;
 
+/** Only a cluster that is suspended or awaits its restore is neither available nor degraded. */
+const UNLESS_STOPPED = `unless ${ON_CLUSTER} ${clustersOf(
+  `${clusterCondition('Available')} == 0 and ignoring (type) ${clusterCondition('Degraded')} == 0`,
+)}`;
+
 export function ruleFile(): object {
   const alerts = [
     ...scrapeAlerts(),
@@ -81,7 +86,9 @@ function scrapeAlerts(): readonly Alert[] {
     {
       name: 'MatrixKVTargetAbsent',
       severity: 'critical',
-      when: [`(${seen} or ${available}) unless ${ON_CLUSTER} ${TARGETS} == 1 unless ${deleted}`],
+      when: [
+        `(${seen} or ${available}) unless ${ON_CLUSTER} ${TARGETS} == 1 unless ${deleted} ${UNLESS_STOPPED}`,
+      ],
       for: '5m',
       summary: 'Prometheus does not scrape any node of a MatrixKV cluster.',
       description: `All nodes of ${CLUSTER_NAME} are down or missing from service discovery, so no other alert can fire for it.`,
@@ -113,7 +120,7 @@ function quorumAlerts(): readonly Alert[] {
       name: 'MatrixKVShardWithoutLeader',
       severity: 'critical',
       when: [
-        `${acrossFailover(leaderless)} > 0`,
+        `${acrossFailover(leaderless)} > 0 ${UNLESS_STOPPED}`,
         `max ${BY_CLUSTER} (${leaderlessOnNode}) > 0 ${unlessProphetLeads}`,
       ],
       for: '2m',
@@ -192,7 +199,7 @@ function resourceAlerts(): readonly Alert[] {
       name: 'MatrixKVRequestsFailing',
       severity: 'critical',
       // The symptom itself, because Prophet does not see every cause.
-      when: [`${failed} / ${requests('')} > 0.05`],
+      when: [`${failed} / ${requests('')} > 0.05 ${UNLESS_STOPPED}`],
       for: '10m',
       summary: 'A MatrixKV cluster fails requests.',
       description: `{{ $value | humanizePercentage }} of the requests to ${CLUSTER_NAME} fail with a server error.`,

@@ -65,6 +65,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="MatrixKVTargetAbsent",severity="critical",namespace="kv",matrixkv_cluster="a"}', value: 1}
 
+  - name: MatrixKVTargetAbsent fires for a cluster that has lost all its pods
+    interval: 1m
+    input_series:
+      - {series: 'up{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 1 stale}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Available"}', values: 1 0x39}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Degraded"}', values: 0 1x39}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVTargetAbsent",severity="critical",namespace="kv",matrixkv_cluster="a"}', value: 1}
+
   - name: MatrixKVTargetAbsent is silent during a restart, and for other programs
     interval: 1m
     input_series:
@@ -95,6 +107,24 @@ tests:
       - {series: 'up{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 1x9 stale}
       - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Available"}', values: 1x9 stale}
       - {series: 'matrixkv_operator_leads{namespace="system",matrixkv_operator="op"}', values: 1x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVTargetAbsent is silent for a suspended cluster, whose last scrape saw shards without a leader
+    interval: 1m
+    input_series:
+      - {series: 'up{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 1x9 stale}
+      - {series: 'matrixkv_prophet_view_ready{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 1x9 stale}
+      - {series: 'matrixkv_prophet_shards_without_leader{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 0x8 2 stale}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Available"}', values: 1x8 0x31}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Degraded"}', values: 0x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVTargetAbsent is silent for a suspended cluster without honor_labels
+    interval: 1m
+    input_series:
+      - {series: 'up{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 1x9 stale}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="system",exported_namespace="kv",matrixkv_operator="op",name="a",type="Available"}', values: 1x8 0x31}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="system",exported_namespace="kv",matrixkv_operator="op",name="a",type="Degraded"}', values: 0x40}
     promql_expr_test: *silent
 
   - name: MatrixKVNodeRestarting fires for a node that is back within a minute after each crash
@@ -370,6 +400,14 @@ tests:
       - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="TIMEOUT"}', values: 0x9 500x30}
       - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="NOT_FOUND"}', values: 0+100x40}
       - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="INVALID_ARGUMENT"}', values: 0+100x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVRequestsFailing is silent while a new cluster rejects clients until its restore
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_requests_total{namespace="kv",matrixkv_cluster="a",instance="n0",code="UNAVAILABLE"}', values: 0+60x40}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Available"}', values: 0x40}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Degraded"}', values: 0x40}
     promql_expr_test: *silent
 
   - name: MatrixKVOverloaded fires although another cluster serves far more requests

@@ -85,7 +85,7 @@ monitoring:
   # The labels by which your Prometheus selects the PodMonitors and the PrometheusRule. kube-prometheus-stack
   # ignores both unless they have the name of its Helm release, such as {release: kube-prometheus-stack}.
   podMonitorLabels: {}
-  # The scrape interval of the PodMonitors.
+  # The scrape interval of the PodMonitors. The alerts and dashboards need at most 1m.
   interval: 30s
   # Creates a ConfigMap for each dashboard, with the label grafana_dashboard that Grafana's sidecar selects.
   dashboard: true

@@ -17,7 +17,7 @@ groups:
           description: '{{ with $labels.instance }}Scrapes of {{ . }} fail{{ else }}A node is missing from service discovery{{ end }} in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}.'
           runbook: docs/operate/runbook.md#matrixkvtargetabsent
       - alert: MatrixKVTargetAbsent
-        expr: (group by (namespace, matrixkv_cluster) (last_over_time(up{matrixkv_cluster!=""}[1h])) or group by (namespace, matrixkv_cluster) (label_replace(matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"} == 1, "matrixkv_cluster", "$1", "name", "(.+)"))) unless on (namespace, matrixkv_cluster) up{matrixkv_cluster!=""} == 1 unless (group by (namespace, matrixkv_cluster) (label_replace(last_over_time(matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"}[2h]) unless on (namespace, name) matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"}, "matrixkv_cluster", "$1", "name", "(.+)")) and on () matrixkv_operator_leads == 1)
+        expr: (group by (namespace, matrixkv_cluster) (last_over_time(up{matrixkv_cluster!=""}[1h])) or group by (namespace, matrixkv_cluster) (label_replace(matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"} == 1, "matrixkv_cluster", "$1", "name", "(.+)"))) unless on (namespace, matrixkv_cluster) up{matrixkv_cluster!=""} == 1 unless (group by (namespace, matrixkv_cluster) (label_replace(last_over_time(matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"}[2h]) unless on (namespace, name) matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"}, "matrixkv_cluster", "$1", "name", "(.+)")) and on () matrixkv_operator_leads == 1) unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="Available"}, "namespace", "$1", "exported_namespace", "(.+)") == 0 and ignoring (type) label_replace(matrixkv_operator_cluster_condition{type="Degraded"}, "namespace", "$1", "exported_namespace", "(.+)") == 0, "matrixkv_cluster", "$1", "name", "(.+)"))
         for: 5m
         labels:
           severity: critical
@@ -35,7 +35,7 @@ groups:
           runbook: docs/operate/runbook.md#matrixkvnoderestarting
       - alert: MatrixKVShardWithoutLeader
         expr: |-
-          last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards_without_leader and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0
+          last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards_without_leader and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="Available"}, "namespace", "$1", "exported_namespace", "(.+)") == 0 and ignoring (type) label_replace(matrixkv_operator_cluster_condition{type="Degraded"}, "namespace", "$1", "exported_namespace", "(.+)") == 0, "matrixkv_cluster", "$1", "name", "(.+)"))
           or
           max by (namespace, matrixkv_cluster) (round((1 - matrixkv_raft_has_leader) * matrixkv_store_shards) - ignoring (role) matrixkv_node_role{role="prophet"}) > 0 unless on (namespace, matrixkv_cluster) (matrixkv_prophet_is_leader == 1 or matrixkv_prophet_shards > 0)
         for: 2m
@@ -109,7 +109,7 @@ groups:
           description: The 99th percentile of the WAL's fsync latency on {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is {{ $value | humanizeDuration }}.
           runbook: docs/operate/runbook.md#matrixkvslowfsync
       - alert: MatrixKVRequestsFailing
-        expr: sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total{code!~"OK|NOT_FOUND|PRECONDITION_FAILED|INVALID_ARGUMENT|TOO_LARGE|UNSUPPORTED|CANCELLED|SESSION_EXPIRED|UNAUTHENTICATED|PERMISSION_DENIED|OVERLOADED"}[5m])) / sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total[5m])) > 0.05
+        expr: sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total{code!~"OK|NOT_FOUND|PRECONDITION_FAILED|INVALID_ARGUMENT|TOO_LARGE|UNSUPPORTED|CANCELLED|SESSION_EXPIRED|UNAUTHENTICATED|PERMISSION_DENIED|OVERLOADED"}[5m])) / sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total[5m])) > 0.05 unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="Available"}, "namespace", "$1", "exported_namespace", "(.+)") == 0 and ignoring (type) label_replace(matrixkv_operator_cluster_condition{type="Degraded"}, "namespace", "$1", "exported_namespace", "(.+)") == 0, "matrixkv_cluster", "$1", "name", "(.+)"))
         for: 10m
         labels:
           severity: critical
