@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite, test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
+import { RULES } from '../monitoring/shipped-files.ts';
 import { findProgram, runProgram } from './programs.ts';
 import { CHART, helm, template } from './rendered-chart.ts';
 import { annotationJob, type PodJob, podMonitorJobs } from './scrape-configs.ts';
@@ -65,6 +66,22 @@ suite('the monitoring objects', { skip: helm.skip }, () => {
     const rule = (await render(ALL_CRDS)).find(({ kind }) => kind === 'PrometheusRule');
     assert.match(text, /\{\{ \$labels/);
     assert.deepEqual(rule?.spec, parse(text));
+  });
+
+  test('values disable alerts and add labels to them', async () => {
+    const alerts = {
+      MatrixKVDiskFilling: { enabled: false },
+      MatrixKVHotShard: { enabled: true, labels: { team: 'shop', severity: 'info' } },
+    };
+    const values = JSON.stringify({ alerts, alertLabels: { team: 'storage' } });
+    const all = await render([...ALL_CRDS, `--set-json=monitoring=${values}`]);
+    const rules = RULES.filter(({ alert }) => alert !== 'MatrixKVDiskFilling').map((rule) => {
+      const own = rule.alert === 'MatrixKVHotShard' ? alerts.MatrixKVHotShard.labels : {};
+      return { ...rule, labels: { ...rule.labels, team: 'storage', ...own } };
+    });
+    assert.deepEqual(all.find(({ kind }) => kind === 'PrometheusRule')?.spec, {
+      groups: [{ name: 'matrixkv', rules }],
+    });
   });
 
   test("every dashboard has its own ConfigMap for Grafana's sidecar", async () => {

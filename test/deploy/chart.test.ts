@@ -245,6 +245,9 @@ const MISTAKES: readonly (readonly [mistake: string, complaint: RegExp])[] = [
   ['watchNamespaces={Kv}', /watchNamespaces/],
   ['monitoring.podMonitors=true', /podMonitors/],
   ['monitoring.prometheusRule=true', /prometheusRule/],
+  ['monitoring.alerts.HotShard.enabled=false', /no alert HotShard.+MatrixKVHotShard/],
+  ['monitoring.alerts.MatrixKVHotShard.disabled=true', /disabled/],
+  ['monitoring.alertLabels.my-team=storage', /my-team/],
   ['crds.install=maybe', /install/],
 ];
 

@@ -82,6 +82,11 @@ monitoring:
   # Whether to create a PrometheusRule with the alerts in files/alerts.yaml: Auto, Always or Never. Auto
   # creates it along with the PodMonitors if its CRD is installed.
   prometheusRule: Auto
+  # Labels for all alerts, such as {team: storage}.
+  alertLabels: {}
+  # Disables or labels single alerts, by their names in docs/operate/monitoring.md. For example:
+  # {MatrixKVHotShard: {enabled: false}, MatrixKVBackupStale: {labels: {severity: critical}}}
+  alerts: {}
   # The labels by which your Prometheus selects the PodMonitors and the PrometheusRule. kube-prometheus-stack
   # ignores both unless they have the name of its Helm release, such as {release: kube-prometheus-stack}.
   podMonitorLabels: {}
