@@ -2,7 +2,8 @@
 
 import { clientUri, nodeUri } from '../../tls/identity.ts';
 import type { MatrixKVCluster } from './custom-resource.ts';
-import { peerServiceName } from './names.ts';
+import { COMPONENTS, peerServiceName, podName } from './names.ts';
+import { count, part } from './spec-fields.ts';
 import type { Holder, TlsSpec } from './tls-spec.ts';
 
 /** The keys in the Secrets and in the trust ConfigMap. */
@@ -27,6 +28,15 @@ export const TLS_ANNOTATIONS = {
 
 /** On a cluster that has had a MatrixKVKeyspace. Other clusters keep their node certificate. */
 export const KEYSPACES_ANNOTATION = 'matrixkv.io/keyspaces';
+
+/** The name label of a keyspace's objects. No cluster takes them for its own. */
+export const KEYSPACE_APPLICATION = 'matrixkv-keyspace';
+
+/** How many keyspaces get short names. Clients reject a certificate chain above about 64 KiB. */
+export const KEYSPACE_SERVICES_MAX = 200;
+
+/** Pod names are added in steps, so that few changes of the scale need a new certificate. */
+const POD_NAMES_STEP = { prophet: 5, data: 10 } as const;
 
 export interface CertificateProfile {
   readonly commonName: string;
@@ -66,14 +76,20 @@ export function uriOf(clusterId: string, holder: Holder): string {
 }
 
 export function profileOf(
-  input: { readonly cluster: MatrixKVCluster; readonly clusterId: string; readonly tls: TlsSpec },
+  input: {
+    readonly cluster: MatrixKVCluster;
+    readonly clusterId: string;
+    readonly tls: TlsSpec;
+    readonly keyspaceServices: readonly string[];
+  },
   holder: Holder,
 ): CertificateProfile {
-  const { cluster, clusterId, tls } = input;
+  const { cluster, clusterId, tls, keyspaceServices } = input;
+  const hosts = [...hostsOf(cluster), ...shortHostsOf(cluster, keyspaceServices), ...tls.hosts];
   return {
     commonName: secretName(cluster, holder),
     uri: uriOf(clusterId, holder),
-    hosts: holder === 'node' ? [...new Set([...hostsOf(cluster), ...tls.hosts])] : [],
+    hosts: holder === 'node' ? [...new Set(hosts)] : [],
     durationMs: tls.durationMs,
   };
 }
@@ -86,8 +102,25 @@ function hostsOf(cluster: MatrixKVCluster): readonly string[] {
   const qualified = [name, peers, `*.${peers}`].flatMap((host) =>
     domains.map((domain) => `${host}.${domain}`),
   );
-  // With wildcards, only the first keyspace waits for the nodes to load a new certificate.
   const hasKeyspaces = cluster.metadata.annotations?.[KEYSPACES_ANNOTATION] !== undefined;
   const keyspaces = hasKeyspaces ? domains.slice(1).map((domain) => `*.${domain}`) : [];
   return [name, peers, ...qualified, ...keyspaces, 'localhost', '127.0.0.1'];
+}
+
+/** Node.js and OpenSSL match no wildcard against a name with fewer than three labels. */
+function shortHostsOf(
+  cluster: MatrixKVCluster,
+  keyspaceServices: readonly string[],
+): readonly string[] {
+  const { metadata, spec = {}, status } = cluster;
+  const pods = COMPONENTS.flatMap((component) => {
+    const wanted = count(part(spec, component), 'replicas') ?? 1;
+    const step = POD_NAMES_STEP[component];
+    const length = Math.ceil(Math.max(wanted, status?.[component]?.replicas ?? 0) / step) * step;
+    return Array.from({ length }, (_, ordinal) => podName(cluster, { component, ordinal }));
+  });
+  return [
+    ...pods.map((pod) => `${pod}.${peerServiceName(cluster)}`),
+    ...keyspaceServices.flatMap((name) => [name, `${name}.${metadata.namespace ?? 'default'}`]),
+  ];
 }

@@ -166,7 +166,8 @@ test('cert-manager must issue again after the node certificate has left its auth
 
 test('only the node certificate of an annotated cluster has the names of keyspaces', () => {
   const hostsOf = (cluster: KubeObject): readonly string[] =>
-    profileOf({ cluster, clusterId: 'id', tls: readTlsSpec({}) }, 'node').hosts;
+    profileOf({ cluster, clusterId: 'id', tls: readTlsSpec({}), keyspaceServices: [] }, 'node')
+      .hosts;
   const before = hostsOf(clusterOf());
   const added = hostsOf(annotated(clusterOf())).filter((host) => !before.includes(host));
   assert.deepEqual(added, ['*.kv.svc', '*.kv.svc.cluster.local']);
@@ -248,6 +249,7 @@ function withTls(facts: TlsFacts = {}): World {
     ownTokenProblem: '',
     hasCertManager: true,
     hasPodMonitors: false,
+    keyspaceServices: [],
   };
   const pods = modes.map((mode, index) => ({
     apiVersion: 'v1',

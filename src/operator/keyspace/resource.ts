@@ -7,6 +7,7 @@ import type { ClusterCondition } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { quantityOf } from '../cluster/quantity.ts';
 import { duration, quantity, text } from '../cluster/spec-fields.ts';
+import { KEYSPACE_APPLICATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
 export interface MatrixKVKeyspace extends KubeObject {
@@ -20,11 +21,8 @@ export interface MatrixKVKeyspace extends KubeObject {
 /** Holds a deleted resource until its user is deleted. */
 export const FINALIZER = 'matrixkv.io/revoke-access';
 
-/** Differs from that of the nodes, so that no cluster takes these objects for its own. */
-const APPLICATION = 'matrixkv-keyspace';
-
 /** The label selector that matches the objects of all keyspaces. */
-export const ALL_KEYSPACES = `${LABELS.name}=${APPLICATION}`;
+export const ALL_KEYSPACES = `${LABELS.name}=${KEYSPACE_APPLICATION}`;
 
 export function clusterNameOf({ spec = {} }: MatrixKVKeyspace): string {
   return text(spec, 'cluster') ?? '';
@@ -41,7 +39,7 @@ export function settingsOf({ spec = {} }: MatrixKVKeyspace): Partial<KeyspaceSet
 }
 
 export function labelsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {
-  return { [LABELS.name]: APPLICATION, [LABELS.instance]: metadata.name };
+  return { [LABELS.name]: KEYSPACE_APPLICATION, [LABELS.instance]: metadata.name };
 }
 
 /** The Service, the Secret and the Certificate. Nodes select the keyspace by this name. */

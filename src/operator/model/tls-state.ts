@@ -30,6 +30,8 @@ export interface TlsState {
   readonly accountsProblem: string;
   /** Why nodes would reject the operator's own token, or '' if nothing suggests that. */
   readonly ownTokenProblem: string;
+  /** The names of the keyspaces' Services that the node certificate lists. */
+  readonly keyspaceServices: readonly string[];
   /** Whether the CRD exists, and the operator may use it. */
   readonly hasCertManager: boolean;
   readonly hasPodMonitors: boolean;

@@ -27,6 +27,7 @@ import type { AccountKeys, TlsOptions } from '../objects/tls-objects.ts';
 import { AccountKeySource } from './account-keys.ts';
 import { ApiDiscovery } from './api-discovery.ts';
 import { keyPairIn, leafIn, ownAuthoritiesIn } from './certificates.ts';
+import { readKeyspaceServices } from './keyspace-services.ts';
 import { readTlsObjects, type TlsObjects } from './tls-objects.ts';
 
 export interface TlsObserverOptions {
@@ -86,6 +87,7 @@ export class TlsObserver {
       published,
       hasCertManager,
       hasPodMonitors,
+      keyspaceServices: await readKeyspaceServices(cluster, kube),
       own: ownAuthoritiesIn(secretNamed(found, secretName(cluster, 'ca'))),
       issued: leavesOf(issuedLeaf),
       issuerProblem: issuerProblems.find((result) => typeof result === 'string') ?? '',

@@ -107,5 +107,6 @@ function fallbackOf(world: TlsWorld, holder: Holder): Authority | undefined {
 
 export function profileFor(world: TlsWorld, holder: Holder): CertificateProfile {
   const { cluster, tls } = world;
-  return profileOf({ cluster, clusterId: clusterIdOf(world), tls: tls.spec }, holder);
+  const { spec, keyspaceServices } = tls;
+  return profileOf({ cluster, clusterId: clusterIdOf(world), tls: spec, keyspaceServices }, holder);
 }

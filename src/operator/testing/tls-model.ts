@@ -207,6 +207,7 @@ export class TlsModel {
       ownTokenProblem: '',
       hasCertManager: true,
       hasPodMonitors: true,
+      keyspaceServices: [],
       ...this.observed,
     };
   }
