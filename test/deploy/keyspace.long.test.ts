@@ -111,7 +111,9 @@ async function grantAndRevoke(t: TestContext): Promise<void> {
   assert.equal((await nodeCertificate(s)).checkHost('own-etcd.own.svc'), undefined);
   const { metadata } = await s.create(KINDS.keyspace, 'own', { spec: SPEC });
   await untilKeyspace(s, 'Available');
-  assert.ok((await nodeCertificate(s)).checkHost('own-etcd.own.svc'));
+  for (const host of ['own-etcd', 'own-etcd.own', 'own-etcd.own.svc']) {
+    assert.ok((await nodeCertificate(s)).checkHost(host), host);
+  }
   const name = `matrixkvkeyspace:own:${metadata.uid}`;
   const first = await clientCertificate(s);
   const identity = { type: 'user', name };

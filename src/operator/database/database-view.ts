@@ -23,6 +23,8 @@ export interface NodeTls {
   /** The trusted authorities and the operator's certificate. */
   readonly secureContext: SecureContext;
   readonly clusterId: string;
+  /** A name for which the node's certificate must also be valid. */
+  readonly host?: string;
 }
 
 /** What one node says about its own security. */

@@ -2,7 +2,7 @@
 
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
-import type { ConnectionOptions } from 'node:tls';
+import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import type { Clock } from '../../kernel/clock.ts';
 import { checkNodeIdentity } from '../../tls/identity.ts';
 import { readText } from '../kube/http-exchange.ts';
@@ -31,15 +31,20 @@ export function httpFetch(clock: Clock): Fetch {
   };
 }
 
-function tlsOptions({ secureContext, clusterId }: NodeTls): RequestOptions & ConnectionOptions {
+function tlsOptions({
+  secureContext,
+  clusterId,
+  host,
+}: NodeTls): RequestOptions & ConnectionOptions {
   return {
     secureContext,
     // A pooled connection could have been verified with other credentials, or for another cluster.
     agent: false,
     // The operator dials pod IPs, so the URI identifies the node, as it does between nodes.
-    checkServerIdentity: (_host, { subjectaltname }) => {
-      const check = checkNodeIdentity({ subjectAltName: subjectaltname }, clusterId);
-      return check.type === 'node' ? undefined : new Error(check.reason);
+    checkServerIdentity: (_address, certificate) => {
+      const check = checkNodeIdentity({ subjectAltName: certificate.subjectaltname }, clusterId);
+      if (check.type !== 'node') return new Error(check.reason);
+      return host === undefined ? undefined : checkServerIdentity(host, certificate);
     },
   };
 }

@@ -3,7 +3,7 @@
 
 import { KEYSPACE_VERSION } from '../../kernel/cluster/cluster-version.ts';
 import { certificatesIn } from '../../tls/pem.ts';
-import { secretName } from '../cluster/tls-names.ts';
+import { KEYSPACE_SERVICES_MAX, secretName } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
 import { KINDS, type Kind, type KubeClient } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -74,11 +74,17 @@ async function findWithoutHost(
   const name = secretName(cluster.cluster, 'node');
   const secret = await kube.get(KINDS.secret, { namespace: resource.metadata.namespace, name });
   const [certificate] = certificatesIn(keyPairIn(secret).cert);
-  if (certificate?.checkHost(hostOf(resource)) === undefined) return `Secret ${name}`;
-  const source = trustedDatabaseOf(cluster)?.source;
+  // The short name is the last to arrive, unless the certificate has no place for it.
+  const listed = cluster.tls?.keyspaceServices ?? [];
+  const isListed = listed.length < KEYSPACE_SERVICES_MAX || listed.includes(objectName(resource));
+  const host = isListed ? objectName(resource) : hostOf(resource);
+  if (certificate?.checkHost(host, { subject: 'never' }) === undefined) return `Secret ${name}`;
+  // Any certificate with the name will do, because each new keyspace replaces the newest one.
+  const source = trustedDatabaseOf(cluster)?.source.tls;
+  const tls = source && { ...source, host };
   for (const { metadata, status } of podsOf(cluster, 'data').filter(isReady)) {
-    const report = source && (await database.report({ ...source, host: status?.podIP ?? '' }));
-    if (report?.fingerprint !== certificate.fingerprint256) return `pod ${metadata.name}`;
+    const report = tls && (await database.report({ host: status?.podIP ?? '', tls }));
+    if (report === undefined) return `pod ${metadata.name}`;
   }
   return '';
 }

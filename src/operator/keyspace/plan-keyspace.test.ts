@@ -41,7 +41,7 @@ interface TlsFacts {
 test('a new keyspace without TLS gets a Service, then its settings, and the Secret last', () => {
   const resource = { ...RESOURCE, spec: { quota: '1.5Gi', retention: '0s' } };
   const world = { ...fresh(worldOf()), resource };
-  assert.deepEqual(stepsOf(world), ['annotate-cluster', 'write Service', 'create', 'write Secret']);
+  assert.deepEqual(stepsOf(world), ['write Service', 'annotate-cluster', 'create', 'write Secret']);
   const settings = { quotaBytes: 1.5 * 2 ** 30, retentionMs: 0 };
   assert.deepEqual(planKeyspace(world).actions[2], { type: 'create', settings });
   assert.deepEqual(secretIn(world).data, { endpoints: btoa('http://tenant-etcd.kv.svc:2379') });

@@ -8,7 +8,7 @@ import { type Finding, no } from '../status/finding.ts';
 import { serviceOf } from './keyspace-objects.ts';
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld, Stored } from './keyspace-world.ts';
 import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
-import { FINALIZER, hostOf, labelsOf, settingsOf, userOf } from './resource.ts';
+import { FINALIZER, labelsOf, objectName, settingsOf, userOf } from './resource.ts';
 
 export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const { stored } = world;
@@ -47,10 +47,11 @@ function planService(world: KeyspaceWorld): readonly KeyspaceAction[] {
   const { cluster, service } = world;
   const object = serviceOf(world);
   const actions: KeyspaceAction[] = [];
+  if (service === undefined || !isCovered(object, service)) actions.push({ type: 'write', object });
+  // The annotation comes last, so that one new node certificate has all names of the Service.
   if (cluster.cluster.metadata.annotations?.[KEYSPACES_ANNOTATION] === undefined) {
     actions.push({ type: 'annotate-cluster' });
   }
-  if (service === undefined || !isCovered(object, service)) actions.push({ type: 'write', object });
   return actions;
 }
 
@@ -80,6 +81,6 @@ function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): Keyspace
 
 function describeHost({ resource, lacksHost }: KeyspaceWorld): Finding | undefined {
   if (lacksHost === '') return undefined;
-  const message = `${lacksHost} has no certificate for ${hostOf(resource)} yet, which takes about two minutes`;
+  const message = `${lacksHost} has no certificate for ${objectName(resource)} yet, which takes about two minutes`;
   return no('WaitingForNodes', message);
 }
