@@ -88,6 +88,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     namespaces,
     events,
     database,
+    gauges,
     observeCluster: (key) => controller.observe(key),
   });
   const health = new Health({ clock, observer, caches: watches.caches, lease });

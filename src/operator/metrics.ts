@@ -15,6 +15,7 @@ export const CERTIFICATE_EXPIRY = 'matrixkv_operator_certificate_expiry_timestam
 export const BACKUP_CONDITION = 'matrixkv_operator_backup_condition';
 export const BACKUP_TIME = 'matrixkv_operator_backup_last_success_timestamp_seconds';
 export const BACKUP_SIZE = 'matrixkv_operator_backup_last_size_bytes';
+export const KEYSPACE_READY = 'matrixkv_operator_keyspace_ready';
 export const UNAVAILABLE_WATCHES = 'matrixkv_operator_backup_watches_unavailable';
 
 const BACKUP_LABELS = { namespace: 'the namespace of the MatrixKVBackup', name: 'its name' };
@@ -102,6 +103,11 @@ export const OPERATOR_METRICS: MetricTable = {
   [UNAVAILABLE_WATCHES]: {
     type: 'gauge',
     help: 'Watches for backups and restores that cannot start, because a CRD or a permission is missing.',
+  },
+  [KEYSPACE_READY]: {
+    type: 'gauge',
+    help: 'Whether each MatrixKVKeyspace is ready (1) or not (0).',
+    labels: { namespace: 'the namespace of the MatrixKVKeyspace', name: 'its name' },
   },
   [DROPPED_LOG_LINES]: {
     type: 'counter',

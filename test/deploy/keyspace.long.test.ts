@@ -79,6 +79,10 @@ async function followSpec(t: TestContext): Promise<void> {
   s.clusterVersion = KEYSPACE_VERSION - 1;
   await s.create(KINDS.keyspace, 'plain', { spec: { ...SPEC, quota: '1Mi' } });
   await untilKeyspace(s, 'ClusterNotFound');
+  const gauges = async (): Promise<unknown> => [...s.gauges.values()].flat();
+  const labels = { namespace: 'plain', name: 'plain' };
+  const gauge = { metric: 'matrixkv_operator_keyspace_ready', labels };
+  assert.deepEqual(await gauges(), [{ ...gauge, value: 0 }]);
   const foreign = await s.create(KINDS.secret, 'plain-etcd', { stringData: { mine: 'yes' } });
   await s.createCluster(SMALL);
   assert.match(await untilKeyspace(s, 'NameConflict'), /^Secret plain-etcd already exists/);
@@ -87,6 +91,7 @@ async function followSpec(t: TestContext): Promise<void> {
   await untilKeyspace(s, 'ClusterVersionTooLow');
   s.clusterVersion = KEYSPACE_VERSION;
   await untilKeyspace(s, 'Available');
+  assert.deepEqual(await gauges(), [{ ...gauge, value: 1 }]);
   const secret: Secret = await s.get(KINDS.secret, 'plain-etcd');
   assert.deepEqual(secret.data, { endpoints: btoa('http://plain-etcd.plain.svc:2379') });
 
@@ -98,6 +103,7 @@ async function followSpec(t: TestContext): Promise<void> {
   await s.delete(KINDS.keyspace, 'plain');
   await s.untilEqual(() => s.names(KINDS.service), ['demo', 'demo-peers']);
   await s.untilEqual(() => s.names(KINDS.secret), []);
+  await s.untilEqual(gauges, []);
   const { quotaBytes, retentionMs } = await ask('/v1/keyspaces/plain');
   assert.deepEqual([quotaBytes, retentionMs], [2 ** 20, 300_000]);
 }

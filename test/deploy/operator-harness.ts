@@ -26,6 +26,7 @@ import { keyPairIn } from '../../src/operator/observe/certificates.ts';
 import { ALL_CLUSTERS } from '../../src/operator/observe/cluster-objects.ts';
 import { Watches } from '../../src/operator/observe/watches.ts';
 import { WorkQueue } from '../../src/operator/runtime/work-queue.ts';
+import type { Gauge } from '../../src/operator/status/status-gauges.ts';
 import { TLS_OPTIONS } from '../../src/operator/testing/test-world.ts';
 import { certificatesIn } from '../../src/tls/pem.ts';
 import { until } from '../process/until.ts';
@@ -114,6 +115,8 @@ export class Scenario {
   keyspaceNode: string | undefined;
   /** The warnings that the operator logged about backups and keyspaces. */
   readonly warnings: string[] = [];
+  /** The gauges of backups and keyspaces, by resource. */
+  readonly gauges = new Map<string, readonly Gauge[]>();
   readonly #plane: ControlPlane;
   readonly #clock = new SystemClock();
   #operator: { readonly queue: WorkQueue; close(): Promise<void> } | undefined;
@@ -152,12 +155,9 @@ export class Scenario {
     const images = { imageRepository: 'matrixkv/matrixkv', platformAssignsUserIds: false };
     const warn = (_: object, message: string): void => void this.warnings.push(message);
     const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
-    const optional = { ...common, api, events, observer, namespaces: [this.namespace] };
-    const transfers = new TransferOperator({
-      ...optional,
-      ...images,
-      gauges: { replace: () => {} },
-    });
+    const gauges = { replace: this.gauges.set.bind(this.gauges) };
+    const optional = { ...common, api, events, gauges, observer, namespaces: [this.namespace] };
+    const transfers = new TransferOperator({ ...optional, ...images });
     const database = new DatabaseClient((url, request) => this.#respond(new URL(url), request));
     const keyspaces = new KeyspaceOperator({
       ...optional,

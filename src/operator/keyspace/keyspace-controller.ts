@@ -9,13 +9,15 @@ import { type DatabaseClient, describeFailure } from '../database/database-clien
 import { signCertificate } from '../execute/certificates.ts';
 import { deleteObject, writeObject } from '../execute/object-writer.ts';
 import { KINDS, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
-import { keyOf } from '../kube/object-key.ts';
+import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { KEYSPACE_READY } from '../metrics.ts';
 import { conditionOf, trustedDatabaseOf, type World } from '../model/world.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
+import type { StatusGauges } from '../status/status-gauges.ts';
 import {
   configureKeyspace,
   createKeyspace,
@@ -34,6 +36,7 @@ export interface KeyspaceControllerOptions {
   readonly kube: KubeClient;
   readonly database: DatabaseClient;
   readonly events: Pick<EventRecorder, 'record'>;
+  readonly gauges: Pick<StatusGauges, 'replace'>;
   /** Returns undefined if the cluster does not exist or is being deleted. */
   readonly observeCluster: (key: ObjectKey) => Promise<World | undefined>;
 }
@@ -53,9 +56,11 @@ export async function reconcileKeyspace(
   options: KeyspaceControllerOptions,
 ): Promise<number | undefined> {
   const resource: MatrixKVKeyspace | undefined = await options.kube.get(KINDS.keyspace, key);
-  if (resource === undefined) return undefined;
-  const isDeleted = resource.metadata.deletionTimestamp !== undefined;
-  if (isDeleted && !resource.metadata.finalizers?.includes(FINALIZER)) return undefined;
+  const isDeleted = resource?.metadata.deletionTimestamp !== undefined;
+  if (resource === undefined || (isDeleted && !resource.metadata.finalizers?.includes(FINALIZER))) {
+    exportReady(key, { ...options, ready: undefined });
+    return undefined;
+  }
   const context = { ...options, resource };
   let cluster: World | undefined;
   let ready: Finding | undefined;
@@ -66,11 +71,23 @@ export async function reconcileKeyspace(
     if (error instanceof AssertionError) throw error;
     ready = no('Retrying', describeFailure(error));
   }
+  // The gauge comes first, because the status may be what the operator cannot write.
+  exportReady(key, { ...options, ready });
   if (ready === undefined) return undefined;
   await writeStatus(ready, context);
   if (ready.status !== 'True') return REQUEUE_BUSY_MS;
   // A short-lived certificate must be renewed before its last sixth begins.
   return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
+}
+
+/** Without a finding, the resource is gone and its series is removed. */
+function exportReady(
+  key: ObjectKey,
+  { gauges, ready }: KeyspaceControllerOptions & { readonly ready: Finding | undefined },
+): void {
+  const labels = { namespace: key.namespace ?? '', name: key.name };
+  const gauge = { metric: KEYSPACE_READY, labels, value: ready?.status === 'True' ? 1 : 0 };
+  gauges.replace(`${KINDS.keyspace.kind} ${formatKey(key)}`, ready ? [gauge] : []);
 }
 
 async function provide(cluster: World | undefined, context: Context): Promise<Finding> {
