@@ -18,7 +18,7 @@ import { forward, getFrom } from './port-forward.ts';
 import { readSession } from './session.ts';
 
 export const AUDIENCE = `matrixkv/${NAME}.${NAMESPACE}`;
-const GUIDE = new URL('../../docs/operate/kubernetes-security.md', import.meta.url);
+export const GUIDE = new URL('../../docs/operate/kubernetes-security.md', import.meta.url);
 const CORE = `/api/v1/namespaces/${NAMESPACE}`;
 const POD_MONITORS = 'podmonitors.monitoring.coreos.com';
 const WAIT_MS = 90_000;

@@ -1,10 +1,11 @@
 // Kubernetes runs on a MatrixKVKeyspace, as in docs/operate/kubernetes-keyspaces.md, while the pod
-// that leads the keyspace is lost with its volume.
+// that leads the keyspace is lost with its volume. Clients outside Kubernetes use the same cluster.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { must } from '../../../src/kernel/assert.ts';
+import { useLibrary } from '../../process/outside-clients.ts';
 import { until } from '../../process/until.ts';
 import {
   allPods,
@@ -29,6 +30,7 @@ import {
 import { type Condition, kubectl, look } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
 import { killProgram } from '../machines.ts';
+import { connectFromOutside, outsideTls, readNodeAddress } from '../outside.ts';
 import { getFrom, type Response } from '../port-forward.ts';
 import { incarnationsOf } from '../rollout.ts';
 import { readSession } from '../session.ts';
@@ -42,11 +44,14 @@ const WAIT = { withinMs: 300_000, pollMs: 3_000 };
 
 test('Kubernetes runs on a keyspace whose leader loses its pod and volume', async (context) => {
   await withEvidence(context, async () => {
-    await createDatabase({ prophetPods: 1, dataPods: 3, tls: {} });
+    const address = readSession().ownsMachines ? await readNodeAddress() : undefined;
+    const tls = address === undefined ? {} : await outsideTls(address);
+    await createDatabase({ prophetPods: 1, dataPods: 3, tls });
     context.diagnostic(`the keyspace is ready after ${seconds(await createKeyspace())}`);
     await startControlPlane();
     await startLoad();
     await untilScaled();
+    await using outside = address === undefined ? undefined : await connectFromOutside(address);
 
     const { leader } = await readPlacement();
     const lost = must(leader, 'The keyspace has a leader');
@@ -58,6 +63,7 @@ test('Kubernetes runs on a keyspace whose leader loses its pod and volume', asyn
     context.diagnostic(`the keyspace has three replicas again after ${seconds(tookMs)}`);
     await untilWhole(WAIT.withinMs);
     await untilScaled();
+    if (outside !== undefined) await useLibrary(outside);
 
     const report = await finishLoad();
     const { acknowledged, events, failures, lastFailure, longestOutageMs } = report;
