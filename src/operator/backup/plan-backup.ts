@@ -50,7 +50,7 @@ export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
   const desired = cluster && !blocker ? backupCronJob({ ...world, cluster }, spec) : undefined;
   const activeJobs = jobs.filter((job) => outcomeOf(job, world).state === 'active');
   const createdAt = resource.metadata.creationTimestamp;
-  const staleness = { ...history, spec, createdAt, activeJobs, now };
+  const staleness = { ...history, spec, cluster, createdAt, activeJobs, now };
   const isBusy = blocker !== undefined || activeJobs.length > 0;
   const untilStaleMs = staleAt(staleness) - now;
   return {

@@ -75,6 +75,12 @@ function worldAt(
   };
 }
 
+function unavailable(reason: string): Pick<World, 'cluster'> {
+  const condition = { type: 'Available', status: 'False', reason, message: '' } as const;
+  const conditions = [{ ...condition, observedGeneration: 1, lastTransitionTime: at(0) }];
+  return { cluster: clusterOf({}, { conditions }) };
+}
+
 function reasonOf(world: World, type: string): string | undefined {
   return conditionOf(planBackup(world), type)?.reason;
 }
@@ -96,6 +102,13 @@ const STALENESS: readonly (readonly [situation: string, world: World, reason: st
   ],
   ['a late manual run', worldAt(131, { status, jobs: [jobOf(130)] }), 'MissedSchedule'],
   ['a suspension', worldAt(999, { status, spec: { suspend: true } }), 'Suspended'],
+  [
+    'a suspension of the cluster',
+    worldAt(999, { status, ...unavailable('Suspended') }),
+    'ClusterStopped',
+  ],
+  ['a wait for a restore', worldAt(999, unavailable('AwaitingRestore')), 'ClusterStopped'],
+  ['an outage', worldAt(121, { status, ...unavailable('NoPodsReady') }), 'MissedSchedule'],
   ['a deleted cluster', worldAt(121, { status, cluster: undefined }), 'MissedSchedule'],
   ['one failure', worldAt(62, { status, jobs: [failed] }), 'UpToDate'],
   ['no run yet', worldAt(119), 'AwaitingFirstBackup'],

@@ -1,13 +1,16 @@
 // Decides whether a schedule has stopped producing backups.
 
 import { formatTime } from '../../kernel/clock.ts';
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import type { Job } from '../kube/objects.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
+import { isStopped } from '../status/restore-status.ts';
 import { timeOf } from './job-outcome.ts';
 import type { BackupSpec, BackupStatus } from './resources.ts';
 
 export interface StalenessInput extends Pick<BackupStatus, 'lastBackup' | 'lastFailure'> {
   readonly spec: BackupSpec;
+  readonly cluster: MatrixKVCluster | undefined;
   readonly createdAt: string | undefined;
   readonly activeJobs: readonly Job[];
   readonly now: number;
@@ -17,8 +20,14 @@ export interface StalenessInput extends Pick<BackupStatus, 'lastBackup' | 'lastF
 const GRACE_MS = 60_000;
 
 export function describeStaleness(input: StalenessInput): Finding {
-  const { spec, lastBackup, lastFailure, activeJobs, now } = input;
+  const { spec, cluster, lastBackup, lastFailure, activeJobs, now } = input;
   if (spec.isSuspended) return no('Suspended', 'spec.suspend is true: no backup is expected');
+  if (cluster !== undefined && isStopped(cluster)) {
+    return no(
+      'ClusterStopped',
+      'the cluster is suspended or not restored yet: no backup is expected',
+    );
+  }
   const isLate = now >= staleAt(input);
   if (lastBackup !== undefined) {
     const since = `since ${formatTime(timeOf(lastBackup.completedAt))}`;

@@ -1,5 +1,6 @@
 // Describes the state of a cluster's restore, and whether it keeps clients out.
 
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import type { Condition } from '../kube/objects.ts';
 import { conditionOf, type World } from '../model/world.ts';
 import { type Finding, no, unknown, yes } from './finding.ts';
@@ -43,4 +44,10 @@ export function describeRestored({ cluster, restore }: World): Finding | undefin
 /** Whether a cluster with this Available condition can answer `mkv restore`. */
 export function acceptsRestore({ status, reason = '' }: Omit<Condition, 'type'>): boolean {
   return status === 'True' || CLOSED_REASONS.has(reason);
+}
+
+/** Whether the cluster serves no clients on purpose: it is suspended or not restored yet. */
+export function isStopped(cluster: MatrixKVCluster): boolean {
+  const reason = conditionOf(cluster, 'Available')?.reason ?? '';
+  return reason === 'Suspended' || CLOSED_REASONS.has(reason);
 }
