@@ -59,7 +59,8 @@ export function ruleFile(): object {
     hotShardAlert(),
     ...integrityAlerts(),
   ];
-  const rules = [...alerts, ...securityAlerts(), backupAlert(), operatorAlert()].map(toRule);
+  const ofOperator = [backupAlert(), unreadyKeyspaceAlert(), operatorAlert()];
+  const rules = [...alerts, ...securityAlerts(), ...ofOperator].map(toRule);
   return { groups: [{ name: 'matrixkv', rules }] };
 }
 
@@ -337,6 +338,19 @@ function backupAlert(): Alert {
   };
 }
 
+function unreadyKeyspaceAlert(): Alert {
+  const ready = acrossFailover('matrixkv_operator_keyspace_ready');
+  return {
+    name: 'MatrixKVKeyspaceNotReady',
+    severity: 'warning',
+    when: [`max by (namespace, name) (${withOwnNamespace(ready)}) == 0`],
+    // A new keyspace waits for its cluster to start, and for the nodes to load a certificate.
+    for: '15m',
+    summary: 'A MatrixKVKeyspace stays not ready.',
+    description: `MatrixKVKeyspace ${NAMESPACE}{{ $labels.name }} is not ready, so its client certificate may not be renewed.`,
+  };
+}
+
 function operatorAlert(): Alert {
   const seen = `group ${BY_OPERATOR} (last_over_time(up{matrixkv_operator!=""}[1h]))`;
   return {
@@ -369,10 +383,13 @@ function acrossFailover(gauge: string): string {
   return `last_over_time((${gauge})[2m:15s])`;
 }
 
-/** A condition with the namespace of its cluster, which a job without honor_labels renames. */
 function clusterCondition(type: string): string {
-  const condition = select('matrixkv_operator_cluster_condition', `type="${type}"`);
-  return `label_replace(${condition}, "namespace", "$1", "exported_namespace", "(.+)")`;
+  return withOwnNamespace(select('matrixkv_operator_cluster_condition', `type="${type}"`));
+}
+
+/** Restores the namespace of a resource, which a job without honor_labels renames. */
+function withOwnNamespace(gauge: string): string {
+  return `label_replace(${gauge}, "namespace", "$1", "exported_namespace", "(.+)")`;
 }
 
 /** Gives the operator's conditions the labels that the nodes of their cluster have. */

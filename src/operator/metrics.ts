@@ -106,7 +106,7 @@ export const OPERATOR_METRICS: MetricTable = {
   },
   [KEYSPACE_READY]: {
     type: 'gauge',
-    help: 'Whether each MatrixKVKeyspace is ready (1) or not (0).',
+    help: 'Whether each MatrixKVKeyspace is ready (1), not ready (0), or waits for a cluster that is paused, suspended or not restored yet (-1).',
     labels: { namespace: 'the namespace of the MatrixKVKeyspace', name: 'its name' },
   },
   [DROPPED_LOG_LINES]: {

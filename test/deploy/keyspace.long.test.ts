@@ -95,7 +95,12 @@ async function followSpec(t: TestContext): Promise<void> {
   const secret: Secret = await s.get(KINDS.secret, 'plain-etcd');
   assert.deepEqual(secret.data, { endpoints: btoa('http://plain-etcd.plain.svc:2379') });
 
+  await s.changeSpec({ paused: true });
+  await untilKeyspace(s, 'ClusterPaused');
   await s.patch(KINDS.keyspace, 'plain', { spec: { retention: '5m' } });
+  await untilKeyspace(s, 'ClusterPaused');
+  assert.deepEqual(await gauges(), [{ ...gauge, value: -1 }]);
+  await s.changeSpec({ paused: false });
   await untilKeyspace(s, 'Available');
   await s.delete(KINDS.service, 'plain-etcd');
   await s.untilEqual(async () => (await s.names(KINDS.service)).includes('plain-etcd'), true);

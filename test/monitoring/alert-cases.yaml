@@ -644,6 +644,25 @@ tests:
       - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Stale",instance="op0"}', values: 1x9 0x30}
     promql_expr_test: *silent
 
+  - name: MatrixKVKeyspaceNotReady fires, also across a failover of the operator
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_keyspace_ready{namespace="kv",name="tenant",instance="op0"}', values: 0x7 stale}
+      - {series: 'matrixkv_operator_keyspace_ready{namespace="kv",name="tenant",instance="op1"}', values: _x9 0x30}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVKeyspaceNotReady",severity="warning",namespace="kv",name="tenant"}', value: 1}
+
+  - name: MatrixKVKeyspaceNotReady is silent for a new keyspace, a deleted one, and one that waits for a restore
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_keyspace_ready{namespace="kv",name="new",instance="op0"}', values: 0x9 1x30}
+      - {series: 'matrixkv_operator_keyspace_ready{namespace="kv",name="deleted",instance="op0"}', values: 0x9 stale}
+      - {series: 'matrixkv_operator_keyspace_ready{namespace="kv",name="waiting",instance="op0"}', values: -1x40}
+    promql_expr_test: *silent
+
   - name: MatrixKVOperatorNotReconciling fires when no replica leads
     interval: 1m
     input_series:

@@ -75,6 +75,7 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
   const fired = new Set<string>();
   let world: MonitoredCluster;
   let deleteBackup: () => Promise<unknown>;
+  let deleteKeyspace: () => Promise<unknown>;
 
   before(
     async () => {
@@ -221,6 +222,7 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     // The next test's alerts become pending meanwhile.
     await world.discoverNeglected(true);
     deleteBackup = await world.operator.createStaleBackup();
+    deleteKeyspace = await world.operator.createUnreadyKeyspace();
     await world.nodes.kill(1);
     await untilFiring([
       /^MatrixKVProphetWithoutLeader critical: .* cluster kv\/demo\./,
@@ -253,9 +255,10 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
       /^MatrixKVCertificateExpiring critical: The certificate of \S+ of cluster tls\/.* expires in 23h /,
       /^MatrixKVAccessPolicyStale warning: The access policy of \S+ of cluster tls\/.* is [\d. ms]+ old\./,
       /^MatrixKVBackupStale warning: MatrixKVBackup kv\/nightly has missed /,
+      /^MatrixKVKeyspaceNotReady warning: MatrixKVKeyspace kv\/tenant is not ready/,
       /^MatrixKVShardLimitNear warning: There are 90000 shards in cluster large\//,
     ]);
-    await deleteBackup();
+    await Promise.all([deleteBackup(), deleteKeyspace()]);
     await world.discoverNeglected(false);
   });
 

@@ -31,7 +31,7 @@ export class OperatorProcess {
   async createCluster(): Promise<void> {
     const server = this.#server;
     // The CRD of restores is left out, because the operator must work without it.
-    for (const plural of ['matrixkvbackups', 'matrixkvclusters']) {
+    for (const plural of ['matrixkvbackups', 'matrixkvkeyspaces', 'matrixkvclusters']) {
       const crd = parse(await readFile(join(ROOT, `deploy/crds/${plural}.yaml`), 'utf8'));
       await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', crd);
     }
@@ -58,6 +58,18 @@ export class OperatorProcess {
       spec: { cluster: 'demo', destination, schedule: '0 0 30 2 *' },
     });
     return () => this.#server.call({ method: 'DELETE', path: `${path}/nightly` });
+  }
+
+  /** Its cluster does not exist. Returns a function that deletes it. */
+  async createUnreadyKeyspace(): Promise<() => Promise<unknown>> {
+    const path = '/apis/matrixkv.io/v1alpha1/namespaces/kv/matrixkvkeyspaces';
+    await post(this.#server, path, {
+      apiVersion: 'matrixkv.io/v1alpha1',
+      kind: 'MatrixKVKeyspace',
+      metadata: { name: 'tenant' },
+      spec: { cluster: 'missing' },
+    });
+    return () => this.#server.call({ method: 'DELETE', path: `${path}/tenant` });
   }
 
   start(): void {

@@ -17,6 +17,7 @@ import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
+import { isStopped } from '../status/restore-status.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
 import {
   configureKeyspace,
@@ -58,7 +59,7 @@ export async function reconcileKeyspace(
   const resource: MatrixKVKeyspace | undefined = await options.kube.get(KINDS.keyspace, key);
   const isDeleted = resource?.metadata.deletionTimestamp !== undefined;
   if (resource === undefined || (isDeleted && !resource.metadata.finalizers?.includes(FINALIZER))) {
-    exportReady(key, { ...options, ready: undefined });
+    exportReady(key, { ...options, ready: undefined, cluster: undefined });
     return undefined;
   }
   const context = { ...options, resource };
@@ -72,7 +73,7 @@ export async function reconcileKeyspace(
     ready = no('Retrying', describeFailure(error));
   }
   // The gauge comes first, because the status may be what the operator cannot write.
-  exportReady(key, { ...options, ready });
+  exportReady(key, { ...options, ready, cluster });
   if (ready === undefined) return undefined;
   await writeStatus(ready, context);
   if (ready.status !== 'True') return REQUEUE_BUSY_MS;
@@ -83,10 +84,19 @@ export async function reconcileKeyspace(
 /** Without a finding, the resource is gone and its series is removed. */
 function exportReady(
   key: ObjectKey,
-  { gauges, ready }: KeyspaceControllerOptions & { readonly ready: Finding | undefined },
+  {
+    gauges,
+    ready,
+    cluster,
+  }: KeyspaceControllerOptions & {
+    readonly ready: Finding | undefined;
+    readonly cluster: World | undefined;
+  },
 ): void {
+  const isHeld = cluster !== undefined && (cluster.spec.isPaused || isStopped(cluster.cluster));
+  const value = ready?.status === 'True' ? 1 : isHeld ? -1 : 0;
   const labels = { namespace: key.namespace ?? '', name: key.name };
-  const gauge = { metric: KEYSPACE_READY, labels, value: ready?.status === 'True' ? 1 : 0 };
+  const gauge = { metric: KEYSPACE_READY, labels, value };
   gauges.replace(`${KINDS.keyspace.kind} ${formatKey(key)}`, ready ? [gauge] : []);
 }
 

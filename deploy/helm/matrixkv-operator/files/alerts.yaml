@@ -214,6 +214,15 @@ groups:
           summary: A MatrixKV backup schedule produces no backups.
           description: MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} has missed two scheduled times, or has never succeeded.
           runbook: docs/operate/runbook.md#matrixkvbackupstale
+      - alert: MatrixKVKeyspaceNotReady
+        expr: max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_keyspace_ready)[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A MatrixKVKeyspace stays not ready.
+          description: MatrixKVKeyspace {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} is not ready, so its client certificate may not be renewed.
+          runbook: docs/operate/runbook.md#matrixkvkeyspacenotready
       - alert: MatrixKVOperatorNotReconciling
         expr: |-
           group by (namespace, matrixkv_operator) (last_over_time(up{matrixkv_operator!=""}[1h])) unless group by (namespace, matrixkv_operator) (matrixkv_operator_leads == 1)
