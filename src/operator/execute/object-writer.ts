@@ -9,9 +9,9 @@ import type { KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../kube/objects.ts';
 import { kindOf } from '../kube/resource-paths.ts';
-import { recreateSet } from './recreate-set.ts';
 import { describeConflict } from '../observe/conflicts.ts';
 import { admissionOf } from '../plan/object-changes.ts';
+import { recreateSet } from './recreate-set.ts';
 
 export class ObjectWriter {
   readonly #kube: KubeClient;

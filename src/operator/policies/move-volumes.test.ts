@@ -216,7 +216,10 @@ test('a pod whose data is not on its PVC is reported and drained, and keeps its 
   const exited = { isReady: false, waiting: { reason: 'CrashLoopBackOff' }, exitCode: 3 };
   const database = storesWith({}, { state: 'Removed' });
   const { actions } = plan(offVolume({ database, pods: { 'demo-data-0': exited } }));
-  assert.deepEqual(actions.flatMap((one) => Object(one).claim ?? []), []);
+  assert.deepEqual(
+    actions.flatMap((one) => Object(one).claim ?? []),
+    [],
+  );
 });
 
 test('such a pod is neither restarted, suspended nor evicted', () => {

@@ -97,7 +97,11 @@ function moveVolume(world: World, misplaced: Misplaced, component: Component): M
   const blocker = describeBlocker(world, misplaced, component);
   if (blocker !== '') return moveOf('Waiting', blocker);
   const mustDrain = world.spec.replication === 1;
-  if (store && !hasBegun(world, misplaced) && (mustDrain || (isReady(pod) && canDrain(world, store)))) {
+  if (
+    store &&
+    !hasBegun(world, misplaced) &&
+    (mustDrain || (isReady(pod) && canDrain(world, store)))
+  ) {
     return moveOf('Draining', '', { type: 'drain', storeId: store.id, pod: name });
   }
   return moveOf('ReplacingVolume', '', { type: 'move-volume', pod, claim, reason });
