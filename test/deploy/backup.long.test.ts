@@ -142,8 +142,11 @@ async function followChanges(t: TestContext): Promise<void> {
   await untilHas('nodeSelector', false);
   await s.patch(KINDS.cronJob, `${name}-backup`, { spec: { suspend: false } });
   await untilHas('"suspend":true', true);
+  await s.untilReason('AllHealthy');
+  await s.patch(KINDS.serviceAccount, 'demo', { imagePullSecrets: [{ name: 'registry' }] });
   await s.changeSpec({ image: { repository: 'mirror/matrixkv' } });
   await untilHas('mirror/matrixkv:0.1.0', true);
+  await untilHas('"imagePullSecrets":[{"name":"registry"}]', true);
   await s.deleteCluster();
   await untilReason(s, { kind: KINDS.backup, name, type: 'Ready', reason: 'ClusterNotFound' });
 }

@@ -2,12 +2,13 @@
 // It meets the restricted Pod Security Standard, and runs no shell.
 
 import type { JsonObject } from '../../kernel/json-reader.ts';
-import { type MatrixKVCluster, readSpec } from '../cluster/custom-resource.ts';
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT } from '../cluster/names.ts';
 import { part } from '../cluster/spec-fields.ts';
 import { secretName, TLS_KEYS, trustName } from '../cluster/tls-names.ts';
-import { CONTAINER_SECURITY, imageOf, podSecurity } from '../objects/pod-template.ts';
+import { CONTAINER_SECURITY, podSecurity } from '../objects/pod-template.ts';
 import { labelsOf } from './names.ts';
+import { nodeImageOf } from './node-image.ts';
 import type { Resource, S3Location, TransferSpec, VolumeLocation } from './resources.ts';
 
 export const MKV_CONTAINER = 'mkv';
@@ -21,6 +22,7 @@ export interface MkvPodInput {
   readonly options: readonly string[];
   /** The command does not write to the location. */
   readonly isReadOnly: boolean;
+  readonly accountPullSecrets: readonly JsonObject[];
   readonly imageRepository: string;
   readonly platformAssignsUserIds: boolean;
 }
@@ -43,10 +45,7 @@ const MOUNTS = '/mnt';
 export function mkvPod(input: MkvPodInput): JsonObject {
   const { resource, spec, cluster, command, options } = input;
   const { location, pod } = spec;
-  const clusterSpec = readSpec(cluster);
-  const { pullPolicy, pullSecrets } = clusterSpec.image;
-  // The version in the spec may be mistyped, and a pod without an image blocks the schedule.
-  const version = cluster.status?.version ?? clusterSpec.version;
+  const { image, pullPolicy, pullSecrets } = nodeImageOf(cluster, input.imageRepository);
   const accesses = [
     location.type === 's3' ? bucketAccess(location) : volumeAccess(location, input),
     keyAccess(spec),
@@ -56,7 +55,7 @@ export function mkvPod(input: MkvPodInput): JsonObject {
   const mounts = accesses.flatMap((access) => access.mounts ?? []);
   const container = {
     name: MKV_CONTAINER,
-    image: imageOf({ ...clusterSpec, version }, input.imageRepository),
+    image,
     imagePullPolicy: pullPolicy,
     command: ['mkv'],
     args: [...args, '--result-file=/dev/termination-log'].map(literal),
@@ -84,7 +83,8 @@ export function mkvPod(input: MkvPodInput): JsonObject {
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       securityContext: podSecurity(input),
-      imagePullSecrets: pullSecrets,
+      // The pod does not run as the nodes' ServiceAccount, which may have a workload identity.
+      imagePullSecrets: pullSecrets.length > 0 ? pullSecrets : input.accountPullSecrets,
       nodeSelector,
       affinity,
       tolerations,

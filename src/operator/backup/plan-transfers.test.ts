@@ -39,6 +39,7 @@ function objectOf({ apiVersion, kind }: Kind, name: string, owner?: KubeObject, 
 }
 
 const RESOURCE = objectOf(KINDS.backup, 'nightly');
+const RESTORE = { ...objectOf(KINDS.restore, 'once'), spec: SPEC };
 const CRON_JOB = objectOf(KINDS.cronJob, 'nightly-backup', RESOURCE);
 
 function jobOf(minutes: number, conditions: Record<string, [number, string?]> = {}): Job {
@@ -67,6 +68,7 @@ function worldAt(
     workload: CRON_JOB,
     jobs: [],
     pods: [],
+    accountPullSecrets: [],
     obstacle: '',
     imageRepository: 'matrixkv',
     platformAssignsUserIds: false,
@@ -215,6 +217,23 @@ test('the pod runs the version of the nodes, and that of the spec only until the
   assert.equal(imageWith({}), 'matrixkv:9.9.9');
 });
 
+test("the pods get their image as the data pods do, and nothing else from the nodes' template", () => {
+  const node = { name: 'node', image: 'mirror/kv@sha256:0a', imagePullPolicy: 'Never' };
+  const containers = [{ name: 'agent', image: 'agent' }, node];
+  const template = { spec: { containers, imagePullSecrets: [{ name: 'b' }], hostNetwork: true } };
+  const data = { replicas: 4, storage: { size: '1Gi' }, template };
+  const image = { pullPolicy: 'Always', pullSecrets: [{ name: 'a' }] };
+  const cluster = { ...clusterOf({ data, image }), status: worldAt(0).cluster?.status ?? {} };
+  const world = worldAt(0, { cluster, workload: undefined, accountPullSecrets: [{ name: 'c' }] });
+  const restore = Object(planRestore({ ...world, resource: RESTORE }).write).spec.template;
+  for (const { spec } of [templateOf(world), restore]) {
+    const [{ image, imagePullPolicy }, ...others] = spec.containers;
+    assert.deepEqual([image, imagePullPolicy, others], [node.image, 'Never', []]);
+    assert.deepEqual(spec.imagePullSecrets.map(({ name }: JsonObject) => name).sort(), ['a', 'b']);
+    assert.equal(spec.hostNetwork, undefined);
+  }
+});
+
 test('no selector of the cluster matches the pod, whatever labels the user sets', () => {
   const labels = selectorOf(clusterOf(), 'data');
   const template = templateOf(worldAt(0, { spec: { pod: { labels } } }));
@@ -229,8 +248,6 @@ test('the gauges report the conditions and the last backup', () => {
     [1, 1, (NOW + MINUTE) / 1000, 9],
   );
 });
-
-const RESTORE = { ...objectOf(KINDS.restore, 'once'), spec: SPEC };
 
 test('a restore waits until its cluster has started', () => {
   const world = { ...worldAt(0, { workload: undefined }), resource: RESTORE };

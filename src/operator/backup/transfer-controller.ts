@@ -16,6 +16,7 @@ import type { KubeObject } from '../kube/objects.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { labelsOf, workloadName } from './names.ts';
+import { nodeImageOf, pullSecretsIn } from './node-image.ts';
 import { planBackup } from './plan-backup.ts';
 import { planRestore } from './plan-restore.ts';
 import { clusterNameOf, type Resource } from './resources.ts';
@@ -30,7 +31,10 @@ export interface TransferControllerOptions {
   readonly platformAssignsUserIds: boolean;
 }
 
-type Observed = Pick<TransferWorld, 'cluster' | 'workload' | 'jobs' | 'pods'>;
+type Observed = Pick<
+  TransferWorld,
+  'cluster' | 'workload' | 'jobs' | 'pods' | 'accountPullSecrets'
+>;
 
 /** Returns undefined if the resource was deleted. Garbage collection then removes its objects. */
 export async function reconcileTransfer(
@@ -47,6 +51,7 @@ export async function reconcileTransfer(
     workload: undefined,
     jobs: [],
     pods: [],
+    accountPullSecrets: [],
     obstacle: '',
     imageRepository,
     platformAssignsUserIds,
@@ -54,7 +59,7 @@ export async function reconcileTransfer(
   };
   let planned: TransferPlan;
   try {
-    world = { ...world, ...(await observe(resource, kube)) };
+    world = { ...world, ...(await observe(resource, options)) };
     planned = plan(world);
     const conflictOf = (live: KubeObject): string =>
       isControlledBy(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
@@ -69,7 +74,10 @@ export async function reconcileTransfer(
   return planned;
 }
 
-async function observe(resource: Resource, kube: KubeClient): Promise<Observed> {
+async function observe(
+  resource: Resource,
+  { kube, imageRepository }: TransferControllerOptions,
+): Promise<Observed> {
   const { namespace } = resource.metadata;
   const labels = Object.entries(labelsOf(resource)).map((pair) => pair.join('='));
   const where = { namespace, labelSelector: labels.join(',') };
@@ -81,7 +89,10 @@ async function observe(resource: Resource, kube: KubeClient): Promise<Observed> 
   ]);
   // After the Jobs, so that the pod of a finished Job has its termination message.
   const pods = await kube.list(KINDS.pod, where);
-  return { cluster, workload, jobs: jobs?.items ?? [], pods: pods.items };
+  const name = cluster && nodeImageOf(cluster, imageRepository).serviceAccountName;
+  const account = name ? await kube.get(KINDS.serviceAccount, { namespace, name }) : undefined;
+  const accountPullSecrets = pullSecretsIn(account ?? {});
+  return { cluster, workload, jobs: jobs?.items ?? [], pods: pods.items, accountPullSecrets };
 }
 
 async function writeStatus(

@@ -1,6 +1,7 @@
 // What one reconcile knows about a MatrixKVBackup or MatrixKVRestore, and what it plans. A transfer
 // is either of the two.
 
+import type { JsonObject } from '../../kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { isControlledBy } from '../cluster/ownership.ts';
 import type { Job, KubeObject, Pod } from '../kube/objects.ts';
@@ -15,6 +16,8 @@ export interface TransferWorld<R extends Resource = Resource> {
   /** The Jobs and pods with the resource's labels. They may be foreign too. */
   readonly jobs: readonly Job[];
   readonly pods: readonly Pod[];
+  /** The pull secrets of the data pods' ServiceAccount. */
+  readonly accountPullSecrets: readonly JsonObject[];
   /** Why the API server rejected a request of this reconcile, or '' if it rejected none. */
   readonly obstacle: string;
   readonly imageRepository: string;

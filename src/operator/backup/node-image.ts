@@ -1,0 +1,37 @@
+// Finds out how the data pods get their image. The pods of backups and restores get it the same
+// way, so that a pinned digest or a private registry applies to them too.
+
+import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { type MatrixKVCluster, readSpec } from '../cluster/custom-resource.ts';
+import { list, part, text } from '../cluster/spec-fields.ts';
+import { CONTAINER, imageOf, podTemplate } from '../objects/pod-template.ts';
+
+export function nodeImageOf(cluster: MatrixKVCluster, imageRepository: string): NodeImage {
+  const spec = readSpec(cluster);
+  // The version in the spec may be mistyped, and a pod without an image blocks the schedule.
+  const version = cluster.status?.version ?? spec.version;
+  const image = imageOf({ ...spec, version }, imageRepository);
+  const input = { cluster, spec, image, configHash: '', platformAssignsUserIds: false };
+  const pod = part(podTemplate({ ...input, component: 'data' }), 'spec');
+  const containers = list(pod, 'containers').filter(isObject);
+  const node = containers.find((container) => container['name'] === CONTAINER) ?? {};
+  return {
+    image: text(node, 'image') ?? image,
+    pullPolicy: text(node, 'imagePullPolicy'),
+    pullSecrets: pullSecretsIn(pod),
+    serviceAccountName: text(pod, 'serviceAccountName') ?? 'default',
+  };
+}
+
+/** Of a PodSpec or a ServiceAccount. */
+export function pullSecretsIn(object: object): readonly JsonObject[] {
+  return list({ ...object }, 'imagePullSecrets').filter(isObject);
+}
+
+export interface NodeImage {
+  readonly image: string;
+  readonly pullPolicy: string | undefined;
+  readonly pullSecrets: readonly JsonObject[];
+  /** Kubernetes gives its pull secrets to a pod that has none. */
+  readonly serviceAccountName: string;
+}
