@@ -74,8 +74,12 @@ rules:
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvbackups, matrixkvrestores]
+    resources: [matrixkvbackups]
     verbs: [get, list, watch]
+  # The operator patches a restore only to record its result in an annotation.
+  - apiGroups: [matrixkv.io]
+    resources: [matrixkvrestores]
+    verbs: [get, list, watch, patch]
   # The operator patches a keyspace only to add and remove its finalizer.
   - apiGroups: [matrixkv.io]
     resources: [matrixkvkeyspaces]
@@ -86,10 +90,10 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs]
     verbs: [get, list, watch, create, patch]
-  # The operator deletes a backup's Job only if its pod cannot terminate, which would block the schedule.
+  # The operator patches a Job only to adopt it, and deletes one only if it is stuck or its spec was corrected.
   - apiGroups: [batch]
     resources: [jobs]
-    verbs: [get, list, watch, create, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
