@@ -1,17 +1,28 @@
-// Decides which objects belong to a cluster. The operator modifies and deletes no other object.
+// Decides which objects belong to a resource. The operator modifies and deletes no other object.
 
 import type { KubeObject, OwnerReference } from '../kube/objects.ts';
 import type { MatrixKVCluster } from './custom-resource.ts';
 import { claimName, instanceLabels, parseClaimName, selectorOf } from './names.ts';
 
 /**
- * For the kinds that the operator creates. An object with the cluster's labels and no controller
- * was orphaned by an earlier cluster of the same name, and may be adopted.
+ * An object with the owner's labels and no controller may be adopted. An earlier resource of the
+ * same name has orphaned it, or a tool such as Velero has restored it without owner references.
  */
+export function belongsTo(
+  object: KubeObject,
+  {
+    owner,
+    labels,
+  }: { readonly owner: KubeObject; readonly labels: Readonly<Record<string, string>> },
+): boolean {
+  return controllerOf(object) === undefined
+    ? hasLabels(object, labels)
+    : isControlledBy(object, owner);
+}
+
+/** For the kinds that the operator creates. */
 export function isOwnObject(object: KubeObject, cluster: MatrixKVCluster): boolean {
-  const controller = controllerOf(object);
-  if (controller !== undefined) return controller.uid === cluster.metadata.uid;
-  return hasLabels(object, instanceLabels(cluster));
+  return belongsTo(object, { owner: cluster, labels: instanceLabels(cluster) });
 }
 
 /**

@@ -16,17 +16,27 @@ export interface KeyspaceTarget {
   readonly resource: KubeObject;
 }
 
-export async function readStored({ database, node, resource }: KeyspaceTarget): Promise<Stored> {
+export async function readStored(target: KeyspaceTarget): Promise<Stored> {
+  const { database, node, resource } = target;
   const path = `/v1/keyspaces/${resource.metadata.name}`;
-  const [keyspace, policy] = await Promise.all([
+  const [keyspace, users] = await Promise.all([
     database.request(node, { method: 'GET', path }).then(readKeyspaceStatus, ignoreNotFound),
-    database.request(node, { method: 'GET', path: '/v1/auth/users' }),
+    readUsers(target),
   ]);
+  return { keyspace, users };
+}
+
+export async function readUsers({
+  database,
+  node,
+  resource,
+}: KeyspaceTarget): Promise<Stored['users']> {
+  const policy = await database.request(node, { method: 'GET', path: '/v1/auth/users' });
   const users = objectsIn(policy, 'users').map((user) => {
     const name = stringIn(user, 'name');
     return { name, hasRole: list(user, 'roles').includes(name) };
   });
-  return { keyspace, users: users.filter(({ name }) => name.startsWith(userPrefixOf(resource))) };
+  return users.filter(({ name }) => name.startsWith(userPrefixOf(resource)));
 }
 
 export async function createKeyspace(

@@ -2,7 +2,6 @@
 
 import { AssertionError, must, unreachable } from '../../kernel/assert.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import { isControlledBy } from '../cluster/ownership.ts';
 import { MINUTE_MS } from '../cluster/spec-fields.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
@@ -24,13 +23,21 @@ import {
   createKeyspace,
   grantUser,
   type KeyspaceTarget,
+  readUsers,
   revokeUser,
 } from './keyspace-client.ts';
 import { withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceAction } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
 import { describeForeign, planKeyspace } from './plan-keyspace.ts';
-import { clusterNameOf, FINALIZER, type MatrixKVKeyspace, objectName, userOf } from './resource.ts';
+import {
+  clusterNameOf,
+  FINALIZER,
+  isObjectOf,
+  type MatrixKVKeyspace,
+  newUserOf,
+  objectName,
+} from './resource.ts';
 
 export interface KeyspaceControllerOptions {
   readonly clock: Clock;
@@ -119,7 +126,11 @@ async function finalize(
     if (trustedDatabaseOf(cluster) === undefined) {
       return no('Revoking', describeUnavailable(cluster).message);
     }
-    await revokeUser(targetOf(cluster, context), userOf(context.resource));
+    const target = targetOf(cluster, context);
+    // An interrupted grant leaves a role without a user.
+    const own = newUserOf(context.resource);
+    const users = new Set([own, ...(await readUsers(target)).map(({ name }) => name)]);
+    for (const user of users) await revokeUser(target, user);
   }
   await changeFinalizers(context, (names) => names.filter((name) => name !== FINALIZER));
   return undefined;
@@ -166,7 +177,7 @@ function targetOf(cluster: World, { database, resource }: Context): KeyspaceTarg
 
 async function write(object: KubeObject, { kube, resource }: Context): Promise<void> {
   const conflictOf = (live: KubeObject): string =>
-    isControlledBy(live, resource) ? '' : describeForeign(live);
+    isObjectOf(live, resource) ? '' : describeForeign(live);
   await writeObject(object, { kube, conflictOf });
 }
 

@@ -11,8 +11,9 @@ import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { KubeObject, Secret } from '../kube/objects.ts';
 import { clusterIdOf } from '../model/world.ts';
 import { certificateSpec } from '../objects/tls-objects.ts';
+import { type UserInput, userOf } from './keyspace-user.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
-import { hostOf, issuedName, labelsOf, objectName, userOf } from './resource.ts';
+import { hostOf, issuedName, labelsOf, objectName } from './resource.ts';
 
 type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
 
@@ -43,7 +44,7 @@ export function withKeyPair(secret: Secret, { cert, key }: KeyPair): Secret {
   return { ...secret, data: { ...secret.data, ...pair } };
 }
 
-export function certificateOf(input: Input, tls: TlsSpec): KubeObject {
+export function certificateOf(input: UserInput, tls: TlsSpec): KubeObject {
   const { resource } = input;
   const secret = { name: issuedName(resource), labels: labelsOf(resource) };
   const spec = certificateSpec({ tls, secret, profile: clientProfileOf(input, tls) });
@@ -51,8 +52,9 @@ export function certificateOf(input: Input, tls: TlsSpec): KubeObject {
 }
 
 /** It names a user and no host, so it cannot pass as a node, an administrator or a server. */
-export function clientProfileOf({ resource, cluster }: Input, tls: TlsSpec): CertificateProfile {
-  const uri = clientUri(clusterIdOf(cluster), { type: 'user', name: userOf(resource) });
+export function clientProfileOf(input: UserInput, tls: TlsSpec): CertificateProfile {
+  const { resource, cluster } = input;
+  const uri = clientUri(clusterIdOf(cluster), { type: 'user', name: userOf(input) });
   return { commonName: objectName(resource), uri, hosts: [], durationMs: tls.durationMs };
 }
 

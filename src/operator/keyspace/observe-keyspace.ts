@@ -37,7 +37,7 @@ export async function observeKeyspace(input: Input, clients: Clients): Promise<K
     observeStored(input, clients),
   ]);
   // Later node certificates keep the name, so the check ends once the Secret is published.
-  const isNew = tls !== undefined && publishedLeafOf({ ...input, secret }) === undefined;
+  const isNew = tls !== undefined && publishedLeafOf({ ...input, secret, stored }) === undefined;
   const lacksHost = isNew ? await findWithoutHost(input, clients) : '';
   return { ...input, service, secret, certificate, issued, stored, lacksHost };
 }

@@ -104,6 +104,32 @@ test('a foreign object or a paused cluster stops every action', () => {
   );
 });
 
+test('objects that have lost their owner are adopted, and those of another owner are not', async () => {
+  const world = await settled(withTls({ hasIssuer: true }));
+  const objects = { service: world.service, secret: secretIn({ ...world, secret: undefined }) };
+  for (const [field, found] of Object.entries({ ...objects, certificate: world.certificate })) {
+    const object = must(found, field);
+    const stepsWith = (metadata: object): readonly string[] =>
+      stepsOf({ ...world, [field]: { ...object, metadata: { ...object.metadata, ...metadata } } });
+    assert.deepEqual(stepsWith({ ownerReferences: [] }), [`write ${object.kind}`]);
+    const other = { ...object.metadata.ownerReferences?.[0], uid: 'uid-0' };
+    assert.deepEqual(stepsWith({ ownerReferences: [other] }), ['NameConflict']);
+  }
+});
+
+test('a resource with a new uid keeps the user of its Secret, unless that was revoked', async () => {
+  const world = await settled(withTls());
+  const resource = { ...world.resource, metadata: { ...world.resource.metadata, uid: 'uid-2' } };
+  const secret = { ...world.secret, ...secretOf(resource), data: world.secret?.data ?? {} };
+  const restored = { ...world, resource, secret, service: serviceOf({ ...world, resource }) };
+  assert.deepEqual(stepsOf(restored), []);
+  const unavailable = { ...restored, stored: no('ClusterNotAvailable', '') };
+  assert.deepEqual(stepsOf(unavailable), ['ClusterNotAvailable']);
+  const revoked = { ...restored, stored: { keyspace: OPEN, users: [] } };
+  assert.deepEqual(stepsOf(revoked), ['grant', 'issue Secret']);
+  assert.equal(Object(planKeyspace(revoked).actions[0]).user, 'matrixkvkeyspace:tenant:uid-2');
+});
+
 test('a certificate is renewed after two thirds of its life, even if no node responds', async () => {
   const world = await settled(withTls());
   const after = (days: number): KeyspaceWorld => ({

@@ -1,14 +1,15 @@
 // Plans the keyspace, the user and the objects of a MatrixKVKeyspace. Pure.
 
-import { hasLabels, isControlledBy } from '../cluster/ownership.ts';
+import { hasLabels } from '../cluster/ownership.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { serviceOf } from './keyspace-objects.ts';
+import { userOf } from './keyspace-user.ts';
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld, Stored } from './keyspace-world.ts';
 import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
-import { FINALIZER, labelsOf, objectName, settingsOf, userOf } from './resource.ts';
+import { FINALIZER, hostOf, isObjectOf, labelsOf, objectName, settingsOf } from './resource.ts';
 
 export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const { stored } = world;
@@ -37,7 +38,7 @@ function blockerOf(world: KeyspaceWorld): Finding | undefined {
   const hasIssuer = clientTlsOf(cluster)?.spec.issuerRef !== undefined;
   const needed = [service, secret, hasIssuer ? certificate : undefined];
   const foreign =
-    needed.find((object) => object !== undefined && !isControlledBy(object, resource)) ??
+    needed.find((object) => object !== undefined && !isObjectOf(object, resource)) ??
     // cert-manager copies the labels, and may make the Certificate the owner.
     (issued !== undefined && !hasLabels(issued, labelsOf(resource)) ? issued : undefined);
   return foreign && no('NameConflict', describeForeign(foreign));
@@ -57,7 +58,7 @@ function planService(world: KeyspaceWorld): readonly KeyspaceAction[] {
 
 function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): KeyspacePlan {
   const { resource, cluster } = world;
-  const user = userOf(resource);
+  const user = userOf(world);
   // Such users outlive a restore, a removed finalizer, or a cluster that kept its volumes.
   const earlier = users.filter(({ name }) => name !== user);
   const actions = earlier.map(({ name }): KeyspaceAction => ({ type: 'revoke', user: name }));

@@ -26,7 +26,7 @@ import {
   withKeyPair,
 } from './keyspace-objects.ts';
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld } from './keyspace-world.ts';
-import { issuedName, objectName } from './resource.ts';
+import { isObjectOf, issuedName, objectName } from './resource.ts';
 
 /** Undefined if clients should use plain text, which they do while the mode passes through Off. */
 export function clientTlsOf(cluster: World): TlsState | undefined {
@@ -37,7 +37,7 @@ export function clientTlsOf(cluster: World): TlsState | undefined {
 
 /** The certificate in the Secret, if nodes accept its name and its authority. */
 export function publishedLeafOf(
-  world: Pick<KeyspaceWorld, 'resource' | 'cluster' | 'secret'>,
+  world: Pick<KeyspaceWorld, 'resource' | 'cluster' | 'secret' | 'stored'>,
 ): Leaf | undefined {
   const tls = clientTlsOf(world.cluster);
   if (tls === undefined) return undefined;
@@ -78,7 +78,7 @@ export function planIssuer(world: KeyspaceWorld): readonly KeyspaceAction[] {
   const { resource, cluster, certificate, issued } = world;
   const tls = clientTlsOf(cluster);
   if (tls?.spec.issuerRef === undefined || !tls.hasCertManager) {
-    const isObsolete = certificate !== undefined && isControlledBy(certificate, resource);
+    const isObsolete = certificate !== undefined && isObjectOf(certificate, resource);
     return isObsolete ? [{ type: 'delete', object: certificate }] : [];
   }
   const object = certificateOf(world, tls.spec);
@@ -91,9 +91,10 @@ export function planIssuer(world: KeyspaceWorld): readonly KeyspaceAction[] {
   return isBehind ? [{ type: 'delete', object: issued }] : [];
 }
 
-function write(object: Secret, { secret }: KeyspaceWorld): readonly KeyspaceAction[] {
+function write(object: Secret, { resource, secret }: KeyspaceWorld): readonly KeyspaceAction[] {
   const isCurrent = SECRET_KEYS.every((key) => secret?.data?.[key] === object.data?.[key]);
-  return isCurrent ? [] : [{ type: 'write', object }];
+  const isAdopted = secret !== undefined && isControlledBy(secret, resource);
+  return isCurrent && isAdopted ? [] : [{ type: 'write', object }];
 }
 
 function describeMissing(

@@ -5,6 +5,7 @@ import type { JsonObject } from '../../kernel/json-reader.ts';
 import type { KeyspaceSettings } from '../../kernel/keyspace/keyspace-service.ts';
 import type { ClusterCondition } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
+import { belongsTo } from '../cluster/ownership.ts';
 import { quantityOf } from '../cluster/quantity.ts';
 import { duration, quantity, text } from '../cluster/spec-fields.ts';
 import { KEYSPACE_APPLICATION } from '../cluster/tls-names.ts';
@@ -42,6 +43,10 @@ export function labelsOf({ metadata }: KubeObject): Readonly<Record<string, stri
   return { [LABELS.name]: KEYSPACE_APPLICATION, [LABELS.instance]: metadata.name };
 }
 
+export function isObjectOf(object: KubeObject, resource: KubeObject): boolean {
+  return belongsTo(object, { owner: resource, labels: labelsOf(resource) });
+}
+
 /** The Service, the Secret and the Certificate. Nodes select the keyspace by this name. */
 export function objectName({ metadata }: KubeObject): string {
   return `${metadata.name}-etcd`;
@@ -56,8 +61,8 @@ export function hostOf(resource: KubeObject): string {
   return `${objectName(resource)}.${resource.metadata.namespace ?? 'default'}.svc`;
 }
 
-/** The user and its role. The uid keeps old certificates from working for a new resource. */
-export function userOf(resource: KubeObject): string {
+/** The uid keeps old certificates from working for a new resource. */
+export function newUserOf(resource: KubeObject): string {
   return `${userPrefixOf(resource)}${resource.metadata.uid}`;
 }
 

@@ -1,0 +1,28 @@
+// Decides which user, and role of the same name, the certificate of a keyspace names.
+
+import { checkClientIdentity } from '../../tls/identity.ts';
+import { certificatesIn } from '../../tls/pem.ts';
+import { clusterIdOf } from '../model/world.ts';
+import { keyPairIn } from '../observe/certificates.ts';
+import type { KeyspaceWorld } from './keyspace-world.ts';
+import { newUserOf, userPrefixOf } from './resource.ts';
+
+export type UserInput = Pick<KeyspaceWorld, 'resource' | 'cluster'> &
+  Partial<Pick<KeyspaceWorld, 'secret' | 'stored'>>;
+
+/**
+ * A resource that was restored with its Secret has a new uid, but its clients already use that
+ * Secret's certificate. So the user in the Secret stays, unless the cluster shows it as revoked.
+ */
+export function userOf(input: UserInput): string {
+  const { resource, stored } = input;
+  const user = publishedUserOf(input);
+  const isRevoked = stored && 'users' in stored && !stored.users.some(({ name }) => name === user);
+  return user.startsWith(userPrefixOf(resource)) && !isRevoked ? user : newUserOf(resource);
+}
+
+function publishedUserOf({ cluster, secret }: UserInput): string {
+  const [certificate] = certificatesIn(keyPairIn(secret).cert);
+  const check = certificate && checkClientIdentity(certificate, clusterIdOf(cluster));
+  return (check?.type === 'client' && check.identity.name) || '';
+}
