@@ -139,7 +139,8 @@ function missingPod(
   return { time, reason: 'PodNotStarted', message };
 }
 
-function backupIn(message: string | undefined): Partial<Success> {
+/** Reads the JSON that describes a backup. */
+export function backupIn(message: string | undefined): Partial<Success> {
   const result = parseObjectOrEmpty(message ?? '');
   const name = text(result, 'name');
   const takenAt = parseTime(text(result, 'takenAt') ?? '');

@@ -1,6 +1,7 @@
 // Names and labels of the objects of a MatrixKVBackup or MatrixKVRestore.
 
 import { LABELS } from '../cluster/names.ts';
+import { belongsTo } from '../cluster/ownership.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
@@ -22,6 +23,10 @@ export function labelsOf(resource: KubeObject): Readonly<Record<string, string>>
     [LABELS.instance]: resource.metadata.name,
     [LABELS.component]: componentOf(resource),
   };
+}
+
+export function isWorkloadOf(object: KubeObject, resource: KubeObject): boolean {
+  return belongsTo(object, { owner: resource, labels: labelsOf(resource) });
 }
 
 /** The name of the CronJob of a backup, or of the Job of a restore. */

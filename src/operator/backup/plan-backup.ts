@@ -1,12 +1,13 @@
 // Plans the CronJob and the status of a MatrixKVBackup. Pure. The last backup and the last failure
 // carry over from the previous status, so they outlive their Jobs and the operator.
 
-import { isControlledBy } from '../cluster/ownership.ts';
+import { belongsTo } from '../cluster/ownership.ts';
 import type { Job } from '../kube/objects.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { describeSuccess, holding, latest, outcomeOf, timeOf } from './job-outcome.ts';
+import { labelsOf } from './names.ts';
 import {
   type BackupSpec,
   type BackupStatus,
@@ -15,6 +16,7 @@ import {
 } from './resources.ts';
 import { describeStaleness, staleAt } from './staleness.ts';
 import {
+  adopt,
   blockerOf,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
@@ -34,7 +36,8 @@ export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
   const { resource, cluster, now } = world;
   const cronJob = ownWorkloadOf(world);
   // `kubectl create job --from` also makes the CronJob the controller.
-  const jobs = world.jobs.filter((job) => cronJob !== undefined && isControlledBy(job, cronJob));
+  const labels = labelsOf(resource);
+  const jobs = world.jobs.filter((job) => cronJob && belongsTo(job, { owner: cronJob, labels }));
   const history = historyOf(jobs, world);
   const statusWith = (findings: Readonly<Record<'Ready' | 'Stale', Finding>>): BackupStatus => ({
     observedGeneration: resource.metadata.generation ?? 0,
@@ -55,6 +58,7 @@ export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
   const untilStaleMs = staleAt(staleness) - now;
   return {
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
+    patches: cronJob ? adopt(jobs, cronJob) : [],
     deleteJobs: jobs.filter((job) => isStuck(job, world)),
     status: statusWith({
       Ready: blocker ?? describeReady(history, spec),

@@ -15,7 +15,9 @@ import {
   type Success,
 } from './resources.ts';
 import { describeApplicable, effectOf } from './restore-effect.ts';
+import { recordedResultOf, recordResult } from './restore-record.ts';
 import {
+  adopt,
   blockerOf,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
@@ -31,17 +33,24 @@ type Progress = RestoreStatus & { readonly complete: Finding };
 export function planRestore(world: World): Plan {
   const { resource, cluster } = world;
   const { status = {} } = resource;
-  if (isFinal(status)) return { status, requeueAfterMs: undefined };
+  if (isFinal(status))
+    return { status, patches: recordResult(resource), requeueAfterMs: undefined };
   const job = ownWorkloadOf(world);
   if (job !== undefined) {
     const startedAt = status.startedAt ?? job.metadata.creationTimestamp;
-    return planWith(world, { ...(startedAt && { startedAt }), ...followJob(job, world) });
+    const progress = { ...(startedAt && { startedAt }), ...followJob(job, world) };
+    return { ...planWith(world, progress), patches: adopt([job], resource) };
   }
   const blocker = blockerOf(world) ?? (cluster && waitFor(cluster));
   // An error of the API server hides the Job, which may well be running.
   const phase = (world.obstacle === '' ? undefined : status.phase) ?? 'Pending';
   if (blocker !== undefined || cluster === undefined) {
     return planWith(world, { phase, complete: blocker ?? STARTING });
+  }
+  const recorded = recordedResultOf(resource);
+  // A cluster that has come back without its volumes needs the restore again.
+  if (recorded !== undefined && conditionOf(cluster, 'Restored')?.status !== 'False') {
+    return planWith(world, completeWith(recorded));
   }
   const write = restoreJob({ ...world, cluster }, readRestoreSpec(resource));
   return { ...planWith(world, { phase, complete: STARTING }), write };
@@ -72,10 +81,7 @@ function conclude(
   { world, success }: { readonly world: World; readonly success: Success },
 ): Progress {
   const effect = effectOf(job, world);
-  if (effect === 'restored') {
-    const complete = yes('Restored', describeSuccess(success));
-    return { phase: 'Completed', restored: success, complete };
-  }
+  if (effect === 'restored') return completeWith(success);
   if (effect === 'already-restored') {
     const message = `nothing was changed, because the cluster had already been restored from backup ${success.name}: restore into a new cluster, or copy keys into this one with \`mkv restore --prefix\``;
     return failWith(success, no('AlreadyRestored', message));
@@ -88,6 +94,10 @@ function conclude(
   const cause =
     effect === 'unknown' ? 'may have been restored before it' : 'does not report a restore';
   return failWith(success, no('ResultLost', `${lost}, and the cluster ${cause}`));
+}
+
+function completeWith(restored: Success): Progress {
+  return { phase: 'Completed', restored, complete: yes('Restored', describeSuccess(restored)) };
 }
 
 function failWith({ job, completedAt: time }: Success, { reason, message }: Finding): Progress {

@@ -11,6 +11,7 @@ import type { ContainerState, Job, KubeObject, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { applied, clusterOf, MINUTE, NOW, worldOf } from '../testing/test-world.ts';
 import { backupGaugesOf } from './backup-gauges.ts';
+import { labelsOf } from './names.ts';
 import { planBackup } from './plan-backup.ts';
 import { planRestore } from './plan-restore.ts';
 import type { BackupStatus, MatrixKVBackup, MatrixKVRestore, RestoreStatus } from './resources.ts';
@@ -267,10 +268,12 @@ test('a failed restore reports its cause, and does not run again without its Job
   const { status: final } = planRestore(world);
   assert.deepEqual([final.phase, final.lastFailure?.message], ['Failed', 'Wrong key']);
   const resource = { ...RESTORE, status: final };
-  assert.deepEqual(planRestore({ ...world, resource, workload: undefined }), {
-    status: final,
-    requeueAfterMs: undefined,
+  const { status, write, requeueAfterMs } = planRestore({
+    ...world,
+    resource,
+    workload: undefined,
   });
+  assert.deepEqual([status, write, requeueAfterMs], [final, undefined, undefined]);
 });
 
 function exited(exitCode: number, result?: object): Pod {
@@ -368,6 +371,50 @@ for (const [situation, run, ending] of ENDINGS) {
     assert.equal(status.restored?.name, status.phase === 'Completed' ? 'a' : undefined);
   });
 }
+
+function changed<T extends KubeObject>(object: T, metadata: Partial<KubeObject['metadata']>): T {
+  return { ...object, metadata: { ...object.metadata, ...metadata } };
+}
+
+test('a schedule adopts its CronJob and its Jobs after they have lost their owners', () => {
+  const orphaned = { ownerReferences: [], labels: labelsOf(RESOURCE) };
+  const workload = changed(must(planBackup(worldAt(0)).write, 'A CronJob'), {
+    ownerReferences: [],
+  });
+  const job = changed(jobOf(0, { Complete: [5] }), orphaned);
+  const foreign = { ...job, ...objectOf(KINDS.job, 'foreign', RESTORE) };
+  const plan = planBackup(worldAt(6, { workload, jobs: [job, foreign] }));
+  assert.equal(conditionOf(plan, 'Ready')?.reason, 'BackupSucceeded');
+  assert.deepEqual(plan.write?.metadata.ownerReferences, CRON_JOB.metadata.ownerReferences);
+  assert.deepEqual(
+    plan.patches?.map(({ object }) => object),
+    [job],
+  );
+  const unlabeled = objectOf(KINDS.cronJob, 'nightly-backup');
+  assert.equal(reasonOf(worldAt(0, { workload: unlabeled }), 'Ready'), 'NameConflict');
+});
+
+test('a restore adopts its Job after that has lost its owner', () => {
+  const world = { ...worldAt(0, { workload: undefined }), resource: RESTORE };
+  const workload = changed(must(planRestore(world).write, 'A Job'), { ownerReferences: [] });
+  const { status, patches } = planRestore({ ...world, workload });
+  assert.equal(status.phase, 'Running');
+  const ownerReferences = [{ ...referenceTo(RESTORE), controller: true }];
+  assert.deepEqual(patches, [{ object: workload, metadata: { ownerReferences } }]);
+});
+
+test('a completed restore that has lost its status runs again only on an unrestored cluster', () => {
+  const status = statusAfter({ before: 'empty', pods: [DONE] });
+  const world = worldAt(9, { workload: undefined, cluster: clusterIn('restored') });
+  const [patch] = planRestore({ ...world, resource: { ...RESTORE, status } }).patches ?? [];
+  const resource = changed(RESTORE, must(patch, 'The result is recorded').metadata);
+  const again = planRestore({ ...world, resource });
+  assert.deepEqual([again.status.restored, again.write], [status.restored, undefined]);
+  assert.equal(again.status.phase, 'Completed');
+  assert.ok(planRestore({ ...world, resource, cluster: clusterIn('empty') }).write);
+  const edited = { ...resource, spec: { ...SPEC, backup: 'other' } };
+  assert.ok(planRestore({ ...world, resource: edited }).write);
+});
 
 test('a restore passes its options to mkv', () => {
   const spec = { ...SPEC, backup: 'a', skipUsers: true, versionsAbove: 2 ** 52 };

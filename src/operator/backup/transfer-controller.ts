@@ -3,7 +3,6 @@
 // backup, or run a restore again. These resources change rarely, so the reads cost little.
 
 import type { Clock } from '../../kernel/clock.ts';
-import { isControlledBy } from '../cluster/ownership.ts';
 import { deleteObject, writeObject } from '../execute/object-writer.ts';
 import {
   KINDS,
@@ -12,10 +11,12 @@ import {
   KubeError,
   type ObjectKey,
 } from '../kube/kube-client.ts';
+import { keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { kindOf } from '../kube/resource-paths.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
-import { labelsOf, workloadName } from './names.ts';
+import { isWorkloadOf, labelsOf, workloadName } from './names.ts';
 import { nodeImageOf, pullSecretsIn } from './node-image.ts';
 import { planBackup } from './plan-backup.ts';
 import { planRestore } from './plan-restore.ts';
@@ -62,8 +63,14 @@ export async function reconcileTransfer(
     world = { ...world, ...(await observe(resource, options)) };
     planned = plan(world);
     const conflictOf = (live: KubeObject): string =>
-      isControlledBy(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
+      isWorkloadOf(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
     if (planned.write !== undefined) await writeObject(planned.write, { kube, conflictOf });
+    for (const { object, metadata } of planned.patches ?? []) {
+      const { resourceVersion } = object.metadata;
+      await kube.patch(kindOf(object), keyOf(object), {
+        metadata: { ...metadata, resourceVersion },
+      });
+    }
     for (const job of planned.deleteJobs ?? []) await deleteObject(kube, job);
   } catch (error) {
     // The status shows a rejection, such as a missing permission. The queue retries other errors.

@@ -3,9 +3,10 @@
 
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { isControlledBy } from '../cluster/ownership.ts';
-import type { Job, KubeObject, Pod } from '../kube/objects.ts';
+import { controllerOf, referenceTo } from '../cluster/ownership.ts';
+import type { Job, KubeObject, ObjectMeta, Pod } from '../kube/objects.ts';
 import { type Finding, no } from '../status/finding.ts';
+import { isWorkloadOf } from './names.ts';
 import { clusterNameOf, type Resource } from './resources.ts';
 
 export interface TransferWorld<R extends Resource = Resource> {
@@ -28,17 +29,34 @@ export interface TransferWorld<R extends Resource = Resource> {
 
 export interface TransferPlan<R extends Resource = Resource> {
   readonly write?: KubeObject | undefined;
+  readonly patches?: readonly MetadataPatch[];
   readonly deleteJobs?: readonly Job[];
   readonly status: NonNullable<R['status']>;
   /** Undefined if only a change of an object needs another reconcile. */
   readonly requeueAfterMs: number | undefined;
 }
 
+export interface MetadataPatch {
+  readonly object: KubeObject;
+  readonly metadata: Pick<ObjectMeta, 'annotations' | 'ownerReferences'>;
+}
+
 /** No watch reports that a pod is overdue, or that a foreign object or an obstacle has gone. */
 export const REQUEUE_BUSY_MS = 15_000;
 
 export function ownWorkloadOf({ workload, resource }: TransferWorld): KubeObject | undefined {
-  return workload && isControlledBy(workload, resource) ? workload : undefined;
+  return workload && isWorkloadOf(workload, resource) ? workload : undefined;
+}
+
+/** A patch and not an apply, because the pod template of a Job is immutable. */
+export function adopt(jobs: readonly Job[], owner: KubeObject): readonly MetadataPatch[] {
+  const reference = { ...referenceTo(owner), controller: true };
+  return jobs
+    .filter((job) => controllerOf(job) === undefined && !job.metadata.deletionTimestamp)
+    .map((object) => ({
+      object,
+      metadata: { ownerReferences: [...(object.metadata.ownerReferences ?? []), reference] },
+    }));
 }
 
 /** Why the operator cannot write the workload. */

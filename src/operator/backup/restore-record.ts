@@ -1,0 +1,29 @@
+// Keeps the result of a completed restore in an annotation as well, because tools such as Velero
+// restore a resource without its status and without its completed Job.
+
+import { parseObjectOrEmpty } from '../../kernel/json-reader.ts';
+import { text } from '../cluster/spec-fields.ts';
+import { hashOf } from '../objects/hash.ts';
+import { backupIn } from './job-outcome.ts';
+import type { MatrixKVRestore, Success } from './resources.ts';
+import type { MetadataPatch } from './transfer-world.ts';
+
+const ANNOTATION = 'matrixkv.io/restored';
+
+export function recordResult(resource: MatrixKVRestore): readonly MetadataPatch[] {
+  const { restored } = resource.status ?? {};
+  if (restored === undefined || recordedResultOf(resource) !== undefined) return [];
+  const annotations = {
+    [ANNOTATION]: JSON.stringify({ ...restored, spec: hashOf(resource.spec) }),
+  };
+  return [{ object: resource, metadata: { annotations } }];
+}
+
+/** An edited copy of a resource has the annotation too, so it counts only for the same spec. */
+export function recordedResultOf({ metadata, spec }: MatrixKVRestore): Success | undefined {
+  const json = metadata.annotations?.[ANNOTATION] ?? '';
+  const record = parseObjectOrEmpty(json);
+  const [job, completedAt] = [text(record, 'job'), text(record, 'completedAt')];
+  if (record['spec'] !== hashOf(spec) || !job || !completedAt) return undefined;
+  return { job, completedAt, ...backupIn(json) };
+}
