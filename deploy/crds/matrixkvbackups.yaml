@@ -42,6 +42,9 @@ spec:
             # The CronJob is NAME-backup, and its name may have 52 characters.
             - rule: self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 45
               message: 'metadata.name must have at most 45 characters from a-z, 0-9 and -'
+            - rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.lastBackup)
+              fieldPath: .spec.cluster
+              message: 'is immutable after the first backup: create another MatrixKVBackup, with its own destination'
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -54,12 +57,10 @@ spec:
                 cluster:
                   type: string
                   maxLength: 40
-                  description: The MatrixKVCluster to back up. Immutable.
+                  description: The MatrixKVCluster to back up. Immutable after the first backup.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: 'must be the name of a MatrixKVCluster in the same namespace'
-                    - rule: self == oldSelf
-                      message: 'is immutable: create another MatrixKVBackup, with its own destination'
                 destination:
                   type: object
                   description: Where the backups are stored.

@@ -39,17 +39,17 @@ spec:
             # The Job is NAME-restore, and its name may have 63 characters.
             - rule: self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 55
               message: 'metadata.name must have at most 55 characters from a-z, 0-9 and -'
+            - rule: self.spec == oldSelf.spec || !has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase != 'Completed'
+              fieldPath: .spec
+              message: 'is immutable once the restore has completed: to restore another backup, create a new cluster and a new MatrixKVRestore'
           properties:
             apiVersion: {type: string}
             kind: {type: string}
             metadata: {type: object}
             spec:
               type: object
-              description: What to restore, and into which cluster. Immutable.
+              description: What to restore, and into which cluster. A change replaces the Job, also after a failure. Immutable once the restore has completed.
               required: [cluster, source]
-              x-kubernetes-validations:
-                - rule: self == oldSelf
-                  message: 'is immutable: delete the MatrixKVRestore and create it again, which resumes the restore'
               properties:
                 cluster:
                   type: string
@@ -227,7 +227,7 @@ spec:
               description: The observed state, written by the operator.
               properties:
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
-                phase: {type: string, enum: [Pending, Running, Completed, Failed], description: Completed and Failed are final.}
+                phase: {type: string, enum: [Pending, Running, Completed, Failed], description: 'Completed is final, and so is Failed until the spec changes.'}
                 startedAt: {type: string, format: date-time, description: When the first Job was created.}
                 restored:
                   type: object

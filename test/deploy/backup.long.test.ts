@@ -50,6 +50,7 @@ suite('Backups and restores on a control plane', { skip: kube.skip || kubectl.sk
     test('the last backup outlives its Job and the operator', keepLastBackup);
     test('the CronJob follows the resource and the cluster', followChanges);
     test('the deadline ends a run whose pod cannot start, and the cause remains', missDeadline);
+    test('a corrected spec replaces a Job that cannot start', correctTypos);
     test('foreign objects stay untouched', leaveForeignObjects);
     test('a restore waits for its cluster, survives a lost pod and runs once', restoreOnce);
   });
@@ -99,10 +100,16 @@ async function validate(t: TestContext): Promise<void> {
     assert.equal(await dryRun(kind, (await readYaml(`examples/backup/${file}.yaml`))['spec']), '');
   }
   await s.create(KINDS.restore, 'a', { spec: { ...RESTORE, pod: { affinity: { a: 1 } } } });
+  await s.patch(KINDS.restore, 'a', { spec: { cluster: 'other' } });
+  await s.patch(KINDS.restore, 'a/status', { status: { phase: 'Completed' } });
   for (const spec of [{ backup: 'other' }, { pod: { affinity: { a: 2 } } }]) {
     await assert.rejects(s.patch(KINDS.restore, 'a', { spec }), /is immutable/);
   }
   await s.patch(KINDS.restore, 'a', { metadata: { labels: { team: 'storage' } } });
+  await s.create(KINDS.backup, 'a', { spec: { ...BACKUP, cluster: 'dmeo' } });
+  await s.patch(KINDS.backup, 'a', { spec: { cluster: 'demo' } });
+  await s.patch(KINDS.backup, 'a/status', { status: { lastBackup: { job: 'first' } } });
+  await assert.rejects(s.patch(KINDS.backup, 'a', { spec: { cluster: 'b' } }), /is immutable/);
 }
 
 async function keepLastBackup(t: TestContext): Promise<void> {
@@ -167,6 +174,27 @@ async function missDeadline(t: TestContext): Promise<void> {
     const pods = await podsOf(s, 'stuck');
     return [reason, /"s3" not found/.test(message), conditionOf({ status }, 'Stale')?.reason, pods];
   }, ['DeadlineExceeded', true, 'NeverSucceeded', []]);
+}
+
+async function correctTypos(t: TestContext): Promise<void> {
+  const s = await open(t);
+  await s.create(KINDS.backup, 'nightly', { spec: BACKUP });
+  await s.create(KINDS.restore, 'once', { spec: RESTORE });
+  await untilBackup(s, 'Scheduled');
+  await runNow(s, 'stuck');
+  const waiting = { reason: 'CreateContainerConfigError', message: 'secret "s3" not found' };
+  await setState(s, await pendingPod(s, 'stuck'), { phase: 'Pending', state: { waiting } });
+  await untilBackup(s, 'BackupFailed');
+  await untilRestore(s, 'Running');
+  const destination = { s3: { credentialsSecret: 'right' } };
+  await s.patch(KINDS.backup, 'nightly', { spec: { destination } });
+  const source = { persistentVolumeClaim: { claimName: 'right' } };
+  await s.patch(KINDS.restore, 'once', { spec: { source } });
+  await untilBackup(s, 'Scheduled');
+  await s.untilEqual(async () => {
+    const jobs = await s.list(KINDS.job);
+    return jobs.map((job) => [job.metadata.name, JSON.stringify(job).includes('"right"')]);
+  }, [['once-restore', true]]);
 }
 
 const FOREIGN_JOB = {

@@ -51,6 +51,15 @@ export function outcomeOf(job: Job, world: TransferWorld): JobOutcome {
   return { state: 'failed', failure: { job: name, time, reason, message: explained } };
 }
 
+/** Whether the Job waits for a pod that cannot start, so that deleting it loses no work. */
+export function cannotStart(job: Job, world: TransferWorld): boolean {
+  const outcome = outcomeOf(job, world);
+  if (outcome.state !== 'active' || outcome.failure?.reason !== 'PodNotStarted') return false;
+  // The failure may be that of an earlier time.
+  const states = world.pods.filter((pod) => isControlledBy(pod, job)).map(stateOf);
+  return !states.some((state) => state?.running || state?.terminated?.exitCode === 0);
+}
+
 /** Kubernetes sets FailureTarget at once, and Failed only when all pods have terminated. */
 function failedCondition(job: Job): Condition | undefined {
   return holding(job, 'FailureTarget') ?? holding(job, 'Failed');

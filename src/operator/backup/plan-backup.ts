@@ -3,14 +3,17 @@
 
 import { belongsTo } from '../cluster/ownership.ts';
 import type { Job } from '../kube/objects.ts';
+import { conditionOf } from '../model/world.ts';
+import { hashOf } from '../objects/hash.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
-import { describeSuccess, holding, latest, outcomeOf, timeOf } from './job-outcome.ts';
+import { cannotStart, describeSuccess, holding, latest, outcomeOf, timeOf } from './job-outcome.ts';
 import { labelsOf } from './names.ts';
 import {
   type BackupSpec,
   type BackupStatus,
+  type Failure,
   type MatrixKVBackup,
   readBackupSpec,
 } from './resources.ts';
@@ -23,7 +26,7 @@ import {
   type TransferPlan,
   type TransferWorld,
 } from './transfer-world.ts';
-import { backupCronJob } from './workloads.ts';
+import { backupCronJob, isOutdatedRun } from './workloads.ts';
 
 type World = TransferWorld<MatrixKVBackup>;
 type History = Pick<BackupStatus, 'lastBackup' | 'lastFailure'>;
@@ -37,20 +40,26 @@ export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
   const cronJob = ownWorkloadOf(world);
   // `kubectl create job --from` also makes the CronJob the controller.
   const labels = labelsOf(resource);
-  const jobs = world.jobs.filter((job) => cronJob && belongsTo(job, { owner: cronJob, labels }));
+  const own = world.jobs.filter((job) => cronJob && belongsTo(job, { owner: cronJob, labels }));
+  const spec = specOf(resource);
+  const blocker = blockerOf(world);
+  const isWritable = cluster !== undefined && blocker === undefined && typeof spec !== 'string';
+  const desired = isWritable ? backupCronJob({ ...world, cluster }, spec) : undefined;
+  // Such a run would block the corrected schedule until its deadline.
+  const superseded = own.filter(
+    (job) => desired && isOutdatedRun(job, desired) && cannotStart(job, world),
+  );
+  const jobs = own.filter((job) => !superseded.includes(job));
   const history = historyOf(jobs, world);
   const statusWith = (findings: Readonly<Record<'Ready' | 'Stale', Finding>>): BackupStatus => ({
     observedGeneration: resource.metadata.generation ?? 0,
     ...history,
     conditions: withTimes(findings, { resource, now }),
   });
-  const spec = specOf(resource);
   if (typeof spec === 'string') {
     const findings = { Ready: no('InvalidSpec', spec), Stale: yes('InvalidSpec', spec) };
     return { status: statusWith(findings), requeueAfterMs: undefined };
   }
-  const blocker = blockerOf(world);
-  const desired = cluster && !blocker ? backupCronJob({ ...world, cluster }, spec) : undefined;
   const activeJobs = jobs.filter((job) => outcomeOf(job, world).state === 'active');
   const createdAt = resource.metadata.creationTimestamp;
   const staleness = { ...history, spec, cluster, createdAt, activeJobs, now };
@@ -59,9 +68,9 @@ export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
   return {
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
     patches: cronJob ? adopt(jobs, cronJob) : [],
-    deleteJobs: jobs.filter((job) => isStuck(job, world)),
+    deleteJobs: [...superseded, ...jobs.filter((job) => isStuck(job, world))],
     status: statusWith({
-      Ready: blocker ?? describeReady(history, spec),
+      Ready: blocker ?? describeReady(history, { spec, resource }),
       Stale: describeStaleness(staleness),
     }),
     requeueAfterMs: Math.min(
@@ -82,14 +91,33 @@ function historyOf(jobs: readonly Job[], world: World): History {
   return { ...(lastBackup && { lastBackup }), ...(lastFailure && { lastFailure }) };
 }
 
-function describeReady({ lastBackup, lastFailure }: History, spec: BackupSpec): Finding {
+function describeReady(
+  { lastBackup, lastFailure }: History,
+  { spec, resource }: { readonly spec: BackupSpec; readonly resource: MatrixKVBackup },
+): Finding {
   if (spec.isSuspended) return no('Suspended', 'spec.suspend is true: no backup is scheduled');
   if (lastFailure !== undefined && timeOf(lastFailure.time) > timeOf(lastBackup?.completedAt)) {
-    return no('BackupFailed', `Job ${lastFailure.job}: ${lastFailure.message}`);
+    return isOfEarlierSpec(lastFailure, resource)
+      ? yes(
+          'Scheduled',
+          `no backup has finished since the spec changed, and Job ${lastFailure.job} had failed before`,
+        )
+      : no('BackupFailed', `Job ${lastFailure.job}: ${lastFailure.message}`);
   }
   return lastBackup === undefined
     ? yes('Scheduled', 'no backup has finished yet')
     : yes('BackupSucceeded', describeSuccess(lastBackup));
+}
+
+/**
+ * A correction must not look failed until the next run, or `helm --wait` would roll it back. Once
+ * the generation is observed, Ready itself records that the failure no longer counts.
+ */
+function isOfEarlierSpec(failure: Failure, resource: MatrixKVBackup): boolean {
+  const { observedGeneration, lastFailure } = resource.status ?? {};
+  const hasChanged = observedGeneration !== (resource.metadata.generation ?? 0);
+  const wasReady = conditionOf(resource, 'Ready')?.status === 'True';
+  return hashOf(failure) === hashOf(lastFailure) && (hasChanged || wasReady);
 }
 
 /**

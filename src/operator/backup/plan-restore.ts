@@ -1,13 +1,14 @@
 // Plans the Job and the status of a MatrixKVRestore. Pure. A final phase in the status, and not the
-// Job, is what keeps a restore from running again.
+// Job, is what keeps a restore from running again. Only a change of the spec restarts a failed one.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import type { Job } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
+import { specHashOf } from '../objects/owned-object.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { acceptsRestore } from '../status/restore-status.ts';
-import { describeSuccess, outcomeOf, timeOf } from './job-outcome.ts';
+import { cannotStart, describeSuccess, outcomeOf, timeOf } from './job-outcome.ts';
 import {
   type MatrixKVRestore,
   type RestoreStatus,
@@ -24,18 +25,31 @@ import {
   type TransferPlan,
   type TransferWorld,
 } from './transfer-world.ts';
-import { restoreJob } from './workloads.ts';
+import { isForSpecOf, restoreJob } from './workloads.ts';
 
 type World = TransferWorld<MatrixKVRestore>;
 type Plan = TransferPlan<MatrixKVRestore>;
 type Progress = RestoreStatus & { readonly complete: Finding };
 
 export function planRestore(world: World): Plan {
+  const { resource } = world;
+  const { phase, observedGeneration } = resource.status ?? {};
+  const isKept =
+    phase === 'Completed' || observedGeneration === (resource.metadata.generation ?? 0);
+  // What the status says about an earlier spec may concern another cluster or backup.
+  return planCurrent(isKept ? world : { ...world, resource: { ...resource, status: {} } });
+}
+
+function planCurrent(world: World): Plan {
   const { resource, cluster } = world;
   const { status = {} } = resource;
   if (isFinal(status))
     return { status, patches: recordResult(resource), requeueAfterMs: undefined };
   const job = ownWorkloadOf(world);
+  if (job !== undefined && isSuperseded(job, world)) {
+    const complete = world.obstacle === '' ? REPLACING : no('Retrying', world.obstacle);
+    return { ...planWith(world, { phase: 'Pending', complete }), deleteJobs: [job] };
+  }
   if (job !== undefined) {
     const startedAt = status.startedAt ?? job.metadata.creationTimestamp;
     const progress = { ...(startedAt && { startedAt }), ...followJob(job, world) };
@@ -57,8 +71,18 @@ export function planRestore(world: World): Plan {
 }
 
 const STARTING = no('Starting', 'the Job is being created');
+const REPLACING = no('Starting', 'the Job is being replaced, because a spec has changed');
 /** Much longer than the operator takes to observe the end of a restore. */
 const CONFIRMATION_MS = 300_000;
+
+/** The next Job resumes the restore. A change of the cluster replaces only a Job that is stuck. */
+function isSuperseded(job: Job, world: World): boolean {
+  const { resource, cluster } = world;
+  if (!isForSpecOf(job, resource)) return true;
+  if (cluster === undefined || !cannotStart(job, world)) return false;
+  const desired = restoreJob({ ...world, cluster }, readRestoreSpec(resource));
+  return specHashOf(job) !== specHashOf(desired);
+}
 
 function followJob(job: Job, world: World): Progress {
   const outcome = outcomeOf(job, world);

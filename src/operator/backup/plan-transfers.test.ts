@@ -416,6 +416,55 @@ test('a completed restore that has lost its status runs again only on an unresto
   assert.ok(planRestore({ ...world, resource: edited }).write);
 });
 
+const NO_SECRET = podOf({ waiting: { reason: 'CreateContainerConfigError', message: 'no s3' } });
+const CORRECTED = { s3: { ...S3, credentialsSecret: 'right' } };
+
+test('a corrected schedule deletes a run that cannot start, and is ready again', () => {
+  const { metadata } = Object(planBackup(worldAt(0)).write).spec.jobTemplate;
+  const jobs = [changed(jobOf(0), metadata)];
+  const stuck = planBackup(worldAt(1, { jobs, pods: [NO_SECRET] }));
+  assert.deepEqual([conditionOf(stuck, 'Ready')?.reason, stuck.deleteJobs], ['BackupFailed', []]);
+  const corrected = (facts: Parameters<typeof worldAt>[1]): World => {
+    const world = worldAt(2, { status: stuck.status, spec: { destination: CORRECTED }, ...facts });
+    return { ...world, resource: changed(world.resource, { generation: 2 }) };
+  };
+  const { deleteJobs, status } = planBackup(corrected({ jobs, pods: [NO_SECRET] }));
+  assert.deepEqual(deleteJobs, jobs);
+  assert.equal(reasonOf(corrected({ status }), 'Ready'), 'Scheduled');
+  assert.equal(reasonOf(corrected({ status, jobs: [failed] }), 'Ready'), 'BackupFailed');
+  assert.deepEqual(planBackup(corrected({ jobs, pods: [podOf({ running: {} })] })).deleteJobs, []);
+});
+
+function restoreJobOf(status: Job['status'] = {}): Job {
+  const { write } = planRestore({ ...worldAt(0, { workload: undefined }), resource: RESTORE });
+  return { ...changed(must(write, 'A Job'), { uid: 'run' }), status };
+}
+
+for (const { status } of [jobOf(0), jobOf(0, { Failed: [1] })]) {
+  const phase = status?.conditions?.length === 0 ? 'Running' : 'Failed';
+  test(`a corrected spec replaces the Job of a restore that is ${phase}`, () => {
+    const workload = restoreJobOf(status);
+    const world = { ...worldAt(2, { workload }), resource: RESTORE };
+    const before = planRestore(world).status;
+    assert.equal(before.phase, phase);
+    const spec = { ...SPEC, source: CORRECTED };
+    const resource = { ...changed(RESTORE, { generation: 2 }), spec, status: before };
+    const first = planRestore({ ...world, resource });
+    assert.deepEqual([first.deleteJobs, first.status.phase], [[workload], 'Pending']);
+    const next = { ...world, workload: undefined, resource: { ...resource, status: first.status } };
+    assert.match(JSON.stringify(planRestore(next).write), /"name":"right"/);
+  });
+}
+
+test("a correction of the cluster's image replaces a restore Job only if that cannot start", () => {
+  const workload = restoreJobOf();
+  const world = { ...worldAt(1, { workload, pods: [NO_SECRET] }), resource: RESTORE };
+  assert.equal(planRestore(world).deleteJobs, undefined);
+  const moved = { ...world, imageRepository: 'mirror' };
+  assert.deepEqual(planRestore(moved).deleteJobs, [workload]);
+  assert.equal(planRestore({ ...moved, pods: [podOf({ running: {} })] }).deleteJobs, undefined);
+});
+
 test('a restore passes its options to mkv', () => {
   const spec = { ...SPEC, backup: 'a', skipUsers: true, versionsAbove: 2 ** 52 };
   const world = { ...worldAt(0, { workload: undefined }), resource: { ...RESTORE, spec } };

@@ -3,15 +3,19 @@
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { LABELS, MANAGER } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
+import { part } from '../cluster/spec-fields.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
-import type { KubeObject } from '../kube/objects.ts';
+import type { Job, KubeObject } from '../kube/objects.ts';
 import { hashOf } from '../objects/hash.ts';
-import { HASH_ANNOTATION } from '../objects/owned-object.ts';
+import { HASH_ANNOTATION, specHashOf } from '../objects/owned-object.ts';
 import { type MkvPodInput, mkvPod } from './mkv-pod.ts';
 import { labelsOf, workloadName } from './names.ts';
 import type { BackupSpec, Resource, RestoreSpec } from './resources.ts';
 
 type Input = Omit<MkvPodInput, 'spec' | 'command' | 'options' | 'isReadOnly'>;
+
+/** On the Job of a restore: the hash of the resource's spec. */
+const REQUEST_ANNOTATION = 'matrixkv.io/request-hash';
 
 /** The schedule is the real retry. */
 const BACKUP_RETRIES = 2;
@@ -22,6 +26,8 @@ export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
   const { keep, rate, schedule } = spec;
   const options = [`--keep=${keep}`, ...(rate === undefined ? [] : [`--rate=${rate}`])];
   const command = ['backup', 'create'];
+  const template = mkvPod({ ...input, spec, command, options, isReadOnly: false });
+  const annotations = { [HASH_ANNOTATION]: hashOf(template) };
   return workload(input.resource, {
     kind: KINDS.cronJob,
     spec: {
@@ -30,11 +36,11 @@ export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
       suspend: spec.isSuspended,
       concurrencyPolicy: 'Forbid',
       jobTemplate: {
-        metadata: { labels: labelsOf(input.resource) },
+        metadata: { labels: labelsOf(input.resource), annotations },
         spec: {
           activeDeadlineSeconds: spec.timeoutMs / 1000,
           backoffLimit: BACKUP_RETRIES,
-          template: mkvPod({ ...input, spec, command, options, isReadOnly: false }),
+          template,
         },
       },
     },
@@ -54,18 +60,45 @@ export function restoreJob(input: Input, spec: RestoreSpec): KubeObject {
   return workload(input.resource, {
     kind: KINDS.job,
     spec: { backoffLimit: RESTORE_RETRIES, template },
+    annotations: { [REQUEST_ANNOTATION]: hashOf(input.resource.spec) },
   });
+}
+
+/** Whether a restore's Job has the current spec. One without a hash predates every change. */
+export function isForSpecOf({ metadata }: Job, resource: Resource): boolean {
+  const hash = metadata.annotations?.[REQUEST_ANNOTATION];
+  return hash === undefined
+    ? (resource.metadata.generation ?? 1) <= 1
+    : hash === hashOf(resource.spec);
+}
+
+/** Whether the CronJob would now create a different pod. False for a Job without a hash. */
+export function isOutdatedRun(
+  job: Job,
+  cronJob: KubeObject & { readonly spec?: JsonObject },
+): boolean {
+  const metadata = part(part(cronJob.spec ?? {}, 'jobTemplate'), 'metadata');
+  const hash = specHashOf(job);
+  return hash !== undefined && hash !== part(metadata, 'annotations')[HASH_ANNOTATION];
 }
 
 function workload(
   resource: Resource,
-  { kind: { apiVersion, kind }, spec }: { readonly kind: Kind; readonly spec: JsonObject },
+  {
+    kind: { apiVersion, kind },
+    spec,
+    annotations,
+  }: {
+    readonly kind: Kind;
+    readonly spec: JsonObject;
+    readonly annotations?: Readonly<Record<string, string>>;
+  },
 ): KubeObject & { readonly spec: JsonObject } {
   const metadata = {
     name: workloadName(resource),
     namespace: resource.metadata.namespace ?? 'default',
     labels: { ...labelsOf(resource), [LABELS.managedBy]: MANAGER },
-    annotations: { [HASH_ANNOTATION]: hashOf(spec) },
+    annotations: { ...annotations, [HASH_ANNOTATION]: hashOf(spec) },
     ownerReferences: [{ ...referenceTo(resource), controller: true }],
   };
   return { apiVersion, kind, metadata, spec };
