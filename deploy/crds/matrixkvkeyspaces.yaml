@@ -37,6 +37,11 @@ spec:
             # The Service is NAME-etcd, and its name may have 63 characters.
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 58
               message: 'metadata.name must start with a letter, and have at most 58 characters from a-z, 0-9 and -'
+            - rule: >-
+                self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.conditions)
+                || oldSelf.status.conditions.exists(c, c.reason in ['ClusterNotFound', 'ClusterVersionTooLow'])
+              fieldPath: .spec.cluster
+              message: 'is immutable once the cluster was found, because the data does not move: delete the MatrixKVKeyspace and create it again'
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -49,12 +54,10 @@ spec:
                 cluster:
                   type: string
                   maxLength: 40
-                  description: The MatrixKVCluster that stores the keyspace. Immutable.
+                  description: The MatrixKVCluster that stores the keyspace. Immutable, unless the reason of Ready is ClusterNotFound or ClusterVersionTooLow.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: 'must be the name of a MatrixKVCluster in the same namespace'
-                    - rule: self == oldSelf
-                      message: 'is immutable, because the data does not move: delete the MatrixKVKeyspace and create it again'
                 quota:
                   x-kubernetes-int-or-string: true
                   maxLength: 32

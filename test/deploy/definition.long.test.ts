@@ -126,14 +126,11 @@ const QUANTITIES: readonly unknown[] = [
   'much',
 ];
 
-/** Of a cluster that exists. */
+/** These can be corrected until the cluster is in use. */
 const FIXED: readonly (readonly [change: JsonObject, complaint: RegExp])[] = [
-  [{ awaitRestore: true }, /spec.awaitRestore.*only when the cluster is created/],
+  [{ awaitRestore: true }, /spec.awaitRestore.*only until the first write/],
   [{ replication: 1 }, /spec.replication.*restore the previous value, or create/],
-  [
-    { data: { storage: { storageClassName: 'slow' } } },
-    /spec.data.storage.*restore the previous value/,
-  ],
+  [{ clusterID: 'other' }, /spec.clusterID.*must equal status.clusterID/],
 ];
 
 const kube = findProgram('kube');
@@ -229,10 +226,25 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
   test('mutable fields can be changed, and a change of an immutable one is rejected with the reason', async () => {
     assert.equal((await make('changing', SMALLEST)).status, 201);
     const path = `${CLUSTERS}/changing`;
-    const change = (spec: JsonObject) =>
-      server().call({ method: 'PATCH', path, body: { spec }, contentType: MERGE });
+    const change = (spec: JsonObject, query = '') =>
+      server().call({ method: 'PATCH', path: path + query, body: { spec }, contentType: MERGE });
+    const accepts = async (spec: JsonObject): Promise<void> =>
+      assert.equal(complaintIn((await change(spec, '?dryRun=All')).body), '');
+    const report = async (type: string, status: string, reason: string): Promise<void> => {
+      const condition = { type, status, reason, message: '', lastTransitionTime: new Date(0) };
+      const body = { status: { clusterID: 'id', clusterVersion: 2, conditions: [condition] } };
+      await server().call({ method: 'PATCH', path: `${path}/status`, body, contentType: MERGE });
+    };
+    for (const [spec] of FIXED) await accepts(spec);
+    await report('Restored', 'False', 'Empty');
+    await accepts({ awaitRestore: true, clusterID: 'other' });
+    await report('Available', 'True', 'QuorumHealthy');
     for (const [spec, complaint] of FIXED) {
       assert.match(complaintIn((await change(spec)).body), complaint);
+    }
+    await accepts({ clusterID: 'id' });
+    for (const storageClassName of ['slow', 'fast', null]) {
+      assert.equal((await change({ data: { storage: { storageClassName } } })).status, 200);
     }
     for (const replicas of [5, 1, 3]) {
       assert.equal((await change({ prophet: { replicas } })).status, 200);

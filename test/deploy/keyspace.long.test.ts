@@ -55,7 +55,7 @@ suite('Keyspaces on a control plane', { skip: kube.skip }, () => {
 });
 
 async function validate(t: TestContext): Promise<void> {
-  const s = await Scenario.open(t, plane(), 'validation');
+  await Scenario.open(t, plane(), 'validation');
   const { apiVersion, kind, plural } = KINDS.keyspace;
   const dryRun = async (change: unknown, name = 'a'): Promise<string> => {
     const path = `/apis/${apiVersion}/namespaces/validation/${plural}?dryRun=All&fieldValidation=Strict`;
@@ -70,15 +70,14 @@ async function validate(t: TestContext): Promise<void> {
   for (const quota of ['63Ki', '9Gi', '1GiB']) assert.match(await dryRun({ quota }), /64Ki to 8Gi/);
   for (const retention of ['1d', '500ms']) assert.match(await dryRun({ retention }), /a duration/);
   for (const name of ['1a', 'a.b', 'a'.repeat(59)]) assert.match(await dryRun({}, name), /most 58/);
-  await s.create(KINDS.keyspace, 'a', { spec: SPEC });
-  await assert.rejects(s.patch(KINDS.keyspace, 'a', { spec: { cluster: 'b' } }), /is immutable/);
 }
 
 async function followSpec(t: TestContext): Promise<void> {
   const s = await open(t, 'plain');
   s.clusterVersion = KEYSPACE_VERSION - 1;
-  await s.create(KINDS.keyspace, 'plain', { spec: { ...SPEC, quota: '1Mi' } });
+  await s.create(KINDS.keyspace, 'plain', { spec: { cluster: 'dmeo', quota: '1Mi' } });
   await untilKeyspace(s, 'ClusterNotFound');
+  await s.patch(KINDS.keyspace, 'plain', { spec: SPEC });
   const gauges = async (): Promise<unknown> => [...s.gauges.values()].flat();
   const labels = { namespace: 'plain', name: 'plain' };
   const gauge = { metric: 'matrixkv_operator_keyspace_ready', labels };
@@ -97,6 +96,7 @@ async function followSpec(t: TestContext): Promise<void> {
 
   await s.changeSpec({ paused: true });
   await untilKeyspace(s, 'ClusterPaused');
+  await assert.rejects(s.patch(KINDS.keyspace, 'plain', { spec: { cluster: 'b' } }), /immutable/);
   await s.patch(KINDS.keyspace, 'plain', { spec: { retention: '5m' } });
   await untilKeyspace(s, 'ClusterPaused');
   assert.deepEqual(await gauges(), [{ ...gauge, value: -1 }]);

@@ -58,6 +58,26 @@ spec:
               message: 'metadata.name must start with a letter, end with a letter or digit, and have at most 40 characters from a-z, 0-9 and -'
             - rule: "!self.metadata.name.endsWith('-peers')"
               message: 'metadata.name must not end in -peers, which could collide with the peer Service of another cluster'
+            # The status has neither version until the cluster has bootstrapped.
+            - rule: >-
+                self.spec.replication == oldSelf.spec.replication || !has(oldSelf.status)
+                || !(has(oldSelf.status.clusterVersion) || has(oldSelf.status.version))
+              fieldPath: .spec.replication
+              message: 'is immutable once the cluster has bootstrapped: restore the previous value, or create a new cluster and restore a backup into it'
+            - rule: >-
+                !has(self.spec.awaitRestore) || !self.spec.awaitRestore || (has(oldSelf.spec.awaitRestore) && oldSelf.spec.awaitRestore)
+                || !has(oldSelf.status) || !(has(oldSelf.status.clusterVersion) || has(oldSelf.status.version))
+                || (has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'Restored' && c.reason == 'Empty'))
+              fieldPath: .spec.awaitRestore
+              message: 'can be turned on only until the first write, because a restore needs an empty cluster: create a new cluster'
+            # A cluster that serves has the right ID, and another one would cut the operator off from its nodes.
+            - rule: >-
+                !has(self.spec.clusterID) || (has(oldSelf.spec.clusterID) && self.spec.clusterID == oldSelf.spec.clusterID)
+                || !has(oldSelf.status) || !has(oldSelf.status.clusterID) || self.spec.clusterID == oldSelf.status.clusterID
+                || oldSelf.spec.suspend || !has(oldSelf.status.conditions)
+                || !oldSelf.status.conditions.exists(c, c.type == 'Available' && c.status == 'True')
+              fieldPath: .spec.clusterID
+              message: 'must equal status.clusterID while the cluster is available: to use volumes with another ID, first set spec.suspend'
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -70,9 +90,6 @@ spec:
                 - rule: self.data.replicas >= self.replication
                   fieldPath: .data.replicas
                   message: 'must be at least spec.replication, because each replica of a shard needs its own data node'
-                - rule: "!has(self.awaitRestore) || !self.awaitRestore || (has(oldSelf.awaitRestore) && oldSelf.awaitRestore)"
-                  fieldPath: .awaitRestore
-                  message: 'can be turned on only when the cluster is created, because a restore needs a new cluster'
               properties:
                 version:
                   type: string
@@ -121,10 +138,7 @@ spec:
                   type: integer
                   enum: [1, 3, 5]
                   default: 3
-                  description: Replicas per shard. 3 tolerates the loss of one node, and 5 the loss of two. Immutable.
-                  x-kubernetes-validations:
-                    - rule: self == oldSelf
-                      message: 'is immutable: restore the previous value, or create a new cluster'
+                  description: Replicas per shard. 3 tolerates the loss of one node, and 5 the loss of two. Immutable once the cluster has bootstrapped.
                 prophet:
                   type: object
                   default: {replicas: 3, storage: {size: 2Gi}}
