@@ -49,6 +49,14 @@ test('membership changes use the documented routes', async () => {
   ]);
 });
 
+test('a node with another cluster ID gives no view, and the cause names both IDs', async () => {
+  const text = JSON.stringify({ ...CLUSTER, prophet: { leader: 'a', members: [] }, stores: [] });
+  const client = new DatabaseClient(() => Promise.resolve({ status: 200, text }));
+  const { database, contactProblem } = await client.view([{ host: 'node' }], 'dmeo');
+  assert.equal(database, 'unreachable');
+  assert.match(contactProblem, /demo, not to dmeo.*spec.clusterID/);
+});
+
 test('a store that is up without a capacity has not reported to the new leader yet', () => {
   const awaits = (store: object) =>
     readDatabase({ ...CLUSTER, prophet: { leader: 'a', members: [] } }, [

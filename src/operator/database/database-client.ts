@@ -88,6 +88,7 @@ export class DatabaseClient {
         ]);
         const view = { ...readDatabase(cluster, objectsIn(stores, 'stores')), source: node };
         if (view.clusterId === clusterId) return { database: view, contactProblem: '' };
+        contactProblem ||= `a node belongs to cluster ${excerptOf(view.clusterId)}, not to ${clusterId}: if this persists, correct spec.clusterID`;
       } catch (error) {
         // This node is starting, stopping or partitioned, so try the next one.
         if (error instanceof NodeError) cause = 'leaderless';
