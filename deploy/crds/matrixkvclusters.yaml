@@ -567,12 +567,14 @@ spec:
                   description: Pauses reconciliation. The operator only updates the status and makes changes that protect PVCs.
             status:
               type: object
+              # Without it, kstatus takes a resource that the operator has not seen for ready.
+              default: {observedGeneration: -1}
               description: The observed state of the cluster, written by the operator.
               properties:
                 observedGeneration:
                   type: integer
                   format: int64
-                  description: The metadata.generation that this status describes.
+                  description: The metadata.generation that this status describes. It is -1 until the operator has seen the resource.
                 clusterID: {type: string, maxLength: 80, description: The cluster ID in use.}
                 version:
                   type: string

@@ -224,9 +224,11 @@ spec:
                       additionalProperties: {type: string, maxLength: 4096}
             status:
               type: object
+              # Without it, kstatus takes a resource that the operator has not seen for ready.
+              default: {observedGeneration: -1}
               description: The observed state, written by the operator.
               properties:
-                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
+                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes. It is -1 until the operator has seen the resource.}
                 phase: {type: string, enum: [Pending, Running, Completed, Failed], description: 'Completed is final, and so is Failed until the spec changes.'}
                 startedAt: {type: string, format: date-time, description: When the first Job was created.}
                 restored:
@@ -257,7 +259,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Complete, or Applicable once the cluster was seen unrestored.'}
+                      type: {type: string, maxLength: 316, description: 'Complete, Reconciling until the restore ends, Stalled after a failure, or Applicable once the cluster was seen unrestored.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

@@ -51,13 +51,14 @@ export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
   );
   const jobs = own.filter((job) => !superseded.includes(job));
   const history = historyOf(jobs, world);
-  const statusWith = (findings: Readonly<Record<'Ready' | 'Stale', Finding>>): BackupStatus => ({
+  const statusWith = (findings: Readonly<Record<string, Finding>>): BackupStatus => ({
     observedGeneration: resource.metadata.generation ?? 0,
     ...history,
     conditions: withTimes(findings, { resource, now }),
   });
   if (typeof spec === 'string') {
-    const findings = { Ready: no('InvalidSpec', spec), Stale: yes('InvalidSpec', spec) };
+    const invalid = yes('InvalidSpec', spec);
+    const findings = { Ready: no('InvalidSpec', spec), Stale: invalid, Stalled: invalid };
     return { status: statusWith(findings), requeueAfterMs: undefined };
   }
   const activeJobs = jobs.filter((job) => outcomeOf(job, world).state === 'active');
@@ -65,13 +66,17 @@ export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
   const staleness = { ...history, spec, cluster, createdAt, activeJobs, now };
   const isBusy = blocker !== undefined || activeJobs.length > 0;
   const untilStaleMs = staleAt(staleness) - now;
+  const ready = blocker ?? describeReady(history, { spec, resource });
+  // kstatus would otherwise wait for the next run.
+  const isStalled = ready.reason === 'BackupFailed' && activeJobs.length === 0;
   return {
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
     patches: cronJob ? adopt(jobs, cronJob) : [],
     deleteJobs: [...superseded, ...jobs.filter((job) => isStuck(job, world))],
     status: statusWith({
-      Ready: blocker ?? describeReady(history, { spec, resource }),
+      Ready: ready,
       Stale: describeStaleness(staleness),
+      ...(isStalled && { Stalled: yes(ready.reason, ready.message) }),
     }),
     requeueAfterMs: Math.min(
       isBusy ? REQUEUE_BUSY_MS : REQUEUE_IDLE_MS,
@@ -95,7 +100,8 @@ function describeReady(
   { lastBackup, lastFailure }: History,
   { spec, resource }: { readonly spec: BackupSpec; readonly resource: MatrixKVBackup },
 ): Finding {
-  if (spec.isSuspended) return no('Suspended', 'spec.suspend is true: no backup is scheduled');
+  // kstatus waits for as long as Ready is false.
+  if (spec.isSuspended) return yes('Suspended', 'spec.suspend is true: no backup is scheduled');
   if (lastFailure !== undefined && timeOf(lastFailure.time) > timeOf(lastBackup?.completedAt)) {
     return isOfEarlierSpec(lastFailure, resource)
       ? yes(

@@ -43,8 +43,12 @@ export function planRestore(world: World): Plan {
 function planCurrent(world: World): Plan {
   const { resource, cluster } = world;
   const { status = {} } = resource;
-  if (isFinal(status))
-    return { status, patches: recordResult(resource), requeueAfterMs: undefined };
+  if (isFinal(status)) {
+    // An older operator may have written this status, without the conditions for kstatus.
+    const { reason = 'Finished', message = '' } = conditionOf(resource, 'Complete') ?? {};
+    const complete = (status.phase === 'Completed' ? yes : no)(reason, message);
+    return { ...planWith(world, { complete }), patches: recordResult(resource) };
+  }
   const job = ownWorkloadOf(world);
   if (job !== undefined && isSuperseded(job, world)) {
     const complete = world.obstacle === '' ? REPLACING : no('Retrying', world.obstacle);
@@ -143,7 +147,11 @@ function waitFor(cluster: MatrixKVCluster): Finding | undefined {
 function planWith(world: World, { complete, ...fields }: Progress): Plan {
   const { resource, now } = world;
   const applicable = describeApplicable(world);
-  const findings = { Complete: complete, ...(applicable && { Applicable: applicable }) };
+  const findings = {
+    Complete: complete,
+    ...(applicable && { Applicable: applicable }),
+    ...describeUnfinished({ ...resource.status, ...fields, complete }),
+  };
   const status = {
     ...resource.status,
     ...fields,
@@ -151,6 +159,15 @@ function planWith(world: World, { complete, ...fields }: Progress): Plan {
     conditions: withTimes(findings, { resource, now }),
   };
   return { status, requeueAfterMs: isFinal(status) ? undefined : REQUEUE_BUSY_MS };
+}
+
+/** kstatus takes a resource for ready unless it has one of these conditions. */
+function describeUnfinished({ phase, complete }: Progress): Readonly<Record<string, Finding>> {
+  const { reason, message } = complete;
+  if (phase === 'Completed') return {};
+  if (phase !== 'Failed') return { Reconciling: yes(reason, message) };
+  const advice = '; to try again, correct the spec, or delete the resource and create it again';
+  return { Stalled: yes(reason, reason === 'RestoreFailed' ? message + advice : message) };
 }
 
 function isFinal({ phase }: RestoreStatus): boolean {

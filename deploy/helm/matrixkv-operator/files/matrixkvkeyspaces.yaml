@@ -76,9 +76,11 @@ spec:
                       message: 'must be a duration such as 0s, 30m or 24h'
             status:
               type: object
+              # Without it, kstatus takes a resource that the operator has not seen for ready.
+              default: {observedGeneration: -1}
               description: The observed state, written by the operator.
               properties:
-                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
+                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes. It is -1 until the operator has seen the resource.}
                 conditions:
                   type: array
                   maxItems: 16
