@@ -703,7 +703,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Available, Progressing, Degraded, TLSReady for a cluster with TLS, or Restored for an empty or restored one.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Available, Progressing, Degraded, Stalled while only a person can help, TLSReady for a cluster with TLS, or Restored for an empty or restored one.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration:
                         type: integer

@@ -207,6 +207,6 @@ test('an invalid resource claims no health, because nothing is observed until it
   );
   assert.deepEqual(
     conditions?.map(({ status }) => status),
-    ['False', 'Unknown', 'False', 'Unknown'],
+    ['False', 'Unknown', 'False', 'Unknown', 'True'],
   );
 });

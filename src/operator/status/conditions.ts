@@ -69,13 +69,18 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
     : undefined;
   const tls = activeTlsOf(world);
   const restored = describeRestored(world);
+  const ready =
+    blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded });
+  // kstatus then reports a failure instead of waiting.
+  const isStalled = progressing.reason === 'WaitingForHuman';
   const findings = {
-    Ready: blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded }),
+    Ready: ready,
     Available: available,
     Progressing: paused ?? blocked ?? progressing,
     Degraded: degraded,
     ...(tls && { TLSReady: describeTls({ ...world, tls }) }),
     ...(restored && { Restored: restored }),
+    ...(isStalled && { Stalled: yes(progressing.reason, progressing.message) }),
   };
   return withTimes(findings, { resource: world.cluster, now: world.now });
 }
@@ -92,8 +97,10 @@ export function invalidSpecStatus(
     Available: unknown(invalid),
     Progressing: invalid,
     Degraded: unknown(invalid),
+    Stalled: yes(invalid.reason, specError),
   };
-  return { ...cluster.status, conditions: withTimes(findings, { resource: cluster, now }) };
+  const conditions = withTimes(findings, { resource: cluster, now });
+  return { ...cluster.status, observedGeneration: cluster.metadata.generation ?? 0, conditions };
 }
 
 /** A condition keeps its transition time until its status changes. */
