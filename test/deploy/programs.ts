@@ -1,6 +1,6 @@
-// Finds the programs that these tests need and npm does not install: helm, prometheus and `kube`, a
-// single binary with all Kubernetes components. If one is missing, its tests are skipped with a
-// message.
+// Finds the programs that these tests need and npm does not install: helm, prometheus, kstatus and
+// `kube`, a single binary with all Kubernetes components. If one is missing, its tests are skipped
+// with a message.
 
 import { execFile } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
