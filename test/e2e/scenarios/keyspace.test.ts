@@ -87,8 +87,8 @@ async function createKeyspace(): Promise<number> {
     // The kubelet updates mounted files about once a minute, and whenever their pod changes.
     const annotation = `matrixkv.io/e2e-refresh=${Date.now()}`;
     await kubectl('annotate', 'pods', '--all', '--overwrite', '-n', NAMESPACE, annotation);
-    const { status } = await look<{ status: { conditions: readonly Condition[] } }>(RESOURCE);
-    return status.conditions[0]?.status === 'True' ? '' : JSON.stringify(status);
+    const { status } = await look<{ status: { conditions?: readonly Condition[] } }>(RESOURCE);
+    return status.conditions?.[0]?.status === 'True' ? '' : JSON.stringify(status);
   });
   assert.deepEqual(incarnationsOf(await allPods()), before);
   return tookMs;
