@@ -40,7 +40,6 @@ suite('GitOps tools', { skip: kube.skip || kstatus.skip, concurrency: true }, ()
   after(() => Promise.all([started?.server.close(), running?.close()]));
 
   test('kstatus waits for the operator and for a restore, and sees failures', waitAndFail);
-  test('kstatus does not wait for what is paused or suspended', rest);
   test('resources adopt their objects after a restore like that of Velero', adoptRestored);
 });
 
@@ -73,27 +72,8 @@ async function waitAndFail(t: TestContext): Promise<void> {
   await untilVerdict(s, KINDS.cluster, /^Failed: spec.tls is missing/);
   await labelPod(null);
   await untilVerdict(s, KINDS.cluster, /^Current/);
-}
-
-async function rest(t: TestContext): Promise<void> {
-  const s = await open(t, 'resting');
-  await s.startOperator(EVERYTHING);
-  await change(s, KINDS.backup, { suspend: true });
-  for (const kind of RESOURCES.slice(0, 3)) await untilVerdict(s, kind, /^Current/);
-  const untilResting = async (reason: string): Promise<void> => {
-    await untilVerdict(s, KINDS.cluster, /^Current/);
-    await s.untilEqual(async () => {
-      const { status } = Object(await resourceOf(s, KINDS.keyspace));
-      return status.conditions[0].reason;
-    }, reason);
-    await untilVerdict(s, KINDS.keyspace, /^Current/);
-  };
-  await change(s, KINDS.cluster, { paused: true });
-  await untilResting('ClusterPaused');
-  await change(s, KINDS.cluster, { version: '0.1.1' });
-  await untilVerdict(s, KINDS.cluster, /^Failed: spec.paused/);
-  await change(s, KINDS.cluster, { version: '0.1.0', paused: false, suspend: true });
-  await untilResting('ClusterSuspended');
+  await change(s, KINDS.cluster, { suspend: true });
+  await untilVerdict(s, KINDS.cluster, /^InProgress: spec.suspend/);
 }
 
 async function adoptRestored(t: TestContext): Promise<void> {

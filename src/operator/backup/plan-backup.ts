@@ -100,8 +100,7 @@ function describeReady(
   { lastBackup, lastFailure }: History,
   { spec, resource }: { readonly spec: BackupSpec; readonly resource: MatrixKVBackup },
 ): Finding {
-  // kstatus waits for as long as Ready is false.
-  if (spec.isSuspended) return yes('Suspended', 'spec.suspend is true: no backup is scheduled');
+  if (spec.isSuspended) return no('Suspended', 'spec.suspend is true: no backup is scheduled');
   if (lastFailure !== undefined && timeOf(lastFailure.time) > timeOf(lastBackup?.completedAt)) {
     return isOfEarlierSpec(lastFailure, resource)
       ? yes(

@@ -27,7 +27,7 @@ import {
   revokeUser,
 } from './keyspace-client.ts';
 import { withKeyPair } from './keyspace-objects.ts';
-import type { KeyspaceAction, KeyspaceWorld } from './keyspace-world.ts';
+import type { KeyspaceAction } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
 import { describeForeign, planKeyspace } from './plan-keyspace.ts';
 import {
@@ -114,22 +114,7 @@ async function provide(cluster: World | undefined, context: Context): Promise<Fi
   }
   const { actions, problem } = planKeyspace(await observeKeyspace({ resource, cluster }, context));
   for (const action of actions) await execute(action, { cluster, context });
-  if (problem !== undefined) return describeResting(problem, { resource, cluster }) ?? problem;
-  return yes('Available', `clients can connect with Secret ${objectName(resource)}`);
-}
-
-/** An unchanged keyspace stays ready while its cluster rests, or kstatus would wait for it. */
-function describeResting(
-  problem: Finding,
-  { resource, cluster }: Pick<KeyspaceWorld, 'resource' | 'cluster'>,
-): Finding | undefined {
-  const isCurrent = resource.status?.observedGeneration === resource.metadata.generation;
-  if (!isCurrent || conditionOf(resource, 'Ready')?.status !== 'True') return undefined;
-  if (problem.reason === 'ClusterPaused') return yes(problem.reason, problem.message);
-  const isDown = problem.reason === 'ClusterNotAvailable' || problem.reason === 'Retrying';
-  return isDown && cluster.spec.isSuspended
-    ? yes('ClusterSuspended', 'the cluster has spec.suspend')
-    : undefined;
+  return problem ?? yes('Available', `clients can connect with Secret ${objectName(resource)}`);
 }
 
 /** Returns why the resource must stay. Garbage collection removes its objects afterwards. */
