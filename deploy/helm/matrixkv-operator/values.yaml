@@ -22,8 +22,8 @@ crds:
   install: true
 
 rbac:
-  # Lets the operator read Nodes and PersistentVolumes, to detect lost Nodes and the volumes pinned to
-  # them. Both kinds are cluster-scoped, so this creates a ClusterRole even with watchNamespaces.
+  # Lets the operator read Nodes, PersistentVolumes and StorageClasses, to detect lost Nodes and to check a
+  # change of storage. These kinds are cluster-scoped, so this creates a ClusterRole even with watchNamespaces.
   readNodes: true
   # Lets the operator read and write Secrets in the watched namespaces, which keyspaces and spec.tls need.
   # It cannot list Secrets, but Kubernetes lets it read any Secret there whose name it knows.

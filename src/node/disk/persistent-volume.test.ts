@@ -35,8 +35,7 @@ for (const [source, type, expected] of CASES) {
 
 test('the deepest mount that contains the path decides', () => {
   const volume = ['/', '/data'] as const;
-  const describe = (...mounts: Mount[]) =>
-    describeMountOf('/data/matrixkv', mountinfo(...mounts));
+  const describe = (...mounts: Mount[]) => describeMountOf('/data/matrixkv', mountinfo(...mounts));
   assert.equal(describe(['/', '/dat'], ['/', '/data/matrix']), 'the root file system');
   assert.equal(describe(['/', '/data/matrixkv', 'tmpfs'], volume), 'a volume in memory');
   assert.equal(describe(['/', '/data', 'tmpfs'], volume), '');

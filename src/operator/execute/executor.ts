@@ -182,6 +182,8 @@ function describeAction(action: AnyAction): string {
       return `set PVC ${action.claim.metadata.name} to size ${action.size} and cluster ID ${action.clusterId}`;
     case 'delete-claim':
       return `delete PVC ${action.claim.metadata.name}: ${action.reason}`;
+    case 'recreate-claim':
+      return `recreate PVC ${action.claim.metadata.name}: it was never bound, and the resource asks for other storage`;
     case 'retain-claims':
       return `make StatefulSet ${action.set.metadata.name} retain its PVCs`;
     case 'own-claim':

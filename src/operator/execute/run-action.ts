@@ -26,6 +26,7 @@ export async function runAction(
     case 'replace-volume':
     case 'replace-member-volume':
     case 'move-volume':
+    case 'recreate-claim':
       // Delete the PVC first; it stays Terminating until its pod is gone. In the opposite order, a
       // new pod could still mount the old volume.
       if (action.claim !== undefined) await deleteObject(kube, action.claim);

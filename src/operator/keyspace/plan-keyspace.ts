@@ -9,7 +9,7 @@ import { serviceOf } from './keyspace-objects.ts';
 import { userOf } from './keyspace-user.ts';
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld, Stored } from './keyspace-world.ts';
 import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
-import { FINALIZER, hostOf, isObjectOf, labelsOf, objectName, settingsOf } from './resource.ts';
+import { FINALIZER, isObjectOf, labelsOf, objectName, settingsOf } from './resource.ts';
 
 export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const { stored } = world;

@@ -38,12 +38,18 @@ export type Action =
       readonly size: string;
       readonly clusterId: string;
     }
-  /** Deletes the PVC of a pod that a scale-in removed, or one that was never bound. */
+  /** Deletes the PVC of a pod that a scale-in removed. */
   | {
       readonly type: 'delete-claim';
       readonly claim: VolumeClaim;
       readonly pod: string;
       readonly reason: string;
+    }
+  /** Deletes a PVC that was never bound, and the pod that waits for it. */
+  | {
+      readonly type: 'recreate-claim';
+      readonly claim: VolumeClaim;
+      readonly pod: Pod;
     }
   /** Planned only while the ConfigMap sets `--join`. */
   | { readonly type: 'add-member'; readonly pod: string; readonly address: string }
@@ -108,6 +114,7 @@ export const EVENT_REASONS: Readonly<Record<AnyAction['type'], string | undefine
   'move-volume': 'VolumeReplaced',
   'fit-claim': 'VolumeClaimChanged',
   'delete-claim': 'VolumeClaimDeleted',
+  'recreate-claim': 'VolumeClaimDeleted',
   'add-member': 'MemberAdded',
   'remove-member': 'MemberRemoved',
   'replace-member': 'MemberReplaced',

@@ -1,12 +1,12 @@
 // Deletes a PVC that never got a volume, once the resource asks for other storage. Its class and
-// size are immutable, and it holds no data. The StatefulSet then creates a new one.
+// size are immutable, and it holds no data. The StatefulSet creates a new one with the next pod.
 
 import type { Component } from '../cluster/custom-resource.ts';
-import { CLAIM_TEMPLATE, COMPONENTS, LABELS } from '../cluster/names.ts';
+import { COMPONENTS, LABELS } from '../cluster/names.ts';
 import { isSameQuantity } from '../cluster/quantity.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
-import { claimsOf, isClassMissing, podNamed, setOf, type World } from '../model/world.ts';
+import { claimOf, isClassMissing, podsOf, setOf, type World } from '../model/world.ts';
 import {
   hasClaimTemplateFor,
   recordsStorage,
@@ -17,12 +17,11 @@ import {
 export function recreateClaims(world: World): readonly Action[] {
   return COMPONENTS.flatMap((component) => {
     if (!hasClaimTemplateFor(setOf(world, component), world.spec[component].storage)) return [];
-    return claimsOf(world, component).flatMap((claim): Action[] => {
-      const pod = claim.metadata.name.slice(CLAIM_TEMPLATE.length + 1);
-      const isUnused = isEmpty(claim) && podNamed(world, pod)?.spec?.nodeName === undefined;
-      if (!isUnused || !isOutdated(world, claim, component)) return [];
-      const reason = 'it was never bound, and the resource now asks for other storage';
-      return [{ type: 'delete-claim', claim, pod, reason }];
+    return podsOf(world, component).flatMap((pod): Action[] => {
+      const claim = claimOf(world, pod);
+      if (claim === undefined || pod.spec?.nodeName !== undefined) return [];
+      const isWrong = isEmpty(claim) && isOutdated(world, claim, component);
+      return isWrong ? [{ type: 'recreate-claim', claim, pod }] : [];
     });
   });
 }
@@ -31,7 +30,12 @@ export function recreateClaims(world: World): readonly Action[] {
 function isEmpty({ metadata, spec = {}, status }: VolumeClaim): boolean {
   const source = spec.volumeName || (spec.dataSource ?? spec.dataSourceRef ?? spec.selector);
   const isFromTemplate = metadata.labels?.[LABELS.clusterId] !== undefined;
-  return status?.phase === 'Pending' && source === undefined && isFromTemplate;
+  return (
+    status?.phase === 'Pending' &&
+    !metadata.deletionTimestamp &&
+    source === undefined &&
+    isFromTemplate
+  );
 }
 
 function isOutdated(world: World, claim: VolumeClaim, component: Component): boolean {

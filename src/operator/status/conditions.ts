@@ -72,7 +72,7 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
   const ready =
     blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded });
   // kstatus then reports a failure instead of waiting.
-  const isStalled = progressing.reason === 'WaitingForHuman';
+  const isStalled = ['WaitingForHuman', 'VolumeMoveBlocked'].includes(progressing.reason);
   const findings = {
     Ready: ready,
     Available: available,

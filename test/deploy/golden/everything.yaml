@@ -123,6 +123,9 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
 ---
 # Source: matrixkv-operator/templates/user-roles.yaml
 # Kubernetes aggregates these rules into the built-in roles view, edit and admin.
