@@ -75,13 +75,18 @@ test('the operator works with a CRD that lacks its newest status fields', {
   skip: kube.skip,
 }, async (t) => {
   const own = await startControlPlane(kube);
-  const status = '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties';
+  const schema = '/spec/versions/0/schema/openAPIV3Schema';
+  const status = `${schema}/properties/status/properties`;
   const fields = ['clusterVersion', 'volumesDeletedWithCluster', 'prophet/properties/members'];
   const patched = await own.server.call({
     method: 'PATCH',
     path: '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/matrixkvclusters.matrixkv.io',
     contentType: 'application/json-patch+json',
-    body: fields.map((field) => ({ op: 'remove', path: `${status}/${field}` })),
+    // The rules at the root read these fields.
+    body: [
+      ...fields.map((field) => `${status}/${field}`),
+      `${schema}/x-kubernetes-validations`,
+    ].map((path) => ({ op: 'remove', path })),
   });
   const s = await Scenario.open(t, own, 'old-crd');
   t.after(() => own.server.close());
