@@ -6,7 +6,12 @@ import { ordinalOf } from '../cluster/names.ts';
 import { quantityOf } from '../cluster/quantity.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
-import { recordsStorage, SIZE_ANNOTATION, storageOf } from '../objects/claim-template.ts';
+import {
+  claimTemplateOf,
+  recordsClass,
+  SIZE_ANNOTATION,
+  storageOf,
+} from '../objects/claim-template.ts';
 import { isOffVolume } from './data-location.ts';
 import { claimOf, databaseOf, isClassMissing, podsOf, setOf, type World } from './world.ts';
 
@@ -38,7 +43,7 @@ export function describeMismatch(world: World, claim: VolumeClaim, component: Co
   const actual = claim.spec?.storageClassName;
   const isOfClass =
     wanted === undefined || [actual, storageOf(claim).storageClassName].includes(wanted);
-  if (!isOfClass && recordsStorage(setOf(world, component))) {
+  if (!isOfClass && recordsClass(claimTemplateOf(setOf(world, component)))) {
     return `its volume is not of StorageClass ${wanted}`;
   }
   const storageClass = world.storageClasses?.get(actual ?? '');

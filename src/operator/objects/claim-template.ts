@@ -39,7 +39,12 @@ export function claimTemplateFor(
   const { status: _, ...existing } = claimTemplateOf(set) ?? {};
   if (hasClaimTemplateFor(set, storage)) return existing;
   const { size, storageClassName } = storage;
-  const requested = { [SIZE_ANNOTATION]: size, [CLASS_ANNOTATION]: storageClassName ?? '' };
+  const isClassUntouched =
+    set !== undefined &&
+    !recordsClass(existing) &&
+    storageOf(existing).storageClassName === storageClassName;
+  const classRecord = isClassUntouched ? {} : { [CLASS_ANNOTATION]: storageClassName ?? '' };
+  const requested = { [SIZE_ANNOTATION]: size, ...classRecord };
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -61,11 +66,11 @@ export function hasClaimTemplateFor(set: StatefulSet | undefined, wanted: Storag
 }
 
 /**
- * False for the template of an earlier release. Its class was immutable, so a PVC of another class
- * is the work of a webhook or an administrator, and its successor could be the same.
+ * False for what an earlier release created, until the class changes. A PVC of another class is then
+ * the work of a webhook or an administrator, and its successor could be the same.
  */
-export function recordsStorage(set: StatefulSet | undefined): boolean {
-  return claimTemplateOf(set)?.metadata?.annotations?.[CLASS_ANNOTATION] !== undefined;
+export function recordsClass(claim: ClaimTemplate | undefined): boolean {
+  return claim?.metadata?.annotations?.[CLASS_ANNOTATION] !== undefined;
 }
 
 /** Kubernetes rejects a change of the template, so such a StatefulSet must be recreated. */
@@ -83,6 +88,6 @@ export function storageOf({ metadata, spec }: ClaimTemplate): Storage {
   };
 }
 
-function claimTemplateOf(set: StatefulSet | undefined): ClaimTemplate | undefined {
+export function claimTemplateOf(set: StatefulSet | undefined): ClaimTemplate | undefined {
   return set?.spec?.volumeClaimTemplates?.[0];
 }

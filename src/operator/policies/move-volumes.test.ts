@@ -109,6 +109,17 @@ for (const [build, reason, message] of BLOCKERS) {
   });
 }
 
+test("a new size does not move an earlier release's volumes that are of another class", () => {
+  const world = asking(FAST);
+  const owned = structuredClone(world.owned);
+  const [template] = Object(setIn({ ...world, owned }, 'data')).spec.volumeClaimTemplates;
+  template.metadata.annotations = {};
+  template.spec.resources.requests.storage = '100Mi';
+  const upgraded = applied({ ...world, owned });
+  assert.match(JSON.stringify(setIn(upgraded, 'data')), /"storage":"1Gi"/);
+  assert.deepEqual(actionsIn(upgraded), []);
+});
+
 test('volumes shrink if the size was lowered', () => {
   assert.deepEqual(actionsIn(asking({ size: '512Mi' })), ['drain demo-data-0']);
 });

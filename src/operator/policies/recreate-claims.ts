@@ -8,9 +8,9 @@ import type { VolumeClaim } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { claimOf, isClassMissing, podsOf, setOf, type World } from '../model/world.ts';
 import {
+  claimTemplateOf,
   hasClaimTemplateFor,
-  recordsStorage,
-  SIZE_ANNOTATION,
+  recordsClass,
   storageOf,
 } from '../objects/claim-template.ts';
 
@@ -43,8 +43,7 @@ function isOutdated(world: World, claim: VolumeClaim, component: Component): boo
   if (!isSameQuantity(wanted.size, asked.size)) return true;
   if (wanted.storageClassName === asked.storageClassName) return false;
   // The PVC of an earlier release does not record whether its class was the default.
-  const isRecorded = claim.metadata.annotations?.[SIZE_ANNOTATION] !== undefined;
   const isChanged =
-    wanted.storageClassName !== undefined && recordsStorage(setOf(world, component));
-  return isRecorded || isChanged || isClassMissing(world, asked.storageClassName);
+    wanted.storageClassName !== undefined && recordsClass(claimTemplateOf(setOf(world, component)));
+  return recordsClass(claim) || isChanged || isClassMissing(world, asked.storageClassName);
 }
