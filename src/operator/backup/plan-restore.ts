@@ -2,6 +2,7 @@
 // Job, is what keeps a restore from running again. Only a change of the spec restarts a failed one.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import { controllerOf } from '../cluster/ownership.ts';
 import type { Job } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { specHashOf } from '../objects/owned-object.ts';
@@ -67,7 +68,7 @@ function planCurrent(world: World): Plan {
   }
   const recorded = recordedResultOf(resource);
   // A cluster that has come back without its volumes needs the restore again.
-  if (recorded !== undefined && conditionOf(cluster, 'Restored')?.status !== 'False') {
+  if (recorded !== undefined && conditionOf(cluster, 'Restored')?.status === 'True') {
     return planWith(world, completeWith(recorded));
   }
   const write = restoreJob({ ...world, cluster }, readRestoreSpec(resource));
@@ -83,6 +84,8 @@ const CONFIRMATION_MS = 300_000;
 function isSuperseded(job: Job, world: World): boolean {
   const { resource, cluster } = world;
   if (!isForSpecOf(job, resource)) return true;
+  // The success of an orphaned Job may concern an earlier cluster.
+  if (controllerOf(job) === undefined && outcomeOf(job, world).state === 'succeeded') return true;
   if (cluster === undefined || !cannotStart(job, world)) return false;
   const desired = restoreJob({ ...world, cluster }, readRestoreSpec(resource));
   return specHashOf(job) !== specHashOf(desired);

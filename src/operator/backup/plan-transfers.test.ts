@@ -401,6 +401,8 @@ test('a restore adopts its Job after that has lost its owner', () => {
   assert.equal(status.phase, 'Running');
   const ownerReferences = [{ ...referenceTo(RESTORE), controller: true }];
   assert.deepEqual(patches, [{ object: workload, metadata: { ownerReferences } }]);
+  const finished = { ...workload, status: jobOf(0, { Complete: [5] }).status ?? {} };
+  assert.deepEqual(planRestore({ ...world, workload: finished }).deleteJobs, [finished]);
 });
 
 test('a completed restore that has lost its status runs again only on an unrestored cluster', () => {
@@ -412,6 +414,7 @@ test('a completed restore that has lost its status runs again only on an unresto
   assert.deepEqual([again.status.restored, again.write], [status.restored, undefined]);
   assert.equal(again.status.phase, 'Completed');
   assert.ok(planRestore({ ...world, resource, cluster: clusterIn('empty') }).write);
+  assert.ok(planRestore({ ...world, resource, cluster: clusterIn('in-use') }).write);
   const edited = { ...resource, spec: { ...SPEC, backup: 'other' } };
   assert.ok(planRestore({ ...world, resource: edited }).write);
 });
