@@ -48,6 +48,22 @@ export async function protectClaimsFromPruning(s: Scenario): Promise<void> {
   await s.untilEqual(read, 'Force=true,Prune=false,Delete=false');
 }
 
+export async function recreateStatefulSet(s: Scenario): Promise<void> {
+  await s.runCluster();
+  const status = { phase: 'Bound', capacity: { storage: '2Gi' } };
+  for (const name of await s.names(PVC)) await s.patch(PVC, `${name}/status`, { status });
+  const pods = await s.uids(POD);
+  await s.changeSpec({ data: { storage: { size: '2Gi' } } });
+  await s.untilEqual(async () => {
+    const { spec, status } = await s.get<StatefulSet>(SET, 'demo-data');
+    return [spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage, status?.replicas];
+  }, ['2Gi', 4]);
+  await s.untilReason('AllHealthy');
+  assert.deepEqual(await s.uids(POD), pods);
+  const { annotations } = (await s.get(POD, 'demo-data-0')).metadata;
+  assert.equal(annotations?.['argocd.argoproj.io/sync-options'], 'Prune=false,Delete=false');
+}
+
 export async function rejectHarmfulTemplate(s: Scenario): Promise<void> {
   const read = async () => (await s.get<StatefulSet>(SET, 'demo-data')).spec?.template;
   await s.runCluster();

@@ -19,6 +19,7 @@ import { type ControlPlane, post, Scenario, startControlPlane } from './operator
 import {
   correctStorage,
   protectClaimsFromPruning,
+  recreateStatefulSet,
   rejectHarmfulTemplate,
 } from './operator-storage-scenarios.ts';
 import {
@@ -62,6 +63,7 @@ suite('The operator on a control plane', { skip: kube.skip, concurrency: 4 }, ()
   scenario('TLS certificates and authorities are replaced without a restart', replaceAuthorities);
   scenario('PVCs that were never bound follow a corrected class and size', correctStorage);
   scenario('PVCs are annotated against pruning, also while paused', protectClaimsFromPruning);
+  scenario('a new size reaches the StatefulSet, and its pods stay', recreateStatefulSet);
   scenario('a template that unmounts the data is rejected', rejectHarmfulTemplate);
   testScaling();
   testMembers();

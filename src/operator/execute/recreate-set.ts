@@ -3,12 +3,13 @@
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { isOwnObject } from '../cluster/ownership.ts';
+import { isControlledBy, isOwnObject } from '../cluster/ownership.ts';
 import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import { keyOf } from '../kube/object-key.ts';
 import type { StatefulSet } from '../kube/objects.ts';
-import { changesClaimTemplate } from '../objects/claim-template.ts';
+import { changesClaimTemplate, pruneProtection } from '../objects/claim-template.ts';
 import { specHashOf } from '../objects/owned-object.ts';
+import { ALL_CLUSTERS } from '../observe/cluster-objects.ts';
 
 interface Options {
   readonly kube: KubeClient;
@@ -34,6 +35,7 @@ export async function recreateSet(desired: StatefulSet, options: Options): Promi
   await kube.create(successor, { isDryRun: true }).catch((error: unknown) => {
     if (!(error instanceof KubeError) || error.reason !== 'AlreadyExists') throw error;
   });
+  await protectPods(live, kube);
   const { uid = '' } = live.metadata;
   await kube.delete(KINDS.statefulSet, keyOf(live), { uid, orphansDependents: true });
   const deadline = clock.now() + DELETION_MS_MAX;
@@ -43,4 +45,14 @@ export async function recreateSet(desired: StatefulSet, options: Options): Promi
   }
   await kube.create(successor);
   return true;
+}
+
+/** The pods have no owner for a moment, in which Argo CD could prune them all. */
+async function protectPods(set: StatefulSet, kube: KubeClient): Promise<void> {
+  const where = { namespace: set.metadata.namespace, labelSelector: ALL_CLUSTERS };
+  const { items } = await kube.list(KINDS.pod, where);
+  for (const pod of items.filter((one) => isControlledBy(one, set))) {
+    const annotations = pruneProtection(pod.metadata.annotations);
+    await kube.patch(KINDS.pod, keyOf(pod), { metadata: { annotations } });
+  }
 }

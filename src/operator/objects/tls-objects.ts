@@ -17,6 +17,7 @@ import {
 import type { Holder, TlsSpec } from '../cluster/tls-spec.ts';
 import { KINDS } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { pruneProtection } from './claim-template.ts';
 import { ownedObject } from './owned-object.ts';
 import { CONTAINER } from './pod-template.ts';
 
@@ -172,7 +173,7 @@ export function certificateSpec(input: {
   const { commonName, uri, hosts, durationMs } = profile;
   return {
     secretName: secret.name,
-    secretTemplate: { labels: secret.labels },
+    secretTemplate: { labels: secret.labels, annotations: pruneProtection() },
     issuerRef: tls.issuerRef,
     commonName,
     uris: [uri],

@@ -58,9 +58,10 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/finalizers]
     verbs: [update]
+  # The operator patches a pod only to annotate it against pruning while its StatefulSet is recreated.
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list, watch, delete]
+    verbs: [get, list, watch, patch, delete]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, patch, delete]
@@ -87,9 +88,10 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvbackups/status, matrixkvrestores/status, matrixkvkeyspaces/status]
     verbs: [patch]
+  # OpenShift requires delete to adopt a CronJob.
   - apiGroups: [batch]
     resources: [cronjobs]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   # The operator patches a Job only to adopt it, and deletes one only if it is stuck or its spec was corrected.
   - apiGroups: [batch]
     resources: [jobs]

@@ -59,9 +59,10 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/finalizers]
     verbs: [update]
+  # The operator patches a pod only to annotate it against pruning while its StatefulSet is recreated.
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list, watch, delete]
+    verbs: [get, list, watch, patch, delete]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, patch, delete]
@@ -88,9 +89,10 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvbackups/status, matrixkvrestores/status, matrixkvkeyspaces/status]
     verbs: [patch]
+  # OpenShift requires delete to adopt a CronJob.
   - apiGroups: [batch]
     resources: [cronjobs]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   # The operator patches a Job only to adopt it, and deletes one only if it is stuck or its spec was corrected.
   - apiGroups: [batch]
     resources: [jobs]
@@ -136,9 +138,10 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/finalizers]
     verbs: [update]
+  # The operator patches a pod only to annotate it against pruning while its StatefulSet is recreated.
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list, watch, delete]
+    verbs: [get, list, watch, patch, delete]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, patch, delete]
@@ -165,9 +168,10 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvbackups/status, matrixkvrestores/status, matrixkvkeyspaces/status]
     verbs: [patch]
+  # OpenShift requires delete to adopt a CronJob.
   - apiGroups: [batch]
     resources: [cronjobs]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   # The operator patches a Job only to adopt it, and deletes one only if it is stuck or its spec was corrected.
   - apiGroups: [batch]
     resources: [jobs]
