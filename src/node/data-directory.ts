@@ -55,7 +55,7 @@ export async function checkVolume({ dataDirectory, requiresVolume }: Config): Pr
   if (storage === '') return;
   throw new MatrixError(
     'INVALID_ARGUMENT',
-    `Data directory ${dataDirectory} is on ${storage}, so a restart would lose the data: mount a persistent volume there`,
+    `Data directory ${dataDirectory} is on ${storage}, which --require-volume rejects because a new container would lose the data: mount a persistent volume there`,
   );
 }
 

@@ -238,6 +238,7 @@ function testSpecOf(pod: JsonObject): unknown {
 }
 
 const MISTAKES: readonly (readonly [mistake: string, complaint: RegExp])[] = [
+  ['image.repository=r.example/matrixkv:0.1.0', /put it in image.tag/],
   ['replica=1', /replica/],
   ['image.repo=matrixkv', /repo/],
   ['replicas=two', /replicas/],

@@ -30,6 +30,9 @@
 
 {{/* image.tag is a tag, a digest, or TAG@DIGEST. */}}
 {{- define "operator.image" -}}
+{{- if regexMatch "@|:[^/]*$" .Values.image.repository -}}
+{{- fail "image.repository must not have a tag or digest: put it in image.tag" -}}
+{{- end -}}
 {{- $tag := .Values.image.tag | default .Chart.AppVersion | trimPrefix "@" -}}
 {{- if hasPrefix "sha256:" $tag -}}
 {{- $tag = printf "%s@%s" .Chart.AppVersion $tag -}}
