@@ -7,7 +7,7 @@ import { Executor, type ExecutorOptions } from './execute/executor.ts';
 import { ObjectWriter } from './execute/object-writer.ts';
 import { KINDS, type ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
-import { describeOffVolume } from './model/data-location.ts';
+import { describeOffVolume } from './model/misplaced-data.ts';
 import { checkLostTlsSpec } from './model/tls-mode.ts';
 import { type ClusterObjects, clusterIdOf, type World } from './model/world.ts';
 import { checkReservedOptions } from './objects/reserved-options.ts';

@@ -66,7 +66,7 @@ export function isJoinConfigured(world: World): boolean {
   return configMap?.data?.['MATRIXKV_JOIN'] === 'true' && controllerOf(configMap) !== undefined;
 }
 
-export function recordedCountOf({ metadata }: VolumeClaim): number | undefined {
+function recordedCountOf({ metadata }: VolumeClaim): number | undefined {
   const count = Number(metadata.annotations?.[MEMBERS_ANNOTATION]);
   return Number.isInteger(count) && count >= 1 && count <= MEMBERS_MAX ? count : undefined;
 }
@@ -107,7 +107,7 @@ function claimSpanOf(world: World): number {
 }
 
 /** The PVCs that are not being deleted. */
-export function keptClaims({ claims }: World): readonly VolumeClaim[] {
+function keptClaims({ claims }: World): readonly VolumeClaim[] {
   return claims.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 }
 

@@ -2,7 +2,7 @@
 
 import { formatSize } from '../../kernel/quantity.ts';
 import type { Component } from '../cluster/custom-resource.ts';
-import { ordinalOf } from '../cluster/names.ts';
+import { COMPONENTS, ordinalOf } from '../cluster/names.ts';
 import { quantityOf } from '../cluster/quantity.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
@@ -12,8 +12,16 @@ import {
   SIZE_ANNOTATION,
   storageOf,
 } from '../objects/claim-template.ts';
-import { isOffVolume } from './data-location.ts';
-import { claimOf, databaseOf, isClassMissing, podsOf, setOf, type World } from './world.ts';
+import { isOffVolume } from '../objects/data-location.ts';
+import {
+  type ClusterObjects,
+  claimOf,
+  databaseOf,
+  isClassMissing,
+  podsOf,
+  setOf,
+  type World,
+} from './world.ts';
 
 export interface Misplaced {
   readonly pod: Pod;
@@ -87,4 +95,12 @@ export function canDrain(world: World, store: StoreView): boolean {
 
 function liveStores(world: World): readonly StoreView[] {
   return databaseOf(world)?.stores.filter(({ state }) => state === 'Up') ?? [];
+}
+
+/** A message that names such pods, or '' if there are none. */
+export function describeOffVolume(objects: ClusterObjects): string {
+  const pods = COMPONENTS.flatMap((component) => podsOf(objects, component)).filter(isOffVolume);
+  if (pods.length === 0) return '';
+  const names = pods.map(({ metadata }) => metadata.name).join(', ');
+  return `these pods keep their data outside their PVCs, so do not delete them: ${names}`;
 }

@@ -66,8 +66,8 @@ export function hasClaimTemplateFor(set: StatefulSet | undefined, wanted: Storag
 }
 
 /**
- * False for what an earlier release created, until the class changes. A PVC of another class is then
- * the work of a webhook or an administrator, and its successor could be the same.
+ * False for what an earlier release created, until the class changes. A PVC of another class is
+ * then the work of a webhook or an administrator, and its successor could be the same.
  */
 export function recordsClass(claim: ClaimTemplate | undefined): boolean {
   return claim?.metadata?.annotations?.[CLASS_ANNOTATION] !== undefined;

@@ -17,8 +17,8 @@ import {
 } from '../cluster/names.ts';
 import { KINDS } from '../kube/kube-client.ts';
 import type { KubeObject, Pod, StatefulSet } from '../kube/objects.ts';
-import { isOffVolume, nodeIn, pathOnClaim } from '../model/data-location.ts';
 import { claimTemplateFor } from './claim-template.ts';
+import { isOffVolume, nodeIn, pathOnClaim } from './data-location.ts';
 import { hashOf } from './hash.ts';
 import { covers } from './is-covered.ts';
 import { ownedObject, specHashOf } from './owned-object.ts';

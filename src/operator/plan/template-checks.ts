@@ -11,8 +11,8 @@ import {
 } from '../cluster/names.ts';
 import { list, part } from '../cluster/spec-fields.ts';
 import type { Container, PodTemplate } from '../kube/objects.ts';
-import { dataDirectoryOf, nodeIn, optionOf, pathOnClaim } from '../model/data-location.ts';
 import { setOf, type World } from '../model/world.ts';
+import { dataDirectoryOf, nodeIn, optionOf, pathOnClaim } from '../objects/data-location.ts';
 import { CONTAINER } from '../objects/pod-template.ts';
 import { desiredOf } from './object-changes.ts';
 
@@ -20,7 +20,7 @@ import { desiredOf } from './object-changes.ts';
 const IDENTITY_OPTIONS = ['cluster-id', 'roles', 'initial-prophet'];
 const PORTS = { http: CLIENT_PORT, peer: PEER_PORT };
 
-/** The CRD has no schema for the PodSpec. Returns an error message, or '' if the types are right. */
+/** The CRD has no schema for the PodSpec. Returns an error message, or ''. */
 export function checkTemplateTypes(spec: ClusterSpec): string {
   return firstProblem((component) => describeMalformed(spec[component].template));
 }

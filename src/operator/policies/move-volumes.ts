@@ -9,7 +9,6 @@ import { assert } from '../../kernel/assert.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS } from '../cluster/names.ts';
 import type { Action } from '../model/actions.ts';
-import { isOffVolume, nodeIn, pathOnClaim } from '../model/data-location.ts';
 import { membersOf } from '../model/membership.ts';
 import { canDrain, describeUnfit, type Misplaced, misplacedPods } from '../model/misplaced-data.ts';
 import {
@@ -22,6 +21,7 @@ import {
   type World,
 } from '../model/world.ts';
 import { hasClaimTemplateFor } from '../objects/claim-template.ts';
+import { isOffVolume, nodeIn, pathOnClaim } from '../objects/data-location.ts';
 import { describeVersionBlocker } from './member-changes.ts';
 import type { Move, Step } from './policy.ts';
 import { describeDataBlocker, isPodSettled, leadershipsOf } from './rollout.ts';
@@ -70,8 +70,8 @@ export function moveVolumes(world: World): Move | undefined {
 }
 
 /**
- * The store is draining or holds nothing. An empty store outside its PVC must not wait for a healthy
- * cluster, because the PVC may hold the data that the cluster lacks.
+ * The store is draining or holds nothing. An empty store outside its PVC must not wait for a
+ * healthy cluster, because the PVC may hold the data that the cluster lacks.
  */
 function hasBegun(world: World, { pod, claim }: Misplaced): boolean {
   const store = storeOn(world, pod.metadata.name);

@@ -11,10 +11,10 @@ import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
 import { ordinalOf } from '../cluster/names.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
-import { isOffVolume } from '../model/data-location.ts';
 import { failureOf, type PodFailure } from '../model/pod-failure.ts';
 import { isNodeReady } from '../model/pod-state.ts';
 import { claimOf, podsOf, storeOn, unschedulableSince, type World } from '../model/world.ts';
+import { isOffVolume } from '../objects/data-location.ts';
 import { firstActive, type Move, type Step } from './policy.ts';
 
 export function replaceStores(world: World): Move | undefined {

@@ -1,5 +1,5 @@
-// Controls what Kubernetes and Argo CD may delete. StatefulSets retain their PVCs in every case, and
-// `whenDeleted: Delete` is an owner reference from each PVC to the MatrixKVCluster.
+// Controls what Kubernetes and Argo CD may delete. StatefulSets retain their PVCs in every case,
+// and `whenDeleted: Delete` is an owner reference from each PVC to the MatrixKVCluster.
 //
 // The StatefulSet controller updates the references of a PVC only while its pod exists. Those that
 // it added under an earlier policy are therefore removed here.

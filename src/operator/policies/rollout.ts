@@ -18,7 +18,6 @@ import { counted } from '../../kernel/quantity.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';
-import { isOffVolume, nodeIn } from '../model/data-location.ts';
 import { hasServed } from '../model/history.ts';
 import { isLostUntilUpgrade } from '../model/member-loss.ts';
 import { isNodeReady, isOverdue, isUpForProphet, nodeContainerOf } from '../model/pod-state.ts';
@@ -35,6 +34,7 @@ import {
   storeOn,
   type World,
 } from '../model/world.ts';
+import { isOffVolume, nodeIn } from '../objects/data-location.ts';
 import { votersOf } from './member-changes.ts';
 import type { Move } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';

@@ -7,9 +7,9 @@ import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, podName, setName } from '../cluster/names.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';
-import { describeOffVolume } from '../model/data-location.ts';
 import { hasServed } from '../model/history.ts';
 import { memberCountOf } from '../model/membership.ts';
+import { describeOffVolume } from '../model/misplaced-data.ts';
 import { failureOf, type PodFailure, recentCrashOf } from '../model/pod-failure.ts';
 import { isOverdue } from '../model/pod-state.ts';
 import {
@@ -95,6 +95,8 @@ function podProblems(world: World, pod: Pod, component: Component): readonly Pro
   const { name } = pod.metadata;
   const problems = isReady(pod) ? [] : [describeUnready(world, pod, component)];
   if (claimOf(world, pod)?.metadata.deletionTimestamp === undefined) return problems;
+  const { operation } = world.cluster.status ?? {};
+  if (operation?.type === 'MoveVolume' && pod.metadata.deletionTimestamp) return problems;
   const text = `the PVC of pod ${name} is being deleted: its volume will be lost when the pod stops`;
   return [...problems, { reason: 'VolumeTerminating', text }];
 }

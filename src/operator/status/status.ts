@@ -13,7 +13,6 @@ import type {
   StoreStatus,
 } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT, PEER_PORT, peerServiceName, selectorOf } from '../cluster/names.ts';
-import { nodeIn } from '../model/data-location.ts';
 import { memberStatusOf } from '../model/member-loss.ts';
 import { activeTlsOf } from '../model/tls-mode.ts';
 import {
@@ -26,6 +25,7 @@ import {
   trustedDatabaseOf,
   type World,
 } from '../model/world.ts';
+import { nodeIn } from '../objects/data-location.ts';
 import type { Move } from '../policies/policy.ts';
 import { leavingPod } from '../policies/scale-in.ts';
 import { conditionsOf } from './conditions.ts';

@@ -1,10 +1,9 @@
 // Determines where the node of a pod or pod template keeps its data.
 
 import { posix } from 'node:path';
-import { CLAIM_TEMPLATE, COMPONENTS, DATA_DIRECTORY } from '../cluster/names.ts';
+import { CLAIM_TEMPLATE, DATA_DIRECTORY } from '../cluster/names.ts';
 import type { Container, Pod } from '../kube/objects.ts';
-import { CONTAINER } from '../objects/pod-template.ts';
-import { type ClusterObjects, podsOf } from './world.ts';
+import { CONTAINER } from './pod-template.ts';
 
 export function nodeIn(spec: Pod['spec']): Container | undefined {
   return spec?.containers?.find(({ name }) => name === CONTAINER);
@@ -50,12 +49,4 @@ export function isOffVolume({ spec, metadata }: Pod): boolean {
   const node = nodeIn(spec);
   if (node === undefined || spec?.nodeName === undefined) return false;
   return metadata.deletionTimestamp === undefined && pathOnClaim(node) === undefined;
-}
-
-/** A message that names such pods, or '' if there are none. */
-export function describeOffVolume(objects: ClusterObjects): string {
-  const pods = COMPONENTS.flatMap((component) => podsOf(objects, component)).filter(isOffVolume);
-  if (pods.length === 0) return '';
-  const names = pods.map(({ metadata }) => metadata.name).join(', ');
-  return `these pods keep their data outside their PVCs, so do not delete them: ${names}`;
 }
