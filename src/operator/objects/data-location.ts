@@ -38,7 +38,8 @@ export function pathOnClaim(node: Container | undefined): string | undefined {
   if (mount?.name !== CLAIM_TEMPLATE || mount.readOnly === true) return undefined;
   // The store is in `db`, which another mount could cover.
   if (mounts.some(({ mountPath }) => mountPath === `${directory}db/`)) return undefined;
-  const subPath = mount.subPath ?? mount.subPathExpr ?? '';
+  // A user's template may have any type here, which only the API server rejects.
+  const subPath = String(mount.subPath ?? mount.subPathExpr ?? '');
   const path = posix.resolve('/', subPath, directory.slice(mount.mountPath.length));
   // Any other variable may differ for the next pod.
   return /\$\((?!POD_NAME\))/.test(path) ? undefined : path;

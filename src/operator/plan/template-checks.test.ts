@@ -28,6 +28,7 @@ const REJECTED: readonly (readonly [object, RegExp])[] = [
   [node({ args: ['--data-dir=/data/other'] }), /from \/matrixkv to \/other/],
   [node({ volumeMounts: [{ mountPath: '/data', subPath: 'kv' }] }), /to \/kv\/matrixkv/],
   [node({ volumeMounts: [{ mountPath: '/data', subPathExpr: '$(NODE_NAME)' }] }), NO_MOUNT],
+  [node({ volumeMounts: [{ mountPath: '/data', subPath: 1 }] }), /to \/1\/matrixkv/],
   [node({ env: null }), /POD_NAME or MATRIXKV_NAME/],
   [node({ env: [{ name: 'MATRIXKV_ADVERTISE', $patch: 'delete' }] }), /MATRIXKV_ADVERTISE/],
   [node({ env: [{ name: 'MATRIXKV_CLUSTER_ID', value: 'other' }] }), /option cluster-id/],
