@@ -179,7 +179,8 @@ describe('Prophet', () => {
     await assert.rejects(setting.prophet.safety({ storeId: 9 }, LATER), refusedWith('NOT_FOUND'));
     setting.group.term += 1;
     const blockers = ['Prophet has a new leader that is waiting for shard reports'];
-    assert.deepEqual(await setting.prophet.safety({ storeId: 3 }, LATER), { ...none, blockers });
+    const unreported = { ...none, blockers, missingReplicas: 1 };
+    assert.deepEqual(await setting.prophet.safety({ storeId: 3 }, LATER), unreported);
     await setting.heartbeat(1, { reports: [reportOf(setting.onlyShard())] });
     assert.equal(
       (await setting.prophet.safety({ storeId: 3 }, LATER)).canRestart,
