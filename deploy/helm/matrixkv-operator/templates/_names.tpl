@@ -30,7 +30,7 @@
 
 {{/* image.tag is a tag, a digest, or TAG@DIGEST. */}}
 {{- define "operator.image" -}}
-{{- if regexMatch "@|:[^/]*$" .Values.image.repository -}}
+{{- if regexMatch ":[^/]*$" .Values.image.repository -}}
 {{- fail "image.repository must not have a tag or digest: put it in image.tag" -}}
 {{- end -}}
 {{- $tag := .Values.image.tag | default .Chart.AppVersion | trimPrefix "@" -}}
