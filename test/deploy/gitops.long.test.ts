@@ -13,6 +13,7 @@ import { controllerOf } from '../../src/operator/cluster/ownership.ts';
 import { KINDS, type Kind } from '../../src/operator/kube/kube-client.ts';
 import type { KubeObject, Secret } from '../../src/operator/kube/objects.ts';
 import { kindOf } from '../../src/operator/kube/resource-paths.ts';
+import { conditionOf } from '../../src/operator/model/world.ts';
 import { MkvNode } from '../process/mkv-node.ts';
 import { BACKUP, RESTORE } from './backup-definition-cases.ts';
 import { type ControlPlane, Scenario, startControlPlane } from './operator-harness.ts';
@@ -85,6 +86,11 @@ async function adoptRestored(t: TestContext): Promise<void> {
   await completeRestore(s);
   await s.untilEqual(async () => !!(await resourceOf(s, KINDS.restore)).metadata.annotations, true);
   const { jobTemplate } = Object(await s.get(KINDS.cronJob, 'velero-backup')).spec;
+  await s.stopOperator();
+  // Only a new operator asks the nodes again, which now report the restore.
+  s.restore = { state: 'restored' };
+  await s.startOperator();
+  await s.untilEqual(async () => conditionOf(await s.cluster(), 'Restored')?.status, 'True');
   await s.stopOperator();
   const users = await usersOf('velero');
   const objects = [
