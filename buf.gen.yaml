@@ -1,8 +1,8 @@
-# `npm run gen` generates src/wire/gen from proto/ with our own plugin (ADR 0021).
+# `npm run gen` generates src/lib/wire/gen from proto/ with our own plugin (ADR 0021).
 version: v2
 clean: true
 inputs:
   - directory: proto
 plugins:
   - local: [node_modules/.bin/node, scripts/protoc-gen-plain/main.ts]
-    out: src/wire/gen
+    out: src/lib/wire/gen

@@ -13,7 +13,7 @@ const PROGRAMS = ['config/config.ts', 'observer.ts', 'program.ts'];
 /** Nodes that start after this call load their modules from the cache. */
 export async function fillCompileCache(): Promise<void> {
   process.env['NODE_COMPILE_CACHE'] ??= DIRECTORY;
-  const urls = PROGRAMS.map((file) => new URL(`../src/node/${file}`, import.meta.url).href);
+  const urls = PROGRAMS.map((file) => new URL(`../src/node/wiring/${file}`, import.meta.url).href);
   const code = urls.map((url) => `await import('${url}');`).join('');
   // Node keeps a separate cache for each set of flags.
   await startProgram([...RUNTIME_FLAGS, '--input-type=module', '--eval', code]).ended;

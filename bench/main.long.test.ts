@@ -5,7 +5,12 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { isObject, type JsonObject, objectsIn, parseObject } from '../src/kernel/json-reader.ts';
+import {
+  isObject,
+  type JsonObject,
+  objectsIn,
+  parseObject,
+} from '../src/lib/kernel/json-reader.ts';
 import { type Started, startProgram } from '../test/process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../test/process/temporary-directory.ts';
 import { until } from '../test/process/until.ts';

@@ -3,8 +3,8 @@
 
 import { create, createFileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
-import { utf8 } from '../src/kernel/bytes.ts';
-import type { EnvelopeInit } from '../src/wire/gen/matrixkv/v1/raft_pb.ts';
+import { utf8 } from '../src/lib/kernel/bytes.ts';
+import type { EnvelopeInit } from '../src/lib/wire/gen/matrixkv/v1/raft_pb.ts';
 import {
   type AnswerInit,
   type CallInit,
@@ -13,9 +13,9 @@ import {
   ExchangeResponse,
   type ExchangeResponseInit,
   Peer,
-} from '../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import type { MessageCodec } from '../src/wire/protobuf/message-codec.ts';
-import { fileDescriptorsOf } from '../src/wire/protobuf/service.ts';
+} from '../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
+import type { MessageCodec } from '../src/lib/wire/protobuf/message-codec.ts';
+import { fileDescriptorsOf } from '../src/lib/wire/protobuf/service.ts';
 
 const BATCH = 64;
 const VALUE = new Uint8Array(128).fill(7);

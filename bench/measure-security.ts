@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { type Client, connect } from '../src/client/connect.ts';
-import { TestAuthority, writeTlsDirectory } from '../src/tls/testing/test-authority.ts';
+import { TestAuthority, writeTlsDirectory } from '../src/lib/tls/testing/test-authority.ts';
 import { PlainNodes } from '../test/process/plain-nodes.ts';
 import { startProgram } from '../test/process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../test/process/temporary-directory.ts';

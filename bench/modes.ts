@@ -1,6 +1,6 @@
 // The modes of `npm run bench`. Each returns its results both as text and as structured data.
 
-import { unreachable } from '../src/kernel/assert.ts';
+import { unreachable } from '../src/lib/kernel/assert.ts';
 import { makeDirectory, removeDirectory } from '../test/process/temporary-directory.ts';
 import { measureBackups } from './backup/backup-costs.ts';
 import { formatBackupCosts } from './backup/backup-table.ts';

@@ -1,7 +1,7 @@
 // The command line of the benchmarks.
 
 import { parseArgs } from 'node:util';
-import { parseSize } from '../src/kernel/quantity.ts';
+import { parseSize } from '../src/lib/kernel/quantity.ts';
 import { orUsageError, readNumber, UsageError } from '../test/usage-error.ts';
 import type { BackupPlan } from './backup/backup-costs.ts';
 import type { ComparisonPlan } from './compare/comparison.ts';

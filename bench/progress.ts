@@ -2,7 +2,7 @@
 // otherwise. It writes to stderr, so that the results can be redirected to a file.
 
 import { performance } from 'node:perf_hooks';
-import { formatDuration } from '../src/kernel/quantity.ts';
+import { formatDuration } from '../src/lib/kernel/quantity.ts';
 
 export class Progress {
   readonly #steps: number;

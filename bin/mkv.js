@@ -18,7 +18,7 @@ const isRepository = existsSync(new URL('../src/cli/main.ts', import.meta.url));
 const NODE_MAJOR_MIN = isRepository ? 24 : 20;
 const argv = process.argv.slice(2);
 const isServer = argv[0] === 'server';
-/** A copy of the list in src/telemetry/signals.ts, which an older Node cannot import. */
+/** A copy of the list in src/lib/telemetry/signals.ts, which an older Node cannot import. */
 const FORWARDED_SIGNALS = 'TERM INT XCPU USR1 USR2 ALRM VTALRM IO PWR STKFLT PROF HUP QUIT ABRT SYS'
   .split(' ')
   .map((name) => `SIG${name}`);

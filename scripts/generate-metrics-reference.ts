@@ -2,13 +2,13 @@
 // the process metrics that the registry adds. Run by `npm run gen`.
 
 import { writeFileSync } from 'node:fs';
-import { SystemClock } from '../src/kernel/clock.ts';
-import { METRIC_AREAS } from '../src/node/metrics.ts';
-import { createObserver } from '../src/node/observer.ts';
+import { SystemClock } from '../src/lib/kernel/clock.ts';
+import { LogOutput } from '../src/lib/telemetry/log-output.ts';
+import type { MetricDefinition, MetricTable } from '../src/lib/telemetry/metric-table.ts';
 import { ORDINARY_CODES } from '../src/node/server/request-metrics.ts';
+import { METRIC_AREAS } from '../src/node/wiring/metrics.ts';
+import { createObserver } from '../src/node/wiring/observer.ts';
 import { OPERATOR_METRICS } from '../src/operator/metrics.ts';
-import { LogOutput } from '../src/telemetry/log-output.ts';
-import type { MetricDefinition, MetricTable } from '../src/telemetry/metric-table.ts';
 
 export const METRICS_PAGE = new URL('../docs/reference/metrics.md', import.meta.url);
 /** False, or why the page cannot be rendered here. */

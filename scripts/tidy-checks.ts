@@ -25,7 +25,7 @@ const COMMENT_COLUMNS_MAX = 100;
 
 /** Returns one line for each problem, sorted. */
 export function checkProject(files: readonly SourceFile[]): readonly string[] {
-  const written = files.filter(({ path }) => !path.startsWith('src/wire/gen/'));
+  const written = files.filter(({ path }) => !path.startsWith('src/lib/wire/gen/'));
   const product = written.filter(({ path }) =>
     /^src\/(?!.*(?:\/testing\/|\.test\.ts$))/.test(path),
   );
@@ -51,11 +51,12 @@ function importsOf({ path, text }: SourceFile): readonly Import[] {
   });
 }
 
-/** Each subfolder of `node` is a module of its own, and so is `backup/api`. */
+/** The innermost module that contains `path`. `node` is a module only for its own files. */
 function moduleOf(path: string): string | undefined {
-  const depth = path.startsWith('node/') || path.startsWith('backup/api/') ? 2 : 1;
-  const name = posix.dirname(path).split('/').slice(0, depth).join('/');
-  return name in ALLOWED_IMPORTS ? name : undefined;
+  const folder = posix.dirname(path);
+  if (folder in ALLOWED_IMPORTS) return folder;
+  const outer = folder === '.' || folder === '..' ? undefined : moduleOf(folder);
+  return outer === 'node' ? undefined : outer;
 }
 
 function checkImport({ from, to }: Import): readonly string[] {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { METRICS } from '../src/node/metrics.ts';
+import { METRICS } from '../src/node/wiring/metrics.ts';
 import {
   BACKUP_CONDITION,
   BACKUP_SIZE,

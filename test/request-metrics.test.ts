@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { must } from '../src/kernel/assert.ts';
-import { utf8 } from '../src/kernel/bytes.ts';
-import { MatrixError } from '../src/kernel/errors.ts';
-import { METRICS } from '../src/node/metrics.ts';
+import { must } from '../src/lib/kernel/assert.ts';
+import { utf8 } from '../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../src/lib/kernel/errors.ts';
+import { MetricValues } from '../src/lib/telemetry/metric-values.ts';
 import { type MemoryNode, startMemoryNode } from '../src/node/server/testing/memory-node.ts';
-import { MetricValues } from '../src/telemetry/metric-values.ts';
+import { METRICS } from '../src/node/wiring/metrics.ts';
 import { ALL_WAYS, type KvRequest, REQUESTS, send, WAYS } from './process/kv-requests.ts';
 import { nonZero } from './process/metric-samples.ts';
 import { http } from './process/raw-protocols.ts';

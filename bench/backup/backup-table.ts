@@ -1,7 +1,7 @@
 // Formats the results of the backup benchmark as a table.
 
 import { formatTable } from '../../src/cli/output/table.ts';
-import { counted, formatSize } from '../../src/kernel/quantity.ts';
+import { counted, formatSize } from '../../src/lib/kernel/quantity.ts';
 import { formatMemory } from '../compare/summary.ts';
 import { seconds, timesOf } from '../durations.ts';
 import { type BackupCosts, CHANGED_SHARE } from './backup-costs.ts';

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { type JsonObject, parseObject } from '../../src/kernel/json-reader.ts';
+import { type JsonObject, parseObject } from '../../src/lib/kernel/json-reader.ts';
 import { MKV } from '../../test/process/local-cluster.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
 import { startProgram } from '../../test/process/started-processes.ts';

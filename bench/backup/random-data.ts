@@ -3,7 +3,7 @@
 
 import { createCipheriv, randomBytes } from 'node:crypto';
 import type { Client } from '../../src/client/connect.ts';
-import { equalBytes, utf8 } from '../../src/kernel/bytes.ts';
+import { equalBytes, utf8 } from '../../src/lib/kernel/bytes.ts';
 import { until } from '../../test/process/until.ts';
 import { keyOf } from '../load/key-choice.ts';
 

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { getHeapStatistics } from 'node:v8';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import type { NodeObserver } from '../../src/node/observer.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import type { NodeObserver } from '../../src/node/wiring/observer.ts';
 
 export interface Costs {
   /** On the JavaScript heap, without the contents of buffers. */

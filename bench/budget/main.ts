@@ -3,12 +3,12 @@
 
 import { setFlagsFromString } from 'node:v8';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { numberIn, objectsIn, parseObject } from '../../src/kernel/json-reader.ts';
-import { parseConfig } from '../../src/node/config/config.ts';
-import { createObserver } from '../../src/node/observer.ts';
-import { type Host, runNode } from '../../src/node/program.ts';
-import { openStandardStreams } from '../../src/telemetry/standard-streams.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { numberIn, objectsIn, parseObject } from '../../src/lib/kernel/json-reader.ts';
+import { openStandardStreams } from '../../src/lib/telemetry/standard-streams.ts';
+import { parseConfig } from '../../src/node/wiring/config/config.ts';
+import { createObserver } from '../../src/node/wiring/observer.ts';
+import { type Host, runNode } from '../../src/node/wiring/program.ts';
 import { call as send } from '../../test/process/http-calls.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
 import { pause, until } from '../../test/process/until.ts';

@@ -2,7 +2,7 @@
 // machine's performance varies from minute to minute, so only interleaved measurements are
 // comparable.
 
-import { counted, formatSize } from '../../src/kernel/quantity.ts';
+import { counted, formatSize } from '../../src/lib/kernel/quantity.ts';
 import { countOf, percentile } from '../load/latencies.ts';
 import { fillKeys, type LoadRun, runLoad } from '../load/load-run.ts';
 import { Progress } from '../progress.ts';

@@ -2,7 +2,7 @@
 // ratios.
 
 import { formatTable } from '../../src/cli/output/table.ts';
-import { counted, formatSize } from '../../src/kernel/quantity.ts';
+import { counted, formatSize } from '../../src/lib/kernel/quantity.ts';
 import type { Measurement } from './comparison.ts';
 import { type Figures, mediansOf, ratiosOf } from './figures.ts';
 import type { Cell } from './workloads.ts';

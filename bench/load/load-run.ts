@@ -1,6 +1,6 @@
 // Runs a load generator against a system, and measures the resource usage of its members.
 
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import type { Started } from '../../test/process/started-processes.ts';
 import { until } from '../../test/process/until.ts';
 import { readProcessorSeconds, readResidentBytes } from '../process-usage.ts';

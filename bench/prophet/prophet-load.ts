@@ -1,16 +1,16 @@
 // Measures Prophet's leader in one process, with simulated stores and simulated time. The figures
 // include the protobuf codecs of the heartbeats, but no sockets and no Raft.
 
-import { must } from '../../src/kernel/assert.ts';
-import { Admin } from '../../src/node/admin/admin.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import * as wire from '../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import { AddressBook } from '../../src/node/prophet/client/address-book.ts';
+import { serviceThrough } from '../../src/node/prophet/client/prophet-calls.ts';
+import * as codec from '../../src/node/prophet/client/prophet-codec.ts';
 import { LargeCluster } from '../../src/node/prophet/testing/large-cluster.ts';
 import { LATER } from '../../src/node/prophet/testing/prophet-world.ts';
-import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
-import { serviceThrough } from '../../src/node/prophet-client/prophet-calls.ts';
-import * as codec from '../../src/node/prophet-client/prophet-codec.ts';
+import { Admin } from '../../src/node/server/admin/admin.ts';
 import { adminRoutes } from '../../src/node/server/routes/admin-routes.ts';
 import { Query } from '../../src/node/server/routes/input/query.ts';
-import * as wire from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
 import { Progress } from '../progress.ts';
 import { StepMeter } from './step-meter.ts';
 

@@ -1,7 +1,7 @@
 // Formats the results of the recovery benchmark as a table.
 
 import { formatTable } from '../../src/cli/output/table.ts';
-import { formatSize } from '../../src/kernel/quantity.ts';
+import { formatSize } from '../../src/lib/kernel/quantity.ts';
 import { seconds, timesOf } from '../durations.ts';
 import type { Recovery } from './recovery.ts';
 

@@ -1,7 +1,7 @@
 // Draws an SVG bar chart with one bar per system in each row. Each row is scaled to its longest
 // bar, because rows can differ by a factor of 1,000.
 
-import { escapeText } from '../../src/verify/report/markup.ts';
+import { escapeText } from '../../src/lib/verify/report/markup.ts';
 import { formatNumber } from '../compare/summary.ts';
 import { COLOURS, framed, HEAD_HEIGHT } from './chart-frame.ts';
 

@@ -1,6 +1,6 @@
 // The title and the legend of an SVG chart. All colours are legible on white and on black.
 
-import { escapeText } from '../../src/verify/report/markup.ts';
+import { escapeText } from '../../src/lib/verify/report/markup.ts';
 
 export interface ChartFrame {
   readonly title: string;

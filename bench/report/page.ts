@@ -1,6 +1,6 @@
 // Renders a result as tables and charts for a documentation page.
 
-import { counted, formatSize } from '../../src/kernel/quantity.ts';
+import { counted, formatSize } from '../../src/lib/kernel/quantity.ts';
 import { BACKUP_HEADS, backupRows } from '../backup/backup-table.ts';
 import type { Measurement } from '../compare/comparison.ts';
 import type { Figures } from '../compare/figures.ts';

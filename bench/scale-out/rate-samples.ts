@@ -6,7 +6,7 @@ import {
   objectsIn,
   parseObject,
   stringIn,
-} from '../../src/kernel/json-reader.ts';
+} from '../../src/lib/kernel/json-reader.ts';
 import { call } from '../../test/process/http-calls.ts';
 import { pause } from '../../test/process/until.ts';
 import { median } from '../compare/figures.ts';

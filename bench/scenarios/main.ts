@@ -4,7 +4,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { type Client, connect, type Precondition } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { pause, until } from '../../test/process/until.ts';
 import { keyOf } from '../load/key-choice.ts';
 import { countOf, LatencyCounts, percentile } from '../load/latencies.ts';

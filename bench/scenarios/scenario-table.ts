@@ -1,7 +1,7 @@
 // Formats each scenario as a table: the medians over all rounds for each system, and their ratios.
 
 import { formatTable } from '../../src/cli/output/table.ts';
-import { counted } from '../../src/kernel/quantity.ts';
+import { counted } from '../../src/lib/kernel/quantity.ts';
 import { median } from '../compare/figures.ts';
 import { formatNumber } from '../compare/summary.ts';
 import type { Scenario } from './scenario-plan.ts';

@@ -1,7 +1,7 @@
 // Formats the results of the idle-shards benchmark as a table.
 
 import { formatTable } from '../../src/cli/output/table.ts';
-import { formatDuration } from '../../src/kernel/quantity.ts';
+import { formatDuration } from '../../src/lib/kernel/quantity.ts';
 import { formatMemory, formatNumber } from '../compare/summary.ts';
 import type { IdleShards } from './many-shards.ts';
 

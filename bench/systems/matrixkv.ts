@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { parseObject, stringIn } from '../../src/kernel/json-reader.ts';
+import { parseObject, stringIn } from '../../src/lib/kernel/json-reader.ts';
 import { readStores, replicationProblem } from '../../test/process/cluster-views.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
 import { type Started, startCommand, startProgram } from '../../test/process/started-processes.ts';

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 
 const ROOT = join(import.meta.dirname, '../..');
-const GENERATED = 'src/wire/gen';
+const GENERATED = 'src/lib/wire/gen';
 
 function filesIn(folder: string): Record<string, string> {
   const paths = globSync('**/*.ts', { cwd: folder }).sort();
   return Object.fromEntries(paths.map((path) => [path, readFileSync(join(folder, path), 'utf8')]));
 }
 
-test('src/wire/gen matches the output of `npm run gen`', () => {
+test('src/lib/wire/gen matches the output of `npm run gen`', () => {
   const output = mkdtempSync(join(tmpdir(), 'matrixkv-gen-'));
   after(() => rmSync(output, { recursive: true }));
   const buf = join(ROOT, 'node_modules/.bin/buf');

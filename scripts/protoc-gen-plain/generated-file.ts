@@ -1,4 +1,4 @@
-// Generates one file of src/wire/gen from one file of proto/.
+// Generates one file of src/lib/wire/gen from one file of proto/.
 
 import {
   create,

@@ -1,4 +1,4 @@
-// The protoc plugin that generates src/wire/gen from proto/. `npm run gen` runs it with the
+// The protoc plugin that generates src/lib/wire/gen from proto/. `npm run gen` runs it with the
 // standard plugin protocol on stdin and stdout. It emits straight-line code that calls
 // `wire/protobuf/message-writer.ts` and `wire/protobuf/message-reader.ts` (ADR 0021).
 
@@ -28,6 +28,6 @@ process.stdout.write(toBinary(CodeGeneratorResponseSchema, response));
 
 /** The generator leaves line breaks and indentation to the formatter. */
 function formatted(text: string): string {
-  const options = ['format', '--stdin-file-path=src/wire/generated.ts'];
+  const options = ['format', '--stdin-file-path=src/lib/wire/generated.ts'];
   return execFileSync('node_modules/.bin/biome', options, { input: text, encoding: 'utf8' });
 }

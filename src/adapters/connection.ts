@@ -1,7 +1,7 @@
 // An adapter's way to the cluster: a client that the application lends it, or one of its own.
 
 import { type Client, type ClientOptions, connect, MatrixError } from '../client/connect.ts';
-import { invalid } from '../kernel/errors.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 
 /** Either a client, which the adapter never closes, or the options of `connect`. */
 export type ConnectionOptions =

@@ -1,6 +1,6 @@
 // Where an adapter stores its keys. It reads, writes and clears nothing outside of this prefix.
 
-import { invalid } from '../kernel/errors.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 
 /** The name is escaped and terminated, so that `user` contains neither `users` nor `user:old`. */
 export function keyPrefix({ prefix, name }: { prefix: string; name: string }): string {

@@ -3,8 +3,8 @@
 
 import { EventEmitter } from 'node:events';
 import { settleWrites } from '../client/many-calls.ts';
-import { invalid } from '../kernel/errors.ts';
-import { TTL_MS_MAX } from '../kernel/kv/kv-limits.ts';
+import { TTL_MS_MAX } from '../lib/api/kv/kv-limits.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
 import { checkNotEmpty, keyPrefix } from './key-prefix.ts';
 

@@ -2,7 +2,7 @@
 
 import { AbstractIterator } from 'abstract-level';
 import type { Client, Item } from '../client/connect.ts';
-import { concatBytes, type KeyRange, keyAfter, rangeContains, view } from '../kernel/bytes.ts';
+import { concatBytes, type KeyRange, keyAfter, rangeContains, view } from '../lib/kernel/bytes.ts';
 import { type LevelRange, toStoredRange } from './level-range.ts';
 
 export interface LevelIteratorOptions extends LevelRange {

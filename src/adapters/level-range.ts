@@ -1,6 +1,6 @@
 // Translates the ranges of abstract-level, whose bounds are optional and of either kind.
 
-import { concatBytes, type KeyRange, keyAfter, prefixEnd } from '../kernel/bytes.ts';
+import { concatBytes, type KeyRange, keyAfter, prefixEnd } from '../lib/kernel/bytes.ts';
 
 /** The options of an iterator or of `clear`, after abstract-level has encoded them. */
 export interface LevelRange {

@@ -3,8 +3,8 @@
 
 import { type AbstractDatabaseOptions, AbstractLevel } from 'abstract-level';
 import type { Client, ClientOptions, Write } from '../client/connect.ts';
-import { must } from '../kernel/assert.ts';
-import { concatBytes, toMapKey, utf8, view } from '../kernel/bytes.ts';
+import { must } from '../lib/kernel/assert.ts';
+import { concatBytes, toMapKey, utf8, view } from '../lib/kernel/bytes.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
 import { checkNotEmpty, keyPrefix } from './key-prefix.ts';
 import { LevelIterator, type LevelIteratorOptions } from './level-iterator.ts';

@@ -1,8 +1,8 @@
 // The context that every command receives: the terminal, the output format and the endpoints.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseDuration } from '../kernel/quantity.ts';
-import type { Random } from '../kernel/random.ts';
+import { parseDuration } from '../lib/kernel/quantity.ts';
+import type { Random } from '../lib/kernel/random.ts';
 import { findKeyPair, findToken, findTrusted } from './credentials.ts';
 import { CliError } from './exit-codes.ts';
 import { Api } from './http/api.ts';

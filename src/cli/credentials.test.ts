@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, beforeEach, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
-import { TestAuthority, writeTlsDirectory } from '../tls/testing/test-authority.ts';
+import { TestAuthority, writeTlsDirectory } from '../lib/tls/testing/test-authority.ts';
 import { findToken, findTrusted } from './credentials.ts';
 import type { Environment } from './output/terminal.ts';
 import { runMkv } from './testing/run-mkv.ts';

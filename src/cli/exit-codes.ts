@@ -1,6 +1,6 @@
 // How `mkv` reports a result: an exit code for scripts and one sentence for people.
 
-import { MatrixError } from '../kernel/errors.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
 
 export const EXIT_CODES = {
   ok: 0,

@@ -2,7 +2,7 @@
 // one an immediate exit. One key press can arrive several times (from the terminal, npm and
 // bin/mkv.js), so signals within one second count as one.
 
-import { STOP_SIGNALS, survivesHangup } from '../telemetry/signals.ts';
+import { STOP_SIGNALS, survivesHangup } from '../lib/telemetry/signals.ts';
 
 export const SAME_PRESS_MS = 1_000;
 

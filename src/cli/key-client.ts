@@ -3,8 +3,8 @@
 
 import { Option } from 'commander';
 import type { CallOptions, Client, ClientOptions } from '../client/connect.ts';
-import { type ErrorCode, MatrixError } from '../kernel/errors.ts';
-import { checkKeyspaceName } from '../kernel/keyspace/keyspace-name.ts';
+import { checkKeyspaceName } from '../lib/api/keyspace/keyspace-name.ts';
+import { type ErrorCode, MatrixError } from '../lib/kernel/errors.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from './command-context.ts';
 import { CliError, EXIT_CODES } from './exit-codes.ts';
 import { isHttps, type Target, unreachableRemedy } from './http/endpoints.ts';

@@ -1,7 +1,7 @@
 // What a command needs to work on either the native keys or those of a keyspace.
 
 import type { CallOptions, Item, ScanOptions } from '../client/connect.ts';
-import type { KeyRange } from '../kernel/bytes.ts';
+import type { KeyRange } from '../lib/kernel/bytes.ts';
 
 /** The part of the client library that a keyspace offers too. */
 export interface Keys {

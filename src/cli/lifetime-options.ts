@@ -1,9 +1,9 @@
 // Parses the options and arguments that give a key, a lease or a token its lifetime.
 
 import { InvalidArgumentError } from 'commander';
-import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN, TTL_MS_MAX } from '../kernel/kv/kv-limits.ts';
-import { parseLeaseId } from '../kernel/kv/lease-id.ts';
-import { parseDuration } from '../kernel/quantity.ts';
+import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN, TTL_MS_MAX } from '../lib/api/kv/kv-limits.ts';
+import { parseLeaseId } from '../lib/api/kv/lease-id.ts';
+import { parseDuration } from '../lib/kernel/quantity.ts';
 
 const DAY_MS = 86_400_000;
 

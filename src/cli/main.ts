@@ -3,10 +3,10 @@
 
 import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
-import { parseObject, stringIn } from '../kernel/json-reader.ts';
-import { SystemRandom } from '../kernel/random.ts';
-import { collectBuffersWithHeap } from '../node/storage/buffer-garbage.ts';
-import { ignoreStraySignals } from '../telemetry/signals.ts';
+import { parseObject, stringIn } from '../lib/kernel/json-reader.ts';
+import { SystemRandom } from '../lib/kernel/random.ts';
+import { ignoreStraySignals } from '../lib/telemetry/signals.ts';
+import { collectBuffersWithHeap } from '../node/core/storage/buffer-garbage.ts';
 import { ProcessOutput } from './output/process-output.ts';
 import type { Terminal } from './output/terminal.ts';
 import { runProgram } from './program.ts';

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
-import { findFreeAddress } from '../node/transport/testing/free-address.ts';
+import { findFreeAddress } from '../node/core/transport/testing/free-address.ts';
 import { formatTable } from './output/table.ts';
 import { type Result, runMkv } from './testing/run-mkv.ts';
 

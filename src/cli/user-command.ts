@@ -2,7 +2,7 @@
 
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { isUnderNohup } from '../telemetry/signals.ts';
+import { isUnderNohup } from '../lib/telemetry/signals.ts';
 import { CliError } from './exit-codes.ts';
 
 export type CommandLine = readonly [string, ...string[]];

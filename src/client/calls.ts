@@ -3,16 +3,16 @@
 // so the client only has to fail over from a node that is down, partitioned or overloaded. All
 // attempts of a write carry the same stamp, so the write is applied once (lesson 4).
 
-import { type Clock, sleep } from '../kernel/clock.ts';
-import { MatrixError, type MatrixErrorOptions } from '../kernel/errors.ts';
-import { promised, unlessAborted } from '../kernel/promised.ts';
-import type { Random } from '../kernel/random.ts';
-import { Semaphore } from '../kernel/semaphore.ts';
-import { type SessionStamp, WriteSession } from '../kernel/write-session.ts';
-import type { Attempt } from '../retry/attempt.ts';
-import { Retry, type RetryPolicy } from '../retry/retry.ts';
-import { SharedTimers } from '../retry/shared-timers.ts';
-import { MESSAGE_BYTES_MAX } from '../wire/streams/frame-reader.ts';
+import { type Clock, sleep } from '../lib/kernel/clock.ts';
+import { MatrixError, type MatrixErrorOptions } from '../lib/kernel/errors.ts';
+import { promised, unlessAborted } from '../lib/kernel/promised.ts';
+import type { Random } from '../lib/kernel/random.ts';
+import { Semaphore } from '../lib/kernel/semaphore.ts';
+import { type SessionStamp, WriteSession } from '../lib/kernel/write-session.ts';
+import type { Attempt } from '../lib/retry/attempt.ts';
+import { Retry, type RetryPolicy } from '../lib/retry/retry.ts';
+import { SharedTimers } from '../lib/retry/shared-timers.ts';
+import { MESSAGE_BYTES_MAX } from '../lib/wire/streams/frame-reader.ts';
 import type { CredentialCache } from './credentials.ts';
 import type { CallOptions } from './item.ts';
 import { type ClientLimits, deadlineAfter } from './limits.ts';

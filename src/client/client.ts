@@ -2,8 +2,6 @@
 // is applied at most once, however often the client retries it. Every failure is a MatrixError with
 // a code, retry advice and the outcome of the write.
 
-import type { KeyRange } from '../kernel/bytes.ts';
-import { invalid, MatrixError } from '../kernel/errors.ts';
 import type {
   BatchResult,
   CountResult,
@@ -11,11 +9,13 @@ import type {
   Precondition,
   ScanRequest,
   WriteResult,
-} from '../kernel/kv/kv-types.ts';
-import { RangeDeletion } from '../kernel/kv/range-deletion.ts';
-import { promised } from '../kernel/promised.ts';
-import { Semaphore } from '../kernel/semaphore.ts';
-import { SharedTimers } from '../retry/shared-timers.ts';
+} from '../lib/api/kv/kv-types.ts';
+import { RangeDeletion } from '../lib/api/kv/range-deletion.ts';
+import type { KeyRange } from '../lib/kernel/bytes.ts';
+import { invalid, MatrixError } from '../lib/kernel/errors.ts';
+import { promised } from '../lib/kernel/promised.ts';
+import { Semaphore } from '../lib/kernel/semaphore.ts';
+import { SharedTimers } from '../lib/retry/shared-timers.ts';
 import { Calls } from './calls.ts';
 import { toCredentialLoader } from './credential-options.ts';
 import { CredentialCache } from './credentials.ts';

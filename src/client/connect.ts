@@ -1,22 +1,22 @@
 // The entry point of the client library, published as `matrixkv/client`. It exports the public API
 // and nothing else.
 
-import { SystemClock } from '../kernel/clock.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { SystemRandom } from '../kernel/random.ts';
+import { SystemClock } from '../lib/kernel/clock.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import { SystemRandom } from '../lib/kernel/random.ts';
 import { Client, type ClientOptions } from './client.ts';
 import { toAddresses } from './endpoint.ts';
 import { dialTcpOn } from './ports.ts';
 import { toTrust } from './tls-options.ts';
 
-export type { ErrorCode, Outcome, RetryAdvice } from '../kernel/errors.ts';
 export type {
   BatchedResult,
   BatchResult,
   IncrementResult,
   Precondition,
   WriteResult,
-} from '../kernel/kv/kv-types.ts';
+} from '../lib/api/kv/kv-types.ts';
+export type { ErrorCode, Outcome, RetryAdvice } from '../lib/kernel/errors.ts';
 export type {
   ClientOptions,
   IncrementOptions,

@@ -1,8 +1,8 @@
 // Validates the options `token`, `tls.cert` and `tls.key`. No message quotes their values.
 
-import { isBearerToken, TOKEN_LENGTH_MAX } from '../kernel/bearer-token.ts';
-import { invalid } from '../kernel/errors.ts';
-import { type KeyPair, keyPairProblem } from '../tls/pem.ts';
+import { isBearerToken, TOKEN_LENGTH_MAX } from '../lib/kernel/bearer-token.ts';
+import { invalid } from '../lib/kernel/errors.ts';
+import { type KeyPair, keyPairProblem } from '../lib/tls/pem.ts';
 import type { Credentials } from './credentials.ts';
 import { resolveOption, textOf } from './option-values.ts';
 

@@ -3,8 +3,8 @@
 // use, and when a node rejects their result. Only the first connection and rejected calls wait for
 // them, and if they fail, the previous credentials stay in use. Without any, the calls fail.
 
-import type { Clock } from '../kernel/clock.ts';
-import type { KeyPair } from '../tls/pem.ts';
+import type { Clock } from '../lib/kernel/clock.ts';
+import type { KeyPair } from '../lib/tls/pem.ts';
 import type { ClientLimits } from './limits.ts';
 
 export interface Credentials {

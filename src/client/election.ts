@@ -1,6 +1,6 @@
 // An election is a lock whose value names the leader.
 
-import { MatrixError } from '../kernel/errors.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
 import { type Bytes, type CallOptions, Item } from './item.ts';
 import type { Lock, LockOptions } from './lock.ts';
 import type { Watch, WatchedRange, WatchOptions } from './watch.ts';

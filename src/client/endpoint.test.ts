@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MatrixError } from '../kernel/errors.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
 import { toAddress } from './endpoint.ts';
 
 test('an endpoint may have a scheme, a trailing slash, whitespace or a BOM', () => {

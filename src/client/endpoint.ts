@@ -1,6 +1,6 @@
 // Parses node addresses, which users write as `host:port` or as an HTTP or HTTPS URL.
 
-import { invalid } from '../kernel/errors.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 
 const REMEDY = 'use HOST:PORT, http://HOST:PORT or https://HOST:PORT, such as 127.0.0.1:8080';
 const HOST_PORT = /^[^/\s]+:\d+$/;

@@ -6,10 +6,10 @@ import {
   type OperateRequestInit,
   type OperateResponse,
   Operations,
-} from '../wire/gen/matrixkv/v1/operations_pb.ts';
-import { toMethodDefinition } from '../wire/grpc/grpc.ts';
-import { dialDuplex } from '../wire/grpc/grpc-streams.ts';
-import type { Link, LinkEvents } from '../wire/streams/link.ts';
+} from '../lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { toMethodDefinition } from '../lib/wire/grpc/grpc.ts';
+import { dialDuplex } from '../lib/wire/grpc/grpc-streams.ts';
+import type { Link, LinkEvents } from '../lib/wire/streams/link.ts';
 
 /**
  * On a slow link a keepalive ping waits behind the data. The client finds dead connections with

@@ -1,8 +1,8 @@
 // Detects a frozen node or a dropped connection while polls are parked on it. A parked poll shows
 // no progress, so its attempt timeout cannot do that. One timer serves all polls of a stream.
 
-import { type Clock, every, type Timer } from '../kernel/clock.ts';
-import type { Attempt } from '../retry/attempt.ts';
+import { type Clock, every, type Timer } from '../lib/kernel/clock.ts';
+import type { Attempt } from '../lib/retry/attempt.ts';
 
 interface HeartbeatOptions {
   readonly clock: Clock;

@@ -1,9 +1,9 @@
 // Lists leases, and shows a lease or a lock.
 
-import { EMPTY, view } from '../kernel/bytes.ts';
-import { invalid } from '../kernel/errors.ts';
-import { formatLeaseId } from '../kernel/kv/lease-id.ts';
-import type { LeaseStatus as StatusMessage } from '../wire/gen/matrixkv/v1/kv_pb.ts';
+import { formatLeaseId } from '../lib/api/kv/lease-id.ts';
+import { EMPTY, view } from '../lib/kernel/bytes.ts';
+import { invalid } from '../lib/kernel/errors.ts';
+import type { LeaseStatus as StatusMessage } from '../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { type Bytes, type CallOptions, ownCopy, toBytes, toLeaseId, toNumber } from './item.ts';
 import type { Lease, LeasePorts } from './lease.ts';
 import { type TypedRequest, unexpected } from './requests.ts';

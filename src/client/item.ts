@@ -1,10 +1,8 @@
 // The argument and result types of the client, and their validation.
 
 import { inspect, types } from 'node:util';
-import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
-import { invalid } from '../kernel/errors.ts';
-import { isInCounterRange } from '../kernel/kv/counters.ts';
-import { TTL_MS_MAX } from '../kernel/kv/kv-limits.ts';
+import { isInCounterRange } from '../lib/api/kv/counters.ts';
+import { TTL_MS_MAX } from '../lib/api/kv/kv-limits.ts';
 import type {
   BatchEntry,
   KeyIncrement,
@@ -13,8 +11,10 @@ import type {
   Lifetime,
   Precondition,
   RemainingLifetime,
-} from '../kernel/kv/kv-types.ts';
-import { type LeaseId, parseLeaseId } from '../kernel/kv/lease-id.ts';
+} from '../lib/api/kv/kv-types.ts';
+import { type LeaseId, parseLeaseId } from '../lib/api/kv/lease-id.ts';
+import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../lib/kernel/bytes.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 import { rejectMisnamedBounds } from './misnamed-fields.ts';
 import { checkFields, isPassedBack, markItemValue, WRITE_CALLS } from './write-options.ts';
 

@@ -1,10 +1,10 @@
 // Grants, renews and revokes leases, and tracks how long their holder may trust them: for one TTL
 // from the moment at which it sent the last successful grant or renewal.
 
-import { type Clock, sleep, type Timer } from '../kernel/clock.ts';
-import { inPart, MatrixError } from '../kernel/errors.ts';
-import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../kernel/kv/kv-limits.ts';
-import { formatLeaseId, type LeaseId } from '../kernel/kv/lease-id.ts';
+import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../lib/api/kv/kv-limits.ts';
+import { formatLeaseId, type LeaseId } from '../lib/api/kv/lease-id.ts';
+import { type Clock, sleep, type Timer } from '../lib/kernel/clock.ts';
+import { inPart, MatrixError } from '../lib/kernel/errors.ts';
 import { type Bytes, type CallOptions, toBytes, toLeaseId, toTtl } from './item.ts';
 import { type ClientLimits, deadlineAfter } from './limits.ts';
 import { grantRequest, renewRequest, revokeRequest, type TypedRequest } from './requests.ts';

@@ -1,6 +1,6 @@
 // All limits of a client. Tests pass smaller values.
 
-import type { Clock } from '../kernel/clock.ts';
+import type { Clock } from '../lib/kernel/clock.ts';
 import { toNumber } from './item.ts';
 
 export interface ClientLimits {

@@ -1,7 +1,7 @@
 // Combines several calls into one. It settles only after all of them have, so that no work
 // continues after the caller resumes, and it fails with the first error.
 
-import { inPart, MatrixError } from '../kernel/errors.ts';
+import { inPart, MatrixError } from '../lib/kernel/errors.ts';
 
 export async function settleAll<Value>(
   calls: readonly Promise<Value>[],

@@ -2,8 +2,8 @@
 // `write-options.ts` checks the options of writes.
 
 import { types } from 'node:util';
-import { invalid } from '../kernel/errors.ts';
-import { isTypoOf, normalizeName } from '../kernel/kv/restrictions.ts';
+import { isTypoOf, normalizeName } from '../lib/api/kv/restrictions.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 
 interface Field {
   readonly name: string;

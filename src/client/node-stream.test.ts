@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../kernel/bytes.ts';
-import { SystemClock, yieldToEventLoop } from '../kernel/clock.ts';
+import { utf8 } from '../lib/kernel/bytes.ts';
+import { SystemClock, yieldToEventLoop } from '../lib/kernel/clock.ts';
 import { CLIENT_LIMITS } from './limits.ts';
 import { NodeStream } from './node-stream.ts';
 import { getRequest, writeRequest } from './requests.ts';

@@ -3,23 +3,23 @@
 // handshake completes, so that no call waits for a node that may never respond. The token is
 // sent ahead of the first operations, and therefore only to a node of the expected cluster.
 
-import { assert } from '../kernel/assert.ts';
-import type { Clock, Timer } from '../kernel/clock.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import type { Place } from '../kernel/kv/kv-types.ts';
-import type { SessionStamp } from '../kernel/write-session.ts';
-import type { Attempt } from '../retry/attempt.ts';
+import type { Place } from '../lib/api/kv/kv-types.ts';
+import { assert } from '../lib/kernel/assert.ts';
+import type { Clock, Timer } from '../lib/kernel/clock.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import type { SessionStamp } from '../lib/kernel/write-session.ts';
+import type { Attempt } from '../lib/retry/attempt.ts';
 import type {
   OperateRequestInit,
   OperateResponse,
   OperationAnswer,
   OperationInit,
-} from '../wire/gen/matrixkv/v1/operations_pb.ts';
-import { fromErrorMessage } from '../wire/protobuf/error-codec.ts';
-import { FrameQueue } from '../wire/streams/frame-queue.ts';
-import { LateLink } from '../wire/streams/late-link.ts';
-import type { Link, LinkEvents } from '../wire/streams/link.ts';
-import { OpenCalls } from '../wire/streams/open-calls.ts';
+} from '../lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { fromErrorMessage } from '../lib/wire/protobuf/error-codec.ts';
+import { FrameQueue } from '../lib/wire/streams/frame-queue.ts';
+import { LateLink } from '../lib/wire/streams/late-link.ts';
+import type { Link, LinkEvents } from '../lib/wire/streams/link.ts';
+import { OpenCalls } from '../lib/wire/streams/open-calls.ts';
 import { type CredentialCache, hasSameCertificate, type LoadedCredentials } from './credentials.ts';
 import { Heartbeat } from './heartbeat.ts';
 import type { ClientLimits } from './limits.ts';

@@ -2,8 +2,8 @@
 // of them. JavaScript callers can pass anything.
 
 import { types } from 'node:util';
-import { messageOf } from '../kernel/error-text.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { messageOf } from '../lib/kernel/error-text.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
 
 /** Calls the option if it is a function. Rejects with UNAVAILABLE if that fails. */
 export async function resolveOption(name: string, option: unknown): Promise<unknown> {

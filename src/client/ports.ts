@@ -1,21 +1,21 @@
 // The client's injected dependencies. `connect` passes the real ones, and the simulator its own.
 
-import type { Clock } from '../kernel/clock.ts';
-import { reasonOf } from '../kernel/error-text.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import type { Random } from '../kernel/random.ts';
-import type { KeyPair } from '../tls/pem.ts';
+import type { Clock } from '../lib/kernel/clock.ts';
+import { reasonOf } from '../lib/kernel/error-text.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import type { Random } from '../lib/kernel/random.ts';
+import type { KeyPair } from '../lib/tls/pem.ts';
 import {
   type OperateRequest,
   type OperateRequestInit,
   type OperateResponse,
   Operations,
-} from '../wire/gen/matrixkv/v1/operations_pb.ts';
-import { LateLink } from '../wire/streams/late-link.ts';
-import type { Link, LinkEvents } from '../wire/streams/link.ts';
-import type { Connector } from '../wire/tcp/connector.ts';
-import { type Trust, verifyingConnector } from '../wire/tcp/server-trust.ts';
-import { dialTcp, toStreamMethod } from '../wire/tcp/tcp-streams.ts';
+} from '../lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { LateLink } from '../lib/wire/streams/late-link.ts';
+import type { Link, LinkEvents } from '../lib/wire/streams/link.ts';
+import type { Connector } from '../lib/wire/tcp/connector.ts';
+import { type Trust, verifyingConnector } from '../lib/wire/tcp/server-trust.ts';
+import { dialTcp, toStreamMethod } from '../lib/wire/tcp/tcp-streams.ts';
 
 /** Opens a stream to the node at `host:port`. A failure is reported through `onClose`. */
 export type Dial = (

@@ -1,9 +1,7 @@
 // Builds the request of each operation and converts its response for the application.
 
-import { EMPTY, type KeyRange } from '../kernel/bytes.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { bytesOf } from '../kernel/kv/batches.ts';
-import { sessionWeightOf } from '../kernel/kv/counters.ts';
+import { bytesOf } from '../lib/api/kv/batches.ts';
+import { sessionWeightOf } from '../lib/api/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -16,9 +14,11 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../kernel/kv/kv-types.ts';
-import { formatLeaseId, type LeaseId, parseLeaseId } from '../kernel/kv/lease-id.ts';
-import type { WatchRequest, WatchResult } from '../kernel/kv/watch-types.ts';
+} from '../lib/api/kv/kv-types.ts';
+import { formatLeaseId, type LeaseId, parseLeaseId } from '../lib/api/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../lib/api/kv/watch-types.ts';
+import { EMPTY, type KeyRange } from '../lib/kernel/bytes.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
 import {
   fromBatchResponse,
   fromCountResponse,
@@ -29,8 +29,8 @@ import {
   toDeleteRequest,
   toPutRequest,
   toTouchRequest,
-} from '../wire/protobuf/kv-codec.ts';
-import { fromWatchResponse } from '../wire/protobuf/watch-codec.ts';
+} from '../lib/wire/protobuf/kv-codec.ts';
+import { fromWatchResponse } from '../lib/wire/protobuf/watch-codec.ts';
 import { Item } from './item.ts';
 import type { Request, Result } from './node-stream.ts';
 

@@ -1,7 +1,7 @@
 // Streams the items of a range. The next page is prefetched while the current one is consumed.
 
-import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
-import type { Place, ScanRequest, ScanResult } from '../kernel/kv/kv-types.ts';
+import type { Place, ScanRequest, ScanResult } from '../lib/api/kv/kv-types.ts';
+import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../lib/kernel/bytes.ts';
 import { Item } from './item.ts';
 
 export interface ItemScan {

@@ -1,8 +1,8 @@
 // The watches of one client that have the same range and token would all receive the same result,
 // so they share one poll.
 
-import { equalBytes, type KeyRange } from '../kernel/bytes.ts';
-import type { WatchResult } from '../kernel/kv/watch-types.ts';
+import type { WatchResult } from '../lib/api/kv/watch-types.ts';
+import { equalBytes, type KeyRange } from '../lib/kernel/bytes.ts';
 
 interface Poll {
   readonly range: KeyRange;

@@ -2,11 +2,11 @@
 // on calls in flight, so that parked polls cannot block other calls, and a backlog of other calls
 // cannot delay a renewal. Closing the client ends all tasks instead of waiting for them.
 
-import { type Clock, sleep } from '../kernel/clock.ts';
-import { MatrixError, type Outcome } from '../kernel/errors.ts';
-import { unlessAborted } from '../kernel/promised.ts';
-import type { Random } from '../kernel/random.ts';
-import { nextBackoffMs } from '../retry/backoff.ts';
+import { type Clock, sleep } from '../lib/kernel/clock.ts';
+import { MatrixError, type Outcome } from '../lib/kernel/errors.ts';
+import { unlessAborted } from '../lib/kernel/promised.ts';
+import type { Random } from '../lib/kernel/random.ts';
+import { nextBackoffMs } from '../lib/retry/backoff.ts';
 import type { ClientLimits } from './limits.ts';
 import type { Result } from './node-stream.ts';
 import type { TypedRequest } from './requests.ts';

@@ -1,9 +1,9 @@
 // Validates the `tls` option, and turns it into the trust for each new connection.
 
 import { types } from 'node:util';
-import { invalid } from '../kernel/errors.ts';
-import { certificateError, certificatesIn, mentionsCertificate } from '../tls/pem.ts';
-import { type Trust, trustOnly } from '../wire/tcp/server-trust.ts';
+import { invalid } from '../lib/kernel/errors.ts';
+import { certificateError, certificatesIn, mentionsCertificate } from '../lib/tls/pem.ts';
+import { type Trust, trustOnly } from '../lib/wire/tcp/server-trust.ts';
 import type { ClientOptions } from './client.ts';
 import { schemeOf } from './endpoint.ts';
 import { resolveOption, textOf } from './option-values.ts';

@@ -1,13 +1,13 @@
 // Optimistic transactions. The client notes the version of each key that it reads, buffers the
 // writes, and commits both as one batch. The nodes keep no state until then.
 
-import { toMapKey } from '../kernel/bytes.ts';
-import { type Clock, sleep, type Timer } from '../kernel/clock.ts';
-import { invalid, MatrixError } from '../kernel/errors.ts';
-import type { BatchResult, Precondition } from '../kernel/kv/kv-types.ts';
-import { unlessAborted } from '../kernel/promised.ts';
-import type { Random } from '../kernel/random.ts';
-import { nextBackoffMs } from '../retry/backoff.ts';
+import type { BatchResult, Precondition } from '../lib/api/kv/kv-types.ts';
+import { toMapKey } from '../lib/kernel/bytes.ts';
+import { type Clock, sleep, type Timer } from '../lib/kernel/clock.ts';
+import { invalid, MatrixError } from '../lib/kernel/errors.ts';
+import { unlessAborted } from '../lib/kernel/promised.ts';
+import type { Random } from '../lib/kernel/random.ts';
+import { nextBackoffMs } from '../lib/retry/backoff.ts';
 import {
   type Bytes,
   type CallOptions,

@@ -1,12 +1,12 @@
 // A watch is a series of polls, linked by their tokens. Nodes keep nothing between polls, so each
 // poll may go to any node. The next poll starts only when the consumer has taken the last result.
 
-import { type KeyRange, keyAfter, view } from '../kernel/bytes.ts';
-import type { Clock } from '../kernel/clock.ts';
-import { invalid, MatrixError } from '../kernel/errors.ts';
-import { WATCH_TOKEN_LENGTH_MAX } from '../kernel/kv/kv-limits.ts';
-import type { WatchEvent as Change, WatchRequest, WatchResult } from '../kernel/kv/watch-types.ts';
-import type { Semaphore } from '../kernel/semaphore.ts';
+import { WATCH_TOKEN_LENGTH_MAX } from '../lib/api/kv/kv-limits.ts';
+import type { WatchEvent as Change, WatchRequest, WatchResult } from '../lib/api/kv/watch-types.ts';
+import { type KeyRange, keyAfter, view } from '../lib/kernel/bytes.ts';
+import type { Clock } from '../lib/kernel/clock.ts';
+import { invalid, MatrixError } from '../lib/kernel/errors.ts';
+import type { Semaphore } from '../lib/kernel/semaphore.ts';
 import { type Bytes, ownCopy, type Range, toBytes, toKeyRange } from './item.ts';
 import { type ClientLimits, deadlineAfter } from './limits.ts';
 import { rejectMisnamedKey } from './misnamed-fields.ts';

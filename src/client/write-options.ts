@@ -2,12 +2,12 @@
 // has put it: in the options, in an entry, or in an argument that the call does not have.
 
 import { types } from 'node:util';
-import { invalid } from '../kernel/errors.ts';
 import {
   conditionAdvice,
   rejectIgnoredRestrictions,
   type WriteCall,
-} from '../kernel/kv/restrictions.ts';
+} from '../lib/api/kv/restrictions.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 
 const CALL = ['timeoutMs', 'signal'];
 const ENTRY = ['type', 'key', 'value', 'onlyIf'];

@@ -4,11 +4,11 @@
 // The signal handlers are installed before the node's modules load. PID 1 of a container ignores a
 // signal that has no handler, so the runtime would wait out its whole grace period.
 
-import { SystemClock } from '../kernel/clock.ts';
-import { NODE_EXIT_CODES, nodeExitCodeOf } from '../kernel/cluster/node-exit-codes.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { ignoreStraySignals, STOP_SIGNALS } from '../telemetry/signals.ts';
-import { openStandardStreams } from '../telemetry/standard-streams.ts';
+import { SystemClock } from '../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES, nodeExitCodeOf } from '../lib/kernel/cluster/node-exit-codes.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import { ignoreStraySignals, STOP_SIGNALS } from '../lib/telemetry/signals.ts';
+import { openStandardStreams } from '../lib/telemetry/standard-streams.ts';
 
 /** One request can arrive twice: from the terminal or systemd, and from npm or bin/mkv.js. */
 const DUPLICATE_SIGNAL_MS = 1_000;
@@ -65,11 +65,11 @@ process.on('unhandledRejection', (error) => die(error));
 
 const argv = process.argv.slice(2);
 if (argv.includes('--help') || argv.includes('-h')) {
-  const { helpText } = await import('./config/config-options.ts');
+  const { helpText } = await import('./wiring/config/config-options.ts');
   process.stdout.write(helpText());
   process.exit(NODE_EXIT_CODES.stopped);
 }
-const { parseConfig } = await import('./config/config.ts');
+const { parseConfig } = await import('./wiring/config/config.ts');
 let config: ReturnType<typeof parseConfig>;
 try {
   config = parseConfig(argv, process.env);
@@ -82,8 +82,8 @@ if (config.exitWithParent) {
   // Standard input ends when the supervisor that holds the other end of the pipe exits.
   process.stdin.on('end', onStopWanted).on('error', onStopWanted).resume();
 }
-const { createObserver } = await import('./observer.ts');
-const { runNode } = await import('./program.ts');
+const { createObserver } = await import('./wiring/observer.ts');
+const { runNode } = await import('./wiring/program.ts');
 const { level, format } = config.log;
 const observed = createObserver({
   level,

@@ -1,8 +1,8 @@
 // Parses the operator's options from flags and the environment. Flags take precedence.
 
 import { parseArgs } from 'node:util';
-import { isObject, type JsonObject } from '../kernel/json-reader.ts';
-import { type HostPort, parseHostPort } from '../kernel/quantity.ts';
+import { isObject, type JsonObject } from '../lib/kernel/json-reader.ts';
+import { type HostPort, parseHostPort } from '../lib/kernel/quantity.ts';
 import { fail } from './cluster/spec-fields.ts';
 import type { TlsOptions } from './objects/tls-objects.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { FakeApiServer } from '../../test/operator/fake-api-server.ts';
-import { SystemClock } from '../kernel/clock.ts';
-import { NOOP_OBSERVER } from '../kernel/observer.ts';
-import { SeededRandom } from '../kernel/random.ts';
+import { SystemClock } from '../lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../lib/kernel/observer.ts';
+import { SeededRandom } from '../lib/kernel/random.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';

@@ -2,10 +2,10 @@
 // cluster stores a key. On failure it prints the cause and exits with code 1.
 
 import { parseArgs } from 'node:util';
-import { SystemClock } from '../kernel/clock.ts';
-import { isObject, type JsonObject } from '../kernel/json-reader.ts';
-import { parseDuration } from '../kernel/quantity.ts';
-import { ignoreStraySignals, STOP_SIGNALS } from '../telemetry/signals.ts';
+import { SystemClock } from '../lib/kernel/clock.ts';
+import { isObject, type JsonObject } from '../lib/kernel/json-reader.ts';
+import { parseDuration } from '../lib/kernel/quantity.ts';
+import { ignoreStraySignals, STOP_SIGNALS } from '../lib/telemetry/signals.ts';
 import { httpFetch } from './database/http-fetch.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';

@@ -2,12 +2,12 @@
 // reconciles, and the standby keeps its informer caches warm. A leader that loses the Lease exits,
 // because work in flight could otherwise overlap with that of its successor.
 
-import { type Clock, SystemClock } from '../kernel/clock.ts';
-import { SystemRandom } from '../kernel/random.ts';
-import { observeProgram, type ProgramObserver } from '../telemetry/program-observer.ts';
-import { ignoreStraySignals, STOP_SIGNALS } from '../telemetry/signals.ts';
-import { openStandardStreams } from '../telemetry/standard-streams.ts';
-import { readVersion } from '../telemetry/version.ts';
+import { type Clock, SystemClock } from '../lib/kernel/clock.ts';
+import { SystemRandom } from '../lib/kernel/random.ts';
+import { observeProgram, type ProgramObserver } from '../lib/telemetry/program-observer.ts';
+import { ignoreStraySignals, STOP_SIGNALS } from '../lib/telemetry/signals.ts';
+import { openStandardStreams } from '../lib/telemetry/standard-streams.ts';
+import { readVersion } from '../lib/telemetry/version.ts';
 import { TransferOperator } from './backup/transfer-operator.ts';
 import { type OperatorConfig, operatorHelp, parseOperatorConfig } from './config.ts';
 import { Controller } from './controller.ts';

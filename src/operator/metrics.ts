@@ -1,7 +1,7 @@
 // The table of all operator metrics. Recording a metric that is not listed here is an error.
 
-import { doubling } from '../kernel/buckets.ts';
-import type { MetricTable } from '../telemetry/metric-table.ts';
+import { doubling } from '../lib/kernel/buckets.ts';
+import type { MetricTable } from '../lib/telemetry/metric-table.ts';
 import { KINDS } from './kube/kube-client.ts';
 import { EVENT_REASONS } from './model/actions.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Clock } from '../kernel/clock.ts';
+import type { Clock } from '../lib/kernel/clock.ts';
 import type { Fetch } from './database/database-client.ts';
 import { KubeError } from './kube/kube-client.ts';
 import type { KubeObject } from './kube/objects.ts';

@@ -3,9 +3,9 @@
 // after a failure.
 
 import { createSecureContext } from 'node:tls';
-import { type Clock, sleep } from '../kernel/clock.ts';
-import type { JsonObject } from '../kernel/json-reader.ts';
-import { trustOptions } from '../tls/trust-anchors.ts';
+import { type Clock, sleep } from '../lib/kernel/clock.ts';
+import type { JsonObject } from '../lib/kernel/json-reader.ts';
+import { trustOptions } from '../lib/tls/trust-anchors.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
 import { CLIENT_PORT, LABELS } from './cluster/names.ts';
 import { secretName, TLS_KEYS, trustName } from './cluster/tls-names.ts';

@@ -2,21 +2,21 @@
 // the directory either unchanged or fully recovered. Applying is idempotent: the new cluster id
 // marks a directory as done.
 
-import { equalBytes } from '../kernel/bytes.ts';
-import { startAfterLoss } from '../kernel/cluster/incarnation.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { NO_ID } from '../kernel/ids.ts';
-import { isKeyspaceShard } from '../kernel/keyspace/keyspace-name.ts';
-import { versionFloorAt } from '../kernel/kv/version-floor.ts';
-import { encodeIdent, type Ident, readIdent } from '../node/disk-identity/ident.ts';
-import { putRecovery } from '../node/disk-identity/recovery-record.ts';
-import { KvMachine } from '../node/kv/state/kv-machine.ts';
-import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
-import { putTombstone, readMeta } from '../node/shard/shard-records.ts';
-import { writeFirstState } from '../node/shard/split-apply.ts';
-import { identKey, metaKey } from '../node/storage/keys.ts';
-import { OverlayBatch } from '../node/storage/overlay-batch.ts';
-import { storedReplica } from '../node/store/replicas/quarantine.ts';
+import { isKeyspaceShard } from '../lib/api/keyspace/keyspace-name.ts';
+import { versionFloorAt } from '../lib/api/kv/version-floor.ts';
+import { equalBytes } from '../lib/kernel/bytes.ts';
+import { startAfterLoss } from '../lib/kernel/cluster/incarnation.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import { NO_ID } from '../lib/kernel/ids.ts';
+import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
+import { putTombstone, readMeta } from '../node/core/shard/shard-records.ts';
+import { writeFirstState } from '../node/core/shard/split-apply.ts';
+import { identKey, metaKey } from '../node/core/storage/keys.ts';
+import { OverlayBatch } from '../node/core/storage/overlay-batch.ts';
+import { storedReplica } from '../node/core/store/replicas/quarantine.ts';
+import { KvMachine } from '../node/features/kv/state/kv-machine.ts';
+import { encodeIdent, type Ident, readIdent } from '../node/integrity/disk-identity/ident.ts';
+import { putRecovery } from '../node/integrity/disk-identity/recovery-record.ts';
 import { clearFor } from './clear-range.ts';
 import { describePlan } from './describe-plan.ts';
 import type { Draft } from './draft.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
-import { isObject } from '../kernel/json-reader.ts';
+import { isObject } from '../lib/kernel/json-reader.ts';
 import { decodeFile, encodeFile } from './checksummed-file.ts';
 import type { NodeReport } from './node-report.ts';
 

@@ -5,16 +5,16 @@
 // `checksum` does, and is the only one that older versions write and read.
 
 import { crc32 } from 'node:zlib';
-import { toHex } from '../kernel/bytes.ts';
-import { messageOf } from '../kernel/error-text.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { toHex } from '../lib/kernel/bytes.ts';
+import { messageOf } from '../lib/kernel/error-text.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
 import {
   isObject,
   type JsonObject,
   numberIn,
   parseObject,
   stringIn,
-} from '../kernel/json-reader.ts';
+} from '../lib/kernel/json-reader.ts';
 import { keyspaceBounds } from './keyspace-bounds.ts';
 import type { NodeReport } from './node-report.ts';
 import type { Plan } from './plan.ts';

@@ -1,13 +1,12 @@
 // Empties a range that the recovery gives to another shard on this disk. Keys have no shard prefix,
 // so that shard would serve what others have left, and their cleanup would later delete its keys.
 
-import { type KeyRange, rangeContains, rangesOverlap } from '../kernel/bytes.ts';
-import { CorruptionError } from '../kernel/corruption.ts';
-import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
-import { NO_KEYS, type ShardMeta, supersedes } from '../node/shard/model/shard-meta.ts';
-import type { StateReader } from '../node/shard/model/state-machine.ts';
-import { decodeGarbage, putTombstone, readTombstone } from '../node/shard/shard-records.ts';
-import { stateRangesOf } from '../node/shard-kinds.ts';
+import { type KeyRange, rangeContains, rangesOverlap } from '../lib/kernel/bytes.ts';
+import { CorruptionError } from '../lib/kernel/corruption.ts';
+import { NO_ID, PROPHET_SHARD, type ShardId } from '../lib/kernel/ids.ts';
+import { NO_KEYS, type ShardMeta, supersedes } from '../node/core/shard/model/shard-meta.ts';
+import type { StateReader } from '../node/core/shard/model/state-machine.ts';
+import { decodeGarbage, putTombstone, readTombstone } from '../node/core/shard/shard-records.ts';
 import {
   dataRange,
   garbageKey,
@@ -19,14 +18,15 @@ import {
   stagingRange,
   stagingsRange,
   timerRange,
-} from '../node/storage/keys.ts';
+} from '../node/core/storage/keys.ts';
 import {
   type QuarantinedReplica,
   quarantinedAs,
   storedReplica,
-} from '../node/store/replicas/quarantine.ts';
-import { fillingOf } from '../node/store/replicas/staging.ts';
-import { stateReader } from '../node/store/replicas/state-reader.ts';
+} from '../node/core/store/replicas/quarantine.ts';
+import { fillingOf } from '../node/core/store/replicas/staging.ts';
+import { stateReader } from '../node/core/store/replicas/state-reader.ts';
+import { stateRangesOf } from '../node/wiring/shard-kinds.ts';
 import { type Draft, draftReader, keysIn } from './draft.ts';
 
 /** False if the disk has a newer shard in the range, which needs a removed target. */

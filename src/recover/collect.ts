@@ -1,27 +1,27 @@
 // Builds the report of a stopped node's data directory. It only reads, with one exception: it
 // completes an interrupted snapshot installation, as every start of the node does.
 
-import { CorruptionError } from '../kernel/corruption.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
-import { checkClusterVersion, readIdent } from '../node/disk-identity/ident.ts';
-import { KeyspaceMachine } from '../node/etcd/state/keyspace-machine.ts';
-import { KvMachine } from '../node/kv/state/kv-machine.ts';
-import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
-import type { StateMachine } from '../node/shard/model/state-machine.ts';
-import { readMeta } from '../node/shard/shard-records.ts';
-import { shardKinds } from '../node/shard-kinds.ts';
-import type { Engine } from '../node/storage/engine.ts';
+import { CorruptionError } from '../lib/kernel/corruption.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import { NO_ID, PROPHET_SHARD, type ShardId } from '../lib/kernel/ids.ts';
+import type { StateMachine } from '../node/core/shard/model/state-machine.ts';
+import { readMeta } from '../node/core/shard/shard-records.ts';
+import type { Engine } from '../node/core/storage/engine.ts';
 import {
   metasRange,
   prophetRange,
   quarantinesRange,
   shardIdOfMetaKey,
   shardIdOfQuarantineKey,
-} from '../node/storage/keys.ts';
-import { readLoss } from '../node/storage/loss-record.ts';
-import { OverlayBatch } from '../node/storage/overlay-batch.ts';
-import { installStaged } from '../node/store/replicas/snapshot-install.ts';
+} from '../node/core/storage/keys.ts';
+import { readLoss } from '../node/core/storage/loss-record.ts';
+import { OverlayBatch } from '../node/core/storage/overlay-batch.ts';
+import { installStaged } from '../node/core/store/replicas/snapshot-install.ts';
+import { KeyspaceMachine } from '../node/features/etcd/state/keyspace-machine.ts';
+import { KvMachine } from '../node/features/kv/state/kv-machine.ts';
+import { checkClusterVersion, readIdent } from '../node/integrity/disk-identity/ident.ts';
+import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
+import { shardKinds } from '../node/wiring/shard-kinds.ts';
 import { type Draft, draftReader, keysIn } from './draft.ts';
 import type {
   CorruptReplicaReport,

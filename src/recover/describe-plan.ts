@@ -1,9 +1,9 @@
 // Formats a plan as text. The administrator confirms this text, and every data directory stores it.
 
 import { formatTable } from '../cli/output/table.ts';
-import type { KeyRange } from '../kernel/bytes.ts';
-import { keyspaceOf } from '../kernel/keyspace/keyspace-name.ts';
-import { isReserved } from '../kernel/kv/native-range.ts';
+import { keyspaceOf } from '../lib/api/keyspace/keyspace-name.ts';
+import { isReserved } from '../lib/api/kv/native-range.ts';
+import type { KeyRange } from '../lib/kernel/bytes.ts';
 import { PolicyState } from '../node/prophet/state/policy-state.ts';
 import { describeStore } from './inventory.ts';
 import type { OpenedShard } from './opened-shards.ts';

@@ -1,11 +1,11 @@
 // The changes of a recovery to one disk, before they are written.
 
-import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../kernel/bytes.ts';
-import type { StateReader } from '../node/shard/model/state-machine.ts';
-import type { Engine } from '../node/storage/engine.ts';
-import type { OverlayBatch } from '../node/storage/overlay-batch.ts';
-import { readPages } from '../node/storage/read-pages.ts';
-import { stateReader } from '../node/store/replicas/state-reader.ts';
+import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../lib/kernel/bytes.ts';
+import type { StateReader } from '../node/core/shard/model/state-machine.ts';
+import type { Engine } from '../node/core/storage/engine.ts';
+import type { OverlayBatch } from '../node/core/storage/overlay-batch.ts';
+import { readPages } from '../node/core/storage/read-pages.ts';
+import { stateReader } from '../node/core/store/replicas/state-reader.ts';
 
 /** A storage engine, and the batch of pending writes to it. */
 export interface Draft {

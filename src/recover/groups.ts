@@ -1,15 +1,15 @@
 // Determines for each Raft group whether it can still elect a leader, and otherwise which replica
 // becomes its only voter (ADR 0017). A pure function of the reports.
 
-import { must } from '../kernel/assert.ts';
-import { rangesOverlap } from '../kernel/bytes.ts';
-import { type EntryId, isUpToDate, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
+import { must } from '../lib/kernel/assert.ts';
+import { rangesOverlap } from '../lib/kernel/bytes.ts';
+import { type EntryId, isUpToDate, PROPHET_SHARD, type ShardId } from '../lib/kernel/ids.ts';
 import {
   isNewerEpoch,
   type ReplicaDescriptor,
   type ShardMeta,
-} from '../node/shard/model/shard-meta.ts';
-import { FIRST_ENTRY } from '../node/shard/split.ts';
+} from '../node/core/shard/model/shard-meta.ts';
+import { FIRST_ENTRY } from '../node/core/shard/split.ts';
 import type { NodeReport, ReplicaReport } from './node-report.ts';
 
 export interface Survivor {

@@ -2,9 +2,9 @@
 // member. Each must either have a report or be explicitly declared lost, because a forgotten node
 // would be locked out of the recovered cluster.
 
-import { equalBytes } from '../kernel/bytes.ts';
-import { invalid } from '../kernel/errors.ts';
-import { NO_ID, type StoreId } from '../kernel/ids.ts';
+import { equalBytes } from '../lib/kernel/bytes.ts';
+import { invalid } from '../lib/kernel/errors.ts';
+import { NO_ID, type StoreId } from '../lib/kernel/ids.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 
 export interface LostStore {

@@ -1,8 +1,8 @@
 // Finds the keyspaces that will not serve clients after a recovery, so that the plan names them.
 // Pure.
 
-import type { ShardId } from '../kernel/ids.ts';
-import { keyspaceOf } from '../kernel/keyspace/keyspace-name.ts';
+import { keyspaceOf } from '../lib/api/keyspace/keyspace-name.ts';
+import type { ShardId } from '../lib/kernel/ids.ts';
 import type { Group } from './groups.ts';
 import type { ShardPlan } from './shard-plan.ts';
 

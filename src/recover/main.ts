@@ -3,7 +3,7 @@
 
 import { createInterface } from 'node:readline/promises';
 import { ProcessOutput } from '../cli/output/process-output.ts';
-import { ignoreStraySignals } from '../telemetry/signals.ts';
+import { ignoreStraySignals } from '../lib/telemetry/signals.ts';
 import { runRecover } from './program.ts';
 
 ignoreStraySignals();

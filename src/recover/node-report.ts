@@ -1,11 +1,11 @@
 // The report of one surviving data directory, which is the input of a plan. It is collected while
 // the node is stopped, so the state cannot change unnoticed.
 
-import type { KeyRange } from '../kernel/bytes.ts';
-import type { EntryId, ReplicaId, ShardId, StoreId } from '../kernel/ids.ts';
+import type { KeyRange } from '../lib/kernel/bytes.ts';
+import type { EntryId, ReplicaId, ShardId, StoreId } from '../lib/kernel/ids.ts';
+import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
+import type { EngineEntry } from '../node/core/storage/engine.ts';
 import type { KnownStore } from '../node/prophet/protocol.ts';
-import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
-import type { EngineEntry } from '../node/storage/engine.ts';
 
 export interface NodeReport {
   readonly clusterId: string;

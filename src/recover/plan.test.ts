@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { compareBytes, EMPTY, type KeyRange, utf8, view } from '../kernel/bytes.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { PROPHET_SHARD } from '../kernel/ids.ts';
-import { versionFloorAt } from '../kernel/kv/version-floor.ts';
+import { versionFloorAt } from '../lib/api/kv/version-floor.ts';
+import { compareBytes, EMPTY, type KeyRange, utf8, view } from '../lib/kernel/bytes.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import { PROPHET_SHARD } from '../lib/kernel/ids.ts';
+import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
 import { decodeShard } from '../node/prophet/state/records.ts';
-import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { NodeReport, ReplicaReport } from './node-report.ts';
 import { makePlan, type Plan } from './plan.ts';
 

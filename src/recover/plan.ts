@@ -2,13 +2,13 @@
 // plan is validated against the reports, and the same plan is applied to every data directory (ADR
 // 0017). Pure.
 
-import { copiedClusterId, recoveredClusterId } from '../kernel/cluster/cluster-lineage.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
-import { isKeyspaceShard } from '../kernel/keyspace/keyspace-name.ts';
-import { isReserved } from '../kernel/kv/native-range.ts';
+import { isKeyspaceShard } from '../lib/api/keyspace/keyspace-name.ts';
+import { isReserved } from '../lib/api/kv/native-range.ts';
+import { copiedClusterId, recoveredClusterId } from '../lib/kernel/cluster/cluster-lineage.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import { NO_ID, PROPHET_SHARD, type ShardId } from '../lib/kernel/ids.ts';
+import type { Epoch } from '../node/core/shard/model/shard-meta.ts';
 import type { RecoveryDecision } from '../node/prophet/protocol.ts';
-import type { Epoch } from '../node/shard/model/shard-meta.ts';
 import { assessGroups, type Group } from './groups.ts';
 import { checkReports, type LostStore } from './inventory.ts';
 import { keyspaceBounds } from './keyspace-bounds.ts';

@@ -2,16 +2,16 @@
 // but recreated: all members in the plan start with the same state at the same log position. The
 // group is therefore replicated immediately, and no member has to be added later.
 
-import { EMPTY, toMapKey } from '../kernel/bytes.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { type EntryId, PROPHET_SHARD } from '../kernel/ids.ts';
+import { EMPTY, toMapKey } from '../lib/kernel/bytes.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import { type EntryId, PROPHET_SHARD } from '../lib/kernel/ids.ts';
+import type { Epoch, ShardMeta } from '../node/core/shard/model/shard-meta.ts';
+import type { ApplyBatch } from '../node/core/shard/model/state-machine.ts';
+import { FIRST_ENTRY } from '../node/core/shard/split.ts';
+import type { EngineEntry } from '../node/core/storage/engine.ts';
 import { encodeCommand } from '../node/prophet/state/commands.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
 import { encodeShard, MEMBERSHIP_KEY, shardKey } from '../node/prophet/state/records.ts';
-import type { Epoch, ShardMeta } from '../node/shard/model/shard-meta.ts';
-import type { ApplyBatch } from '../node/shard/model/state-machine.ts';
-import { FIRST_ENTRY } from '../node/shard/split.ts';
-import type { EngineEntry } from '../node/storage/engine.ts';
 import type { Group } from './groups.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 

@@ -1,8 +1,8 @@
 // Recreates Prophet's group in one data directory, if the plan requires it. The old state is
 // deleted, and every member gets the same initial state, as if all had installed the same snapshot.
 
-import { NO_ID, PROPHET_SHARD } from '../kernel/ids.ts';
-import { putApplyState, putHardState, putMeta } from '../node/shard/shard-records.ts';
+import { NO_ID, PROPHET_SHARD } from '../lib/kernel/ids.ts';
+import { putApplyState, putHardState, putMeta } from '../node/core/shard/shard-records.ts';
 import {
   applyStateKey,
   garbageKey,
@@ -12,8 +12,8 @@ import {
   metaKey,
   prophetRange,
   quarantineKey,
-} from '../node/storage/keys.ts';
-import { readPages } from '../node/storage/read-pages.ts';
+} from '../node/core/storage/keys.ts';
+import { readPages } from '../node/core/storage/read-pages.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 import { prophetGroupOf } from './prophet-plan.ts';

@@ -1,27 +1,27 @@
 // Makes one replica the only member of its group. The result is the same as if the replica had been
 // elected, had committed its entire log, and had then removed all other members.
 
-import { must } from '../kernel/assert.ts';
-import { EMPTY } from '../kernel/bytes.ts';
-import type { ReplicaId } from '../kernel/ids.ts';
-import { isKeyspaceShard } from '../kernel/keyspace/keyspace-name.ts';
-import { KeyspaceMachine } from '../node/etcd/state/keyspace-machine.ts';
-import { measureKeys } from '../node/kv/resizing/key-sizes.ts';
-import { KeyPlanner } from '../node/kv/resizing/split-planners.ts';
-import { encodeCommand } from '../node/kv/state/commands.ts';
-import { KvMachine } from '../node/kv/state/kv-machine.ts';
-import { encodeRestoreCommand } from '../node/kv/state/restore/restore-commands.ts';
-import { putEntries } from '../node/shard/log-store.ts';
-import { replicaById, type ShardMeta } from '../node/shard/model/shard-meta.ts';
-import type { SplitPart } from '../node/shard/model/state-machine.ts';
+import { isKeyspaceShard } from '../lib/api/keyspace/keyspace-name.ts';
+import { must } from '../lib/kernel/assert.ts';
+import { EMPTY } from '../lib/kernel/bytes.ts';
+import type { ReplicaId } from '../lib/kernel/ids.ts';
+import { putEntries } from '../node/core/shard/log-store.ts';
+import { replicaById, type ShardMeta } from '../node/core/shard/model/shard-meta.ts';
+import type { SplitPart } from '../node/core/shard/model/state-machine.ts';
 import {
   type MetaRecord,
   putApplyState,
   putHardState,
   putMeta,
   putTombstone,
-} from '../node/shard/shard-records.ts';
-import type { Engine } from '../node/storage/engine.ts';
+} from '../node/core/shard/shard-records.ts';
+import type { Engine } from '../node/core/storage/engine.ts';
+import { KeyspaceMachine } from '../node/features/etcd/state/keyspace-machine.ts';
+import { measureKeys } from '../node/features/kv/resizing/key-sizes.ts';
+import { KeyPlanner } from '../node/features/kv/resizing/split-planners.ts';
+import { encodeCommand } from '../node/features/kv/state/commands.ts';
+import { KvMachine } from '../node/features/kv/state/kv-machine.ts';
+import { encodeRestoreCommand } from '../node/features/kv/state/restore/restore-commands.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 import { beginVacant, type KeyspaceRestart, restartKeyspace } from './restart-keyspace.ts';

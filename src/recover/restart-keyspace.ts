@@ -2,10 +2,10 @@
 // replica of it remains, so all later ones copy these values.
 
 import { createHash } from 'node:crypto';
-import type { KeyRange } from '../kernel/bytes.ts';
-import type { ShardId } from '../kernel/ids.ts';
-import { aboveLostRevisions, revisionFloorAt } from '../kernel/kv/version-floor.ts';
-import { KeyspaceMachine } from '../node/etcd/state/keyspace-machine.ts';
+import { aboveLostRevisions, revisionFloorAt } from '../lib/api/kv/version-floor.ts';
+import type { KeyRange } from '../lib/kernel/bytes.ts';
+import type { ShardId } from '../lib/kernel/ids.ts';
+import { KeyspaceMachine } from '../node/features/etcd/state/keyspace-machine.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 

@@ -2,21 +2,21 @@
 // and writes. A sole survivor treats its entire log as committed, because the real commit index can
 // no longer be determined.
 
-import { must } from '../kernel/assert.ts';
-import { DecodeError } from '../kernel/byte-codec.ts';
-import type { EntryId, ReplicaId } from '../kernel/ids.ts';
-import { mergeIn } from '../node/kv/state/resizing/maintenance-commands.ts';
-import type { Entry } from '../node/raft/messages.ts';
-import { Applier } from '../node/shard/applier.ts';
-import { decodeConfChange } from '../node/shard/conf-change.ts';
-import { readLog, type StoredLog } from '../node/shard/log-store.ts';
-import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
-import { decodeHardState, type MetaRecord } from '../node/shard/shard-records.ts';
-import { FIRST_ENTRY } from '../node/shard/split.ts';
-import type { Turn } from '../node/shard/turn.ts';
-import { shardKinds } from '../node/shard-kinds.ts';
-import { hardStateKey, metaKey } from '../node/storage/keys.ts';
-import { stateReader } from '../node/store/replicas/state-reader.ts';
+import { must } from '../lib/kernel/assert.ts';
+import { DecodeError } from '../lib/kernel/byte-codec.ts';
+import type { EntryId, ReplicaId } from '../lib/kernel/ids.ts';
+import type { Entry } from '../node/core/raft/messages.ts';
+import { Applier } from '../node/core/shard/applier.ts';
+import { decodeConfChange } from '../node/core/shard/conf-change.ts';
+import { readLog, type StoredLog } from '../node/core/shard/log-store.ts';
+import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
+import { decodeHardState, type MetaRecord } from '../node/core/shard/shard-records.ts';
+import { FIRST_ENTRY } from '../node/core/shard/split.ts';
+import type { Turn } from '../node/core/shard/turn.ts';
+import { hardStateKey, metaKey } from '../node/core/storage/keys.ts';
+import { stateReader } from '../node/core/store/replicas/state-reader.ts';
+import { mergeIn } from '../node/features/kv/state/resizing/maintenance-commands.ts';
+import { shardKinds } from '../node/wiring/shard-kinds.ts';
 import { canMerge, clearFor } from './clear-range.ts';
 import { type Draft, draftReader } from './draft.ts';
 import type { AbsorbedRange } from './node-report.ts';

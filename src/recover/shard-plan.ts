@@ -1,18 +1,18 @@
 // Plans the outcome for each shard: unchanged, restarted from one replica, or recreated empty. The
 // resulting shards cover every key exactly once.
 
+import { keyspaceOf } from '../lib/api/keyspace/keyspace-name.ts';
+import { isReserved, nativeEnd } from '../lib/api/kv/native-range.ts';
 import {
   compareBytes,
   describeBytes,
   intersectRanges,
   type KeyRange,
   rangesOverlap,
-} from '../kernel/bytes.ts';
-import { MatrixError } from '../kernel/errors.ts';
-import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../kernel/ids.ts';
-import { keyspaceOf } from '../kernel/keyspace/keyspace-name.ts';
-import { isReserved, nativeEnd } from '../kernel/kv/native-range.ts';
-import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
+} from '../lib/kernel/bytes.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../lib/kernel/ids.ts';
+import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
 import { type Group, pendingChildrenOf } from './groups.ts';
 import { cutAt } from './keyspace-bounds.ts';
 import type { NodeReport } from './node-report.ts';

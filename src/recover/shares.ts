@@ -2,10 +2,16 @@
 // split that any replica applied was committed. A group that can elect a leader has that split in
 // its log and applies it itself. For other groups, the recovery cuts off the outdated ranges.
 
-import { compareBytes, EMPTY, equalBytes, type KeyRange, rangesOverlap } from '../kernel/bytes.ts';
-import { NO_ID, type ShardId } from '../kernel/ids.ts';
+import {
+  compareBytes,
+  EMPTY,
+  equalBytes,
+  type KeyRange,
+  rangesOverlap,
+} from '../lib/kernel/bytes.ts';
+import { NO_ID, type ShardId } from '../lib/kernel/ids.ts';
+import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
 import { RouteTable } from '../node/prophet/view/route-table.ts';
-import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { Group, Survivor } from './groups.ts';
 
 export interface Shares {

@@ -1,8 +1,8 @@
 // Chooses ids, epochs and versions that no node has used, including the lost nodes.
 
-import { plansBehind } from '../kernel/cluster/cluster-lineage.ts';
-import { versionFloorAt } from '../kernel/kv/version-floor.ts';
-import type { Epoch, ShardMeta } from '../node/shard/model/shard-meta.ts';
+import { versionFloorAt } from '../lib/api/kv/version-floor.ts';
+import { plansBehind } from '../lib/kernel/cluster/cluster-lineage.ts';
+import type { Epoch, ShardMeta } from '../node/core/shard/model/shard-meta.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 
 /** Skips the ids that lost Prophet members may have allocated without any survivor's knowledge. */

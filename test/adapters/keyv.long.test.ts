@@ -7,7 +7,7 @@ import { Keyv as Keyv6 } from 'keyv';
 import { Keyv as Keyv5 } from 'keyv-5';
 import { KeyvMatrix, type KeyvMatrixOptions } from '../../src/adapters/keyv.ts';
 import { type Client, connect, type MatrixError } from '../../src/client/connect.ts';
-import { TTL_MS_MAX, VALUE_BYTES_DEFAULT } from '../../src/kernel/kv/kv-limits.ts';
+import { TTL_MS_MAX, VALUE_BYTES_DEFAULT } from '../../src/lib/api/kv/kv-limits.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 import { LocalCluster } from '../process/local-cluster.ts';
 import { until } from '../process/until.ts';

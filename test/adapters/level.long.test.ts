@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { MatrixLevel } from '../../src/adapters/level.ts';
 import { type Client, connect, MatrixError } from '../../src/client/connect.ts';
-import { BATCH_WRITES_MAX } from '../../src/kernel/kv/batches.ts';
-import { KEY_BYTES_MAX, VALUE_BYTES_DEFAULT } from '../../src/kernel/kv/kv-limits.ts';
+import { BATCH_WRITES_MAX } from '../../src/lib/api/kv/batches.ts';
+import { KEY_BYTES_MAX, VALUE_BYTES_DEFAULT } from '../../src/lib/api/kv/kv-limits.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 import { LocalCluster } from '../process/local-cluster.ts';
 

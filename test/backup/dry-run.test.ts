@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { encodeEntries } from '../../src/backup/api/entries.ts';
-import type { ClusterSnapshot, SnapshotPage } from '../../src/backup/api/snapshot-service.ts';
 import { type Result, runMkv } from '../../src/cli/testing/run-mkv.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
+import { encodeEntries } from '../../src/lib/backup/api/entries.ts';
+import type { ClusterSnapshot, SnapshotPage } from '../../src/lib/backup/api/snapshot-service.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { type MemoryNode, startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { MemorySnapshots } from '../../src/node/server/testing/memory-snapshots.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';

@@ -5,11 +5,11 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readBackupRange } from '../../src/backup/read-backup-range.ts';
-import { DirectoryStore } from '../../src/backup/stores/directory-store.ts';
-import { EMPTY, view } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { SystemRandom } from '../../src/kernel/random.ts';
+import { readBackupRange } from '../../src/lib/backup/read-backup-range.ts';
+import { DirectoryStore } from '../../src/lib/backup/stores/directory-store.ts';
+import { EMPTY, view } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { SystemRandom } from '../../src/lib/kernel/random.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
 test('the stored backup of format 2 has its keys and TTLs', async (t) => {

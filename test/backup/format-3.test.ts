@@ -5,17 +5,17 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Chunk } from '../../src/backup/format/chunk.ts';
+import type { Chunk } from '../../src/lib/backup/format/chunk.ts';
 import {
   decodeKeyspaceKeys,
   decodeKeyspaceLeases,
-} from '../../src/backup/format/keyspace-entries.ts';
-import { readChunk } from '../../src/backup/location/chunks.ts';
-import { openBackup } from '../../src/backup/location/manifests.ts';
-import { DirectoryStore } from '../../src/backup/stores/directory-store.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { SystemRandom } from '../../src/kernel/random.ts';
+} from '../../src/lib/backup/format/keyspace-entries.ts';
+import { readChunk } from '../../src/lib/backup/location/chunks.ts';
+import { openBackup } from '../../src/lib/backup/location/manifests.ts';
+import { DirectoryStore } from '../../src/lib/backup/stores/directory-store.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { SystemRandom } from '../../src/lib/kernel/random.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
 test('the stored backup of format 3 has its keyspace', async (t) => {

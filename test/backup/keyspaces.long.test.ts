@@ -5,9 +5,9 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { httpKeyspaceService } from '../../src/cli/keyspace/http-keyspaces.ts';
 import { runMkv } from '../../src/cli/testing/run-mkv.ts';
-import { EMPTY, toHex, utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import type { KeyspaceCursor, KeyspaceKey } from '../../src/kernel/keyspace/keyspace-service.ts';
+import type { KeyspaceCursor, KeyspaceKey } from '../../src/lib/api/keyspace/keyspace-service.ts';
+import { EMPTY, toHex, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 

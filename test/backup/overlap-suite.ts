@@ -4,20 +4,20 @@
 
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import type { ObjectStore } from '../../src/backup/api/object-store.ts';
-import type { BackupContext } from '../../src/backup/context.ts';
-import { createBackup } from '../../src/backup/create/create-backup.ts';
-import { listBackups } from '../../src/backup/list-backups.ts';
-import { listChunks } from '../../src/backup/location/chunks.ts';
-import { LOCK_EXPIRY_MS } from '../../src/backup/location/lock.ts';
-import { pruneBackups } from '../../src/backup/prune-backups.ts';
-import { restoreBackup } from '../../src/backup/restore/restore-backup.ts';
-import { MemoryCluster } from '../../src/backup/testing/memory-cluster.ts';
-import { verifyBackup } from '../../src/backup/verify-backup.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { SystemRandom } from '../../src/kernel/random.ts';
+import type { ObjectStore } from '../../src/lib/backup/api/object-store.ts';
+import type { BackupContext } from '../../src/lib/backup/context.ts';
+import { createBackup } from '../../src/lib/backup/create/create-backup.ts';
+import { listBackups } from '../../src/lib/backup/list-backups.ts';
+import { listChunks } from '../../src/lib/backup/location/chunks.ts';
+import { LOCK_EXPIRY_MS } from '../../src/lib/backup/location/lock.ts';
+import { pruneBackups } from '../../src/lib/backup/prune-backups.ts';
+import { restoreBackup } from '../../src/lib/backup/restore/restore-backup.ts';
+import { MemoryCluster } from '../../src/lib/backup/testing/memory-cluster.ts';
+import { verifyBackup } from '../../src/lib/backup/verify-backup.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { SystemRandom } from '../../src/lib/kernel/random.ts';
 
 /** The call at which each command stops, as a method and the start of an object's name. */
 const STOPS = {

@@ -8,12 +8,12 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { type Result, runMkv } from '../../src/cli/testing/run-mkv.ts';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { toHex } from '../../src/kernel/bytes.ts';
+import { toHex } from '../../src/lib/kernel/bytes.ts';
 import {
   type TestAuthority,
   type TestCredentials,
   writeTlsDirectory,
-} from '../../src/tls/testing/test-authority.ts';
+} from '../../src/lib/tls/testing/test-authority.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 import { samplesIn, sumOf } from '../process/metric-samples.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';

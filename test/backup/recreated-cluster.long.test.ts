@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { TestAuthority } from '../../src/tls/testing/test-authority.ts';
+import { TestAuthority } from '../../src/lib/tls/testing/test-authority.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { until } from '../process/until.ts';
 import { RealCluster, WITHIN_MS } from './real-cluster.ts';

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { before, describe, test } from 'node:test';
-import type { S3Settings } from '../../src/backup/stores/s3-settings.ts';
-import { type S3Limits, S3Store } from '../../src/backup/stores/s3-store.ts';
-import { describeObjectStore } from '../../src/backup/testing/object-store-suite.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { SystemRandom } from '../../src/kernel/random.ts';
+import type { S3Settings } from '../../src/lib/backup/stores/s3-settings.ts';
+import { type S3Limits, S3Store } from '../../src/lib/backup/stores/s3-store.ts';
+import { describeObjectStore } from '../../src/lib/backup/testing/object-store-suite.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { SystemRandom } from '../../src/lib/kernel/random.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 import { describeOverlaps } from './overlap-suite.ts';
 import { READER, type Seaweed, WRITER } from './seaweed.ts';

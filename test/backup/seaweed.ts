@@ -12,9 +12,12 @@ import {
   PutObjectLockConfigurationCommand,
   S3Client,
 } from '@aws-sdk/client-s3';
-import type { S3Credentials, S3Settings } from '../../src/backup/stores/s3-settings.ts';
-import { ISOLATED_AWS_ENVIRONMENT, isolateAwsSdk } from '../../src/backup/testing/aws-isolation.ts';
-import { must } from '../../src/kernel/assert.ts';
+import type { S3Credentials, S3Settings } from '../../src/lib/backup/stores/s3-settings.ts';
+import {
+  ISOLATED_AWS_ENVIRONMENT,
+  isolateAwsSdk,
+} from '../../src/lib/backup/testing/aws-isolation.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { findFreePorts, giveBackPorts } from '../process/free-ports.ts';
 import { type Started, startCommand } from '../process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';

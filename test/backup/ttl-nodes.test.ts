@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeEntries, encodeEntries } from '../../src/backup/api/entries.ts';
-import type { ClusterSnapshot } from '../../src/backup/api/snapshot-service.ts';
-import { keyAfter, utf8, view } from '../../src/kernel/bytes.ts';
-import { KEY_BYTES_MAX, VALUE_BYTES_CEILING } from '../../src/kernel/kv/kv-limits.ts';
-import type { BatchEntry, Lifetime } from '../../src/kernel/kv/kv-types.ts';
-import { checkLoad } from '../../src/node/backup/restore/restore-checks.ts';
+import { KEY_BYTES_MAX, VALUE_BYTES_CEILING } from '../../src/lib/api/kv/kv-limits.ts';
+import type { BatchEntry, Lifetime } from '../../src/lib/api/kv/kv-types.ts';
+import { decodeEntries, encodeEntries } from '../../src/lib/backup/api/entries.ts';
+import type { ClusterSnapshot } from '../../src/lib/backup/api/snapshot-service.ts';
+import { keyAfter, utf8, view } from '../../src/lib/kernel/bytes.ts';
+import { checkLoad } from '../../src/node/features/backup/restore/restore-checks.ts';
 import { ENTRY_BYTES_CEILING } from '../../src/node/server/limits.ts';
 import { BACKUP, entriesOf, FLOOR, RestoreCluster } from '../node/restore-cluster.ts';
 import { SnapshotCluster } from '../node/snapshot-cluster.ts';

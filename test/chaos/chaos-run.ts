@@ -3,9 +3,9 @@
 // load continues.
 
 import { performance } from 'node:perf_hooks';
-import { fork, type Random, SeededRandom } from '../../src/kernel/random.ts';
-import type { InvariantResult } from '../../src/verify/invariants/invariant-run.ts';
-import type { Verdict } from '../../src/verify/linearizable.ts';
+import { fork, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
+import type { InvariantResult } from '../../src/lib/verify/invariants/invariant-run.ts';
+import type { Verdict } from '../../src/lib/verify/linearizable.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { until } from '../process/until.ts';
 import { findWound } from './checks/full-replication.ts';

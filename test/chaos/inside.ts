@@ -2,7 +2,7 @@
 
 import { performance } from 'node:perf_hooks';
 import { listenForInterrupts } from '../../src/cli/interrupts.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
 import { ChaosRun } from './chaos-run.ts';
 import { type ChaosOptions, commandFor } from './options.ts';
 import { describeReport, EXIT, exitCodeOf } from './report.ts';

@@ -1,7 +1,7 @@
 // The command line of a chaos run.
 
 import { parseArgs } from 'node:util';
-import { parseDuration } from '../../src/kernel/quantity.ts';
+import { parseDuration } from '../../src/lib/kernel/quantity.ts';
 import { orUsageError, readNumber, UsageError } from '../usage-error.ts';
 import { FAULT_KINDS, type FaultKind } from './faults/fault.ts';
 
@@ -33,7 +33,7 @@ export const HELP = `Injects faults into a cluster of real processes, and checks
   --nodes N          from ${NODES_MIN} to ${NODES_MAX}; the first three run Prophet, the others only store data (default 4)
   --faults KINDS     any of ${FAULT_KINDS.join(',')} (default: all that this machine supports)
   --network KIND     auto: network namespaces if available; proxies: TCP proxies on loopback (default auto)
-  --history FILE     write every request and response as JSON lines (src/verify/history-file.ts)
+  --history FILE     write every request and response as JSON lines (src/lib/verify/history-file.ts)
   --transfers FILE   write the history of the transfers workload, for test/chaos/porcupine
   --keep             keep the data directories and logs, and print their location
 

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { numberIn, parseObject, stringIn } from '../../src/kernel/json-reader.ts';
+import { numberIn, parseObject, stringIn } from '../../src/lib/kernel/json-reader.ts';
 import { kill } from '../process/started-processes.ts';
 
 const PREFIX = 'matrixkv-chaos-';

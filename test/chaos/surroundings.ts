@@ -2,7 +2,7 @@
 // and clock errors depend on the machine. Unsupported faults are skipped and reported.
 
 import { join } from 'node:path';
-import type { Random } from '../../src/kernel/random.ts';
+import type { Random } from '../../src/lib/kernel/random.ts';
 import type { NodePlace } from '../process/plain-nodes.ts';
 import type { NodeLog } from './checks/log-review.ts';
 import { mountSmallDisk, unmountSmallDisk } from './faults/disks.ts';

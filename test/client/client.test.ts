@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { inspect } from 'node:util';
 import type { Item } from '../../src/client/item.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
 import { NodeCluster } from '../node/node-cluster.ts';
 
 async function collect(items: AsyncIterable<Item>): Promise<readonly string[]> {

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tokenId } from '../../src/auth/policy.ts';
-import type { PolicyChange } from '../../src/auth/policy-service.ts';
-import { hashToken } from '../../src/auth/token-secret.ts';
 import { Client, type Reloadable } from '../../src/client/client.ts';
 import type { Dial } from '../../src/client/ports.ts';
-import { EMPTY } from '../../src/kernel/bytes.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
+import { tokenId } from '../../src/lib/auth/policy.ts';
+import type { PolicyChange } from '../../src/lib/auth/policy-service.ts';
+import { hashToken } from '../../src/lib/auth/token-secret.ts';
+import { EMPTY } from '../../src/lib/kernel/bytes.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
 import { NodeCluster } from '../node/node-cluster.ts';
 
 const MINUTE_MS = 60_000;

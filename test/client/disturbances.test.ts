@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import type { Dial } from '../../src/client/ports.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
 import { NodeCluster } from '../node/node-cluster.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 

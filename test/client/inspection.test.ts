@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ListLeasesOptions, Lock } from '../../src/client/connect.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { COLD_MERGE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import type { LeaseId } from '../../src/kernel/kv/lease-id.ts';
-import { formatLeaseId, parseLeaseId } from '../../src/kernel/kv/lease-id.ts';
+import type { LeaseId } from '../../src/lib/api/kv/lease-id.ts';
+import { formatLeaseId, parseLeaseId } from '../../src/lib/api/kv/lease-id.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { COLD_MERGE_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
 import { startFeatures, textOf } from '../node/feature-cluster.ts';
 import { freeze, heal, observedClient } from './observed-client.ts';
 

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client } from '../../src/client/client.ts';
 import type { Lock } from '../../src/client/connect.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { sleep } from '../../src/kernel/clock.ts';
-import { between, chance, SeededRandom } from '../../src/kernel/random.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../src/lib/kernel/clock.ts';
+import { between, chance, SeededRandom } from '../../src/lib/kernel/random.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 import { QueueCluster } from './queue-cluster.ts';
 

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PolicyChange } from '../../src/auth/policy-service.ts';
 import type { Client } from '../../src/client/client.ts';
 import type { Lock, LockOptions } from '../../src/client/connect.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { KEY_BYTES_MAX } from '../../src/kernel/kv/kv-limits.ts';
+import { KEY_BYTES_MAX } from '../../src/lib/api/kv/kv-limits.ts';
+import type { PolicyChange } from '../../src/lib/auth/policy-service.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { freeze, heal, observedClient } from './observed-client.ts';
 import { QueueCluster } from './queue-cluster.ts';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Lock } from '../../src/client/connect.ts';
-import { sleep } from '../../src/kernel/clock.ts';
+import { sleep } from '../../src/lib/kernel/clock.ts';
 import { freeze, heal, loseHistory, observedClient, startCluster } from './observed-client.ts';
 
 test('lock()', async (t) => {

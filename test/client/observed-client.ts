@@ -3,8 +3,8 @@
 import { Client } from '../../src/client/client.ts';
 import type { ClientLimits } from '../../src/client/limits.ts';
 import type { Dial } from '../../src/client/ports.ts';
-import type { Clock } from '../../src/kernel/clock.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
+import type { Clock } from '../../src/lib/kernel/clock.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
 import { NodeCluster, type NodeClusterOptions } from '../node/node-cluster.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 

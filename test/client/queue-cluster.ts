@@ -3,8 +3,8 @@
 import { Client } from '../../src/client/client.ts';
 import type { LockOptions } from '../../src/client/connect.ts';
 import type { Dial } from '../../src/client/ports.ts';
-import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
+import { NOOP_OBSERVER, type Observer } from '../../src/lib/kernel/observer.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
 import { NodeCluster, type NodeClusterOptions } from '../node/node-cluster.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 

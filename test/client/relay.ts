@@ -3,7 +3,7 @@
 
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { FRAMES_PREFACE } from '../../src/wire/tcp/first-bytes.ts';
+import { FRAMES_PREFACE } from '../../src/lib/wire/tcp/first-bytes.ts';
 
 const TICK_MS = 20;
 

@@ -8,7 +8,7 @@ import { after, test } from 'node:test';
 import { readCluster } from '../../src/cli/local/cluster-file.ts';
 import { runMkv } from '../../src/cli/testing/run-mkv.ts';
 import { connect } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { LocalCluster } from '../process/local-cluster.ts';
 import { until } from '../process/until.ts';
 

@@ -8,9 +8,9 @@ import { pipeline } from 'node:stream';
 import { after, type TestContext, test } from 'node:test';
 import { createServer } from 'node:tls';
 import { type ClientOptions, connect } from '../../src/client/connect.ts';
+import type { KeyPair } from '../../src/lib/tls/issue.ts';
+import { DAY_MS, TestAuthority } from '../../src/lib/tls/testing/test-authority.ts';
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
-import type { KeyPair } from '../../src/tls/issue.ts';
-import { DAY_MS, TestAuthority } from '../../src/tls/testing/test-authority.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 
 const URI = 'matrixkv://demo/node';

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must } from '../../src/kernel/assert.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { startFeatures } from '../node/feature-cluster.ts';
 import { observedClient } from './observed-client.ts';
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client, Watch, WatchEvent } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import type { NodeCluster } from '../node/node-cluster.ts';
 import { freeze, heal, loseHistory, observedClient, startCluster } from './observed-client.ts';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
 import type { Client } from '../../src/client/client.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { NodeCluster } from '../node/node-cluster.ts';
 
 type Call = readonly [method: keyof Client, ...args: unknown[]];

@@ -9,7 +9,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { Browser, Locator, Page, Request } from 'playwright-core';
-import { DAY_MS, TestAuthority, writeTlsDirectory } from '../../src/tls/testing/test-authority.ts';
+import {
+  DAY_MS,
+  TestAuthority,
+  writeTlsDirectory,
+} from '../../src/lib/tls/testing/test-authority.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { until } from '../process/until.ts';

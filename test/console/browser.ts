@@ -9,7 +9,7 @@ import {
   type Locator,
   type Page,
 } from 'playwright-core';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { findProgram } from '../deploy/programs.ts';
 
 const CHROMIUM = findProgram('chromium');

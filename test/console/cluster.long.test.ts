@@ -6,7 +6,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { layoutMap } from '../../src/console/model/map-layout.ts';
 import type { Shard, Store } from '../../src/console/model/responses.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { call } from '../process/http-calls.ts';
 import { LocalCluster } from '../process/local-cluster.ts';
 import { until } from '../process/until.ts';

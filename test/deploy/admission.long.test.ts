@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { must } from '../../src/kernel/assert.ts';
-import { isObject, type JsonObject } from '../../src/kernel/json-reader.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { isObject, type JsonObject } from '../../src/lib/kernel/json-reader.ts';
 import { until } from '../process/until.ts';
 import { type ApiResponse, ApiServer } from './api-server.ts';
 import { findProgram, runProgram } from './programs.ts';

@@ -5,7 +5,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import type { Credentials } from '../../src/operator/kube/credentials.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 import { type Started, startCommand } from '../process/started-processes.ts';

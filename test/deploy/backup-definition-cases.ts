@@ -1,6 +1,6 @@
 // Specs that the CRDs of backups and restores must accept or reject, as changes to a valid one.
 
-import type { JsonObject } from '../../src/kernel/json-reader.ts';
+import type { JsonObject } from '../../src/lib/kernel/json-reader.ts';
 
 const S3 = { bucket: 'backups', credentialsSecret: 's3' };
 const s3 = (more: JsonObject): JsonObject => ({ destination: { s3: { ...S3, ...more } } });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Ajv } from 'ajv';
 import { parse } from 'yaml';
-import { isObject } from '../../src/kernel/json-reader.ts';
+import { isObject } from '../../src/lib/kernel/json-reader.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../deploy');
 const EXAMPLES = join(DEPLOY, 'examples');

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { parse } from 'yaml';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { until } from '../process/until.ts';
 import { type ApiResponse, ApiServer, type Call } from './api-server.ts';
 import { findProgram, runProgram } from './programs.ts';

@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
+import { checkCredentials } from '../../src/lib/tls/credentials.ts';
+import { TestAuthority } from '../../src/lib/tls/testing/test-authority.ts';
 import { LABELS } from '../../src/operator/cluster/names.ts';
 import { KINDS, type Kind } from '../../src/operator/kube/kube-client.ts';
 import type { ConfigMap, Secret } from '../../src/operator/kube/objects.ts';
 import { keyPairIn } from '../../src/operator/observe/certificates.ts';
-import { checkCredentials } from '../../src/tls/credentials.ts';
-import { TestAuthority } from '../../src/tls/testing/test-authority.ts';
 import { type ControlPlane, post, type Scenario } from './operator-harness.ts';
 
 export const SMALL = {

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 
 /** Where the end-to-end tests keep the programs that they build. */
 const { MATRIXKV_KIND_WORK: work = '/var/tmp/kind-node', PATH: path = '' } = process.env;

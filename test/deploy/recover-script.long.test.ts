@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { must } from '../../src/kernel/assert.ts';
-import type { JsonObject } from '../../src/kernel/json-reader.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import type { JsonObject } from '../../src/lib/kernel/json-reader.ts';
 import { startCommand } from '../process/started-processes.ts';
 import { until } from '../process/until.ts';
 import { ApiServer } from './api-server.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { template } from './rendered-chart.ts';
 
 const GUIDE = new URL('../../docs/operate/kubernetes.md', import.meta.url);

@@ -14,7 +14,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
-import type { JsonObject } from '../../src/kernel/json-reader.ts';
+import type { JsonObject } from '../../src/lib/kernel/json-reader.ts';
 import { HOLDERS } from '../../src/operator/cluster/tls-spec.ts';
 import { KINDS } from '../../src/operator/kube/kube-client.ts';
 import type { Secret } from '../../src/operator/kube/objects.ts';

@@ -2,7 +2,7 @@
 // stops the run but not its clean-up commands. To make a program cancellable, pass a signal.
 
 import { spawn } from 'node:child_process';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 
 export interface CommandOptions {
   /** Written to its standard input. */

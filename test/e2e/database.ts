@@ -1,7 +1,7 @@
 // The MatrixKV cluster that most scenarios use: `demo` in the namespace `kv`. It is created on
 // demand, and is healthy before and after each scenario.
 
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { until } from '../process/until.ts';
 import type { Image } from './chart.ts';
 import {

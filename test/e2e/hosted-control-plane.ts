@@ -4,8 +4,8 @@
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { parse } from 'yaml';
-import { must } from '../../src/kernel/assert.ts';
-import { TestAuthority } from '../../src/tls/testing/test-authority.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { TestAuthority } from '../../src/lib/tls/testing/test-authority.ts';
 import { nameOf } from './chart.ts';
 import { NAMESPACE, untilTrue } from './database.ts';
 import { apply, isReady, kubectl, look, type Pod, readText } from './kubernetes.ts';

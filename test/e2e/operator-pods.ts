@@ -1,6 +1,6 @@
 // The operator's pods and their leader.
 
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { OPERATOR_NAMESPACE, RELEASE } from './chart.ts';
 import { look, type Pod, podsOf } from './kubernetes.ts';
 import { killProgram } from './machines.ts';

@@ -2,7 +2,7 @@
 // kubernetes_sd, so for such a build the test lists the pods and attaches the same meta labels.
 
 import { readFile } from 'node:fs/promises';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import type { Program } from '../deploy/programs.ts';
 import { sanitize } from '../deploy/scrape-configs.ts';
 import { look, type Meta } from './kubernetes.ts';

@@ -1,6 +1,6 @@
 // Prophet's members in the shared cluster, as the database reports them.
 
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { ask, NAME, NAMESPACE, untilTrue } from './database.ts';
 import { look } from './kubernetes.ts';
 

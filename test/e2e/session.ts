@@ -1,6 +1,6 @@
 // The settings that `npm run e2e` passes to the scenarios, which run in separate processes.
 
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 
 const VARIABLE = 'MATRIXKV_E2E_SESSION';
 

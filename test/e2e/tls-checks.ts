@@ -5,7 +5,7 @@ import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import type { Program } from '../deploy/programs.ts';
 import { template } from '../deploy/rendered-chart.ts';
 import { jobsOf, type PodMonitor, podMonitorJobs } from '../deploy/scrape-configs.ts';

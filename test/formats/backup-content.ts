@@ -1,8 +1,8 @@
 // What the backups in backup-1.tar.gz contain.
 
-import type { Entry } from '../../src/backup/api/entries.ts';
-import { parseBackupKey } from '../../src/backup/format/backup-key.ts';
-import { compareBytes, EMPTY, utf8 } from '../../src/kernel/bytes.ts';
+import type { Entry } from '../../src/lib/backup/api/entries.ts';
+import { parseBackupKey } from '../../src/lib/backup/format/backup-key.ts';
+import { compareBytes, EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
 
 /** The folders of the archive. The key protects nothing. */
 export const LOCATIONS = [

@@ -1,7 +1,7 @@
 // Writes the keyspaces of the sample data, and reads them with their history, over HTTP.
 
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeKeyspaceContent } from '../../src/kernel/keyspace/keyspace-codec.ts';
+import { encodeKeyspaceContent } from '../../src/lib/api/keyspace/keyspace-codec.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { until } from '../process/until.ts';
 
 /** Stored in the archive next to the data. */

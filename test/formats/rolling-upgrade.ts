@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { readShards } from '../process/cluster-views.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { until } from '../process/until.ts';

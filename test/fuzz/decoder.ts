@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { getHeapStatistics } from 'node:v8';
 import type { Arbitrary } from 'fast-check';
-import { DecodeError } from '../../src/kernel/byte-codec.ts';
-import { CorruptionError } from '../../src/kernel/corruption.ts';
-import { type ErrorCode, MatrixError } from '../../src/kernel/errors.ts';
+import { DecodeError } from '../../src/lib/kernel/byte-codec.ts';
+import { CorruptionError } from '../../src/lib/kernel/corruption.ts';
+import { type ErrorCode, MatrixError } from '../../src/lib/kernel/errors.ts';
 import { mutatedBytes, mutatedText } from './mutations.ts';
 import { type Target, target } from './target.ts';
 

@@ -3,7 +3,7 @@
 // surrogate to the code that uses it.
 
 import fc from 'fast-check';
-import type { MessageCodec } from '../../src/wire/protobuf/message-codec.ts';
+import type { MessageCodec } from '../../src/lib/wire/protobuf/message-codec.ts';
 import { mutatedBytes } from './mutations.ts';
 
 const CHANGES_MAX = 3;

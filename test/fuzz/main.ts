@@ -1,7 +1,7 @@
 // `npm run fuzz`: runs all targets in rounds, each round with a new seed, until the time is up.
 
 import { randomInt } from 'node:crypto';
-import { counted } from '../../src/kernel/quantity.ts';
+import { counted } from '../../src/lib/kernel/quantity.ts';
 import { UsageError } from '../usage-error.ts';
 import { type HuntOptions, helpText, parseOptions } from './options.ts';
 import { commandOf, describeFinding, runRound } from './round.ts';

@@ -11,21 +11,21 @@ const IMPORT = /^import (?:\{([^}]*)\}|\* as (\w+)) from '([^']+)';/gm;
 const REACHED_THROUGH_OTHERS: readonly string[] = [
   'src/cli/http/api.ts decode',
   'src/cli/command-context.ts parseInteger',
-  'src/kernel/json-reader.ts parseObject',
+  'src/lib/kernel/json-reader.ts parseObject',
   'src/node/server/routes/http-errors.ts parserErrorResponse',
-  'src/node/shard/model/shard-meta-codec.ts decodeShardMeta',
-  'src/wire/grpc/grpc.ts fromServiceError',
-  'src/wire/protobuf/kv-codec.ts fromBatchWrite',
-  'src/wire/protobuf/shard-codec.ts fromEpoch',
-  'src/wire/protobuf/shard-codec.ts fromReplica',
-  'src/wire/protobuf/shard-codec.ts fromShard',
-  'src/wire/protobuf/watch-codec.ts fromWatchEvent',
+  'src/node/core/shard/model/shard-meta-codec.ts decodeShardMeta',
+  'src/lib/wire/grpc/grpc.ts fromServiceError',
+  'src/lib/wire/protobuf/kv-codec.ts fromBatchWrite',
+  'src/lib/wire/protobuf/shard-codec.ts fromEpoch',
+  'src/lib/wire/protobuf/shard-codec.ts fromReplica',
+  'src/lib/wire/protobuf/shard-codec.ts fromShard',
+  'src/lib/wire/protobuf/watch-codec.ts fromWatchEvent',
 ];
 
 test('every function that decodes is fuzzed', async () => {
   const known = new Set([...REACHED_THROUGH_OTHERS, ...(await usedIn('test/fuzz/targets/*.ts'))]);
   const forgotten: string[] = [];
-  for await (const path of glob('src/**/*.ts', { exclude: ['src/wire/gen/**'] })) {
+  for await (const path of glob('src/**/*.ts', { exclude: ['src/lib/wire/gen/**'] })) {
     if (/\.test\.ts$|\/testing\//.test(path)) continue;
     for (const [, name = ''] of (await readFile(path, 'utf8')).matchAll(DECODER)) {
       if (!known.has(`${path} ${name}`)) forgotten.push(`${path} ${name}`);

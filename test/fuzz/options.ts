@@ -1,7 +1,7 @@
 // The command line of the fuzzer.
 
 import { parseArgs } from 'node:util';
-import { parseDuration } from '../../src/kernel/quantity.ts';
+import { parseDuration } from '../../src/lib/kernel/quantity.ts';
 import { orUsageError, UsageError } from '../usage-error.ts';
 import type { Target } from './target.ts';
 

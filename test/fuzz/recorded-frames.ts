@@ -2,13 +2,13 @@
 // heartbeats, writes and reads. The run is deterministic, so the frames match the shards, replicas
 // and terms of any other cluster that started in the same way.
 
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
 import {
   ExchangeRequest,
   type ExchangeRequestInit,
   ExchangeResponse,
   type ExchangeResponseInit,
-} from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
+} from '../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import { NodeCluster } from '../node/node-cluster.ts';
 import { tappedWire } from './tapped-wire.ts';
 

@@ -1,11 +1,11 @@
 // Wraps a `Wire` so that a test can observe and modify what a node sends on its exchange streams.
 
-import type { Wire } from '../../src/node/transport/wire-port.ts';
 import type {
   ExchangeRequestInit,
   ExchangeResponseInit,
-} from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link } from '../../src/wire/streams/link.ts';
+} from '../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
+import type { Link } from '../../src/lib/wire/streams/link.ts';
+import type { Wire } from '../../src/node/core/transport/wire-port.ts';
 
 /** Each function returns the frame to send instead of the original. */
 export interface Taps {

@@ -1,7 +1,7 @@
 // Does what Grafana does between opening a dashboard and drawing it: it resolves the variables,
 // substitutes them in the panels' queries, and sends these to Prometheus.
 
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import type { Prometheus } from '../deploy/prometheus.ts';
 import type { Display } from './grafana-display.ts';
 import { DASHBOARDS, PANELS, type Panel } from './shipped-files.ts';

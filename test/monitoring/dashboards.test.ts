@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { CHART, renderFiles } from '../../deploy/monitoring/files.ts';
-import { METRICS } from '../../src/node/metrics.ts';
+import { METRICS } from '../../src/node/wiring/metrics.ts';
 import { OPERATOR_METRICS } from '../../src/operator/metrics.ts';
 import { DASHBOARDS, PANELS, RULES } from './shipped-files.ts';
 

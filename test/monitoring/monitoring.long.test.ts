@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
-import { openStorage } from '../../src/node/storage/open-storage.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { dataKey } from '../../src/node/core/storage/keys.ts';
+import { openStorage } from '../../src/node/core/storage/open-storage.ts';
 import { findProgram } from '../deploy/programs.ts';
 import { storeIdOf } from '../process/cluster-views.ts';
 import { call, callJson } from '../process/http-calls.ts';

@@ -10,7 +10,7 @@ import {
   TestAuthority,
   type TestCredentials,
   writeTlsDirectory,
-} from '../../src/tls/testing/test-authority.ts';
+} from '../../src/lib/tls/testing/test-authority.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { until } from '../process/until.ts';
 

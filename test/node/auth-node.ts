@@ -12,32 +12,32 @@ import { after } from 'node:test';
 import { createSecureContext } from 'node:tls';
 import { Client, credentials, Metadata, type StatusObject, status } from '@grpc/grpc-js';
 import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose';
-import { AccessControl } from '../../src/auth/access-control.ts';
-import type { Permission } from '../../src/auth/policy.ts';
 import { dialOperations } from '../../src/client/grpc-dial.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { type Fields, NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { openSecurity } from '../../src/node/node-security.ts';
-import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
-import { MemoryPolicy } from '../../src/node/server/testing/memory-policy.ts';
-import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
+import { AccessControl } from '../../src/lib/auth/access-control.ts';
+import type { Permission } from '../../src/lib/auth/policy.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { type Fields, NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
 import {
   DAY_MS,
   TestAuthority,
   type TestCredentials,
   writeTlsDirectory,
-} from '../../src/tls/testing/test-authority.ts';
+} from '../../src/lib/tls/testing/test-authority.ts';
 import {
   type OperateRequestInit,
   type OperateResponse,
   Operations,
-} from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/wire/streams/link.ts';
-import { ANONYMOUS_LIMITS } from '../../src/wire/tcp/anonymous-connections.ts';
-import { connectTls } from '../../src/wire/tcp/connector.ts';
-import { dialTcp, toStreamMethod } from '../../src/wire/tcp/tcp-streams.ts';
+} from '../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/lib/wire/streams/link.ts';
+import { ANONYMOUS_LIMITS } from '../../src/lib/wire/tcp/anonymous-connections.ts';
+import { connectTls } from '../../src/lib/wire/tcp/connector.ts';
+import { dialTcp, toStreamMethod } from '../../src/lib/wire/tcp/tcp-streams.ts';
+import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
+import { MemoryPolicy } from '../../src/node/server/testing/memory-policy.ts';
+import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
+import { openSecurity } from '../../src/node/wiring/node-security.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { OperationStream } from './operation-stream.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NodeConfig } from '../../src/node/node-config.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 const SETTLE_MS = 4000;

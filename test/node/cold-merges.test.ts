@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { KEYSPACE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import { LocalMerges } from '../../src/node/kv/resizing/local-merges.ts';
-import { Splitter } from '../../src/node/kv/resizing/splitter.ts';
-import { ShardValues } from '../../src/node/kv/state/shard-values.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { KEYSPACE_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import { LocalMerges } from '../../src/node/features/kv/resizing/local-merges.ts';
+import { Splitter } from '../../src/node/features/kv/resizing/splitter.ts';
+import { ShardValues } from '../../src/node/features/kv/state/shard-values.ts';
+import { StaleReplicas } from '../../src/node/integrity/stale-replicas/stale-replicas.ts';
 import { BEFORE_ALL_EVENTS } from '../../src/node/prophet/events/event-log.ts';
-import { StaleReplicas } from '../../src/node/stale-replicas/stale-replicas.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const MERGED_MS = 12_000;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { EMPTY } from '../../src/kernel/bytes.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
+import { EMPTY } from '../../src/lib/kernel/bytes.ts';
+import { dataKey } from '../../src/node/core/storage/keys.ts';
 import { NodeCluster, type TestMember } from './node-cluster.ts';
 
 const KEY = dataKey(Buffer.from('a'));

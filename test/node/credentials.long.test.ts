@@ -10,21 +10,25 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { service as healthService } from 'grpc-health-check';
 import { SignJWT, UnsecuredJWT } from 'jose';
-import { tokenId } from '../../src/auth/policy.ts';
-import { hashToken } from '../../src/auth/token-secret.ts';
 import { dialOperations } from '../../src/client/grpc-dial.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeScanToken } from '../../src/node/server/routes/scan-routes.ts';
-import { DAY_MS, TestAuthority, writeTlsDirectory } from '../../src/tls/testing/test-authority.ts';
-import { KV } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
+import { tokenId } from '../../src/lib/auth/policy.ts';
+import { hashToken } from '../../src/lib/auth/token-secret.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import {
+  DAY_MS,
+  TestAuthority,
+  writeTlsDirectory,
+} from '../../src/lib/tls/testing/test-authority.ts';
+import { KV } from '../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import {
   FRAME_KINDS,
   HEAD_BYTES,
   smallFrame,
   writeHead,
-} from '../../src/wire/streams/frame-reader.ts';
-import { FRAMES_PREFACE } from '../../src/wire/tcp/first-bytes.ts';
+} from '../../src/lib/wire/streams/frame-reader.ts';
+import { FRAMES_PREFACE } from '../../src/lib/wire/tcp/first-bytes.ts';
+import { encodeScanToken } from '../../src/node/server/routes/scan-routes.ts';
 import { until } from '../process/until.ts';
 import {
   ACCOUNT,

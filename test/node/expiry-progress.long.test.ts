@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import type { CallContext } from '../../src/node/routing/call-context.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import type { CallContext } from '../../src/node/core/routing/call-context.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { NodeCluster, type TestMember } from './node-cluster.ts';
 
 const KEY = utf8('m');

@@ -1,11 +1,11 @@
 // A `NodeCluster` for the tests of TTLs, leases and watches. Shards start at b and c. Node n4 has
 // no replicas, so its calls cross the network.
 
-import { prefixEnd, rangeContains, utf8, view } from '../../src/kernel/bytes.ts';
-import type { Lifetime } from '../../src/kernel/kv/kv-types.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import type { CallContext } from '../../src/node/routing/call-context.ts';
+import type { Lifetime } from '../../src/lib/api/kv/kv-types.ts';
+import { prefixEnd, rangeContains, utf8, view } from '../../src/lib/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import type { CallContext } from '../../src/node/core/routing/call-context.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 
 type Kv = ReturnType<NodeCluster['member']>['node']['kv'];

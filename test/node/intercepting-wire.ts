@@ -1,7 +1,7 @@
 // Lets a test drop, change or delay the peer calls that a node sends.
 
-import type { Wire } from '../../src/node/transport/wire-port.ts';
-import type { CallInit } from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
+import type { CallInit } from '../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
+import type { Wire } from '../../src/node/core/transport/wire-port.ts';
 
 /** Returns the calls to send in its place. `send` sends a call later. */
 type Interceptor = (

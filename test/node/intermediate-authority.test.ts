@@ -8,20 +8,20 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { Client, credentials } from '@grpc/grpc-js';
 import { connect } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
-import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
-import { NodeTls } from '../../src/node/tls/node-tls.ts';
-import { CredentialStore } from '../../src/tls/credential-store.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { CredentialStore } from '../../src/lib/tls/credential-store.ts';
 import {
   DAY_MS,
   TestAuthority,
   type TestCredentials,
   writeTlsDirectory,
-} from '../../src/tls/testing/test-authority.ts';
-import { trustOnly, verifyingConnector } from '../../src/wire/tcp/server-trust.ts';
+} from '../../src/lib/tls/testing/test-authority.ts';
+import { trustOnly, verifyingConnector } from '../../src/lib/wire/tcp/server-trust.ts';
+import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
+import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
+import { NodeTls } from '../../src/node/server/tls/node-tls.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
 const NODE = 'matrixkv://demo/node';

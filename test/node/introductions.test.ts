@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sleep } from '../../src/kernel/clock.ts';
-import { NO_FACTS } from '../../src/kernel/cluster/membership.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
-import { Introductions } from '../../src/node/disk-identity/introductions.ts';
-import { MemberDisks } from '../../src/node/disk-identity/member-disks.ts';
-import { OwnIdentity } from '../../src/node/disk-identity/own-identity.ts';
-import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
-import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
-import type { PeerRequestInit } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
+import { sleep } from '../../src/lib/kernel/clock.ts';
+import { NO_FACTS } from '../../src/lib/kernel/cluster/membership.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
+import type { PeerRequestInit } from '../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import { MemoryEngine } from '../../src/node/core/storage/testing/memory-engine.ts';
+import { Introductions } from '../../src/node/integrity/disk-identity/introductions.ts';
+import { MemberDisks } from '../../src/node/integrity/disk-identity/member-disks.ts';
+import { OwnIdentity } from '../../src/node/integrity/disk-identity/own-identity.ts';
+import { AddressBook } from '../../src/node/prophet/client/address-book.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { prefixEnd, rangeContains, utf8 } from '../../src/kernel/bytes.ts';
-import type { MatrixError } from '../../src/kernel/errors.ts';
-import type { BatchEntry } from '../../src/kernel/kv/kv-types.ts';
+import type { BatchEntry } from '../../src/lib/api/kv/kv-types.ts';
+import { prefixEnd, rangeContains, utf8 } from '../../src/lib/kernel/bytes.ts';
+import type { MatrixError } from '../../src/lib/kernel/errors.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const put = (key: string, bytes = 1): BatchEntry => ({

@@ -2,24 +2,24 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ProgressEvent } from '../../src/backup/context.ts';
-import { type CreateOptions, createBackup } from '../../src/backup/create/create-backup.ts';
-import { pruneBackups } from '../../src/backup/prune-backups.ts';
-import { readBackupRange } from '../../src/backup/read-backup-range.ts';
-import { type RestoreOptions, restoreBackup } from '../../src/backup/restore/restore-backup.ts';
+import type { KeyspaceKey, KeyspaceService } from '../../src/lib/api/keyspace/keyspace-service.ts';
+import { revisionFloorAt } from '../../src/lib/api/kv/version-floor.ts';
+import type { ProgressEvent } from '../../src/lib/backup/context.ts';
+import { type CreateOptions, createBackup } from '../../src/lib/backup/create/create-backup.ts';
+import { pruneBackups } from '../../src/lib/backup/prune-backups.ts';
+import { readBackupRange } from '../../src/lib/backup/read-backup-range.ts';
+import { type RestoreOptions, restoreBackup } from '../../src/lib/backup/restore/restore-backup.ts';
 import {
   type KeyspaceRestoreOptions,
   restoreKeyspace,
-} from '../../src/backup/restore/restore-keyspace.ts';
-import { KEY } from '../../src/backup/testing/backup-world.ts';
-import { MemoryStore } from '../../src/backup/testing/memory-store.ts';
-import { verifyBackup } from '../../src/backup/verify-backup.ts';
-import { EMPTY, toHex, utf8 } from '../../src/kernel/bytes.ts';
-import { type ErrorCode, MatrixError } from '../../src/kernel/errors.ts';
-import type { KeyspaceKey, KeyspaceService } from '../../src/kernel/keyspace/keyspace-service.ts';
-import { revisionFloorAt } from '../../src/kernel/kv/version-floor.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
-import { KV, Lease } from '../../src/wire/gen/etcd/rpc_pb.ts';
+} from '../../src/lib/backup/restore/restore-keyspace.ts';
+import { KEY } from '../../src/lib/backup/testing/backup-world.ts';
+import { MemoryStore } from '../../src/lib/backup/testing/memory-store.ts';
+import { verifyBackup } from '../../src/lib/backup/verify-backup.ts';
+import { EMPTY, toHex, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { type ErrorCode, MatrixError } from '../../src/lib/kernel/errors.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
+import { KV, Lease } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { textOf } from './feature-cluster.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
 

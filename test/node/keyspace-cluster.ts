@@ -2,12 +2,12 @@
 // message passes through its codec.
 
 import assert from 'node:assert/strict';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import type { KeyspaceService } from '../../src/kernel/keyspace/keyspace-service.ts';
-import type { EtcdCall } from '../../src/node/etcd/etcd-call.ts';
-import type { KeyValue } from '../../src/wire/gen/etcd/mvcc_pb.ts';
-import { KV, Watch } from '../../src/wire/gen/etcd/rpc_pb.ts';
-import type { MessageCodec } from '../../src/wire/protobuf/message-codec.ts';
+import type { KeyspaceService } from '../../src/lib/api/keyspace/keyspace-service.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import type { KeyValue } from '../../src/lib/wire/gen/etcd/mvcc_pb.ts';
+import { KV, Watch } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import type { MessageCodec } from '../../src/lib/wire/protobuf/message-codec.ts';
+import type { EtcdCall } from '../../src/node/features/etcd/etcd-call.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 interface Rpc<Init, Response> {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { KvCalls } from '../../src/node/etcd/api/kv-calls.ts';
-import { Election } from '../../src/wire/gen/etcd/election_pb.ts';
-import { Lock } from '../../src/wire/gen/etcd/lock_pb.ts';
-import { Lease } from '../../src/wire/gen/etcd/rpc_pb.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { Election } from '../../src/lib/wire/gen/etcd/election_pb.ts';
+import { Lock } from '../../src/lib/wire/gen/etcd/lock_pb.ts';
+import { Lease } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { KvCalls } from '../../src/node/features/etcd/api/kv-calls.ts';
 import { textOf } from './feature-cluster.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { KEY_BYTES_MAX } from '../../src/kernel/kv/kv-limits.ts';
+import { KEY_BYTES_MAX } from '../../src/lib/api/kv/kv-limits.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
 import { textOf } from './feature-cluster.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
 

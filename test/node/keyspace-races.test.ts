@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, toHex, utf8 } from '../../src/kernel/bytes.ts';
-import { Records, VALUE } from '../../src/node/etcd/state/records.ts';
-import { historyRange } from '../../src/node/storage/keys.ts';
+import { EMPTY, toHex, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { historyRange } from '../../src/node/core/storage/keys.ts';
+import { Records, VALUE } from '../../src/node/features/etcd/state/records.ts';
 import { textOf } from './feature-cluster.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
 

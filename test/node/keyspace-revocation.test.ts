@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { Election } from '../../src/wire/gen/etcd/election_pb.ts';
-import { Lease } from '../../src/wire/gen/etcd/rpc_pb.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { Election } from '../../src/lib/wire/gen/etcd/election_pb.ts';
+import { Lease } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 const DENIED = { code: 'PERMISSION_DENIED' };

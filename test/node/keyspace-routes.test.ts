@@ -5,14 +5,14 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { httpKeyspaceService } from '../../src/cli/keyspace/http-keyspaces.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { encodeKeyspaceContent } from '../../src/kernel/keyspace/keyspace-codec.ts';
+import { encodeKeyspaceContent } from '../../src/lib/api/keyspace/keyspace-codec.ts';
 import {
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
   type KeyspaceKey,
-} from '../../src/kernel/keyspace/keyspace-service.ts';
+} from '../../src/lib/api/keyspace/keyspace-service.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
 import { errorToJson, unknownPathResponse } from '../../src/node/server/routes/http-errors.ts';
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';

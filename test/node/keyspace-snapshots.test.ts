@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClusterSnapshot } from '../../src/backup/api/snapshot-service.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
+import type { ClusterSnapshot } from '../../src/lib/backup/api/snapshot-service.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { textOf } from './feature-cluster.ts';
 import type { NodeCluster } from './node-cluster.ts';
 import { BACKUP, entriesOf, FLOOR, RestoreCluster } from './restore-cluster.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { Housekeeping } from '../../src/node/etcd/leader/housekeeping.ts';
-import { Revisions } from '../../src/node/etcd/state/revisions.ts';
-import { KV, Lease, Watch } from '../../src/wire/gen/etcd/rpc_pb.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { KV, Lease, Watch } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { Housekeeping } from '../../src/node/features/etcd/leader/housekeeping.ts';
+import { Revisions } from '../../src/node/features/etcd/state/revisions.ts';
 import { textOf } from './feature-cluster.ts';
 import { ALL, pairsOf, startKeyspaces } from './keyspace-cluster.ts';
 

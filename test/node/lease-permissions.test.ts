@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { sleep } from '../../src/kernel/clock.ts';
-import { KEY_BYTES_MAX } from '../../src/kernel/kv/kv-limits.ts';
-import { formatLeaseId, parseLeaseId } from '../../src/kernel/kv/lease-id.ts';
+import { KEY_BYTES_MAX } from '../../src/lib/api/kv/kv-limits.ts';
+import { formatLeaseId, parseLeaseId } from '../../src/lib/api/kv/lease-id.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../src/lib/kernel/clock.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 const DENIED = { code: 'PERMISSION_DENIED', outcome: 'not-applied' };

@@ -2,11 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { LEASE_KEYS_MAX } from '../../src/kernel/kv/kv-limits.ts';
-import type { LeaseId } from '../../src/kernel/kv/lease-id.ts';
-import { decodeShardCommand, routingKeyOf } from '../../src/node/kv/state/shard-command.ts';
-import type { Wire } from '../../src/node/transport/wire-port.ts';
+import { LEASE_KEYS_MAX } from '../../src/lib/api/kv/kv-limits.ts';
+import type { LeaseId } from '../../src/lib/api/kv/lease-id.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import type { Wire } from '../../src/node/core/transport/wire-port.ts';
+import {
+  decodeShardCommand,
+  routingKeyOf,
+} from '../../src/node/features/kv/state/shard-command.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 import { interceptingWire } from './intercepting-wire.ts';
 import type { NodeClusterOptions } from './node-cluster.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
 import { startFeatures } from './feature-cluster.ts';
 
 const WINDOW_MS = 1000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readLoss } from '../../src/node/storage/loss-record.ts';
+import { readLoss } from '../../src/node/core/storage/loss-record.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 test('lesson 24: a node that forgot its Prophet membership does not vote again, and keeps serving', async () => {

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { WATCH_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import { stampOf } from '../../src/node/kv/testing/machine-harness.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import { dataKey, isDataKey, metaCopyKey, metaKey } from '../../src/node/storage/keys.ts';
-import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
-import { MergeGate } from '../../src/node/store/replicas/merge-gate.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { WATCH_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import { dataKey, isDataKey, metaCopyKey, metaKey } from '../../src/node/core/storage/keys.ts';
+import { MemoryEngine } from '../../src/node/core/storage/testing/memory-engine.ts';
+import { MergeGate } from '../../src/node/core/store/replicas/merge-gate.ts';
+import { stampOf } from '../../src/node/features/kv/testing/machine-harness.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const range = (from: string, to: string) => ({ start: utf8(from), end: utf8(to) });

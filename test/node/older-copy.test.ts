@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_FACTS } from '../../src/kernel/cluster/membership.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
-import { decodeIdent } from '../../src/node/disk-identity/ident.ts';
-import { OwnIdentity } from '../../src/node/disk-identity/own-identity.ts';
+import { NO_FACTS } from '../../src/lib/kernel/cluster/membership.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
+import { decodeIdent } from '../../src/node/integrity/disk-identity/ident.ts';
+import { OwnIdentity } from '../../src/node/integrity/disk-identity/own-identity.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 import { NodeCluster } from './node-cluster.ts';

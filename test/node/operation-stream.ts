@@ -1,14 +1,14 @@
 // The client's end of a stream of operations, without the library's retries and routing.
 
-import { MatrixError } from '../../src/kernel/errors.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
 import type {
   OperateRequestInit,
   OperateResponse,
   OperationAnswer,
   OperationInit,
   Place,
-} from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/wire/streams/link.ts';
+} from '../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/lib/wire/streams/link.ts';
 
 export type StreamRequest = NonNullable<OperationInit['request']>;
 type Result = OperationAnswer['result'];

@@ -3,17 +3,17 @@
 import assert from 'node:assert/strict';
 import { Agent } from 'node:https';
 import { after, test } from 'node:test';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { formatLeaseId } from '../../src/kernel/kv/lease-id.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
+import { formatLeaseId } from '../../src/lib/api/kv/lease-id.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { KV } from '../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { Operations } from '../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { Peer } from '../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import { addKvService } from '../../src/node/server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
 import { routesOfServer } from '../../src/node/server/testing/memory-services.ts';
 import { openAccess } from '../../src/node/server/testing/open-access.ts';
-import { KV } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
-import { Operations } from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import { Peer } from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
 import {
   authority,
   grpcCaller,

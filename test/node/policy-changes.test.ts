@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY_POLICY, tokenId } from '../../src/auth/policy.ts';
-import type { PolicyChange } from '../../src/auth/policy-service.ts';
-import { DAY_MS, SAMPLE_CHANGES, SAMPLE_POLICY } from '../../src/auth/testing/sample-policy.ts';
-import { hashToken } from '../../src/auth/token-secret.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { KEYSPACE_VERSION, MERGE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
+import { EMPTY_POLICY, tokenId } from '../../src/lib/auth/policy.ts';
+import type { PolicyChange } from '../../src/lib/auth/policy-service.ts';
+import { DAY_MS, SAMPLE_CHANGES, SAMPLE_POLICY } from '../../src/lib/auth/testing/sample-policy.ts';
+import { hashToken } from '../../src/lib/auth/token-secret.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { KEYSPACE_VERSION, MERGE_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import { PROPHET_SHARD } from '../../src/lib/kernel/ids.ts';
+import type { PeerRequestInit } from '../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import { decodeApplyState } from '../../src/node/core/shard/shard-records.ts';
+import { applyStateKey } from '../../src/node/core/storage/keys.ts';
+import { toChangeRequest } from '../../src/node/prophet/client/policy-codec.ts';
 import { USER_RECORD } from '../../src/node/prophet/state/policy-records.ts';
-import { toChangeRequest } from '../../src/node/prophet-client/policy-codec.ts';
-import { decodeApplyState } from '../../src/node/shard/shard-records.ts';
-import { applyStateKey } from '../../src/node/storage/keys.ts';
-import type { PeerRequestInit } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { TestMember } from './node-cluster.ts';
 import { PolicyCluster } from './policy-cluster.ts';
 

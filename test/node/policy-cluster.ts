@@ -1,18 +1,21 @@
 // A cluster of whole nodes with `--auth`, for tests of the access policy. It can interfere with the
 // calls between nodes, and make a node behave like a release without a policy.
 
-import type { Policy } from '../../src/auth/policy.ts';
+import type { Policy } from '../../src/lib/auth/policy.ts';
 import type {
   AuthStatus,
   ChangeResult,
   PolicyChange,
   PolicyContext,
   PolicyService,
-} from '../../src/auth/policy-service.ts';
-import { MEMBERSHIP_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import type { Wire } from '../../src/node/transport/wire-port.ts';
-import type { PeerRequestInit, PeerResponseInit } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
+} from '../../src/lib/auth/policy-service.ts';
+import { MEMBERSHIP_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import type {
+  PeerRequestInit,
+  PeerResponseInit,
+} from '../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import type { Wire } from '../../src/node/core/transport/wire-port.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { tappedWire } from '../fuzz/tapped-wire.ts';
 import { NodeCluster } from './node-cluster.ts';
 

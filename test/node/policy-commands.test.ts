@@ -6,11 +6,11 @@ import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { tokenId } from '../../src/auth/policy.ts';
-import type { PolicyChange } from '../../src/auth/policy-service.ts';
-import { hashToken } from '../../src/auth/token-secret.ts';
 import { runMkv } from '../../src/cli/testing/run-mkv.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
+import { tokenId } from '../../src/lib/auth/policy.ts';
+import type { PolicyChange } from '../../src/lib/auth/policy-service.ts';
+import { hashToken } from '../../src/lib/auth/token-secret.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
 import { onPrefix, startAuthNode } from './auth-node.ts';
 
 const ADMIN = { type: 'admin' } as const;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MatrixError } from '../../src/kernel/errors.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 /** Far less than anybody who asks would wait. */

@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
-import type { MemberChange } from '../../src/node/admin/admin-service.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import { applyStateKey } from '../../src/node/storage/keys.ts';
+import { PROPHET_SHARD } from '../../src/lib/kernel/ids.ts';
+import { applyStateKey } from '../../src/node/core/storage/keys.ts';
+import type { MemberChange } from '../../src/node/server/admin/admin-service.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 function change(cluster: NodeCluster, request: MemberChange): Promise<void> {

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DiskFaultError } from '../../src/kernel/cluster/node-exit-codes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
+import { DiskFaultError } from '../../src/lib/kernel/cluster/node-exit-codes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import type { PeerRequestInit, PeerResponse } from '../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import {
   claimMember,
   type ProphetStartOptions,
   waitUntilMayVote,
-} from '../../src/node/disk-identity/prophet-start.ts';
-import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
-import type { PeerRequestInit, PeerResponse } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
+} from '../../src/node/integrity/disk-identity/prophet-start.ts';
+import { AddressBook } from '../../src/node/prophet/client/address-book.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 

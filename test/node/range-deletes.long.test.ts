@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { sleep } from '../../src/kernel/clock.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { RangeDeletion } from '../../src/kernel/kv/range-deletion.ts';
-import { type Random, SeededRandom } from '../../src/kernel/random.ts';
+import { RangeDeletion } from '../../src/lib/api/kv/range-deletion.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
 import { startFeatures } from './feature-cluster.ts';
 
 type Features = Awaited<ReturnType<typeof startFeatures>>;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
+import { MemoryState } from '../../src/node/core/storage/testing/memory-engine.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 test('a node with a new disk is ready only when its shards are re-replicated', async () => {

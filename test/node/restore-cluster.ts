@@ -1,15 +1,15 @@
 // A cluster in simulated time, with the calls of a restore in the form that tests need.
 
 import assert from 'node:assert/strict';
-import type { CallOptions } from '../../src/backup/api/call-options.ts';
-import { encodeEntries } from '../../src/backup/api/entries.ts';
-import type { RestoreStatus } from '../../src/backup/api/restore-service.ts';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import type { ShardView } from '../../src/node/admin/admin-service.ts';
-import { RESTORE } from '../../src/node/backup/restore/restore-operation.ts';
-import type { RestoreCall } from '../../src/node/backup/restore/restore-requests.ts';
-import type { ShardPhase } from '../../src/node/kv/state/restore/restore-state.ts';
-import type { Node } from '../../src/node/node.ts';
+import type { CallOptions } from '../../src/lib/backup/api/call-options.ts';
+import { encodeEntries } from '../../src/lib/backup/api/entries.ts';
+import type { RestoreStatus } from '../../src/lib/backup/api/restore-service.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { RESTORE } from '../../src/node/features/backup/restore/restore-operation.ts';
+import type { RestoreCall } from '../../src/node/features/backup/restore/restore-requests.ts';
+import type { ShardPhase } from '../../src/node/features/kv/state/restore/restore-state.ts';
+import type { ShardView } from '../../src/node/server/admin/admin-service.ts';
+import type { Node } from '../../src/node/wiring/node.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 
 export const BACKUP = 'backup-1';

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, toHex, utf8 } from '../../src/kernel/bytes.ts';
-import { decodeMachineRecord } from '../../src/node/kv/state/machine-record.ts';
-import { machineStateKey } from '../../src/node/storage/keys.ts';
+import { EMPTY, toHex, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { machineStateKey } from '../../src/node/core/storage/keys.ts';
+import { decodeMachineRecord } from '../../src/node/features/kv/state/machine-record.ts';
 import { BACKUP, entriesOf, FLOOR, RestoreCluster } from './restore-cluster.ts';
 
 const IN_USE = { code: 'PRECONDITION_FAILED', text: /already applied writes/ };

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeEntries } from '../../src/backup/api/entries.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
+import { encodeEntries } from '../../src/lib/backup/api/entries.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
 import { RestoreCluster } from './restore-cluster.ts';
 
 const NODES = ['n1', 'n2', 'n3'];

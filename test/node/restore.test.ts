@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeEntries } from '../../src/backup/api/entries.ts';
-import { LOAD_BYTES_MAX } from '../../src/backup/api/restore-service.ts';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
+import { encodeEntries } from '../../src/lib/backup/api/entries.ts';
+import { LOAD_BYTES_MAX } from '../../src/lib/backup/api/restore-service.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
 import { BACKUP, entriesOf, FLOOR, type NodeCall, RestoreCluster } from './restore-cluster.ts';
 
 const NODES = ['n1', 'n2', 'n3'];

@@ -1,16 +1,16 @@
 // A `NodeCluster` on which tests take and read cluster snapshots. It can hold back the peer calls
 // of one phase, so that a test can act in the middle of an attempt.
 
-import { decodeEntries } from '../../src/backup/api/entries.ts';
+import { decodeEntries } from '../../src/lib/backup/api/entries.ts';
 import type {
   ClusterSnapshot,
   SnapshotRequest,
   SnapshotShard,
-} from '../../src/backup/api/snapshot-service.ts';
-import { keyAfter, utf8, view } from '../../src/kernel/bytes.ts';
-import type { ShardView } from '../../src/node/admin/admin-service.ts';
-import type { Wire } from '../../src/node/transport/wire-port.ts';
-import type { BackupRequest } from '../../src/wire/gen/matrixkv/v1/backup_pb.ts';
+} from '../../src/lib/backup/api/snapshot-service.ts';
+import { keyAfter, utf8, view } from '../../src/lib/kernel/bytes.ts';
+import type { BackupRequest } from '../../src/lib/wire/gen/matrixkv/v1/backup_pb.ts';
+import type { Wire } from '../../src/node/core/transport/wire-port.ts';
+import type { ShardView } from '../../src/node/server/admin/admin-service.ts';
 import { interceptingWire } from './intercepting-wire.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 

@@ -2,11 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ClusterSnapshot, SNAPSHOT_LEASE_MS } from '../../src/backup/api/snapshot-service.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
-import { OPEN_SNAPSHOTS_MAX } from '../../src/node/backup/snapshot/open-snapshots.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
+import {
+  type ClusterSnapshot,
+  SNAPSHOT_LEASE_MS,
+} from '../../src/lib/backup/api/snapshot-service.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { NOOP_OBSERVER, type Observer } from '../../src/lib/kernel/observer.ts';
+import { dataKey } from '../../src/node/core/storage/keys.ts';
+import { OPEN_SNAPSHOTS_MAX } from '../../src/node/features/backup/snapshot/open-snapshots.ts';
 import { SnapshotCluster } from './snapshot-cluster.ts';
 
 const KEYS = ['a', 'b', 'c'];

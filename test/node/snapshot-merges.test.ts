@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { StoreParticipant } from '../../src/node/backup/snapshot/store-participant.ts';
-import { LocalMerges } from '../../src/node/kv/resizing/local-merges.ts';
+import { StoreParticipant } from '../../src/node/features/backup/snapshot/store-participant.ts';
+import { LocalMerges } from '../../src/node/features/kv/resizing/local-merges.ts';
 import { SnapshotCluster } from './snapshot-cluster.ts';
 
 test('a shard that freezes after its report is not confirmed', async (t) => {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8, view } from '../../src/kernel/bytes.ts';
+import { utf8, view } from '../../src/lib/kernel/bytes.ts';
 import { SnapshotCluster } from './snapshot-cluster.ts';
 
 const cluster = await SnapshotCluster.start(['a', 'b', 'c']);

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { prefixEnd, utf8 } from '../../src/kernel/bytes.ts';
-import type { BatchEntry } from '../../src/kernel/kv/kv-types.ts';
+import type { BatchEntry } from '../../src/lib/api/kv/kv-types.ts';
+import { prefixEnd, utf8 } from '../../src/lib/kernel/bytes.ts';
 import { startFeatures } from './feature-cluster.ts';
 
 const put = (key: string): BatchEntry => ({ type: 'put', key: utf8(key), value: utf8('x') });

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { DAY_MS } from '../../src/lib/tls/testing/test-authority.ts';
 import { eventually } from '../../src/node/server/testing/watch-clients.ts';
-import { DAY_MS } from '../../src/tls/testing/test-authority.ts';
 import { onPrefix, openStream, startAuthNode } from './auth-node.ts';
 import { authenticate, type StreamRequest } from './operation-stream.ts';
 

@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AccessControl } from '../../src/auth/access-control.ts';
-import type { Permission } from '../../src/auth/policy.ts';
-import { EMPTY, type KeyRange, utf8, view } from '../../src/kernel/bytes.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { SESSIONS_MAX } from '../../src/node/kv/state/sessions/session-records.ts';
+import { AccessControl } from '../../src/lib/auth/access-control.ts';
+import type { Permission } from '../../src/lib/auth/policy.ts';
+import { EMPTY, type KeyRange, utf8, view } from '../../src/lib/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { SESSIONS_MAX } from '../../src/node/features/kv/state/sessions/session-records.ts';
 import { authorizedKv } from '../../src/node/server/authorized-kv.ts';
 import { MemoryPolicy } from '../../src/node/server/testing/memory-policy.ts';
 import { NodeCluster } from './node-cluster.ts';

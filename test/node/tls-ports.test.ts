@@ -16,31 +16,31 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import type { MatrixError } from '../../src/kernel/errors.ts';
-import { NO_ID } from '../../src/kernel/ids.ts';
-import { type Fields, NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
-import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
-import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
-import { NodeTls } from '../../src/node/tls/node-tls.ts';
-import { GrpcWire } from '../../src/node/transport/grpc-wire.ts';
-import { NodeTransport } from '../../src/node/transport/node-transport.ts';
-import { TcpWire } from '../../src/node/transport/tcp-wire.ts';
-import type { Wire } from '../../src/node/transport/wire-port.ts';
-import { CredentialStore } from '../../src/tls/credential-store.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import type { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { NO_ID } from '../../src/lib/kernel/ids.ts';
+import { type Fields, NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
+import { CredentialStore } from '../../src/lib/tls/credential-store.ts';
 import {
   DAY_MS,
   TestAuthority,
   type TestCredentials,
   writeTlsDirectory,
-} from '../../src/tls/testing/test-authority.ts';
-import { KV } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
-import { Peer } from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import { toMethodDefinition } from '../../src/wire/grpc/grpc.ts';
-import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/wire/streams/link.ts';
-import { connectTls } from '../../src/wire/tcp/connector.ts';
-import { dialTcp, toStreamMethod } from '../../src/wire/tcp/tcp-streams.ts';
+} from '../../src/lib/tls/testing/test-authority.ts';
+import { KV } from '../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { Peer } from '../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
+import { toMethodDefinition } from '../../src/lib/wire/grpc/grpc.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/lib/wire/streams/link.ts';
+import { connectTls } from '../../src/lib/wire/tcp/connector.ts';
+import { dialTcp, toStreamMethod } from '../../src/lib/wire/tcp/tcp-streams.ts';
+import { GrpcWire } from '../../src/node/core/transport/grpc-wire.ts';
+import { NodeTransport } from '../../src/node/core/transport/node-transport.ts';
+import { TcpWire } from '../../src/node/core/transport/tcp-wire.ts';
+import type { Wire } from '../../src/node/core/transport/wire-port.ts';
+import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
+import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
+import { NodeTls } from '../../src/node/server/tls/node-tls.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { until } from '../process/until.ts';
 

@@ -3,17 +3,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Transaction } from '../../src/client/connect.ts';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
+import type { BatchEntry, KeyPut } from '../../src/lib/api/kv/kv-types.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
 import {
   RESTORE_VERSION,
   SUPPORTED_CLUSTER_VERSION,
-} from '../../src/kernel/cluster/cluster-version.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import type { BatchEntry, KeyPut } from '../../src/kernel/kv/kv-types.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { decodeShardCommand } from '../../src/node/kv/state/shard-command.ts';
-import { commitRange, locksRange } from '../../src/node/storage/keys.ts';
-import type { Wire } from '../../src/node/transport/wire-port.ts';
+} from '../../src/lib/kernel/cluster/cluster-version.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { commitRange, locksRange } from '../../src/node/core/storage/keys.ts';
+import type { Wire } from '../../src/node/core/transport/wire-port.ts';
+import { decodeShardCommand } from '../../src/node/features/kv/state/shard-command.ts';
 import { interceptingWire } from './intercepting-wire.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 import { SnapshotCluster } from './snapshot-cluster.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { TRANSACTION_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { TRANSACTION_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
 import { startFeatures } from './feature-cluster.ts';
 
 const TIMERS = 0x11;

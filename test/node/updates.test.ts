@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { COLD_MERGE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import { onlyIncrement } from '../../src/kernel/kv/counters.ts';
-import type { BatchEntry } from '../../src/kernel/kv/kv-types.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import { Replica } from '../../src/node/shard/replica.ts';
+import { onlyIncrement } from '../../src/lib/api/kv/counters.ts';
+import type { BatchEntry } from '../../src/lib/api/kv/kv-types.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { COLD_MERGE_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import { Replica } from '../../src/node/core/shard/replica.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const increment = (key: string, by = 1n, lifetime = {}): BatchEntry => ({

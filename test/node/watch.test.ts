@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyAfter, utf8 } from '../../src/kernel/bytes.ts';
-import type { WatchResult } from '../../src/kernel/kv/watch-types.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { History } from '../../src/node/kv/state/history/history.ts';
-import { PartialOutageError } from '../../src/node/kv/watch/partial-outage.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
+import type { WatchResult } from '../../src/lib/api/kv/watch-types.ts';
+import { keyAfter, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { History } from '../../src/node/features/kv/state/history/history.ts';
+import { PartialOutageError } from '../../src/node/features/kv/watch/partial-outage.ts';
 import { Admission } from '../../src/node/server/admission.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const HISTORY = 0x13;

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { SystemClock } from '../../src/kernel/clock.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
 import { type ApiServer, connectApiServer } from '../../src/operator/kube/api-server.ts';
 import { findCredentials } from '../../src/operator/kube/credentials.ts';
 import { KINDS, type Kind, KubeError } from '../../src/operator/kube/kube-client.ts';

@@ -7,7 +7,7 @@
 // schemas, so it neither rejects unknown fields nor fills in defaults.
 
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type JsonObject } from '../../src/kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../src/lib/kernel/json-reader.ts';
 
 /** The merge keys of each list, by the list's name. */
 const LIST_KEYS: Readonly<Record<string, readonly string[]>> = {

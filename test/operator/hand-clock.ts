@@ -1,6 +1,6 @@
 // A manually advanced clock, for tests of code that has long timeouts and uses real sockets.
 
-import type { Clock, Timer } from '../../src/kernel/clock.ts';
+import type { Clock, Timer } from '../../src/lib/kernel/clock.ts';
 
 interface Alarm {
   readonly at: number;

@@ -12,7 +12,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type JsonObject } from '../../src/kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../src/lib/kernel/json-reader.ts';
 import { KINDS, type Kind, type ObjectKey } from '../../src/operator/kube/kube-client.ts';
 import { formatKey, keyOf } from '../../src/operator/kube/object-key.ts';
 import type { KubeObject } from '../../src/operator/kube/objects.ts';

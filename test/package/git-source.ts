@@ -4,7 +4,7 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { objectIn, parseObject, stringIn } from '../../src/kernel/json-reader.ts';
+import { objectIn, parseObject, stringIn } from '../../src/lib/kernel/json-reader.ts';
 import { mustRun } from '../chaos/tools.ts';
 import { copyWorkTree } from './work-tree.ts';
 

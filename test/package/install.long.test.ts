@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { objectIn, parseObject, stringIn } from '../../src/kernel/json-reader.ts';
+import { objectIn, parseObject, stringIn } from '../../src/lib/kernel/json-reader.ts';
 import { mustRun } from '../chaos/tools.ts';
 import {
   assertGracefulExit,

@@ -3,7 +3,7 @@
 
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { objectIn, parseObject } from '../../src/kernel/json-reader.ts';
+import { objectIn, parseObject } from '../../src/lib/kernel/json-reader.ts';
 import { mustRun } from '../chaos/tools.ts';
 import { packWorkTree, REPOSITORY } from './work-tree.ts';
 

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { ISOLATED_AWS_ENVIRONMENT } from '../../src/backup/testing/aws-isolation.ts';
+import { ISOLATED_AWS_ENVIRONMENT } from '../../src/lib/backup/testing/aws-isolation.ts';
 import { mustRun, runTool } from '../chaos/tools.ts';
 import { Relay } from '../client/relay.ts';
 import { LocalCluster } from '../process/local-cluster.ts';

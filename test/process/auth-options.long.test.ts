@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { TestAuthority, writeTlsDirectory } from '../../src/tls/testing/test-authority.ts';
+import { TestAuthority, writeTlsDirectory } from '../../src/lib/tls/testing/test-authority.ts';
 import { samplesIn, sumOf } from './metric-samples.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { performance } from 'node:perf_hooks';
 import { after, describe, test } from 'node:test';
 import { connect } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { readShards, storeIdOf } from './cluster-views.ts';
 import { call, callJson } from './http-calls.ts';
 import { PlainNodes } from './plain-nodes.ts';

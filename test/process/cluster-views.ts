@@ -1,8 +1,8 @@
 // Reads the stores and shards that the nodes report, and checks that all shards are fully
 // replicated.
 
-import { must } from '../../src/kernel/assert.ts';
-import { isObject } from '../../src/kernel/json-reader.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { isObject } from '../../src/lib/kernel/json-reader.ts';
 import { callJson } from './http-calls.ts';
 import { until } from './until.ts';
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { cp, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, describe, test } from 'node:test';
-import { NODE_EXIT_CODES } from '../../src/kernel/cluster/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../src/lib/kernel/cluster/node-exit-codes.ts';
 import { readShards } from './cluster-views.ts';
 import { findFreePorts, giveBackPorts } from './free-ports.ts';
 import { call } from './http-calls.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { batchBodyBytesMax, DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { field, GrpcConnection, http, operate } from './raw-protocols.ts';

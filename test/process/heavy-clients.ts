@@ -11,13 +11,13 @@ import {
 import { connect, type Socket } from 'node:net';
 import { Client } from '../../src/client/client.ts';
 import { dialGrpc, dialTcpOn } from '../../src/client/ports.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { SystemRandom } from '../../src/kernel/random.ts';
-import { KV } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
-import { OperateRequest } from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import { FRAME_KINDS, smallFrame } from '../../src/wire/streams/frame-reader.ts';
-import { FRAMES_PREFACE } from '../../src/wire/tcp/first-bytes.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { SystemRandom } from '../../src/lib/kernel/random.ts';
+import { KV } from '../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { OperateRequest } from '../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { FRAME_KINDS, smallFrame } from '../../src/lib/wire/streams/frame-reader.ts';
+import { FRAMES_PREFACE } from '../../src/lib/wire/tcp/first-bytes.ts';
 
 export const OPERATE_PATH = '/matrixkv.v1.Operations/Operate';
 const TIMEOUT_MS = 100_000;

@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
-import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
-import { checkLinearizable } from '../../src/verify/linearizable.ts';
+import { between, chance, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
+import { checkLinearizable } from '../../src/lib/verify/linearizable.ts';
 import { readShards, readStores, replicationProblem } from './cluster-views.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import { RecordedClients } from './recorded-clients.ts';

@@ -1,12 +1,12 @@
 // Sends the same key-value requests over each way into a node.
 
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { KV } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { KV } from '../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import {
   OperateRequest,
   type OperationInit,
-} from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import type { Method } from '../../src/wire/protobuf/service.ts';
+} from '../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import type { Method } from '../../src/lib/wire/protobuf/service.ts';
 import { GrpcConnection, http, operate } from './raw-protocols.ts';
 
 /** Each way, and the protocol under which its requests count. */

@@ -5,10 +5,10 @@ import assert from 'node:assert/strict';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { readPeakBytes, resetPeakBytes } from '../../bench/process-usage.ts';
 import { connect } from '../../src/client/connect.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { ScanRequest } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
-import { Operation } from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { ScanRequest } from '../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { Operation } from '../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import {
   type Carrier,

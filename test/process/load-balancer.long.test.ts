@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { runMkv } from '../../src/cli/testing/run-mkv.ts';
-import { TestAuthority, writeTlsDirectory } from '../../src/tls/testing/test-authority.ts';
+import { TestAuthority, writeTlsDirectory } from '../../src/lib/tls/testing/test-authority.ts';
 import { countEtcdKeys, OUTSIDE_PREFIX, useLibrary, useNativeClients } from './outside-clients.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';

@@ -4,7 +4,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readRunState } from '../../src/cli/local/run-file.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { findFreePorts } from './free-ports.ts';
 import { type Ended, isAlive, kill, type Started, startProgram } from './started-processes.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';

@@ -4,15 +4,15 @@ import assert from 'node:assert/strict';
 import { closeSync, constants, openSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { createObserver } from '../../src/node/observer.ts';
-import { LogOutput, QUEUE_BYTES_MAX } from '../../src/telemetry/log-output.ts';
+import { LogOutput, QUEUE_BYTES_MAX } from '../../src/lib/telemetry/log-output.ts';
+import { createObserver } from '../../src/node/wiring/observer.ts';
 import { HandClock } from '../operator/hand-clock.ts';
 import { type BlockedOutput, fullPipe, LINUX_ONLY, redirecting } from './broken-outputs.ts';
 import { startProgram } from './started-processes.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';
 import { until } from './until.ts';
 
-const STREAMS = new URL('../../src/telemetry/standard-streams.ts', import.meta.url);
+const STREAMS = new URL('../../src/lib/telemetry/standard-streams.ts', import.meta.url);
 
 function programWith(body: string): readonly string[] {
   const start = `const streams = (await import('${STREAMS}')).openStandardStreams();`;

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { NODE_EXIT_CODES } from '../../src/kernel/cluster/node-exit-codes.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { NODE_EXIT_CODES } from '../../src/lib/kernel/cluster/node-exit-codes.ts';
 import { readStores, replicationProblem } from './cluster-views.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import {

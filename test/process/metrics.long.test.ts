@@ -9,10 +9,10 @@ import {
   declaredIn,
   METRICS_PAGE,
 } from '../../scripts/generate-metrics-reference.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { LogOutput } from '../../src/lib/telemetry/log-output.ts';
+import { observeProgram } from '../../src/lib/telemetry/program-observer.ts';
 import { DROPPED_LOG_LINES, LOOP_DELAY, OPERATOR_METRICS } from '../../src/operator/metrics.ts';
-import { LogOutput } from '../../src/telemetry/log-output.ts';
-import { observeProgram } from '../../src/telemetry/program-observer.ts';
 import { findProgram } from '../deploy/programs.ts';
 import { ALL_WAYS, REQUESTS, send, WAYS } from './kv-requests.ts';
 import { nonZero, type Sample, samplesIn, sumOf } from './metric-samples.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { findFreeAddress } from '../../src/node/transport/testing/free-address.ts';
+import { findFreeAddress } from '../../src/node/core/transport/testing/free-address.ts';
 
 const MKV = fileURLToPath(new URL('../../bin/mkv.js', import.meta.url));
 const NOBODY = await findFreeAddress();

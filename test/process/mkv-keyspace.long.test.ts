@@ -8,12 +8,12 @@ import { after, before, test } from 'node:test';
 import { EtcdClient } from '../../src/cli/keyspace/copy/etcd-client.ts';
 import { httpKeyspaceService } from '../../src/cli/keyspace/http-keyspaces.ts';
 import { runMkv } from '../../src/cli/testing/run-mkv.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import type { KeyspaceCursor, KeyspaceKey } from '../../src/kernel/keyspace/keyspace-service.ts';
-import { findFreeAddress } from '../../src/node/transport/testing/free-address.ts';
-import { KV, Lease } from '../../src/wire/gen/etcd/rpc_pb.ts';
-import { UnaryChannel } from '../../src/wire/grpc/unary-channel.ts';
+import type { KeyspaceCursor, KeyspaceKey } from '../../src/lib/api/keyspace/keyspace-service.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { KV, Lease } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { UnaryChannel } from '../../src/lib/wire/grpc/unary-channel.ts';
+import { findFreeAddress } from '../../src/node/core/transport/testing/free-address.ts';
 import { MkvNode } from './mkv-node.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';
 

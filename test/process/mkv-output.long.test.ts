@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { connect } from '../../src/client/connect.ts';
+import { headerLine } from '../../src/lib/verify/history-file.ts';
 import {
   type MemoryNodeOptions,
   startMemoryNode,
 } from '../../src/node/server/testing/memory-node.ts';
-import { headerLine } from '../../src/verify/history-file.ts';
 import { FaultyKv } from '../verify/faulty-kv.ts';
 import { closedPipe, LINUX_ONLY } from './broken-outputs.ts';
 import { startProgram } from './started-processes.ts';

@@ -6,7 +6,7 @@ import { writeFile } from 'node:fs/promises';
 import { after, test } from 'node:test';
 import { SAME_PRESS_MS } from '../../src/cli/interrupts.ts';
 import { connect } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { MKV } from './local-cluster.ts';
 import { MkvNode, untilOutput } from './mkv-node.ts';
 import { isAlive, type Started, startProgram } from './started-processes.ts';

@@ -11,8 +11,8 @@ import { connect as connectTls } from 'node:tls';
 import { promisify } from 'node:util';
 import { runMkv } from '../../src/cli/testing/run-mkv.ts';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { KV } from '../../src/wire/gen/etcd/rpc_pb.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { KV } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
 
 export const OUTSIDE_PREFIX = 'outside/';
 const CALL_MS = 60_000;

@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { RUNTIME_FLAGS } from '../../src/cli/runtime-flags.ts';
-import { assert, must } from '../../src/kernel/assert.ts';
+import { assert, must } from '../../src/lib/kernel/assert.ts';
 import { findFreePorts, giveBackPorts } from './free-ports.ts';
 import { call } from './http-calls.ts';
 import { type Ended, type Started, type StartOptions, startProgram } from './started-processes.ts';

@@ -5,15 +5,18 @@ import { Agent, request } from 'node:http';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { view } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { type OperateResponse, Operations } from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import { toMethodDefinition } from '../../src/wire/grpc/grpc.ts';
-import { dialDuplex } from '../../src/wire/grpc/grpc-streams.ts';
-import { decodeError } from '../../src/wire/protobuf/error-codec.ts';
-import { ERROR_TRAILER } from '../../src/wire/protobuf/status.ts';
-import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/wire/streams/link.ts';
-import { dialTcp, toStreamMethod } from '../../src/wire/tcp/tcp-streams.ts';
+import { view } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import {
+  type OperateResponse,
+  Operations,
+} from '../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { toMethodDefinition } from '../../src/lib/wire/grpc/grpc.ts';
+import { dialDuplex } from '../../src/lib/wire/grpc/grpc-streams.ts';
+import { decodeError } from '../../src/lib/wire/protobuf/error-codec.ts';
+import { ERROR_TRAILER } from '../../src/lib/wire/protobuf/status.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/lib/wire/streams/link.ts';
+import { dialTcp, toStreamMethod } from '../../src/lib/wire/tcp/tcp-streams.ts';
 
 /** A length-delimited protobuf field with a number below 16. */
 export function field(number: number, ...parts: readonly Uint8Array[]): Buffer {

@@ -1,8 +1,8 @@
 // Performs one operation of a history as an HTTP call to /v1/kv, and classifies the outcome as a
 // result, a definite failure, or unknown.
 
-import type { Precondition } from '../../src/kernel/kv/kv-types.ts';
-import type { Action, Ending, Result } from '../../src/verify/history.ts';
+import type { Precondition } from '../../src/lib/api/kv/kv-types.ts';
+import type { Action, Ending, Result } from '../../src/lib/verify/history.ts';
 import { CallFailure, call, type Reply } from './http-calls.ts';
 
 export interface RecordedCall {

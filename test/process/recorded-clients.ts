@@ -2,10 +2,10 @@
 // crash. All requests and responses go into one history for the linearizability checker.
 
 import { performance } from 'node:perf_hooks';
-import { must } from '../../src/kernel/assert.ts';
-import { between, fork, type Random } from '../../src/kernel/random.ts';
-import { History, type Result } from '../../src/verify/history.ts';
-import { randomAction } from '../../src/verify/random-actions.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { between, fork, type Random } from '../../src/lib/kernel/random.ts';
+import { History, type Result } from '../../src/lib/verify/history.ts';
+import { randomAction } from '../../src/lib/verify/random-actions.ts';
 import { performCall } from './recorded-call.ts';
 import { pause } from './until.ts';
 

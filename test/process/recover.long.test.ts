@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { NODE_EXIT_CODES } from '../../src/kernel/cluster/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../src/lib/kernel/cluster/node-exit-codes.ts';
 import { readShards, readStores, replicationProblem } from './cluster-views.ts';
 import { findFreePorts } from './free-ports.ts';
 import { call } from './http-calls.ts';

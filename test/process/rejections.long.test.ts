@@ -5,7 +5,7 @@ import { chmod, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, test } from 'node:test';
-import { NODE_EXIT_CODES } from '../../src/kernel/cluster/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../src/lib/kernel/cluster/node-exit-codes.ts';
 import { call, callJson } from './http-calls.ts';
 import { type CommandResult, LocalCluster, mkv } from './local-cluster.ts';
 import { PlainNodes } from './plain-nodes.ts';

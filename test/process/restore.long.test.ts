@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Policy } from '../../src/auth/policy.ts';
-import { fitsSizeLimit } from '../../src/auth/policy-limits.ts';
-import { encodeEntries } from '../../src/backup/api/entries.ts';
 import { httpRestoreService } from '../../src/cli/backup/http-restore.ts';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
+import type { Policy } from '../../src/lib/auth/policy.ts';
+import { fitsSizeLimit } from '../../src/lib/auth/policy-limits.ts';
+import { encodeEntries } from '../../src/lib/backup/api/entries.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
 import { BACKUP, entriesOf, FLOOR } from '../node/restore-cluster.ts';
 import { mkv } from './local-cluster.ts';
 import { PlainNodes } from './plain-nodes.ts';

@@ -8,7 +8,7 @@ import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { FORWARDED_SIGNALS } from '../../src/telemetry/signals.ts';
+import { FORWARDED_SIGNALS } from '../../src/lib/telemetry/signals.ts';
 import { FakeApiServer } from '../operator/fake-api-server.ts';
 import { redirecting } from './broken-outputs.ts';
 import { findFreePorts } from './free-ports.ts';

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeEntries } from '../../src/backup/api/entries.ts';
 import { httpSnapshotService } from '../../src/cli/backup/http-snapshots.ts';
 import { connect } from '../../src/client/connect.ts';
-import { EMPTY, keyAfter, view } from '../../src/kernel/bytes.ts';
+import { decodeEntries } from '../../src/lib/backup/api/entries.ts';
+import { EMPTY, keyAfter, view } from '../../src/lib/kernel/bytes.ts';
 import { PlainNodes } from './plain-nodes.ts';
 
 const TIMEOUT_MS = 120_000;

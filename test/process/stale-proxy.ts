@@ -3,17 +3,19 @@
 
 import { createServer, request } from 'node:http';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { EMPTY, toMapKey } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
 import type {
   GetResult,
   KeyWrite,
   ScanRequest,
   WriteResult,
-} from '../../src/kernel/kv/kv-types.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import type { KvService } from '../../src/node/kv/kv-service.ts';
+} from '../../src/lib/api/kv/kv-types.ts';
+import { EMPTY, toMapKey } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { NOOP_EVENTS } from '../../src/lib/wire/streams/link.ts';
+import { TcpWire } from '../../src/node/core/transport/tcp-wire.ts';
+import type { KvService } from '../../src/node/features/kv/kv-service.ts';
 import { Admission } from '../../src/node/server/admission.ts';
 import { ClientStream } from '../../src/node/server/grpc/client-stream.ts';
 import { GrpcKv } from '../../src/node/server/grpc/grpc-kv.ts';
@@ -21,8 +23,6 @@ import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
 import { RequestMetrics } from '../../src/node/server/request-metrics.ts';
 import { SharedPort } from '../../src/node/server/shared-port.ts';
 import { openAccess } from '../../src/node/server/testing/open-access.ts';
-import { TcpWire } from '../../src/node/transport/tcp-wire.ts';
-import { NOOP_EVENTS } from '../../src/wire/streams/link.ts';
 
 export interface StaleProxy {
   readonly url: string;

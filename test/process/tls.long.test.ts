@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
 import { connect } from '../../src/client/connect.ts';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import {
   DAY_MS,
   TestAuthority,
   type TestCredentials,
   writeTlsDirectory,
-} from '../../src/tls/testing/test-authority.ts';
+} from '../../src/lib/tls/testing/test-authority.ts';
 import { samplesIn, sumOf } from './metric-samples.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import type { Started } from './started-processes.ts';

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { isObject } from '../../src/kernel/json-reader.ts';
+import { isObject } from '../../src/lib/kernel/json-reader.ts';
 import { leaderNameOf } from './cluster-views.ts';
 import { callJson } from './http-calls.ts';
 import { LocalCluster, mkv } from './local-cluster.ts';

@@ -5,14 +5,14 @@ import { type RequestOptions, request } from 'node:https';
 import { after, test } from 'node:test';
 import { createSecureContext } from 'node:tls';
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
-import { utf8, view } from '../../src/kernel/bytes.ts';
+import { utf8, view } from '../../src/lib/kernel/bytes.ts';
+import { TestAuthority, writeTlsDirectory } from '../../src/lib/tls/testing/test-authority.ts';
 import {
   type GrpcWatch,
   type HttpWatch,
   openGrpcWatch,
   openHttpWatch,
 } from '../../src/node/server/testing/watch-clients.ts';
-import { TestAuthority, writeTlsDirectory } from '../../src/tls/testing/test-authority.ts';
 import { samplesIn, sumOf } from './metric-samples.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';

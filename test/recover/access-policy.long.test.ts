@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY_POLICY, type Policy } from '../../src/auth/policy.ts';
-import { SAMPLE_CHANGES, SAMPLE_POLICY } from '../../src/auth/testing/sample-policy.ts';
-import { must } from '../../src/kernel/assert.ts';
-import { SUPPORTED_CLUSTER_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import { encodeIdent, readIdent } from '../../src/node/disk-identity/ident.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import { identKey } from '../../src/node/storage/keys.ts';
-import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
+import { EMPTY_POLICY, type Policy } from '../../src/lib/auth/policy.ts';
+import { SAMPLE_CHANGES, SAMPLE_POLICY } from '../../src/lib/auth/testing/sample-policy.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import { identKey } from '../../src/node/core/storage/keys.ts';
+import { MemoryEngine } from '../../src/node/core/storage/testing/memory-engine.ts';
+import { encodeIdent, readIdent } from '../../src/node/integrity/disk-identity/ident.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import { describePlan } from '../../src/recover/describe-plan.ts';

@@ -3,16 +3,26 @@
 // splits.
 
 import assert from 'node:assert/strict';
-import { describeBytes, equalBytes, type KeyRange, rangeContains } from '../../src/kernel/bytes.ts';
-import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
-import { isKeyspaceShard } from '../../src/kernel/keyspace/keyspace-name.ts';
-import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
-import { decodeMachineRecord } from '../../src/node/kv/state/machine-record.ts';
-import { decodeValue } from '../../src/node/kv/state/record.ts';
-import { readMeta } from '../../src/node/shard/shard-records.ts';
-import type { Engine } from '../../src/node/storage/engine.ts';
-import { dataKey, dataRange, machineStateKey, userKeyOf } from '../../src/node/storage/keys.ts';
-import { OverlayBatch } from '../../src/node/storage/overlay-batch.ts';
+import { isKeyspaceShard } from '../../src/lib/api/keyspace/keyspace-name.ts';
+import {
+  describeBytes,
+  equalBytes,
+  type KeyRange,
+  rangeContains,
+} from '../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD } from '../../src/lib/kernel/ids.ts';
+import { readMeta } from '../../src/node/core/shard/shard-records.ts';
+import type { Engine } from '../../src/node/core/storage/engine.ts';
+import {
+  dataKey,
+  dataRange,
+  machineStateKey,
+  userKeyOf,
+} from '../../src/node/core/storage/keys.ts';
+import { OverlayBatch } from '../../src/node/core/storage/overlay-batch.ts';
+import { KvMachine } from '../../src/node/features/kv/state/kv-machine.ts';
+import { decodeMachineRecord } from '../../src/node/features/kv/state/machine-record.ts';
+import { decodeValue } from '../../src/node/features/kv/state/record.ts';
 import type { NodeReport } from '../../src/recover/node-report.ts';
 import { settle } from '../../src/recover/settle.ts';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { must } from '../../src/kernel/assert.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { runRecover } from '../../src/recover/program.ts';
 import { readShards, readStores, replicationProblem } from '../process/cluster-views.ts';
 import { call } from '../process/http-calls.ts';

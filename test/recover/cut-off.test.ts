@@ -3,31 +3,31 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must } from '../../src/kernel/assert.ts';
-import { rangeContains, utf8, view } from '../../src/kernel/bytes.ts';
-import { NO_FACTS } from '../../src/kernel/cluster/membership.ts';
-import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
-import { encodeIdent } from '../../src/node/disk-identity/ident.ts';
-import { encodeCommand as encodeKvCommand } from '../../src/node/kv/state/commands.ts';
-import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
-import { decodeValue, encodeValue } from '../../src/node/kv/state/record.ts';
-import { encodeShardCommand } from '../../src/node/kv/state/shard-command.ts';
-import { clientId, putOf, stampOf } from '../../src/node/kv/testing/machine-harness.ts';
-import { encodeCommand } from '../../src/node/prophet/state/commands.ts';
-import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
-import { putEntries } from '../../src/node/shard/log-store.ts';
-import { replicaOn, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { putTombstone, readMeta } from '../../src/node/shard/shard-records.ts';
-import { writeFirstState } from '../../src/node/shard/split-apply.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { rangeContains, utf8, view } from '../../src/lib/kernel/bytes.ts';
+import { NO_FACTS } from '../../src/lib/kernel/cluster/membership.ts';
+import { PROPHET_SHARD } from '../../src/lib/kernel/ids.ts';
+import { putEntries } from '../../src/node/core/shard/log-store.ts';
+import { replicaOn, type ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
+import { putTombstone, readMeta } from '../../src/node/core/shard/shard-records.ts';
+import { writeFirstState } from '../../src/node/core/shard/split-apply.ts';
 import {
   dataKey,
   garbageKey,
   identKey,
   metaCopyKey,
   metaKey,
-} from '../../src/node/storage/keys.ts';
-import { OverlayBatch } from '../../src/node/storage/overlay-batch.ts';
-import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
+} from '../../src/node/core/storage/keys.ts';
+import { OverlayBatch } from '../../src/node/core/storage/overlay-batch.ts';
+import { MemoryEngine } from '../../src/node/core/storage/testing/memory-engine.ts';
+import { encodeCommand as encodeKvCommand } from '../../src/node/features/kv/state/commands.ts';
+import { KvMachine } from '../../src/node/features/kv/state/kv-machine.ts';
+import { decodeValue, encodeValue } from '../../src/node/features/kv/state/record.ts';
+import { encodeShardCommand } from '../../src/node/features/kv/state/shard-command.ts';
+import { clientId, putOf, stampOf } from '../../src/node/features/kv/testing/machine-harness.ts';
+import { encodeIdent } from '../../src/node/integrity/disk-identity/ident.ts';
+import { encodeCommand } from '../../src/node/prophet/state/commands.ts';
+import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import { describePlan } from '../../src/recover/describe-plan.ts';

@@ -2,25 +2,28 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareBytes, EMPTY, rangeContains, toMapKey, utf8 } from '../../src/kernel/bytes.ts';
-import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
-import { keyspaceOf } from '../../src/kernel/keyspace/keyspace-name.ts';
-import { isReserved, NATIVE_END } from '../../src/kernel/kv/native-range.ts';
-import { revisionFloorAt } from '../../src/kernel/kv/version-floor.ts';
-import { KeyspaceMachine } from '../../src/node/etcd/state/keyspace-machine.ts';
-import { engineReader } from '../../src/node/kv/testing/machine-harness.ts';
-import type { NodeConfig } from '../../src/node/node-config.ts';
-import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { putTombstone } from '../../src/node/shard/shard-records.ts';
-import { applyStateKey, logKey } from '../../src/node/storage/keys.ts';
-import { OverlayBatch } from '../../src/node/storage/overlay-batch.ts';
-import { MemoryEngine, type MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
+import { keyspaceOf } from '../../src/lib/api/keyspace/keyspace-name.ts';
+import { isReserved, NATIVE_END } from '../../src/lib/api/kv/native-range.ts';
+import { revisionFloorAt } from '../../src/lib/api/kv/version-floor.ts';
+import { compareBytes, EMPTY, rangeContains, toMapKey, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD } from '../../src/lib/kernel/ids.ts';
+import { KV } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import type { ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
+import { putTombstone } from '../../src/node/core/shard/shard-records.ts';
+import { applyStateKey, logKey } from '../../src/node/core/storage/keys.ts';
+import { OverlayBatch } from '../../src/node/core/storage/overlay-batch.ts';
+import {
+  MemoryEngine,
+  type MemoryState,
+} from '../../src/node/core/storage/testing/memory-engine.ts';
+import { KeyspaceMachine } from '../../src/node/features/etcd/state/keyspace-machine.ts';
+import { engineReader } from '../../src/node/features/kv/testing/machine-harness.ts';
+import type { NodeConfig } from '../../src/node/wiring/node-config.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { decodeFile, encodeFile } from '../../src/recover/checksummed-file.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import { describePlan } from '../../src/recover/describe-plan.ts';
 import { makePlan, type Plan, type PlanRequest } from '../../src/recover/plan.ts';
-import { KV } from '../../src/wire/gen/etcd/rpc_pb.ts';
 import { ALL, startKeyspaces } from '../node/keyspace-cluster.ts';
 
 type Disks = Readonly<Record<string, MemoryState>>;

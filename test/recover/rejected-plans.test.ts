@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY } from '../../src/kernel/bytes.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
-import { openIdent } from '../../src/node/disk-identity/ident.ts';
-import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
+import { EMPTY } from '../../src/lib/kernel/bytes.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
+import { MemoryEngine } from '../../src/node/core/storage/testing/memory-engine.ts';
+import { openIdent } from '../../src/node/integrity/disk-identity/ident.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import { makePlan } from '../../src/recover/plan.ts';

@@ -2,12 +2,12 @@
 // that they serve the entire key space.
 
 import assert from 'node:assert/strict';
-import { must } from '../../src/kernel/assert.ts';
-import { EMPTY } from '../../src/kernel/bytes.ts';
-import { fork, SeededRandom } from '../../src/kernel/random.ts';
-import type { CallContext } from '../../src/node/routing/call-context.ts';
-import type { Engine } from '../../src/node/storage/engine.ts';
-import { MemoryNetwork } from '../../src/node/transport/testing/memory-wire.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { EMPTY } from '../../src/lib/kernel/bytes.ts';
+import { fork, SeededRandom } from '../../src/lib/kernel/random.ts';
+import type { CallContext } from '../../src/node/core/routing/call-context.ts';
+import type { Engine } from '../../src/node/core/storage/engine.ts';
+import { MemoryNetwork } from '../../src/node/core/transport/testing/memory-wire.ts';
 import type { Plan } from '../../src/recover/plan.ts';
 import { NOTHING_LOST } from '../sim/faults/fault-plan.ts';
 import type { SimulatedNode } from '../sim/world/machine.ts';

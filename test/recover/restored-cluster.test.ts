@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { versionFloorAt } from '../../src/kernel/kv/version-floor.ts';
-import { KvMachine } from '../../src/node/kv/state/kv-machine.ts';
-import { engineReader } from '../../src/node/kv/testing/machine-harness.ts';
-import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
+import { versionFloorAt } from '../../src/lib/api/kv/version-floor.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { MemoryEngine } from '../../src/node/core/storage/testing/memory-engine.ts';
+import { KvMachine } from '../../src/node/features/kv/state/kv-machine.ts';
+import { engineReader } from '../../src/node/features/kv/testing/machine-harness.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import { describePlan } from '../../src/recover/describe-plan.ts';

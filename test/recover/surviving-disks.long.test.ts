@@ -4,12 +4,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { every } from '../../src/kernel/clock.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { NO_ID } from '../../src/kernel/ids.ts';
-import { chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
-import type { Engine } from '../../src/node/storage/engine.ts';
-import { dataRange } from '../../src/node/storage/keys.ts';
+import { every } from '../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { NO_ID } from '../../src/lib/kernel/ids.ts';
+import { chance, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
+import type { Engine } from '../../src/node/core/storage/engine.ts';
+import { dataRange } from '../../src/node/core/storage/keys.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import type { NodeReport } from '../../src/recover/node-report.ts';

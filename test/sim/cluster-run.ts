@@ -1,8 +1,8 @@
 // One run of a cluster of real nodes. The tests, the command line and the seed search share it, so
 // that a seed means the same run everywhere.
 
-import { KEYSPACE_VERSION, RESTORE_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
+import { KEYSPACE_VERSION, RESTORE_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import { between, chance, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
 import { AccessAdministrator } from './auth/access-administrator.ts';
 import { foreignPeer } from './auth/foreign-peer.ts';
 import { POLICY_MAX_AGE_MS } from './auth/grant.ts';

@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must } from '../../src/kernel/assert.ts';
-import type { WriteResult } from '../../src/kernel/kv/kv-types.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
+import type { WriteResult } from '../../src/lib/api/kv/kv-types.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
+import { dataKey } from '../../src/node/core/storage/keys.ts';
 import { CALM_NETWORK, NOTHING_LOST } from './faults/fault-plan.ts';
 import { makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
 import { Scheduler } from './world/scheduler.ts';

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sleep } from '../../src/kernel/clock.ts';
-import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
-import { readMeta } from '../../src/node/shard/shard-records.ts';
+import { sleep } from '../../src/lib/kernel/clock.ts';
+import { PROPHET_SHARD } from '../../src/lib/kernel/ids.ts';
+import { readMeta } from '../../src/node/core/shard/shard-records.ts';
 import { once, runScene } from './scenario.ts';
 import type { RunSeen } from './simulation.ts';
 import { SimulatedClock } from './world/simulated-clock.ts';

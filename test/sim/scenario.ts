@@ -1,8 +1,8 @@
 // Runs a scripted list of faults on an otherwise reliable network and disks, to test the impact of
 // one kind of fault and the state of the cluster afterwards.
 
+import type { Operation } from '../../src/lib/verify/history.ts';
 import type { ProphetState } from '../../src/node/prophet/state/command-checks.ts';
-import type { Operation } from '../../src/verify/history.ts';
 import { STEADY } from './clients/load.ts';
 import { AUTH, actorsOf, DAMAGE, EVERY_RUN, lossesOf } from './cluster-run.ts';
 import type { Errands } from './faults/administrator.ts';

@@ -1,10 +1,10 @@
 // One complete run of a seed: nodes and clients under faults, then healing, after which every node
 // must serve within a time limit, and finally the check of the history.
 
-import { fork, type Random, SeededRandom } from '../../src/kernel/random.ts';
-import type { Engine } from '../../src/node/storage/engine.ts';
-import { History, type Operation } from '../../src/verify/history.ts';
-import { checkLinearizable } from '../../src/verify/linearizable.ts';
+import { fork, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
+import { History, type Operation } from '../../src/lib/verify/history.ts';
+import { checkLinearizable } from '../../src/lib/verify/linearizable.ts';
+import type { Engine } from '../../src/node/core/storage/engine.ts';
 import { type Load, STEADY } from './clients/load.ts';
 import { Workload } from './clients/workload.ts';
 import { Administrator, type Errands } from './faults/administrator.ts';

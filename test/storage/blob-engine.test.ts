@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { must } from '../../src/kernel/assert.ts';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { chance, generateBytes, type Random, SeededRandom } from '../../src/kernel/random.ts';
-import { BlobEngine } from '../../src/node/storage/blob-engine/blob-engine.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { chance, generateBytes, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
+import { BlobEngine } from '../../src/node/core/storage/blob-engine/blob-engine.ts';
 import {
   CorruptRecordError,
   checksummedRecord,
   openRecord,
-} from '../../src/node/storage/checksum.ts';
-import type { Engine, ScanOptions, WriteOperation } from '../../src/node/storage/engine.ts';
-import { blobListKey, blobUsageKey, dataKey, identKey } from '../../src/node/storage/keys.ts';
-import { engineSuite } from '../../src/node/storage/testing/engine-suite.ts';
-import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
+} from '../../src/node/core/storage/checksum.ts';
+import type { Engine, ScanOptions, WriteOperation } from '../../src/node/core/storage/engine.ts';
+import { blobListKey, blobUsageKey, dataKey, identKey } from '../../src/node/core/storage/keys.ts';
+import { engineSuite } from '../../src/node/core/storage/testing/engine-suite.ts';
+import { MemoryEngine, MemoryState } from '../../src/node/core/storage/testing/memory-engine.ts';
 import { bytesIn, SimulatedBlobFiles } from '../sim/world/simulated-blob-files.ts';
 import type { FileContents, LateWrite } from '../sim/world/simulated-files.ts';
 

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { openStorage } from '../../src/node/storage/open-storage.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { openStorage } from '../../src/node/core/storage/open-storage.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
 const FIRST = { LOCK: '', LOG: '', CURRENT: 'MANIFEST-000001\n' };

@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { between, SeededRandom } from '../../src/kernel/random.ts';
-import { readLoss } from '../../src/node/storage/loss-record.ts';
-import { openStorage } from '../../src/node/storage/open-storage.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { between, SeededRandom } from '../../src/lib/kernel/random.ts';
+import { readLoss } from '../../src/node/core/storage/loss-record.ts';
+import { openStorage } from '../../src/node/core/storage/open-storage.ts';
 import { startProgram } from '../process/started-processes.ts';
 import { until } from '../process/until.ts';
 

@@ -5,11 +5,11 @@
 import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { generateBytes, type Random, SeededRandom } from '../../src/kernel/random.ts';
-import { checksummedRecord } from '../../src/node/storage/checksum.ts';
-import type { Engine } from '../../src/node/storage/engine.ts';
-import { identKey } from '../../src/node/storage/keys.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { generateBytes, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
+import { checksummedRecord } from '../../src/node/core/storage/checksum.ts';
+import type { Engine } from '../../src/node/core/storage/engine.ts';
+import { identKey } from '../../src/node/core/storage/keys.ts';
 
 export type Damage = 'cut' | 'flip';
 

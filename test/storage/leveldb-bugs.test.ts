@@ -5,11 +5,11 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import type { WriteOperation } from '../../src/node/storage/engine.ts';
-import { LevelEngine, type LevelTuning } from '../../src/node/storage/level-engine.ts';
-import { readLogRecords } from '../../src/node/storage/level-files/log-records.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import type { WriteOperation } from '../../src/node/core/storage/engine.ts';
+import { LevelEngine, type LevelTuning } from '../../src/node/core/storage/level-engine.ts';
+import { readLogRecords } from '../../src/node/core/storage/level-files/log-records.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
 const ALL = { start: EMPTY, end: EMPTY };

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { SystemClock, yieldToEventLoop } from '../../src/kernel/clock.ts';
-import { type Random, SeededRandom } from '../../src/kernel/random.ts';
-import { METRICS } from '../../src/node/metrics.ts';
-import type { Survives, WriteOperation } from '../../src/node/storage/engine.ts';
-import { dataKey, logKey, probeKey } from '../../src/node/storage/keys.ts';
-import { LoggedEngine } from '../../src/node/storage/logged-engine/logged-engine.ts';
-import { engineSuite } from '../../src/node/storage/testing/engine-suite.ts';
-import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
-import { MetricValues } from '../../src/telemetry/metric-values.ts';
+import { SystemClock, yieldToEventLoop } from '../../src/lib/kernel/clock.ts';
+import { type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
+import { MetricValues } from '../../src/lib/telemetry/metric-values.ts';
+import type { Survives, WriteOperation } from '../../src/node/core/storage/engine.ts';
+import { dataKey, logKey, probeKey } from '../../src/node/core/storage/keys.ts';
+import { LoggedEngine } from '../../src/node/core/storage/logged-engine/logged-engine.ts';
+import { engineSuite } from '../../src/node/core/storage/testing/engine-suite.ts';
+import { MemoryEngine, MemoryState } from '../../src/node/core/storage/testing/memory-engine.ts';
+import { METRICS } from '../../src/node/wiring/metrics.ts';
 import { HandClock } from '../operator/hand-clock.ts';
 import { PowerlessFiles } from './powerless-files.ts';
 

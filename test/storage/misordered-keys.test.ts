@@ -6,12 +6,12 @@ import { utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { generateBytes, SeededRandom } from '../../src/kernel/random.ts';
-import { LevelEngine } from '../../src/node/storage/level-engine.ts';
-import { isRecentlyUpgraded } from '../../src/node/storage/open-storage.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { generateBytes, SeededRandom } from '../../src/lib/kernel/random.ts';
+import { LevelEngine } from '../../src/node/core/storage/level-engine.ts';
+import { isRecentlyUpgraded } from '../../src/node/core/storage/open-storage.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
 type Database = ClassicLevel<string, string>;

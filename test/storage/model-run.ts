@@ -3,13 +3,13 @@
 // compactions run.
 
 import assert from 'node:assert/strict';
-import { EMPTY, type KeyRange, keyAfter, utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { generateBytes, SeededRandom } from '../../src/kernel/random.ts';
-import type { Engine, EngineSnapshot, WriteOperation } from '../../src/node/storage/engine.ts';
-import { dataKey, dataRange, logKey } from '../../src/node/storage/keys.ts';
-import { openStorage } from '../../src/node/storage/open-storage.ts';
+import { EMPTY, type KeyRange, keyAfter, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { generateBytes, SeededRandom } from '../../src/lib/kernel/random.ts';
+import type { Engine, EngineSnapshot, WriteOperation } from '../../src/node/core/storage/engine.ts';
+import { dataKey, dataRange, logKey } from '../../src/node/core/storage/keys.ts';
+import { openStorage } from '../../src/node/core/storage/open-storage.ts';
 
 export interface ModelRunOptions {
   readonly directory: string;

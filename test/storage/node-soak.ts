@@ -2,7 +2,7 @@
 // It continuously reads back the keys at LevelDB's table boundaries, and all keys at the end.
 
 import assert from 'node:assert/strict';
-import { SeededRandom } from '../../src/kernel/random.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
 import { BulkKeys } from '../chaos/load/bulk-keys.ts';
 import { readBorders } from '../chaos/load/table-borders.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';

@@ -1,9 +1,9 @@
 // WAL files on a simulated disk that can lose power at any moment. Any subset of the sectors of a
 // write in flight may persist.
 
-import { must } from '../../src/kernel/assert.ts';
-import type { Random } from '../../src/kernel/random.ts';
-import type { LogFiles } from '../../src/node/storage/segment-log/log-files.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import type { Random } from '../../src/lib/kernel/random.ts';
+import type { LogFiles } from '../../src/node/core/storage/segment-log/log-files.ts';
 
 const SECTOR_BYTES = 512;
 

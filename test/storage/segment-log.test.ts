@@ -3,12 +3,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { must } from '../../src/kernel/assert.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
-import { type LogFiles, openLogFiles } from '../../src/node/storage/segment-log/log-files.ts';
-import { RECORDS_AT } from '../../src/node/storage/segment-log/segment-codec.ts';
-import { SegmentLog } from '../../src/node/storage/segment-log/segment-log.ts';
-import { trimLogFiles } from '../../src/node/storage/segment-log/trim-log-files.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
+import { type LogFiles, openLogFiles } from '../../src/node/core/storage/segment-log/log-files.ts';
+import { RECORDS_AT } from '../../src/node/core/storage/segment-log/segment-codec.ts';
+import { SegmentLog } from '../../src/node/core/storage/segment-log/segment-log.ts';
+import { trimLogFiles } from '../../src/node/core/storage/segment-log/trim-log-files.ts';
 import { PowerlessFiles } from './powerless-files.ts';
 
 const SEGMENT_BYTES = 4096;

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import type { WriteOperation } from '../../src/node/storage/engine.ts';
-import { dataKey, dataRange, logKey } from '../../src/node/storage/keys.ts';
-import { openStorage, type StorageOptions } from '../../src/node/storage/open-storage.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import type { WriteOperation } from '../../src/node/core/storage/engine.ts';
+import { dataKey, dataRange, logKey } from '../../src/node/core/storage/keys.ts';
+import { openStorage, type StorageOptions } from '../../src/node/core/storage/open-storage.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
 const DATA = dataRange({ start: EMPTY, end: EMPTY });

@@ -2,11 +2,11 @@
 // of each completed write. Tables and logs are small, so that kills hit every stage of their
 // lifecycle.
 
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { SystemClock } from '../../src/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { generateBytes, SeededRandom } from '../../src/kernel/random.ts';
-import { openStorage } from '../../src/node/storage/open-storage.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { generateBytes, SeededRandom } from '../../src/lib/kernel/random.ts';
+import { openStorage } from '../../src/node/core/storage/open-storage.ts';
 
 const [directory = ''] = process.argv.slice(2);
 const tuning = { writeBufferBytes: 100_000, fileBytes: 1 << 20 };

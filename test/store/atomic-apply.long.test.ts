@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCommand } from '../../src/node/kv/state/commands.ts';
-import { decodeApplyState, decodeMeta } from '../../src/node/shard/shard-records.ts';
-import { stateRangesOf } from '../../src/node/shard-kinds.ts';
-import { applyStateKey, metaKey } from '../../src/node/storage/keys.ts';
+import { decodeApplyState, decodeMeta } from '../../src/node/core/shard/shard-records.ts';
+import { applyStateKey, metaKey } from '../../src/node/core/storage/keys.ts';
+import { encodeCommand } from '../../src/node/features/kv/state/commands.ts';
+import { stateRangesOf } from '../../src/node/wiring/shard-kinds.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 

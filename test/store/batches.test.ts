@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import type { BatchResult, KeyWrite } from '../../src/kernel/kv/kv-types.ts';
-import type { BatchCommand } from '../../src/node/kv/state/commands.ts';
+import type { BatchResult, KeyWrite } from '../../src/lib/api/kv/kv-types.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import type { BatchCommand } from '../../src/node/features/kv/state/commands.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeCommand } from '../../src/node/kv/state/commands.ts';
-import { hardStateKey } from '../../src/node/storage/keys.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { hardStateKey } from '../../src/node/core/storage/keys.ts';
+import { encodeCommand } from '../../src/node/features/kv/state/commands.ts';
 import { envelope, HeldChunks, handMadeSnapshot, passing, shardMeta } from './hand-made.ts';
 import { StoreCluster } from './store-cluster.ts';
 

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeHardState } from '../../src/node/shard/shard-records.ts';
-import { hardStateKey } from '../../src/node/storage/keys.ts';
+import { decodeHardState } from '../../src/node/core/shard/shard-records.ts';
+import { hardStateKey } from '../../src/node/core/storage/keys.ts';
 import { envelope, shardMeta } from './hand-made.ts';
 import { StoreCluster } from './store-cluster.ts';
 

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { equalBytes } from '../../src/kernel/bytes.ts';
-import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
-import { stagingHeaderKey, stagingKey } from '../../src/node/storage/keys.ts';
+import { equalBytes } from '../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD } from '../../src/lib/kernel/ids.ts';
+import { stagingHeaderKey, stagingKey } from '../../src/node/core/storage/keys.ts';
 import { handMadeSnapshot, passing, shardMeta } from './hand-made.ts';
 import { StoreCluster } from './store-cluster.ts';
 

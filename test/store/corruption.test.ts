@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import { decodeHardState } from '../../src/node/shard/shard-records.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import { decodeHardState } from '../../src/node/core/shard/shard-records.ts';
 import {
   applyStateKey,
   dataKey,
@@ -16,7 +16,7 @@ import {
   sessionKey,
   stagingHeaderKey,
   stagingKey,
-} from '../../src/node/storage/keys.ts';
+} from '../../src/node/core/storage/keys.ts';
 import { envelope, shardMeta } from './hand-made.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCommand, type SplitCommand } from '../../src/node/kv/state/commands.ts';
+import { encodeCommand, type SplitCommand } from '../../src/node/features/kv/state/commands.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const CAPACITY = 1024;

@@ -2,10 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { equalBytes, utf8 } from '../../src/kernel/bytes.ts';
-import { COUNTER_KIND, INCREMENT, valueIn } from '../../src/node/shard/testing/counter-machine.ts';
-import { machineStateKey } from '../../src/node/storage/keys.ts';
-import { ShardAccess } from '../../src/node/store/shard-access.ts';
+import { equalBytes, utf8 } from '../../src/lib/kernel/bytes.ts';
+import {
+  COUNTER_KIND,
+  INCREMENT,
+  valueIn,
+} from '../../src/node/core/shard/testing/counter-machine.ts';
+import { machineStateKey } from '../../src/node/core/storage/keys.ts';
+import { ShardAccess } from '../../src/node/core/store/shard-access.ts';
 import { shardMeta } from './hand-made.ts';
 import { StoreCluster } from './store-cluster.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { MemberDisks, probeOwnGroup } from '../../src/node/disk-identity/member-disks.ts';
-import { AddressBook } from '../../src/node/prophet-client/address-book.ts';
-import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { MemoryEngine } from '../../src/node/core/storage/testing/memory-engine.ts';
+import { MemberDisks, probeOwnGroup } from '../../src/node/integrity/disk-identity/member-disks.ts';
+import { AddressBook } from '../../src/node/prophet/client/address-book.ts';
 import { envelope, shardMeta } from './hand-made.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 

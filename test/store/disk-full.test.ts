@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_DISK_THRESHOLDS, diskLevel } from '../../src/kernel/cluster/disk-level.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { SpaceLedger } from '../../src/node/disk/space-ledger.ts';
+import { DEFAULT_DISK_THRESHOLDS, diskLevel } from '../../src/lib/kernel/cluster/disk-level.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { SpaceLedger } from '../../src/node/integrity/disk/space-ledger.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 async function threeStores(limits = {}): Promise<StoreCluster> {

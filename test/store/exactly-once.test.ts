@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import type { WriteResult } from '../../src/kernel/kv/kv-types.ts';
-import type { WriteCommand } from '../../src/node/kv/state/commands.ts';
+import type { WriteResult } from '../../src/lib/api/kv/kv-types.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import type { WriteCommand } from '../../src/node/features/kv/state/commands.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 

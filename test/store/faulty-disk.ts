@@ -1,9 +1,12 @@
 // The disk of one store process under test. The test decides the outcome of each write and read.
 // Durable data stays in the MemoryState, which the store's next process opens.
 
-import type { Engine } from '../../src/node/storage/engine.ts';
-import { readFailure } from '../../src/node/storage/engine-errors.ts';
-import { MemoryEngine, type MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
+import type { Engine } from '../../src/node/core/storage/engine.ts';
+import { readFailure } from '../../src/node/core/storage/engine-errors.ts';
+import {
+  MemoryEngine,
+  type MemoryState,
+} from '../../src/node/core/storage/testing/memory-engine.ts';
 import type { SimulatedClock } from '../sim/world/simulated-clock.ts';
 
 /**

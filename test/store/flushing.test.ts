@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeHashCommand } from '../../src/node/shard/hash-commands.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { encodeHashCommand } from '../../src/node/core/shard/hash-commands.ts';
+import { dataKey } from '../../src/node/core/storage/keys.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const STORES = [1, 2, 3];

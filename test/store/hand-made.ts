@@ -1,14 +1,14 @@
 // Builds messages and snapshots for tests that act as a peer.
 
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import type { EntryId } from '../../src/kernel/ids.ts';
-import { encodeValue } from '../../src/node/kv/state/record.ts';
-import type { SentMessage } from '../../src/node/raft/messages.ts';
-import { replicaById, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { encodeHeader, encodePart } from '../../src/node/shard/snapshot-codec.ts';
-import type { EngineEntry } from '../../src/node/storage/engine.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
-import type { Envelope } from '../../src/node/transport/transport.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import type { EntryId } from '../../src/lib/kernel/ids.ts';
+import type { SentMessage } from '../../src/node/core/raft/messages.ts';
+import { replicaById, type ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
+import { encodeHeader, encodePart } from '../../src/node/core/shard/snapshot-codec.ts';
+import type { EngineEntry } from '../../src/node/core/storage/engine.ts';
+import { dataKey } from '../../src/node/core/storage/keys.ts';
+import type { Envelope } from '../../src/node/core/transport/transport.ts';
+import { encodeValue } from '../../src/node/features/kv/state/record.ts';
 
 /** Builds the metadata of a shard. Replicas are given as `replicaId@storeId`. */
 export function shardMeta(

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeValue } from '../../src/node/kv/state/record.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
-import type { HashResult } from '../../src/node/store/hashes/state-hashes.ts';
+import { dataKey } from '../../src/node/core/storage/keys.ts';
+import type { HashResult } from '../../src/node/core/store/hashes/state-hashes.ts';
+import { encodeValue } from '../../src/node/features/kv/state/record.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 const DEADLINE_MS = 10_000;

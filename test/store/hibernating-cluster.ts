@@ -1,7 +1,7 @@
 // The fixture of the hibernation tests.
 
 import assert from 'node:assert/strict';
-import type { Replica } from '../../src/node/shard/replica.ts';
+import type { Replica } from '../../src/node/core/shard/replica.ts';
 import { createShards } from './many-shards.ts';
 import { StoreCluster } from './store-cluster.ts';
 

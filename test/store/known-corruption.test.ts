@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { dataKey } from '../../src/node/storage/keys.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { dataKey } from '../../src/node/core/storage/keys.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const ALL = {

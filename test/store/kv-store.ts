@@ -1,12 +1,12 @@
 // A store that serves keys without routing, as the tests of one or a few stores need it.
 
 import assert from 'node:assert/strict';
-import { FIRST_CLUSTER_VERSION } from '../../src/kernel/cluster/cluster-version.ts';
-import { KvLeader } from '../../src/node/kv/kv-leader.ts';
-import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import type { ShardKind } from '../../src/node/shard/model/state-machine.ts';
-import { shardKinds } from '../../src/node/shard-kinds.ts';
-import { Store, type StoreOptions } from '../../src/node/store/store.ts';
+import { FIRST_CLUSTER_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import type { ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
+import type { ShardKind } from '../../src/node/core/shard/model/state-machine.ts';
+import { Store, type StoreOptions } from '../../src/node/core/store/store.ts';
+import { KvLeader } from '../../src/node/features/kv/kv-leader.ts';
+import { shardKinds } from '../../src/node/wiring/shard-kinds.ts';
 
 export type KvStoreOptions = Omit<StoreOptions, 'kindOf' | 'runsProphet'> & {
   readonly capacityBytes: number;

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RaftStatus } from '../../src/node/raft/raft.ts';
+import type { RaftStatus } from '../../src/node/core/raft/raft.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Message } from '../../src/node/raft/messages.ts';
-import { readLoss } from '../../src/node/storage/loss-record.ts';
+import type { Message } from '../../src/node/core/raft/messages.ts';
+import { readLoss } from '../../src/node/core/storage/loss-record.ts';
 import { shardMeta } from './hand-made.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 

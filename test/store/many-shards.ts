@@ -1,6 +1,6 @@
 // Creates many small shards across the stores of a cluster, to measure their cost.
 
-import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
+import type { ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
 import type { StoreCluster } from './store-cluster.ts';
 
 /** Creates `count` adjacent shards, each with a replica on every store. */

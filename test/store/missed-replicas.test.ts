@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
+import { PROPHET_SHARD } from '../../src/lib/kernel/ids.ts';
 import { shardMeta } from './hand-made.ts';
 import { StoreCluster } from './store-cluster.ts';
 

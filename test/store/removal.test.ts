@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY } from '../../src/kernel/bytes.ts';
-import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { garbageRange, hardStateKey, logRange } from '../../src/node/storage/keys.ts';
+import { EMPTY } from '../../src/lib/kernel/bytes.ts';
+import type { ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
+import { garbageRange, hardStateKey, logRange } from '../../src/node/core/storage/keys.ts';
 import { envelope, handMadeSnapshot, passing, shardMeta } from './hand-made.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { WriteCommand } from '../../src/node/kv/state/commands.ts';
+import type { WriteCommand } from '../../src/node/features/kv/state/commands.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 async function slowLeader() {

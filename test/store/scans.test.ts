@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareBytes } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import type { CountResult, ScanResult } from '../../src/kernel/kv/kv-types.ts';
+import type { CountResult, ScanResult } from '../../src/lib/api/kv/kv-types.ts';
+import { compareBytes } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';
 

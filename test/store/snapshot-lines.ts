@@ -1,8 +1,8 @@
 // The snapshot streams between the stores of a test. A test sees every chunk, and can delay it or
 // break the stream. A stream also breaks when the process at either end dies.
 
-import { MatrixError } from '../../src/kernel/errors.ts';
-import type { Store } from '../../src/node/store/store.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import type { Store } from '../../src/node/core/store/store.ts';
 
 export interface ChunkOnLine {
   readonly from: number;

@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { encodePart } from '../../src/node/shard/snapshot-codec.ts';
+import { EMPTY, utf8 } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import type { ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
+import { encodePart } from '../../src/node/core/shard/snapshot-codec.ts';
 import {
   hardStateKey,
   identKey,
@@ -14,7 +14,7 @@ import {
   stagingHeaderKey,
   stagingKey,
   stagingRange,
-} from '../../src/node/storage/keys.ts';
+} from '../../src/node/core/storage/keys.ts';
 import {
   dataEntry,
   entriesPart,

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { replicaOn, type ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { decodeHardState } from '../../src/node/shard/shard-records.ts';
-import { hardStateKey } from '../../src/node/storage/keys.ts';
-import type { Envelope } from '../../src/node/transport/transport.ts';
+import { replicaOn, type ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
+import { decodeHardState } from '../../src/node/core/shard/shard-records.ts';
+import { hardStateKey } from '../../src/node/core/storage/keys.ts';
+import type { Envelope } from '../../src/node/core/transport/transport.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../src/kernel/bytes.ts';
-import { encodeCommand } from '../../src/node/kv/state/commands.ts';
-import { decodeHardState } from '../../src/node/shard/shard-records.ts';
-import { hardStateKey } from '../../src/node/storage/keys.ts';
-import type { Envelope } from '../../src/node/transport/transport.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
+import { decodeHardState } from '../../src/node/core/shard/shard-records.ts';
+import { hardStateKey } from '../../src/node/core/storage/keys.ts';
+import type { Envelope } from '../../src/node/core/transport/transport.ts';
+import { encodeCommand } from '../../src/node/features/kv/state/commands.ts';
 import { envelope, handMadeSnapshot, passing, shardMeta } from './hand-made.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster } from './store-cluster.ts';

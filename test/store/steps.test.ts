@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
-import type { StoreStep } from '../../src/node/store/local-store.ts';
+import { NOOP_OBSERVER } from '../../src/lib/kernel/observer.ts';
+import type { StoreStep } from '../../src/node/core/store/local-store.ts';
 import { startSplit } from './kv-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 

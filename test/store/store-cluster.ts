@@ -1,24 +1,24 @@
 // Several stores in simulated time, connected by a simple message bus. It is the fixture for tests
 // of shards, splits, membership and snapshots without a router, transport or Prophet.
 
-import type { SpaceAccount } from '../../src/kernel/cluster/disk-level.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { NO_ID } from '../../src/kernel/ids.ts';
-import type { WriteResult } from '../../src/kernel/kv/kv-types.ts';
-import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
-import { fork, SeededRandom } from '../../src/kernel/random.ts';
-import type { KvLeader } from '../../src/node/kv/kv-leader.ts';
-import type { WriteCommand } from '../../src/node/kv/state/commands.ts';
-import type { ConfChange } from '../../src/node/shard/conf-change.ts';
-import type { LogLimits } from '../../src/node/shard/log-compaction.ts';
-import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
-import { stateRangesOf } from '../../src/node/shard-kinds.ts';
-import { logRange, stagingsRange } from '../../src/node/storage/keys.ts';
-import { lossRecord } from '../../src/node/storage/loss-record.ts';
-import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
-import type { LocalShard } from '../../src/node/store/local-store.ts';
-import type { Store } from '../../src/node/store/store.ts';
-import type { Envelope } from '../../src/node/transport/transport.ts';
+import type { WriteResult } from '../../src/lib/api/kv/kv-types.ts';
+import type { SpaceAccount } from '../../src/lib/kernel/cluster/disk-level.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { NO_ID } from '../../src/lib/kernel/ids.ts';
+import { NOOP_OBSERVER, type Observer } from '../../src/lib/kernel/observer.ts';
+import { fork, SeededRandom } from '../../src/lib/kernel/random.ts';
+import type { ConfChange } from '../../src/node/core/shard/conf-change.ts';
+import type { LogLimits } from '../../src/node/core/shard/log-compaction.ts';
+import type { ShardMeta } from '../../src/node/core/shard/model/shard-meta.ts';
+import { logRange, stagingsRange } from '../../src/node/core/storage/keys.ts';
+import { lossRecord } from '../../src/node/core/storage/loss-record.ts';
+import { MemoryEngine, MemoryState } from '../../src/node/core/storage/testing/memory-engine.ts';
+import type { LocalShard } from '../../src/node/core/store/local-store.ts';
+import type { Store } from '../../src/node/core/store/store.ts';
+import type { Envelope } from '../../src/node/core/transport/transport.ts';
+import type { KvLeader } from '../../src/node/features/kv/kv-leader.ts';
+import type { WriteCommand } from '../../src/node/features/kv/state/commands.ts';
+import { stateRangesOf } from '../../src/node/wiring/shard-kinds.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 import { FaultyDisk, type WriteFate } from './faulty-disk.ts';

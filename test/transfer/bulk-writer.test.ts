@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Entry } from '../../src/backup/api/entries.ts';
 import { BulkWriter } from '../../src/cli/transfer/bulk-writer.ts';
-import { utf8 } from '../../src/kernel/bytes.ts';
+import type { Entry } from '../../src/lib/backup/api/entries.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { NodeCluster } from '../node/node-cluster.ts';
 
 const cluster = await NodeCluster.start(1, { shardCapacityBytes: 2000 });

@@ -18,8 +18,8 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { type Result, type RunOptions, runMkv } from '../../src/cli/testing/run-mkv.ts';
-import { EMPTY, mapKeyBytes, toMapKey } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
+import { EMPTY, mapKeyBytes, toMapKey } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
 import { type MemoryNode, startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { until } from '../process/until.ts';
 

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { ENTRY_JSON_BYTES_MAX } from '../../src/cli/transfer/entry-json.ts';
 import { JsonLinesReader } from '../../src/cli/transfer/json-lines.ts';
-import { toMapKey, utf8 } from '../../src/kernel/bytes.ts';
+import { toMapKey, utf8 } from '../../src/lib/kernel/bytes.ts';
 import { readInput } from './read-input.ts';
 
 const GOOD = '{"key":"a","value":"1"}';

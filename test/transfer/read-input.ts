@@ -3,7 +3,7 @@
 import { Readable } from 'node:stream';
 import { ImportInput, type InputOptions } from '../../src/cli/transfer/import-input.ts';
 import { InputError } from '../../src/cli/transfer/input-error.ts';
-import { toMapKey } from '../../src/kernel/bytes.ts';
+import { toMapKey } from '../../src/lib/kernel/bytes.ts';
 
 export interface ReadResult {
   /** Keys and values, with one character for each byte. */

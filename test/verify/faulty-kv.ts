@@ -1,8 +1,6 @@
 // An in-memory store with one deliberate bug, served through a node's real APIs. Tests use it to
 // show that `mkv verify` detects the bug.
 
-import { EMPTY, type KeyRange, toMapKey } from '../../src/kernel/bytes.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -12,17 +10,19 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../../src/kernel/kv/kv-types.ts';
-import type { LeaseId } from '../../src/kernel/kv/lease-id.ts';
-import type { WatchRequest, WatchResult } from '../../src/kernel/kv/watch-types.ts';
+} from '../../src/lib/api/kv/kv-types.ts';
+import type { LeaseId } from '../../src/lib/api/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../src/lib/api/kv/watch-types.ts';
+import { EMPTY, type KeyRange, toMapKey } from '../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import type { CallContext } from '../../src/node/core/routing/call-context.ts';
 import type {
   DeleteRequest,
   GrantRequest,
   KvService,
   Lease,
   PutRequest,
-} from '../../src/node/kv/kv-service.ts';
-import type { CallContext } from '../../src/node/routing/call-context.ts';
+} from '../../src/node/features/kv/kv-service.ts';
 import type { MemoryKv } from '../../src/node/server/testing/memory-services.ts';
 
 export const BUGS = [

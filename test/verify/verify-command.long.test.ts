@@ -8,16 +8,16 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { runProgram } from '../../src/cli/program.ts';
-import { MatrixError } from '../../src/kernel/errors.ts';
-import { isObject } from '../../src/kernel/json-reader.ts';
-import { SeededRandom } from '../../src/kernel/random.ts';
+import { MatrixError } from '../../src/lib/kernel/errors.ts';
+import { isObject } from '../../src/lib/kernel/json-reader.ts';
+import { SeededRandom } from '../../src/lib/kernel/random.ts';
+import { WORKLOAD_NAMES } from '../../src/lib/verify/invariants/workload-names.ts';
+import { findFreeAddress } from '../../src/node/core/transport/testing/free-address.ts';
 import {
   type MemoryNodeOptions,
   startMemoryNode,
 } from '../../src/node/server/testing/memory-node.ts';
 import { MemoryAdmin, type MemoryKv } from '../../src/node/server/testing/memory-services.ts';
-import { findFreeAddress } from '../../src/node/transport/testing/free-address.ts';
-import { WORKLOAD_NAMES } from '../../src/verify/invariants/workload-names.ts';
 import { until } from '../process/until.ts';
 import { BUGS, FaultyKv, INVARIANT_BUGS } from './faulty-kv.ts';
 

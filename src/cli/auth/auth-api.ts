@@ -1,9 +1,9 @@
 // The routes under /v1/auth.
 
-import type { Policy, Role, User } from '../../auth/policy.ts';
-import { hasOwnRole, type UserGrants } from '../../auth/user-changes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { type JsonObject, objectsIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
+import type { Policy, Role, User } from '../../lib/auth/policy.ts';
+import { hasOwnRole, type UserGrants } from '../../lib/auth/user-changes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { type JsonObject, objectsIn, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
 import { type CommandContext, callerOf, type GlobalOptions } from '../command-context.ts';
 import { callJson, decode } from '../http/api.ts';
 import type { ApiRequest } from '../http/http-attempt.ts';

@@ -1,6 +1,6 @@
 // Reports a change of users, roles or tokens.
 
-import { type JsonObject, stringsIn } from '../../kernel/json-reader.ts';
+import { type JsonObject, stringsIn } from '../../lib/kernel/json-reader.ts';
 import { type GlobalOptions, printJson } from '../command-context.ts';
 import { decode } from '../http/api.ts';
 import type { Terminal } from '../output/terminal.ts';

@@ -1,10 +1,10 @@
 // Warns before a change leaves the cluster without an administrator. It does not ask, because that
 // would block scripts, and an admin certificate can undo the change.
 
-import { type Policy, SERVICE_ACCOUNT_PREFIX } from '../../auth/policy.ts';
-import { applyChange } from '../../auth/policy-change.ts';
-import type { PolicyChange } from '../../auth/policy-service.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { type Policy, SERVICE_ACCOUNT_PREFIX } from '../../lib/auth/policy.ts';
+import { applyChange } from '../../lib/auth/policy-change.ts';
+import type { PolicyChange } from '../../lib/auth/policy-service.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Terminal } from '../output/terminal.ts';
 
 const REMEDY = '`mkv certs admin` creates one with the key of the authority';

@@ -1,11 +1,11 @@
 // Permissions on the command line, in the JSON of the HTTP API, and in tables.
 
 import { type Command, InvalidArgumentError } from 'commander';
-import { nameProblem, type Permission } from '../../auth/policy.ts';
-import { compareBytes, describeBytes, utf8 } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { type JsonObject, objectsIn, stringIn } from '../../kernel/json-reader.ts';
-import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
+import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import { nameProblem, type Permission } from '../../lib/auth/policy.ts';
+import { compareBytes, describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { type JsonObject, objectsIn, stringIn } from '../../lib/kernel/json-reader.ts';
 import { bytesFromJson, bytesToJson } from '../output/byte-json.ts';
 
 export interface PermissionOptions {

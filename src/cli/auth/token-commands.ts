@@ -2,7 +2,7 @@
 
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { type Command, InvalidArgumentError } from 'commander';
-import { type JsonObject, stringIn } from '../../kernel/json-reader.ts';
+import { type JsonObject, stringIn } from '../../lib/kernel/json-reader.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { decode } from '../http/api.ts';

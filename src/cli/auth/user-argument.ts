@@ -1,7 +1,7 @@
 // Names a user on the command line: by name, or as a Kubernetes service account.
 
 import { type Command, InvalidArgumentError } from 'commander';
-import { SERVICE_ACCOUNT_PREFIX } from '../../auth/policy.ts';
+import { SERVICE_ACCOUNT_PREFIX } from '../../lib/auth/policy.ts';
 import { CliError } from '../exit-codes.ts';
 import { toName } from './permissions.ts';
 

@@ -2,8 +2,13 @@
 // user's own role, which has the same name.
 
 import type { Command } from 'commander';
-import type { Permission, Policy, Role, User } from '../../auth/policy.ts';
-import { deletionOf, hasOwnRole, revocationOf, type UserGrants } from '../../auth/user-changes.ts';
+import type { Permission, Policy, Role, User } from '../../lib/auth/policy.ts';
+import {
+  deletionOf,
+  hasOwnRole,
+  revocationOf,
+  type UserGrants,
+} from '../../lib/auth/user-changes.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';

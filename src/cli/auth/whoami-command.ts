@@ -1,7 +1,7 @@
 // `mkv whoami`: the user and the permissions that the cluster derives from the credentials.
 
 import type { Command } from 'commander';
-import { booleanIn, type JsonObject, stringIn, stringsIn } from '../../kernel/json-reader.ts';
+import { booleanIn, type JsonObject, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { decode } from '../http/api.ts';
 import { formatTable, toSeconds } from '../output/table.ts';

@@ -1,8 +1,8 @@
 // Defines `mkv backup` and its subcommands. Their code is loaded on demand.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { PAUSE_MS_MAX } from '../../backup/api/snapshot-service.ts';
-import { parseDuration, parseSize } from '../../kernel/quantity.ts';
+import { PAUSE_MS_MAX } from '../../lib/backup/api/snapshot-service.ts';
+import { parseDuration, parseSize } from '../../lib/kernel/quantity.ts';
 import type { CommandContext } from '../command-context.ts';
 import {
   addLocation,

@@ -1,15 +1,15 @@
 // `RestoreService` over the HTTP API. Every call is idempotent, so it moves on to the next node
 // after any failure that a retry can cure.
 
-import { toBase64 } from '../../backup/api/base64.ts';
-import type { CallOptions } from '../../backup/api/call-options.ts';
-import { policyToJson } from '../../backup/api/policy-json.ts';
-import type { RestoreService, RestoreStatus } from '../../backup/api/restore-service.ts';
-import { toHex, view } from '../../kernel/bytes.ts';
-import type { Clock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { type JsonObject, numberIn, parseObject, stringIn } from '../../kernel/json-reader.ts';
-import type { CountResult } from '../../kernel/kv/kv-types.ts';
+import type { CountResult } from '../../lib/api/kv/kv-types.ts';
+import { toBase64 } from '../../lib/backup/api/base64.ts';
+import type { CallOptions } from '../../lib/backup/api/call-options.ts';
+import { policyToJson } from '../../lib/backup/api/policy-json.ts';
+import type { RestoreService, RestoreStatus } from '../../lib/backup/api/restore-service.ts';
+import { toHex, view } from '../../lib/kernel/bytes.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { type JsonObject, numberIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
 import type { Target } from '../http/endpoints.ts';
 import type { ApiRequest } from '../http/http-attempt.ts';
 import { HttpCaller } from '../http/http-caller.ts';

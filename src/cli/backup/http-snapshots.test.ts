@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DONE_SHARDS_MAX } from '../../backup/api/snapshot-codec.ts';
-import type { SnapshotService } from '../../backup/api/snapshot-service.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { DONE_SHARDS_MAX } from '../../lib/backup/api/snapshot-codec.ts';
+import type { SnapshotService } from '../../lib/backup/api/snapshot-service.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import { startTestServer } from '../../node/server/testing/memory-services.ts';
 import { MemorySnapshots } from '../../node/server/testing/memory-snapshots.ts';
 import { httpSnapshotService } from './http-snapshots.ts';

@@ -2,18 +2,18 @@
 // with the one that succeeded last. An error from a node ends the call, because the caller decides
 // whether to pause the writes again, or to read from another store.
 
-import type { CallOptions } from '../../backup/api/call-options.ts';
+import type { CallOptions } from '../../lib/backup/api/call-options.ts';
 import {
   ACCEPT_KEYSPACES_HEADER,
   ACCEPT_TTLS_HEADER,
   DONE_SHARDS_MAX,
   decodePage,
   parseSnapshot,
-} from '../../backup/api/snapshot-codec.ts';
-import type { SnapshotService } from '../../backup/api/snapshot-service.ts';
-import { toHex, view } from '../../kernel/bytes.ts';
-import { type Clock, SystemClock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+} from '../../lib/backup/api/snapshot-codec.ts';
+import type { SnapshotService } from '../../lib/backup/api/snapshot-service.ts';
+import { toHex, view } from '../../lib/kernel/bytes.ts';
+import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import { decode } from '../http/api.ts';
 import { type Target, unreachableError } from '../http/endpoints.ts';
 import {

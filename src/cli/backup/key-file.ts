@@ -3,8 +3,8 @@
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { type BackupKey, parseBackupKey } from '../../backup/format/backup-key.ts';
-import { view } from '../../kernel/bytes.ts';
+import { type BackupKey, parseBackupKey } from '../../lib/backup/format/backup-key.ts';
+import { view } from '../../lib/kernel/bytes.ts';
 import { CliError } from '../exit-codes.ts';
 import { expandHome } from './location.ts';
 

@@ -1,6 +1,6 @@
 // Identifies the live cluster, whose newest backup is the default of a partial restore.
 
-import { stringIn } from '../../kernel/json-reader.ts';
+import { stringIn } from '../../lib/kernel/json-reader.ts';
 import { apiOf, type CommandContext } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { decode } from '../http/api.ts';

@@ -1,8 +1,8 @@
 // Compares a part of a backup with the live keys, for `mkv restore --prefix --dry-run`.
 
-import type { Entry } from '../../backup/api/entries.ts';
-import { compareBytes, describeBytes, equalBytes } from '../../kernel/bytes.ts';
-import { counted } from '../../kernel/quantity.ts';
+import type { Entry } from '../../lib/backup/api/entries.ts';
+import { compareBytes, describeBytes, equalBytes } from '../../lib/kernel/bytes.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 
 /** `missing`: only the backup has the key. The others compare its value with the live one. */

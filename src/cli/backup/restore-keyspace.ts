@@ -1,9 +1,9 @@
 // Runs `mkv restore --keyspace`: loads one keyspace of a backup into a live cluster.
 
-import { BackupError } from '../../backup/backup-error.ts';
-import { defaultBackupName } from '../../backup/default-backup.ts';
-import { restoreKeyspace } from '../../backup/restore/restore-keyspace.ts';
-import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
+import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import { BackupError } from '../../lib/backup/backup-error.ts';
+import { defaultBackupName } from '../../lib/backup/default-backup.ts';
+import { restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 import { liveClusterId } from './live-cluster.ts';

@@ -1,13 +1,13 @@
 // Runs `mkv restore --prefix`: writes a part of a backup into a live cluster, like any client.
 
-import type { Entry } from '../../backup/api/entries.ts';
-import { defaultBackupName } from '../../backup/default-backup.ts';
-import type { BackupSummary } from '../../backup/format/manifest.ts';
-import { withHeldBackup } from '../../backup/location/held-backup.ts';
-import { readBackupRange } from '../../backup/read-backup-range.ts';
 import type { Client } from '../../client/connect.ts';
-import { prefixEnd, utf8 } from '../../kernel/bytes.ts';
-import { counted } from '../../kernel/quantity.ts';
+import type { Entry } from '../../lib/backup/api/entries.ts';
+import { defaultBackupName } from '../../lib/backup/default-backup.ts';
+import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
+import { withHeldBackup } from '../../lib/backup/location/held-backup.ts';
+import { readBackupRange } from '../../lib/backup/read-backup-range.ts';
+import { prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError, EXIT_CODES } from '../exit-codes.ts';
 import { withClient } from '../key-client.ts';

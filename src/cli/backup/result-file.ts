@@ -2,9 +2,9 @@
 // is written in place, because /dev/termination-log is a mount that cannot be renamed.
 
 import { writeFile } from 'node:fs/promises';
-import type { BackupSummary } from '../../backup/format/manifest.ts';
-import type { RestoreResult } from '../../backup/restore/restore-backup.ts';
-import { formatTime } from '../../kernel/clock.ts';
+import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
+import type { RestoreResult } from '../../lib/backup/restore/restore-backup.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
 import { CliError } from '../exit-codes.ts';
 
 /** Kubernetes truncates a termination message, which would leave invalid JSON. */

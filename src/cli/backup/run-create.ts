@@ -1,8 +1,8 @@
 // Runs `mkv backup create`.
 
-import { type CreateResult, createBackup } from '../../backup/create/create-backup.ts';
-import { type PruneResult, pruneBackups } from '../../backup/prune-backups.ts';
-import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
+import { type CreateResult, createBackup } from '../../lib/backup/create/create-backup.ts';
+import { type PruneResult, pruneBackups } from '../../lib/backup/prune-backups.ts';
+import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';

@@ -1,10 +1,10 @@
 // Runs `mkv backup list`.
 
-import type { BackupSummary } from '../../backup/format/manifest.ts';
-import { listBackups } from '../../backup/list-backups.ts';
-import { newestOfEachInstance } from '../../backup/retention/cluster-instances.ts';
-import { formatTime } from '../../kernel/clock.ts';
-import { formatSize } from '../../kernel/quantity.ts';
+import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
+import { listBackups } from '../../lib/backup/list-backups.ts';
+import { newestOfEachInstance } from '../../lib/backup/retention/cluster-instances.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { formatTable, toSeconds } from '../output/table.ts';
 import type { StorageOptions } from './storage-options.ts';

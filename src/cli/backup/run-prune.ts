@@ -1,8 +1,8 @@
 // Runs `mkv backup prune` and `mkv backup delete`, and prints the result for `create --keep` too.
 
-import { type PruneResult, pruneBackups } from '../../backup/prune-backups.ts';
-import type { Retention } from '../../backup/retention/select-backups.ts';
-import { counted, formatSize } from '../../kernel/quantity.ts';
+import { type PruneResult, pruneBackups } from '../../lib/backup/prune-backups.ts';
+import type { Retention } from '../../lib/backup/retention/select-backups.ts';
+import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import type { Terminal } from '../output/terminal.ts';
 import type { StorageOptions } from './storage-options.ts';

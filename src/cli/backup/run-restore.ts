@@ -1,13 +1,13 @@
 // Runs `mkv restore`: into a new cluster, or with --prefix or --keyspace into a live one.
 
-import type { RestoreService } from '../../backup/api/restore-service.ts';
-import { BackupError } from '../../backup/backup-error.ts';
-import { defaultBackupName } from '../../backup/default-backup.ts';
-import { openBackup } from '../../backup/location/manifests.ts';
-import { type RestoreResult, restoreBackup } from '../../backup/restore/restore-backup.ts';
-import { isFinal, MatrixError } from '../../kernel/errors.ts';
-import { stringIn } from '../../kernel/json-reader.ts';
-import type { KeyspaceService } from '../../kernel/keyspace/keyspace-service.ts';
+import type { KeyspaceService } from '../../lib/api/keyspace/keyspace-service.ts';
+import type { RestoreService } from '../../lib/backup/api/restore-service.ts';
+import { BackupError } from '../../lib/backup/backup-error.ts';
+import { defaultBackupName } from '../../lib/backup/default-backup.ts';
+import { openBackup } from '../../lib/backup/location/manifests.ts';
+import { type RestoreResult, restoreBackup } from '../../lib/backup/restore/restore-backup.ts';
+import { isFinal, MatrixError } from '../../lib/kernel/errors.ts';
+import { stringIn } from '../../lib/kernel/json-reader.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { Api, decode } from '../http/api.ts';

@@ -1,11 +1,11 @@
 // Runs `mkv backup verify`.
 
-import { BackupError } from '../../backup/backup-error.ts';
-import { manifestObject } from '../../backup/format/object-names.ts';
-import { listBackups } from '../../backup/list-backups.ts';
-import type { UnreadableBackup } from '../../backup/location/manifests.ts';
-import { type VerifiedBackup, verifyBackup } from '../../backup/verify-backup.ts';
-import { counted } from '../../kernel/quantity.ts';
+import { BackupError } from '../../lib/backup/backup-error.ts';
+import { manifestObject } from '../../lib/backup/format/object-names.ts';
+import { listBackups } from '../../lib/backup/list-backups.ts';
+import type { UnreadableBackup } from '../../lib/backup/location/manifests.ts';
+import { type VerifiedBackup, verifyBackup } from '../../lib/backup/verify-backup.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import type { StorageOptions } from './storage-options.ts';

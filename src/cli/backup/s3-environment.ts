@@ -4,8 +4,8 @@
 
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { S3Credentials, S3Settings } from '../../backup/stores/s3-settings.ts';
-import { type TrustOptions, trustOptions } from '../../tls/trust-anchors.ts';
+import type { S3Credentials, S3Settings } from '../../lib/backup/stores/s3-settings.ts';
+import { type TrustOptions, trustOptions } from '../../lib/tls/trust-anchors.ts';
 import { CliError } from '../exit-codes.ts';
 import { textOf } from '../file-text.ts';
 import type { Environment } from '../output/terminal.ts';

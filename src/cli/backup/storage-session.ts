@@ -2,14 +2,14 @@
 // and a signal for Ctrl-C.
 
 import { stat } from 'node:fs/promises';
-import type { ObjectStore } from '../../backup/api/object-store.ts';
-import { BackupError } from '../../backup/backup-error.ts';
-import type { BackupContext, ProgressEvent } from '../../backup/context.ts';
-import { MANIFESTS } from '../../backup/format/object-names.ts';
-import { DirectoryStore } from '../../backup/stores/directory-store.ts';
-import { S3Error } from '../../backup/stores/s3-errors.ts';
-import { type Clock, SystemClock } from '../../kernel/clock.ts';
-import { counted } from '../../kernel/quantity.ts';
+import type { ObjectStore } from '../../lib/backup/api/object-store.ts';
+import { BackupError } from '../../lib/backup/backup-error.ts';
+import type { BackupContext, ProgressEvent } from '../../lib/backup/context.ts';
+import { MANIFESTS } from '../../lib/backup/format/object-names.ts';
+import { DirectoryStore } from '../../lib/backup/stores/directory-store.ts';
+import { S3Error } from '../../lib/backup/stores/s3-errors.ts';
+import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import type { CommandContext } from '../command-context.ts';
 import { CliError, EXIT_CODES } from '../exit-codes.ts';
 import { listenForInterrupts } from '../interrupts.ts';
@@ -130,7 +130,7 @@ async function openStore(
   };
   const onRetry = ({ text }: { readonly text: string }): void =>
     onProgress?.({ type: 'notice', message: `Warning: ${text}. Retrying` });
-  const { S3Store } = await import('../../backup/stores/s3-store.ts');
+  const { S3Store } = await import('../../lib/backup/stores/s3-store.ts');
   return await S3Store.open({ settings, clock, random, onRetry }, signal);
 }
 

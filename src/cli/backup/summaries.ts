@@ -1,9 +1,9 @@
 // How the commands print a backup.
 
-import type { BackupSummary, KeyspaceSummary } from '../../backup/format/manifest.ts';
-import type { UnreadableBackup } from '../../backup/location/manifests.ts';
-import { formatTime } from '../../kernel/clock.ts';
-import { counted, formatSize } from '../../kernel/quantity.ts';
+import type { BackupSummary, KeyspaceSummary } from '../../lib/backup/format/manifest.ts';
+import type { UnreadableBackup } from '../../lib/backup/location/manifests.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { toSeconds } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
 

@@ -2,9 +2,9 @@
 
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { reasonOf, systemCodeOf } from '../../kernel/error-text.ts';
-import { readPem } from '../../tls/directory.ts';
-import { certificateError, certificatesIn } from '../../tls/pem.ts';
+import { reasonOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
+import { readPem } from '../../lib/tls/directory.ts';
+import { certificateError, certificatesIn } from '../../lib/tls/pem.ts';
 import { CliError } from '../exit-codes.ts';
 import { makeDirectory } from '../make-directory.ts';
 

@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { checkNodeIdentity } from '../../tls/identity.ts';
+import { checkNodeIdentity } from '../../lib/tls/identity.ts';
 import { type Result, runMkv } from '../testing/run-mkv.ts';
 
 const root = await mkdtemp(join(tmpdir(), 'mkv-certs-'));

@@ -3,9 +3,9 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { type Command, type HelpConfiguration, InvalidArgumentError, Option } from 'commander';
-import { must } from '../../kernel/assert.ts';
-import { formatTime } from '../../kernel/clock.ts';
-import { certificatesIn } from '../../tls/pem.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { certificatesIn } from '../../lib/tls/pem.ts';
 import { toName as toUserName } from '../auth/permissions.ts';
 import {
   type CommandContext,

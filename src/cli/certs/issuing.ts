@@ -2,9 +2,14 @@
 
 import { type KeyObject, randomBytes, type X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { dateProblem } from '../../tls/certificate-problems.ts';
-import { type ClientIdentity, clientUri, type NodeIdentity, nodeUri } from '../../tls/identity.ts';
-import { certificatesIn, privateKeyIn } from '../../tls/pem.ts';
+import { dateProblem } from '../../lib/tls/certificate-problems.ts';
+import {
+  type ClientIdentity,
+  clientUri,
+  type NodeIdentity,
+  nodeUri,
+} from '../../lib/tls/identity.ts';
+import { certificatesIn, privateKeyIn } from '../../lib/tls/pem.ts';
 import { CliError } from '../exit-codes.ts';
 import { readOptionalPem, writePems } from './certificate-files.ts';
 
@@ -132,9 +137,9 @@ export function toPrivateKey(pem: string): KeyObject | undefined {
   return key?.asymmetricKeyDetails?.namedCurve === 'prime256v1' ? key : undefined;
 }
 
-async function loadIssuer(): Promise<typeof import('../../tls/issue.ts')> {
+async function loadIssuer(): Promise<typeof import('../../lib/tls/issue.ts')> {
   try {
-    return await import('../../tls/issue.ts');
+    return await import('../../lib/tls/issue.ts');
   } catch (error) {
     const reason = CliError.from(error).message;
     throw new CliError('failed', `Creating certificates needs Node 20.19 or newer (${reason})`);

@@ -3,12 +3,12 @@
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import type { Check, Increment, Write } from '../../client/connect.ts';
-import { assert } from '../../kernel/assert.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { describeRejection } from '../../kernel/kv/batches.ts';
-import { VALUE_BYTES_CEILING } from '../../kernel/kv/kv-limits.ts';
-import type { BatchEntry } from '../../kernel/kv/kv-types.ts';
-import { formatLeaseId } from '../../kernel/kv/lease-id.ts';
+import { describeRejection } from '../../lib/api/kv/batches.ts';
+import { VALUE_BYTES_CEILING } from '../../lib/api/kv/kv-limits.ts';
+import type { BatchEntry } from '../../lib/api/kv/kv-types.ts';
+import { formatLeaseId } from '../../lib/api/kv/lease-id.ts';
+import { assert } from '../../lib/kernel/assert.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import { batchResultToJson, parseBatch } from '../../node/server/routes/input/batch-json.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';

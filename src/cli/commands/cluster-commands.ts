@@ -1,16 +1,16 @@
 // `mkv shards`, `mkv stores` and `mkv status`: inspect the cluster, split shards and drain stores.
 
 import type { Command } from 'commander';
-import { describeBytes, utf8 } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import {
   type JsonObject,
   numberIn,
   objectIn,
   objectsIn,
   stringIn,
-} from '../../kernel/json-reader.ts';
-import { formatDuration, formatSize } from '../../kernel/quantity.ts';
+} from '../../lib/kernel/json-reader.ts';
+import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { decode } from '../http/api.ts';

@@ -1,7 +1,7 @@
 // Summarizes the cluster for `mkv status` and lists every reason why it is not healthy.
 
-import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster/cluster-version.ts';
-import { describeUsed } from '../../kernel/cluster/disk-level.ts';
+import { FIRST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { describeUsed } from '../../lib/kernel/cluster/disk-level.ts';
 import {
   booleanIn,
   type JsonObject,
@@ -10,8 +10,8 @@ import {
   objectsIn,
   stringIn,
   stringsIn,
-} from '../../kernel/json-reader.ts';
-import { counted } from '../../kernel/quantity.ts';
+} from '../../lib/kernel/json-reader.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import { membersOf } from '../http/listed-members.ts';
 import { formatTable } from '../output/table.ts';
 import type { SecurityStatus } from './security-status.ts';

@@ -1,7 +1,7 @@
 // `mkv delete --prefix` and `mkv delete --all`: deletes many keys, or counts them in a dry run.
 
-import { MatrixError } from '../../kernel/errors.ts';
-import { counted } from '../../kernel/quantity.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';

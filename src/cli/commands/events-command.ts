@@ -1,7 +1,7 @@
 // `mkv events`: what Prophet did recently, and why.
 
 import type { Command } from 'commander';
-import { type JsonObject, objectsIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
+import { type JsonObject, objectsIn, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
 import {
   apiOf,
   type CommandContext,

@@ -2,9 +2,9 @@
 
 import { type Command, Option } from 'commander';
 import type { Precondition, WriteResult } from '../../client/connect.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { VALUE_BYTES_CEILING } from '../../kernel/kv/kv-limits.ts';
-import { describeVersion } from '../../kernel/kv/kv-types.ts';
+import { VALUE_BYTES_CEILING } from '../../lib/api/kv/kv-limits.ts';
+import { describeVersion } from '../../lib/api/kv/kv-types.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import {
   type CommandContext,
   type GlobalOptions,

@@ -2,8 +2,8 @@
 
 import { once } from 'node:events';
 import type { Command } from 'commander';
-import { MatrixError } from '../../kernel/errors.ts';
-import { formatDuration } from '../../kernel/quantity.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { formatDuration } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';

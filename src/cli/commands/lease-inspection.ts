@@ -2,8 +2,8 @@
 
 import { type Command, Option } from 'commander';
 import type { LeaseStatus } from '../../client/connect.ts';
-import { describeBytes } from '../../kernel/bytes.ts';
-import { formatDuration } from '../../kernel/quantity.ts';
+import { describeBytes } from '../../lib/kernel/bytes.ts';
+import { formatDuration } from '../../lib/kernel/quantity.ts';
 import {
   type CommandContext,
   type GlobalOptions,

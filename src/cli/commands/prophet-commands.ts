@@ -2,8 +2,8 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { MatrixError } from '../../kernel/errors.ts';
-import { type JsonObject, stringIn } from '../../kernel/json-reader.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { type JsonObject, stringIn } from '../../lib/kernel/json-reader.ts';
 import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { type Api, decode } from '../http/api.ts';

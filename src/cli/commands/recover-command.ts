@@ -3,7 +3,7 @@
 
 import { spawn } from 'node:child_process';
 import type { Command } from 'commander';
-import { FORWARDED_SIGNALS } from '../../telemetry/signals.ts';
+import { FORWARDED_SIGNALS } from '../../lib/telemetry/signals.ts';
 import { EXIT_CODES, ProgramEnded } from '../exit-codes.ts';
 import { PROGRAM_FLAGS, RECOVER_PROGRAM } from '../programs.ts';
 

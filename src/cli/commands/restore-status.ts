@@ -1,6 +1,6 @@
 // Finds out for `mkv status` whether the cluster rejects its clients because of a restore.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Api } from '../http/api.ts';
 

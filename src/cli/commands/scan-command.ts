@@ -3,8 +3,8 @@
 
 import { type Command, Option } from 'commander';
 import type { CallOptions } from '../../client/connect.ts';
-import { describeBytes, intersectRanges, prefixEnd, utf8 } from '../../kernel/bytes.ts';
-import { formatSize } from '../../kernel/quantity.ts';
+import { describeBytes, intersectRanges, prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, parseInteger } from '../command-context.ts';
 import { type KeysOptions, keyspaceOption, withKeys } from '../key-client.ts';
 import type { Keys, StoredKey } from '../keys.ts';

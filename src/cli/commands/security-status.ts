@@ -6,7 +6,7 @@ import {
   objectsIn,
   stringIn,
   stringsIn,
-} from '../../kernel/json-reader.ts';
+} from '../../lib/kernel/json-reader.ts';
 
 export interface SecurityStatus {
   /** The setting of all nodes that responded, or `mixed`. */

@@ -1,8 +1,8 @@
 // `mkv increment` and `mkv touch`: the writes that send no value.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { MatrixError } from '../../kernel/errors.ts';
-import { COUNTER_RULE, parseCounter } from '../../kernel/kv/counters.ts';
+import { COUNTER_RULE, parseCounter } from '../../lib/api/kv/counters.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { withClient } from '../key-client.ts';

@@ -1,5 +1,5 @@
-import { messageOf } from '../../kernel/error-text.ts';
-import { type JsonObject, objectsIn, parseObject, stringIn } from '../../kernel/json-reader.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
+import { type JsonObject, objectsIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { ApiRequest } from './http-attempt.ts';
 import type { HttpCaller } from './http-caller.ts';

@@ -1,7 +1,7 @@
 // The nodes that a command contacts. Any node serves any request, so a list only provides failover.
 
-import { MatrixError } from '../../kernel/errors.ts';
-import type { KeyPair } from '../../tls/pem.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import type { KeyPair } from '../../lib/tls/pem.ts';
 import type { Current } from '../credentials.ts';
 import { CliError } from '../exit-codes.ts';
 

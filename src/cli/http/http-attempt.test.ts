@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { findFreeAddress } from '../../node/transport/testing/free-address.ts';
+import { findFreeAddress } from '../../node/core/transport/testing/free-address.ts';
 import { attempt } from './http-attempt.ts';
 
 const GET = { method: 'GET', path: '/' } as const;

@@ -1,8 +1,8 @@
 // Sends one request to one node, without retries. Returns the response or a classified failure.
 
-import { excerptOf, reasonOf, systemCodeOf } from '../../kernel/error-text.ts';
-import { type ErrorCode, isErrorCode, MatrixError } from '../../kernel/errors.ts';
-import { type JsonObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
+import { excerptOf, reasonOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
+import { type ErrorCode, isErrorCode, MatrixError } from '../../lib/kernel/errors.ts';
+import { type JsonObject, parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 import type { Security } from './endpoints.ts';
 import { exchange, type HttpResponse, NotConnectedError } from './http-exchange.ts';
 

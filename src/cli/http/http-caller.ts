@@ -2,7 +2,7 @@
 // retried only if it is idempotent or certainly had no effect: the node reported that, or the
 // connection was never established.
 
-import type { MatrixError } from '../../kernel/errors.ts';
+import type { MatrixError } from '../../lib/kernel/errors.ts';
 import { type Security, type Target, unreachableError } from './endpoints.ts';
 import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
 import { exchange, type HttpResponse } from './http-exchange.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import { test } from 'node:test';
-import { findFreeAddress } from '../../node/transport/testing/free-address.ts';
+import { findFreeAddress } from '../../node/core/transport/testing/free-address.ts';
 import { waitUntilReady } from '../local/readiness.ts';
 import { runMkv } from '../testing/run-mkv.ts';
 

@@ -5,11 +5,11 @@
 
 import { request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
-import { assert } from '../../kernel/assert.ts';
-import { SystemClock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { connectPlain } from '../../wire/tcp/connector.ts';
-import { trustOnly, verifyingConnector } from '../../wire/tcp/server-trust.ts';
+import { assert } from '../../lib/kernel/assert.ts';
+import { SystemClock } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { connectPlain } from '../../lib/wire/tcp/connector.ts';
+import { trustOnly, verifyingConnector } from '../../lib/wire/tcp/server-trust.ts';
 import type { Security } from './endpoints.ts';
 
 const CONNECT_MS_MAX = 10_000;

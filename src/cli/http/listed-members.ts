@@ -6,7 +6,7 @@ import {
   objectIn,
   objectsIn,
   stringIn,
-} from '../../kernel/json-reader.ts';
+} from '../../lib/kernel/json-reader.ts';
 
 export interface ListedMember {
   readonly name: string;

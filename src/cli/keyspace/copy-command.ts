@@ -1,8 +1,8 @@
 // `mkv keyspace copy`: migrates an etcd into a new keyspace, or a keyspace into an empty etcd.
 
 import { type Command, Option } from 'commander';
-import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
-import { counted, formatSize } from '../../kernel/quantity.ts';
+import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { Progress, type ProgressState } from '../output/progress.ts';

@@ -1,19 +1,19 @@
 // `KeyspaceService` over the HTTP API. A delete, and a create without a source, are not retried
 // once they may have taken effect, because the retry would fail or delete a successor.
 
-import type { WaitLimit } from '../../kernel/budget.ts';
-import { toHex, view } from '../../kernel/bytes.ts';
-import { type Clock, SystemClock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { type JsonObject, objectsIn, parseObject } from '../../kernel/json-reader.ts';
 import {
   decodeKeyspaceLeases,
   decodeKeyspacePage,
   encodeKeyspaceContent,
   readKeyspaceStatus,
-} from '../../kernel/keyspace/keyspace-codec.ts';
-import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
-import type { KeyspaceService, KeyspaceStatus } from '../../kernel/keyspace/keyspace-service.ts';
+} from '../../lib/api/keyspace/keyspace-codec.ts';
+import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import type { KeyspaceService, KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
+import type { WaitLimit } from '../../lib/kernel/budget.ts';
+import { toHex, view } from '../../lib/kernel/bytes.ts';
+import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { type JsonObject, objectsIn, parseObject } from '../../lib/kernel/json-reader.ts';
 import { decode } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
 import { type ApiRequest, explainMissingRoute } from '../http/http-attempt.ts';

@@ -2,9 +2,9 @@
 
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
-import { checkKeyspaceName } from '../../kernel/keyspace/keyspace-name.ts';
-import type { KeyspaceStatus } from '../../kernel/keyspace/keyspace-service.ts';
-import { formatDuration, formatSize } from '../../kernel/quantity.ts';
+import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
+import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';

@@ -1,13 +1,13 @@
 // Sends etcd's KV calls for one keyspace to the first node that responds. A write is retried only
 // if it certainly had no effect.
 
-import { SystemClock, sleep } from '../../kernel/clock.ts';
-import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
-import { headersFor } from '../../node/etcd/server/select-keyspace.ts';
-import { KV } from '../../wire/gen/etcd/rpc_pb.ts';
-import { UnaryChannel, type UnaryMethod } from '../../wire/grpc/unary-channel.ts';
-import { NotTlsError } from '../../wire/tcp/connector.ts';
-import { trustOnly } from '../../wire/tcp/server-trust.ts';
+import { SystemClock, sleep } from '../../lib/kernel/clock.ts';
+import { type ErrorCode, MatrixError } from '../../lib/kernel/errors.ts';
+import { KV } from '../../lib/wire/gen/etcd/rpc_pb.ts';
+import { UnaryChannel, type UnaryMethod } from '../../lib/wire/grpc/unary-channel.ts';
+import { NotTlsError } from '../../lib/wire/tcp/connector.ts';
+import { trustOnly } from '../../lib/wire/tcp/server-trust.ts';
+import { headersFor } from '../../node/features/etcd/server/select-keyspace.ts';
 import { CliError } from '../exit-codes.ts';
 import { isHttps, type Target, unreachableError } from '../http/endpoints.ts';
 import { RESPONSE_BYTES_MAX } from './range-pages.ts';

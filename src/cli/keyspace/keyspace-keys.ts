@@ -1,11 +1,11 @@
 // The keys of a keyspace, behind the calls of the client library that `mkv get`, `scan`, `export`
 // and `import` use.
 
-import { utf8 } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import type { KeyspaceKey } from '../../kernel/keyspace/keyspace-service.ts';
-import { TXN_OPERATIONS_MAX } from '../../node/etcd/etcd-limits.ts';
-import { Compare_CompareTarget, KV } from '../../wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceKey } from '../../lib/api/keyspace/keyspace-service.ts';
+import { utf8 } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { Compare_CompareTarget, KV } from '../../lib/wire/gen/etcd/rpc_pb.ts';
+import { TXN_OPERATIONS_MAX } from '../../node/features/etcd/etcd-limits.ts';
 import type { Keys, Put, PutResults, StoredKey } from '../keys.ts';
 import { type ConnectionOptions, KeyspaceConnection } from './keyspace-connection.ts';
 import { type RangeQuery, rangePages, ZERO } from './range-pages.ts';

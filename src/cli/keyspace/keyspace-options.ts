@@ -1,14 +1,14 @@
 // The options and the connection that the commands of `mkv keyspace` share.
 
 import { type Command, InvalidArgumentError } from 'commander';
-import type { WaitLimit } from '../../kernel/budget.ts';
 import {
   type KeyspaceService,
   type KeyspaceSettings,
   QUOTA_BYTES_MAX,
   QUOTA_BYTES_MIN,
-} from '../../kernel/keyspace/keyspace-service.ts';
-import { parseSize } from '../../kernel/quantity.ts';
+} from '../../lib/api/keyspace/keyspace-service.ts';
+import type { WaitLimit } from '../../lib/kernel/budget.ts';
+import { parseSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from '../command-context.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { httpKeyspaceService } from './http-keyspaces.ts';

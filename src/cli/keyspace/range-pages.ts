@@ -1,12 +1,12 @@
 // Reads a range of etcd's API at one revision, in pages of a bounded size.
 
-import { EMPTY, type KeyRange, keyAfter } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { EMPTY, type KeyRange, keyAfter } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import {
   RangeRequest_SortOrder,
   type RangeRequestInit,
   type RangeResponse,
-} from '../../wire/gen/etcd/rpc_pb.ts';
+} from '../../lib/wire/gen/etcd/rpc_pb.ts';
 import { type Page, sizeOf } from './copy/copy.ts';
 
 /** The default is all keys of the newest revision, in ascending order. */

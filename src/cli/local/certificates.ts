@@ -3,9 +3,9 @@
 // exception by certificate.
 
 import type { X509Certificate } from 'node:crypto';
-import { dateProblem } from '../../tls/certificate-problems.ts';
-import { alternativeNames } from '../../tls/identity.ts';
-import { certificatesIn } from '../../tls/pem.ts';
+import { dateProblem } from '../../lib/tls/certificate-problems.ts';
+import { alternativeNames } from '../../lib/tls/identity.ts';
+import { certificatesIn } from '../../lib/tls/pem.ts';
 import { readOptionalPem } from '../certs/certificate-files.ts';
 import {
   type Authority,

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { open, readFile, rename } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { must } from '../../kernel/assert.ts';
-import { messageOf, systemCodeOf } from '../../kernel/error-text.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { messageOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
 import {
   booleanIn,
   type JsonObject,
@@ -15,7 +15,7 @@ import {
   objectsIn,
   parseObject,
   stringIn,
-} from '../../kernel/json-reader.ts';
+} from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import { textOf } from '../file-text.ts';
 

@@ -8,8 +8,8 @@ import { rm } from 'node:fs/promises';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { messageOf } from '../../kernel/error-text.ts';
-import { type JsonObject, parseObject } from '../../kernel/json-reader.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
+import { type JsonObject, parseObject } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 
 /** The kernel limit is 104 to 108 bytes, depending on the system. */

@@ -1,7 +1,7 @@
 // Handles `mkv local stop`, `start`, `restart` and `status` inside the running `mkv local`.
 
-import { unreachable } from '../../kernel/assert.ts';
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import { unreachable } from '../../lib/kernel/assert.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import { type LocalNode, rolesOf } from './cluster-file.ts';
 import { startFresh, startNodes, stopNodes } from './node-orders.ts';

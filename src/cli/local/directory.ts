@@ -3,7 +3,7 @@
 
 import { readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { messageOf, systemCodeOf } from '../../kernel/error-text.ts';
+import { messageOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
 import { CliError } from '../exit-codes.ts';
 import { makeDirectory } from '../make-directory.ts';
 import { clusterFileOf, type LocalCluster, readCluster, writeAtomically } from './cluster-file.ts';

@@ -2,7 +2,7 @@
 // error, or else the last JSON line with an error level.
 
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
-import { isObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
+import { isObject, parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 
 const TAIL_BYTES_MAX = 64 * 1024;
 const SENTENCE_LENGTH_MAX = 500;

@@ -1,8 +1,8 @@
 // Defines `mkv local` and its subcommands.
 
 import { type Command, type HelpConfiguration, InvalidArgumentError } from 'commander';
-import { type JsonObject, objectsIn } from '../../kernel/json-reader.ts';
-import { parseSize } from '../../kernel/quantity.ts';
+import { type JsonObject, objectsIn } from '../../lib/kernel/json-reader.ts';
+import { parseSize } from '../../lib/kernel/quantity.ts';
 import {
   type CommandContext,
   type GlobalOptions,

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, test } from 'node:test';
 import { findFreePorts } from '../../../test/process/free-ports.ts';
-import { isObject } from '../../kernel/json-reader.ts';
+import { isObject } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { planCluster, readCluster, writeCluster } from './cluster-file.ts';

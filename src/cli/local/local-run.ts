@@ -2,8 +2,8 @@
 // when they are ready or exit, and stops them on request.
 
 import { once } from 'node:events';
-import { messageOf } from '../../kernel/error-text.ts';
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
 import type { Terminal } from '../output/terminal.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import { planCluster } from './cluster-file.ts';
 import { exitLine, readyText } from './messages.ts';
 import { planEtcdPort } from './ports.ts';

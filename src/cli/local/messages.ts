@@ -2,8 +2,8 @@
 // exits.
 
 import { join } from 'node:path';
-import { must } from '../../kernel/assert.ts';
-import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { formatTable } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';

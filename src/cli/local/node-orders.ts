@@ -1,7 +1,7 @@
 // Starts and stops nodes of the running local cluster, and reports the result for each.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
-import { formatDuration } from '../../kernel/quantity.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
+import { formatDuration } from '../../lib/kernel/quantity.ts';
 import { CliError } from '../exit-codes.ts';
 import type { LocalNode } from './cluster-file.ts';
 import { finalText, startCommand } from './messages.ts';

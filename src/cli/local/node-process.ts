@@ -4,8 +4,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import module from 'node:module';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
-import { messageOf } from '../../kernel/error-text.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
 import { CliError } from '../exit-codes.ts';
 import { PROGRAM_FLAGS } from '../programs.ts';
 import { RUNTIME_FLAGS } from '../runtime-flags.ts';

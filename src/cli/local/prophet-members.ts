@@ -1,7 +1,7 @@
 // Compares the roles in cluster.json with the recorded founders of Prophet, which all nodes get as
 // `--initial-prophet`. Only `mkv recover` changes the founders; `mkv prophet` changes the members.
 
-import { plansBehind } from '../../kernel/cluster/cluster-lineage.ts';
+import { plansBehind } from '../../lib/kernel/cluster/cluster-lineage.ts';
 import { CliError } from '../exit-codes.ts';
 import { founderNamesOf, type LocalCluster, PROPHET_NODES_MAX, rolesOf } from './cluster-file.ts';
 

@@ -1,9 +1,9 @@
 // Waits for nodes through the public API: polls /readyz on each node, and then checks that the
 // cluster has created its first shard.
 
-import { SystemClock, sleep } from '../../kernel/clock.ts';
-import { isObject } from '../../kernel/json-reader.ts';
-import { counted } from '../../kernel/quantity.ts';
+import { SystemClock, sleep } from '../../lib/kernel/clock.ts';
+import { isObject } from '../../lib/kernel/json-reader.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import type { Security } from '../http/endpoints.ts';
 import { exchange } from '../http/http-exchange.ts';
 import type { LocalNode } from './cluster-file.ts';

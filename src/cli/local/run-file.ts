@@ -2,7 +2,7 @@
 // that outlive a killed supervisor, and users read it to find a process.
 
 import { readFile } from 'node:fs/promises';
-import { numberIn, objectIn, parseObject } from '../../kernel/json-reader.ts';
+import { numberIn, objectIn, parseObject } from '../../lib/kernel/json-reader.ts';
 import { writeAtomically } from './cluster-file.ts';
 import { runFileOf } from './directory.ts';
 

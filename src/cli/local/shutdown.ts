@@ -2,8 +2,8 @@
 // more, so that the next command can copy the data or start the cluster again.
 
 import { stat } from 'node:fs/promises';
-import { systemCodeOf } from '../../kernel/error-text.ts';
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import { systemCodeOf } from '../../lib/kernel/error-text.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import { askControl } from './control-channel.ts';
 import { lockFileOf } from './directory.ts';

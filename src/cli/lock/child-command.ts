@@ -4,7 +4,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
-import { FORWARDED_SIGNALS } from '../../telemetry/signals.ts';
+import { FORWARDED_SIGNALS } from '../../lib/telemetry/signals.ts';
 import type { Environment } from '../output/terminal.ts';
 import { type CommandLine, spawnCommand } from '../user-command.ts';
 import { CommandProcesses, KILL_DELAY_MS } from './command-processes.ts';

@@ -3,8 +3,8 @@
 import { hostname } from 'node:os';
 import { type Command, Option } from 'commander';
 import type { Client, Lock } from '../../client/connect.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { formatDuration } from '../../kernel/quantity.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { formatDuration } from '../../lib/kernel/quantity.ts';
 import type { CommandContext, GlobalOptions } from '../command-context.ts';
 import { CliError, ProgramEnded } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';

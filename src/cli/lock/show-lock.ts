@@ -1,7 +1,7 @@
 // `mkv lock --show`: prints the holder and the waiters of a lock.
 
 import type { LockStatus } from '../../client/connect.ts';
-import { describeKey } from '../../kernel/kv/batches.ts';
+import { describeKey } from '../../lib/api/kv/batches.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { withClient } from '../key-client.ts';
 import { bytesToJson } from '../output/byte-json.ts';

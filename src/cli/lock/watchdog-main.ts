@@ -4,7 +4,7 @@
 
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FORWARDED_SIGNALS } from '../../telemetry/signals.ts';
+import { FORWARDED_SIGNALS } from '../../lib/telemetry/signals.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { CommandProcesses, KILL_DELAY_MS } from './command-processes.ts';
 import { type ProcessRow, PS_TABLE, systemProcessTable } from './process-table.ts';

@@ -2,7 +2,7 @@
 // with `"encoding":"base64"`. All fields of one object use the same encoding.
 
 import { isUtf8 } from 'node:buffer';
-import { view } from '../../kernel/bytes.ts';
+import { view } from '../../lib/kernel/bytes.ts';
 
 export function bytesToJson(fields: Readonly<Record<string, Uint8Array>>): Record<string, string> {
   const isText = Object.values(fields).every((bytes) => isUtf8(bytes));

@@ -1,6 +1,6 @@
 // A key in JSON output, with the field names of the HTTP API.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { StoredKey } from '../keys.ts';
 import { bytesToJson } from './byte-json.ts';
 

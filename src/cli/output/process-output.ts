@@ -3,7 +3,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { openStandardStreams, type StandardStreams } from '../../telemetry/standard-streams.ts';
+import { openStandardStreams, type StandardStreams } from '../../lib/telemetry/standard-streams.ts';
 import type { Output } from './terminal.ts';
 
 const STANDARD_OUTPUT = 1;

@@ -2,7 +2,7 @@
 // plain line elsewhere, so that logs stay readable. A short command leaves no trace in either.
 
 import cliProgress from 'cli-progress';
-import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
+import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import type { Terminal } from './terminal.ts';
 
 export interface ProgressOptions {

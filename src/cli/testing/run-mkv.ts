@@ -1,7 +1,7 @@
 // Runs `mkv` in the test's process and captures its output and exit code.
 
 import { Readable } from 'node:stream';
-import { SeededRandom } from '../../kernel/random.ts';
+import { SeededRandom } from '../../lib/kernel/random.ts';
 import type { Environment, Output } from '../output/terminal.ts';
 import { runProgram } from '../program.ts';
 

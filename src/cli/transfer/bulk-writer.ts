@@ -5,12 +5,12 @@
 // Invariant: a window starts only after the previous one is completely written, and holds each key
 // once. The result therefore equals that of writing the entries one by one.
 
-import type { Entry } from '../../backup/api/entries.ts';
-import { compareBytes, equalBytes } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { BATCH_WRITES_MAX } from '../../kernel/kv/batches.ts';
-import { VALUE_BYTES_DEFAULT } from '../../kernel/kv/kv-limits.ts';
-import { sendSplitting } from '../../kernel/kv/split-batch.ts';
+import { BATCH_WRITES_MAX } from '../../lib/api/kv/batches.ts';
+import { VALUE_BYTES_DEFAULT } from '../../lib/api/kv/kv-limits.ts';
+import { sendSplitting } from '../../lib/api/kv/split-batch.ts';
+import type { Entry } from '../../lib/backup/api/entries.ts';
+import { compareBytes, equalBytes } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Keys, Put } from '../keys.ts';
 
 export interface BulkWriterOptions<Item extends Entry> {

@@ -1,13 +1,13 @@
 // Chooses the entries to import, checks their sizes, and counts what deserves a warning.
 
-import { type KeyRange, prefixEnd, rangeContains, utf8 } from '../../kernel/bytes.ts';
 import {
   KEY_BYTES_MAX,
   VALUE_BYTES_CEILING,
   VALUE_BYTES_DEFAULT,
-} from '../../kernel/kv/kv-limits.ts';
-import { counted, formatSize } from '../../kernel/quantity.ts';
-import { REQUEST_BYTES_MAX } from '../../node/etcd/etcd-limits.ts';
+} from '../../lib/api/kv/kv-limits.ts';
+import { type KeyRange, prefixEnd, rangeContains, utf8 } from '../../lib/kernel/bytes.ts';
+import { counted, formatSize } from '../../lib/kernel/quantity.ts';
+import { REQUEST_BYTES_MAX } from '../../node/features/etcd/etcd-limits.ts';
 import type { SourceEntry } from './entry-json.ts';
 import { InputError } from './input-error.ts';
 import { describeSkippedLeased } from './leased-keys.ts';

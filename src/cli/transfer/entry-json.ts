@@ -2,10 +2,10 @@
 // rejected, because they indicate another format, whose base64 would be imported as text.
 
 import { isUtf8 } from 'node:buffer';
-import type { Entry } from '../../backup/api/entries.ts';
-import { EMPTY, utf8, view } from '../../kernel/bytes.ts';
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
-import { KEY_BYTES_MAX, TTL_MS_MAX, VALUE_BYTES_CEILING } from '../../kernel/kv/kv-limits.ts';
+import { KEY_BYTES_MAX, TTL_MS_MAX, VALUE_BYTES_CEILING } from '../../lib/api/kv/kv-limits.ts';
+import type { Entry } from '../../lib/backup/api/entries.ts';
+import { EMPTY, utf8, view } from '../../lib/kernel/bytes.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import { InputError } from './input-error.ts';
 
 export interface SourceEntry extends Entry {

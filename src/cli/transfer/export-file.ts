@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { type FileHandle, lstat, open, rename, rm } from 'node:fs/promises';
-import { compareBytes } from '../../kernel/bytes.ts';
+import { compareBytes } from '../../lib/kernel/bytes.ts';
 import { CliError } from '../exit-codes.ts';
 import { type FileLock, tryLockFile } from '../file-lock.ts';
 import { InputError } from './input-error.ts';

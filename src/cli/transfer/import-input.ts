@@ -1,6 +1,6 @@
 // The input of an import: detects its format, and turns its bytes into pages of entries.
 
-import { view } from '../../kernel/bytes.ts';
+import { view } from '../../lib/kernel/bytes.ts';
 import type { EntryReader, ReaderOptions, SourceEntry } from './entry-json.ts';
 import { InputError } from './input-error.ts';
 import {

@@ -1,7 +1,7 @@
 // Reads the formats that hold all keys in one JSON document: `etcdctl get -w json`, `consul kv
 // export`, and the scans of `mkv` and the HTTP API. The pages of one scan may follow each other.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import {
   consulEntryOf,
   type EntryReader,

@@ -1,8 +1,8 @@
 // Reads JSON Lines: one key and value in each line, as `mkv export` writes them.
 
-import { view } from '../../kernel/bytes.ts';
-import type { JsonObject } from '../../kernel/json-reader.ts';
-import { formatSize } from '../../kernel/quantity.ts';
+import { view } from '../../lib/kernel/bytes.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import {
   ENTRY_JSON_BYTES_MAX,
   type EntryReader,

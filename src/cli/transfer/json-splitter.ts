@@ -6,7 +6,7 @@
 import Tokenizer from '@streamparser/json/tokenizer.js';
 import type { ParsedTokenInfo } from '@streamparser/json/utils/types/parsedTokenInfo.js';
 import TokenType from '@streamparser/json/utils/types/tokenType.js';
-import { formatSize } from '../../kernel/quantity.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import { ENTRY_JSON_BYTES_MAX } from './entry-json.ts';
 import { InputError } from './input-error.ts';
 

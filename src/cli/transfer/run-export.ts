@@ -1,8 +1,8 @@
 // `mkv export`: scans a prefix and writes it as JSON Lines. Until the scan is complete, the output
 // ends in the middle of a line, so that whoever reads it from a pipe notices a failure too.
 
-import { keyAfter, prefixEnd, utf8 } from '../../kernel/bytes.ts';
-import { counted, formatSize } from '../../kernel/quantity.ts';
+import { keyAfter, prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
+import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { type KeysOptions, withKeys } from '../key-client.ts';

@@ -2,8 +2,8 @@
 
 import { open } from 'node:fs/promises';
 import { addAbortSignal, type Readable } from 'node:stream';
-import { MatrixError } from '../../kernel/errors.ts';
-import { counted } from '../../kernel/quantity.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { type KeysOptions, withKeys } from '../key-client.ts';

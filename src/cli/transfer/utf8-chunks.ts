@@ -2,7 +2,7 @@
 // `FileText`, it passes on everything before a fault, so that the reader can name the faulty line.
 // It leaves UTF-8 unchecked for the same reason.
 
-import { utf8, view } from '../../kernel/bytes.ts';
+import { utf8, view } from '../../lib/kernel/bytes.ts';
 import { encodingOf } from '../file-text.ts';
 import { InputError } from './input-error.ts';
 

@@ -3,14 +3,14 @@
 // invocation to final result. Broken sessions would show up in the history.
 
 import { type Client, connect } from '../../client/connect.ts';
-import { keyAfter, prefixEnd, utf8 } from '../../kernel/bytes.ts';
+import { keyAfter, prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
 import type {
   CheckedCall,
   CheckedNode,
   CheckedPage,
   CheckedScan,
-} from '../../verify/checked-node.ts';
-import type { Result } from '../../verify/history.ts';
+} from '../../lib/verify/checked-node.ts';
+import type { Result } from '../../lib/verify/history.ts';
 import type { Security } from '../http/endpoints.ts';
 import { toClientOptions } from '../key-client.ts';
 

@@ -3,9 +3,9 @@
 // it must not prevent the verdict.
 
 import { type FileHandle, open } from 'node:fs/promises';
-import { messageOf } from '../../kernel/error-text.ts';
-import type { Operation } from '../../verify/history.ts';
-import { headerLine, operationLine } from '../../verify/history-file.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
+import type { Operation } from '../../lib/verify/history.ts';
+import { headerLine, operationLine } from '../../lib/verify/history-file.ts';
 import { CliError } from '../exit-codes.ts';
 
 const LINES_PER_WRITE = 5_000;

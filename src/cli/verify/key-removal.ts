@@ -3,8 +3,8 @@
 // outcome.
 
 import type { Client } from '../../client/connect.ts';
-import { type Clock, sleep } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { type Clock, sleep } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 
 const RETRY_MS = 500;
 

@@ -4,10 +4,10 @@
 // period.
 
 import { type Client, connect } from '../../client/connect.ts';
-import { isFinal, MatrixError } from '../../kernel/errors.ts';
-import { stringIn } from '../../kernel/json-reader.ts';
-import type { Random } from '../../kernel/random.ts';
-import type { CheckedNode, NodeSource } from '../../verify/checked-node.ts';
+import { isFinal, MatrixError } from '../../lib/kernel/errors.ts';
+import { stringIn } from '../../lib/kernel/json-reader.ts';
+import type { Random } from '../../lib/kernel/random.ts';
+import type { CheckedNode, NodeSource } from '../../lib/verify/checked-node.ts';
 import { CliError } from '../exit-codes.ts';
 import { Api, decode } from '../http/api.ts';
 import { isHttps, type Security, type Target } from '../http/endpoints.ts';

@@ -2,15 +2,15 @@
 // reports progress, and always deletes the keys afterwards.
 
 import type { Client } from '../../client/connect.ts';
-import type { Clock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { counted, formatDuration } from '../../kernel/quantity.ts';
-import { fork, type Random, SeededRandom } from '../../kernel/random.ts';
-import { Availability, type Outcome } from '../../verify/availability.ts';
-import { type CheckRunResult, checkRun } from '../../verify/check-run.ts';
-import { type InvariantResult, runInvariant } from '../../verify/invariants/invariant-run.ts';
-import type { InvariantName, WorkloadName } from '../../verify/invariants/workload-names.ts';
-import { Counters } from '../../verify/workload-client.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { counted, formatDuration } from '../../lib/kernel/quantity.ts';
+import { fork, type Random, SeededRandom } from '../../lib/kernel/random.ts';
+import { Availability, type Outcome } from '../../lib/verify/availability.ts';
+import { type CheckRunResult, checkRun } from '../../lib/verify/check-run.ts';
+import { type InvariantResult, runInvariant } from '../../lib/verify/invariants/invariant-run.ts';
+import type { InvariantName, WorkloadName } from '../../lib/verify/invariants/workload-names.ts';
+import { Counters } from '../../lib/verify/workload-client.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
 import type { Terminal } from '../output/terminal.ts';

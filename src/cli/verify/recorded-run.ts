@@ -3,11 +3,15 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import { messageOf } from '../../kernel/error-text.ts';
-import { Availability, type AvailabilitySummary, type Outcome } from '../../verify/availability.ts';
-import type { Operation } from '../../verify/history.ts';
-import { HistoryReader } from '../../verify/history-file.ts';
-import { checkLinearizable, type Verdict } from '../../verify/linearizable.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
+import {
+  Availability,
+  type AvailabilitySummary,
+  type Outcome,
+} from '../../lib/verify/availability.ts';
+import type { Operation } from '../../lib/verify/history.ts';
+import { HistoryReader } from '../../lib/verify/history-file.ts';
+import { checkLinearizable, type Verdict } from '../../lib/verify/linearizable.ts';
 import { CliError } from '../exit-codes.ts';
 import { FileText } from '../file-text.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';

@@ -1,7 +1,7 @@
 // The ids of verification runs and the prefixes of their keys.
 
-import { toHex } from '../../kernel/bytes.ts';
-import { generateBytes, type Random } from '../../kernel/random.ts';
+import { toHex } from '../../lib/kernel/bytes.ts';
+import { generateBytes, type Random } from '../../lib/kernel/random.ts';
 
 /** The keys of every run start with this prefix, followed by the run id. */
 const RESERVED_PREFIX = 'mkv-verify/';

@@ -2,9 +2,9 @@
 // saves the evidence. Loaded on demand.
 
 import { writeFile } from 'node:fs/promises';
-import { SystemClock } from '../../kernel/clock.ts';
-import { messageOf } from '../../kernel/error-text.ts';
-import type { WorkloadName } from '../../verify/invariants/workload-names.ts';
+import { SystemClock } from '../../lib/kernel/clock.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
+import type { WorkloadName } from '../../lib/verify/invariants/workload-names.ts';
 import {
   type CommandContext,
   endpointsOf,

@@ -1,8 +1,8 @@
 // Defines `mkv verify` and its options.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseDuration } from '../../kernel/quantity.ts';
-import { WORKLOAD_NAMES, type WorkloadName } from '../../verify/invariants/workload-names.ts';
+import { parseDuration } from '../../lib/kernel/quantity.ts';
+import { WORKLOAD_NAMES, type WorkloadName } from '../../lib/verify/invariants/workload-names.ts';
 import { type CommandContext, parseInteger } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { RUN_ID_PATTERN } from './run-id.ts';

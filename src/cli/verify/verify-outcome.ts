@@ -1,13 +1,13 @@
 // Presents the result of a verification as text, JSON, an HTML report and an exit code.
 
-import { must } from '../../kernel/assert.ts';
-import { counted, formatDuration } from '../../kernel/quantity.ts';
-import type { AvailabilitySummary, Counts } from '../../verify/availability.ts';
-import type { Operation } from '../../verify/history.ts';
-import type { InvariantResult } from '../../verify/invariants/invariant-run.ts';
-import type { InvariantName } from '../../verify/invariants/workload-names.ts';
-import type { Verdict } from '../../verify/linearizable.ts';
-import { reportPage } from '../../verify/report/report-page.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { counted, formatDuration } from '../../lib/kernel/quantity.ts';
+import type { AvailabilitySummary, Counts } from '../../lib/verify/availability.ts';
+import type { Operation } from '../../lib/verify/history.ts';
+import type { InvariantResult } from '../../lib/verify/invariants/invariant-run.ts';
+import type { InvariantName } from '../../lib/verify/invariants/workload-names.ts';
+import type { Verdict } from '../../lib/verify/linearizable.ts';
+import { reportPage } from '../../lib/verify/report/report-page.ts';
 import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 

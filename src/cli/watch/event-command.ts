@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
 import type { WatchEvent } from '../../client/connect.ts';
-import { view } from '../../kernel/bytes.ts';
+import { view } from '../../lib/kernel/bytes.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
 import type { Environment } from '../output/terminal.ts';

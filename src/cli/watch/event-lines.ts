@@ -3,7 +3,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { WatchEvent } from '../../client/connect.ts';
-import { toHex, view } from '../../kernel/bytes.ts';
+import { toHex, view } from '../../lib/kernel/bytes.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 
 /** `expire` needs a flag, because programs that read these lines expect `delete`. */

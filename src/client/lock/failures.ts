@@ -1,6 +1,6 @@
 // How the waiters and holders of a lock treat failed calls.
 
-import { MatrixError } from '../../kernel/errors.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { CallOptions } from '../item.ts';
 import type { Lease } from '../lease.ts';
 

@@ -1,12 +1,12 @@
 // A lock after it was acquired. The watch of its key was established before the put, so it reports
 // every later change.
 
-import { equalBytes, keyAfter } from '../../kernel/bytes.ts';
-import { MatrixError, type Outcome } from '../../kernel/errors.ts';
-import { describeKey } from '../../kernel/kv/batches.ts';
-import type { Precondition } from '../../kernel/kv/kv-types.ts';
-import { unlessAborted } from '../../kernel/promised.ts';
-import { Semaphore } from '../../kernel/semaphore.ts';
+import { describeKey } from '../../lib/api/kv/batches.ts';
+import type { Precondition } from '../../lib/api/kv/kv-types.ts';
+import { equalBytes, keyAfter } from '../../lib/kernel/bytes.ts';
+import { MatrixError, type Outcome } from '../../lib/kernel/errors.ts';
+import { unlessAborted } from '../../lib/kernel/promised.ts';
+import { Semaphore } from '../../lib/kernel/semaphore.ts';
 import { type Bytes, type CallOptions, type Check, ownCopy, toBytes } from '../item.ts';
 import type { Lease } from '../lease.ts';
 import { deadlineAfter } from '../limits.ts';

@@ -2,7 +2,7 @@
 // with a lease, a ticket and a watch, so the others cost the cluster nothing while they wait. The
 // next one is admitted before that ticket goes, so that no later waiter elsewhere can pass it.
 
-import type { Position } from '../../wire/lock-tickets.ts';
+import type { Position } from '../../lib/wire/lock-tickets.ts';
 
 /** One waiter in a line. */
 export class Member {

@@ -1,8 +1,8 @@
 // The calls of one client that wait for locks, from their options to the removal of their tickets.
 
-import { toMapKey } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../../kernel/kv/kv-limits.ts';
+import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../../lib/api/kv/kv-limits.ts';
+import { toMapKey } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import { type Bytes, toBytes, toNumber, toTtl } from '../item.ts';
 import { TIMER_MS_MAX } from '../limits.ts';
 import type { Lock, LockOptions } from '../lock.ts';

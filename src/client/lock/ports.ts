@@ -1,7 +1,7 @@
 // The parts of a client that its locks use.
 
-import type { Clock } from '../../kernel/clock.ts';
-import type { Precondition, WriteResult } from '../../kernel/kv/kv-types.ts';
+import type { Precondition, WriteResult } from '../../lib/api/kv/kv-types.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
 import type { Bytes, CallOptions, Item, LifetimeOptions, Range } from '../item.ts';
 import type { GrantOptions, Lease, LeasePorts } from '../lease.ts';
 import type { Task } from '../task.ts';

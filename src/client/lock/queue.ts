@@ -1,8 +1,8 @@
 // One waiter's access to the queue of a lock, whose format is in `wire/lock-tickets.ts`.
 
-import { keyAfter, prefixEnd } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { isTicket, type Position, queuePrefix, ticketKey } from '../../wire/lock-tickets.ts';
+import { keyAfter, prefixEnd } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { isTicket, type Position, queuePrefix, ticketKey } from '../../lib/wire/lock-tickets.ts';
 import type { Item } from '../item.ts';
 import type { LockPorts } from './ports.ts';
 

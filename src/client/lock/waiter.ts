@@ -2,12 +2,12 @@
 // is none, so a release wakes one waiter. Each round reads the queue again, because the waiter
 // ahead may have left without ever holding the lock.
 
-import { equalBytes } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { describeKey } from '../../kernel/kv/batches.ts';
-import type { WriteResult } from '../../kernel/kv/kv-types.ts';
-import { unlessAborted } from '../../kernel/promised.ts';
-import { TICKET_VALUE_BYTES_MAX } from '../../wire/lock-tickets.ts';
+import { describeKey } from '../../lib/api/kv/batches.ts';
+import type { WriteResult } from '../../lib/api/kv/kv-types.ts';
+import { equalBytes } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { unlessAborted } from '../../lib/kernel/promised.ts';
+import { TICKET_VALUE_BYTES_MAX } from '../../lib/wire/lock-tickets.ts';
 import type { CallOptions } from '../item.ts';
 import type { Lease } from '../lease.ts';
 import type { Lock } from '../lock.ts';

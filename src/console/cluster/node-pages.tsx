@@ -1,8 +1,8 @@
 // The list of nodes, and the page of one node.
 
 import { useMemo } from 'preact/hooks';
-import { describeUsed, usedPercent } from '../../kernel/cluster/disk-level.ts';
-import { formatDuration, formatSize } from '../../kernel/quantity.ts';
+import { describeUsed, usedPercent } from '../../lib/kernel/cluster/disk-level.ts';
+import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { safetyOf } from '../api/cluster-api.ts';
 import { countOf, formatCount } from '../model/format.ts';
 import type { ClusterNode, Topology } from '../model/nodes.ts';

@@ -1,7 +1,7 @@
 // The list of shards, and the page of one shard.
 
 import { useMemo, useState } from 'preact/hooks';
-import { formatSize } from '../../kernel/quantity.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import { countOf, formatCount } from '../model/format.ts';
 import { parseKey } from '../model/key-notation.ts';
 import type { Topology } from '../model/nodes.ts';

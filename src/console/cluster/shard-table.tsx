@@ -1,6 +1,6 @@
 // A paged table of shards. It is also the accessible equivalent of the replica map.
 
-import { formatSize } from '../../kernel/quantity.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import { formatCount, formatRate } from '../model/format.ts';
 import { requestRateOf } from '../model/heat-map.ts';
 import { storeName, type Topology } from '../model/nodes.ts';

@@ -1,6 +1,6 @@
 // Lists the keyspaces of the etcd API. A user without `monitor` sees only the names of their own.
 
-import { formatSize } from '../../kernel/quantity.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import { KEYSPACES } from '../api/keyspaces-api.ts';
 import { coversKeyspace } from '../model/access.ts';
 import { formatCount } from '../model/format.ts';

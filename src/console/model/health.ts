@@ -1,6 +1,6 @@
 // States the health of the cluster in one sentence, and words its security warnings.
 
-import { rejectsWrites } from '../../kernel/cluster/disk-level.ts';
+import { rejectsWrites } from '../../lib/kernel/cluster/disk-level.ts';
 import { countOf, formatList } from './format.ts';
 import { type ClusterNode, isOffline, type Topology } from './nodes.ts';
 import type { AuthStatus, NodeHealth } from './responses.ts';

@@ -1,6 +1,6 @@
 // When a key is deleted automatically, and what the editor does about it.
 
-import { parseDuration } from '../../kernel/quantity.ts';
+import { parseDuration } from '../../lib/kernel/quantity.ts';
 
 /** At most one field is set. */
 export interface Lifetime {

@@ -1,6 +1,6 @@
 // The responses of the HTTP API, as far as the console reads them. docs/openapi.yaml defines them.
 
-import type { DiskLevel } from '../../kernel/cluster/disk-level.ts';
+import type { DiskLevel } from '../../lib/kernel/cluster/disk-level.ts';
 
 export interface Cluster {
   readonly clusterId: string;

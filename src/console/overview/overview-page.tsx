@@ -1,6 +1,6 @@
 // The first page: is the cluster healthy, is it fast, where is the data, and what is happening.
 
-import { formatSize } from '../../kernel/quantity.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import { EventLog } from '../cluster/event-log.tsx';
 import { NodeLink } from '../cluster/labels.tsx';
 import { countOf, formatCount, formatLatency, formatList, formatRate } from '../model/format.ts';

@@ -2,7 +2,7 @@
 // elements above the canvases, so a canvas is painted only when its data changes.
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { formatSize } from '../../kernel/quantity.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import type { ShardList } from '../api/cluster-api.ts';
 import { NodeLink, NodeStatus, prophetRole, ShardRange } from '../cluster/labels.tsx';
 import { countOf } from '../model/format.ts';

@@ -1,6 +1,6 @@
 // Enforces the limit on the number of shards, and warns before the cluster reaches a limit.
 
-import { MatrixError } from '../../kernel/errors.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import { LIMITS } from './prophet-config.ts';
 
 type Counts = Readonly<Record<'shards' | 'stores', { readonly size: number }>>;

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { describeCorruption } from './corrupt-replicas.ts';
 import { Operators } from './operators/operators.ts';
 import { LIMITS } from './prophet-config.ts';

@@ -1,8 +1,8 @@
 // Lists the cluster's corrupt replicas for the status API: where each one is, and what blocks its
 // replacement.
 
-import { PROPHET_SHARD } from '../../kernel/ids.ts';
-import { replicaById } from '../shard/model/shard-meta.ts';
+import { PROPHET_SHARD } from '../../lib/kernel/ids.ts';
+import { replicaById } from '../core/shard/model/shard-meta.ts';
 import { hasTarget, isServing } from './policies/placement.ts';
 import type { CorruptReplicaStatus, DamagedReplica } from './protocol.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';

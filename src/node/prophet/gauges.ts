@@ -1,7 +1,7 @@
 // Publishes the cluster-wide gauges. Only Prophet's leader has the values. A former leader resets
 // them to zero, so that a sum over all members is correct.
 
-import type { Metrics } from '../../kernel/observer.ts';
+import type { Metrics } from '../../lib/kernel/observer.ts';
 import { corruptReplicasOn } from './corrupt-replicas.ts';
 import type { MemberHealth } from './protocol.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';

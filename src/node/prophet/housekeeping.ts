@@ -3,10 +3,10 @@
 // task checks in every round whether it is due and has at most one proposal in flight, so a failed
 // proposal needs no retry logic.
 
-import type { Clock } from '../../kernel/clock.ts';
-import { MERGE_VERSION } from '../../kernel/cluster/cluster-version.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import type { Observer } from '../../kernel/observer.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { MERGE_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
 import type { Leadership } from './leadership.ts';
 import { isServing } from './policies/placement.ts';
 import { farApart } from './policies/siblings.ts';

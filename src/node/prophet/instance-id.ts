@@ -2,7 +2,7 @@
 // to a new cluster again. It comes from the random nonce of the first store that registered, whose
 // record stays after the store is removed, so clusters of earlier releases have one too.
 
-import { toHex } from '../../kernel/bytes.ts';
+import { toHex } from '../../lib/kernel/bytes.ts';
 import type { ProphetState } from './state/command-checks.ts';
 import type { StoreRecord } from './state/records.ts';
 

@@ -1,14 +1,14 @@
 // The volatile state of Prophet's leader for one term. The whole object is discarded when the term
 // ends, so no state leaks from one term into the next.
 
-import { forgetOldest } from '../../collections/forget-oldest.ts';
-import { assert, must } from '../../kernel/assert.ts';
-import { type Clock, yieldToEventLoop } from '../../kernel/clock.ts';
-import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
-import { NO_ID } from '../../kernel/ids.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import type { ShardMeta } from '../shard/model/shard-meta.ts';
-import { isNewerEpoch, replicaOn } from '../shard/model/shard-meta.ts';
+import { forgetOldest } from '../../lib/collections/forget-oldest.ts';
+import { assert, must } from '../../lib/kernel/assert.ts';
+import { type Clock, yieldToEventLoop } from '../../lib/kernel/clock.ts';
+import type { ReplicaId, ShardId, StoreId, Term } from '../../lib/kernel/ids.ts';
+import { NO_ID } from '../../lib/kernel/ids.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import type { ShardMeta } from '../core/shard/model/shard-meta.ts';
+import { isNewerEpoch, replicaOn } from '../core/shard/model/shard-meta.ts';
 import type { EventLog, NewEvent } from './events/event-log.ts';
 import { EventRecorder } from './events/event-recorder.ts';
 import { LeaderGauges, publishCircuitBreaker } from './gauges.ts';

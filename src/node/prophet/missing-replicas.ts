@@ -1,8 +1,8 @@
 // Counts the shards that lack a working replica because of one node. While there are any, stopping
 // another node could cost a shard its quorum.
 
-import type { StoreId } from '../../kernel/ids.ts';
-import { replicaOn } from '../shard/model/shard-meta.ts';
+import type { StoreId } from '../../lib/kernel/ids.ts';
+import { replicaOn } from '../core/shard/model/shard-meta.ts';
 import { type ClusterInfo, type ShardInfo, shardsOf } from './view/cluster-info.ts';
 import { isCaughtUp, isLive, learnersOf, votersOf } from './view/quorum.ts';
 

@@ -1,6 +1,6 @@
 // Prophet's configurable settings and fixed limits.
 
-import { LOAD_WINDOW_MS } from '../../kernel/cluster/shard-load.ts';
+import { LOAD_WINDOW_MS } from '../../lib/kernel/cluster/shard-load.ts';
 
 export interface ProphetConfig {
   /** The number of voters per shard. */

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { EMPTY, utf8 } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../kernel/observer.ts';
-import type { ShardMeta } from '../shard/model/shard-meta.ts';
+import { EMPTY, utf8 } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
+import type { ShardMeta } from '../core/shard/model/shard-meta.ts';
 import { Prophet } from './prophet.ts';
 import { DEFAULT_PROPHET_CONFIG } from './prophet-config.ts';
 import type { StoreHeartbeatResponse } from './protocol.ts';

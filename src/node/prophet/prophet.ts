@@ -6,17 +6,17 @@
 // reads wait for a read barrier, and the steps in a heartbeat response are invalid once the shard's
 // epoch has changed.
 
-import { versionOfChange } from '../../auth/change-version.ts';
-import { checkChange } from '../../auth/policy-limits.ts';
-import type { Clock, Timer } from '../../kernel/clock.ts';
-import { every } from '../../kernel/clock.ts';
-import { descendsFrom } from '../../kernel/cluster/cluster-lineage.ts';
-import { AUTH_VERSION, reportedVersion } from '../../kernel/cluster/cluster-version.ts';
-import { resolveMembers } from '../../kernel/cluster/membership.ts';
-import { invalid, MatrixError } from '../../kernel/errors.ts';
-import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
-import { NO_ID } from '../../kernel/ids.ts';
-import type { Observer } from '../../kernel/observer.ts';
+import { versionOfChange } from '../../lib/auth/change-version.ts';
+import { checkChange } from '../../lib/auth/policy-limits.ts';
+import type { Clock, Timer } from '../../lib/kernel/clock.ts';
+import { every } from '../../lib/kernel/clock.ts';
+import { descendsFrom } from '../../lib/kernel/cluster/cluster-lineage.ts';
+import { AUTH_VERSION, reportedVersion } from '../../lib/kernel/cluster/cluster-version.ts';
+import { resolveMembers } from '../../lib/kernel/cluster/membership.ts';
+import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
+import type { ReplicaId, StoreId } from '../../lib/kernel/ids.ts';
+import { NO_ID } from '../../lib/kernel/ids.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
 import { checkSplit } from './cluster-limits.ts';
 import { EventLog } from './events/event-log.ts';
 import { resetGauges } from './gauges.ts';

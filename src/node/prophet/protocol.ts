@@ -2,13 +2,13 @@
 // with numbers already validated during decoding. This module does not depend on protobuf:
 // `prophet-client/prophet-codec.ts` converts the messages.
 
-import type { Policy } from '../../auth/policy.ts';
-import type { PolicyChange } from '../../auth/policy-service.ts';
-import type { DiskLevel } from '../../kernel/cluster/disk-level.ts';
-import type { MemberAddress, Membership } from '../../kernel/cluster/membership.ts';
-import type { ShardLoad } from '../../kernel/cluster/shard-load.ts';
-import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
-import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
+import type { Policy } from '../../lib/auth/policy.ts';
+import type { PolicyChange } from '../../lib/auth/policy-service.ts';
+import type { DiskLevel } from '../../lib/kernel/cluster/disk-level.ts';
+import type { MemberAddress, Membership } from '../../lib/kernel/cluster/membership.ts';
+import type { ShardLoad } from '../../lib/kernel/cluster/shard-load.ts';
+import type { ReplicaId, ShardId, StoreId, Term } from '../../lib/kernel/ids.ts';
+import type { Epoch, ShardMeta } from '../core/shard/model/shard-meta.ts';
 
 /** An empty request or response. */
 export type Empty = object;

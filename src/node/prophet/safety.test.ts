@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { SeededRandom } from '../../kernel/random.ts';
+import { SeededRandom } from '../../lib/kernel/random.ts';
 import { checkSafety, type SafetyQuery } from './safety.ts';
 import { LATER, refusedWith, reportOf, Setting } from './testing/prophet-world.ts';
 import { World, worldOf } from './testing/scheduler-world.ts';

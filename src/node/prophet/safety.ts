@@ -3,8 +3,8 @@
 // wait until the store serves again and repeat the check before the next store. A positive result
 // must never cost a quorum, so any uncertainty yields a negative result with a reason.
 
-import type { StoreId } from '../../kernel/ids.ts';
-import { replicaOn } from '../shard/model/shard-meta.ts';
+import type { StoreId } from '../../lib/kernel/ids.ts';
+import { replicaOn } from '../core/shard/model/shard-meta.ts';
 import type { MemberHealth, SafetyResponse } from './protocol.ts';
 import { type ClusterInfo, type ShardInfo, type StoreInfo, shardsOf } from './view/cluster-info.ts';
 import { isCaughtUp, votersOf } from './view/quorum.ts';

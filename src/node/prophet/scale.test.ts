@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY } from '../../kernel/bytes.ts';
+import { EMPTY } from '../../lib/kernel/bytes.ts';
 import { LIMITS } from './prophet-config.ts';
 import { type ClusterShape, LargeCluster } from './testing/large-cluster.ts';
 import { LATER } from './testing/prophet-world.ts';

@@ -1,6 +1,6 @@
 // Builds the responses of the status API: the status of each store, and the cluster summary.
 
-import type { ReplicaId, ShardId } from '../../kernel/ids.ts';
+import type { ReplicaId, ShardId } from '../../lib/kernel/ids.ts';
 import { limitWarnings } from './cluster-limits.ts';
 import { corruptReplicasOn, describeCorruption } from './corrupt-replicas.ts';
 import type { Leadership } from './leadership.ts';

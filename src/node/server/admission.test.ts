@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { must } from '../../kernel/assert.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { type Account, Admission } from './admission.ts';
 import { assertLimits, serverLimits } from './limits.ts';
 import { ManualClock } from './testing/memory-services.ts';

@@ -8,11 +8,11 @@
 // - A watcher has a slot of its own kind, so that idle watchers cannot lock out requests.
 // - Callers without permissions have a small budget of their own, and cannot lock out users.
 
-import { assert } from '../../kernel/assert.ts';
-import type { Admitted, ConnectionBudget } from '../../kernel/budget.ts';
-import { type Clock, SystemClock, type Timer } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { NOOP_OBSERVER, type Observer } from '../../kernel/observer.ts';
+import { assert } from '../../lib/kernel/assert.ts';
+import type { Admitted, ConnectionBudget } from '../../lib/kernel/budget.ts';
+import { type Clock, SystemClock, type Timer } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { NOOP_OBSERVER, type Observer } from '../../lib/kernel/observer.ts';
 import { Reservation, type ReservationHost } from './budget/reservation.ts';
 import { ResponsePool, Share, type Waiter } from './budget/response-pool.ts';
 import { Transfer } from './budget/transfer.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Agent, METHODS, request } from 'node:http';
 import { after, test } from 'node:test';
 import fc from 'fast-check';
-import { ERROR_CODES } from '../../kernel/errors.ts';
+import { ERROR_CODES } from '../../lib/kernel/errors.ts';
 import { startTestServer } from './testing/memory-services.ts';
 
 interface Sent {

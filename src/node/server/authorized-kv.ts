@@ -2,10 +2,14 @@
 // and denies a call without a credential. It also removes what would reveal other users' data:
 // shard boundaries are keys, and whoever knows a session id can interfere with its writes.
 
-import type { AccessControl } from '../../auth/access-control.ts';
-import type { Caller } from '../../auth/caller.ts';
-import type { Credential } from '../../auth/credential.ts';
-import type { KeyAccess } from '../../auth/grants.ts';
+import { describeKey, describeKeyRange, leaseOf } from '../../lib/api/kv/batches.ts';
+import type { BatchEntry, Place, ScanRequest } from '../../lib/api/kv/kv-types.ts';
+import { type LeaseId, withoutSecret } from '../../lib/api/kv/lease-id.ts';
+import type { WatchRequest } from '../../lib/api/kv/watch-types.ts';
+import type { AccessControl } from '../../lib/auth/access-control.ts';
+import type { Caller } from '../../lib/auth/caller.ts';
+import type { Credential } from '../../lib/auth/credential.ts';
+import type { KeyAccess } from '../../lib/auth/grants.ts';
 import {
   EMPTY,
   equalBytes,
@@ -13,23 +17,19 @@ import {
   type KeyRange,
   keyAfter,
   prefixEnd,
-} from '../../kernel/bytes.ts';
-import type { Clock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { describeKey, describeKeyRange, leaseOf } from '../../kernel/kv/batches.ts';
-import type { BatchEntry, Place, ScanRequest } from '../../kernel/kv/kv-types.ts';
-import { type LeaseId, withoutSecret } from '../../kernel/kv/lease-id.ts';
-import type { WatchRequest } from '../../kernel/kv/watch-types.ts';
-import { promised } from '../../kernel/promised.ts';
-import { checkSessionTime, withoutRandomPart } from '../../kernel/write-session.ts';
+} from '../../lib/kernel/bytes.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { promised } from '../../lib/kernel/promised.ts';
+import { checkSessionTime, withoutRandomPart } from '../../lib/kernel/write-session.ts';
+import type { PlaceService } from '../core/routing/router.ts';
 import type {
   GrantRequest,
   KvContext,
   KvService,
   ListLeasesRequest,
   PutRequest,
-} from '../kv/kv-service.ts';
-import type { PlaceService } from '../routing/router.ts';
+} from '../features/kv/kv-service.ts';
 
 export interface AuthorizedKvOptions {
   readonly kv: KvService;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Policy, tokenId } from '../../auth/policy.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { formatLeaseId } from '../../kernel/kv/lease-id.ts';
+import { formatLeaseId } from '../../lib/api/kv/lease-id.ts';
+import { type Policy, tokenId } from '../../lib/auth/policy.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Route } from './routes/route.ts';
 import { writeConsoleFiles } from './testing/console-files.ts';
 import { MemoryPolicy } from './testing/memory-policy.ts';

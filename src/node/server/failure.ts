@@ -1,10 +1,10 @@
 // Ends a request that has no result, because the service threw an error or missed the deadline.
 
-import { AssertionError } from '../../kernel/assert.ts';
-import type { Clock } from '../../kernel/clock.ts';
-import type { Outcome } from '../../kernel/errors.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import type { Observer } from '../../kernel/observer.ts';
+import { AssertionError } from '../../lib/kernel/assert.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import type { Outcome } from '../../lib/kernel/errors.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
 
 /** Extra time after the deadline for the service to report the outcome. */
 const GRACE_MS = 500;

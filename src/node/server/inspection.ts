@@ -1,14 +1,14 @@
 // Lists leases, and shows a lease or a lock, for HTTP and gRPC. It validates the requests and
 // builds the responses of kv.proto. The service that it calls checks the permissions.
 
-import { equalBytes, prefixEnd, view } from '../../kernel/bytes.ts';
-import { invalid } from '../../kernel/errors.ts';
 import {
   formatLeaseId,
   type LeaseId,
   parseLeaseId,
   withoutSecret,
-} from '../../kernel/kv/lease-id.ts';
+} from '../../lib/api/kv/lease-id.ts';
+import { equalBytes, prefixEnd, view } from '../../lib/kernel/bytes.ts';
+import { invalid } from '../../lib/kernel/errors.ts';
 import type {
   LeaseStatus,
   ListLeasesRequest,
@@ -16,9 +16,9 @@ import type {
   ShowLeaseRequest,
   ShowLockRequest,
   ShowLockResponse,
-} from '../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { isTicket, queuePrefix, TICKET_VALUE_BYTES_MAX } from '../../wire/lock-tickets.ts';
-import type { KvContext, KvService, LiveLease } from '../kv/kv-service.ts';
+} from '../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { isTicket, queuePrefix, TICKET_VALUE_BYTES_MAX } from '../../lib/wire/lock-tickets.ts';
+import type { KvContext, KvService, LiveLease } from '../features/kv/kv-service.ts';
 import {
   checkBound,
   checkKey,

@@ -1,16 +1,13 @@
 // The limits on a single request and on all requests together. The HTTP and gRPC APIs both validate
 // keys, values and page sizes here, so they accept the same requests.
 
-import { assert } from '../../kernel/assert.ts';
-import { isEmptyRange } from '../../kernel/bytes.ts';
-import { invalid, MatrixError } from '../../kernel/errors.ts';
 import {
   BATCH_WRITES_MAX,
   bytesOf,
   describeKey,
   leaseOf,
   repeatedKey,
-} from '../../kernel/kv/batches.ts';
+} from '../../lib/api/kv/batches.ts';
 import {
   KEY_BYTES_MAX,
   LEASE_TTL_MS_MAX,
@@ -19,11 +16,14 @@ import {
   VALUE_BYTES_CEILING,
   VALUE_BYTES_DEFAULT,
   WATCH_TOKEN_LENGTH_MAX,
-} from '../../kernel/kv/kv-limits.ts';
-import type { BatchEntry, Lifetime } from '../../kernel/kv/kv-types.ts';
-import { isSameLease } from '../../kernel/kv/lease-id.ts';
-import type { WatchRequest } from '../../kernel/kv/watch-types.ts';
-import type { GrantRequest } from '../kv/kv-service.ts';
+} from '../../lib/api/kv/kv-limits.ts';
+import type { BatchEntry, Lifetime } from '../../lib/api/kv/kv-types.ts';
+import { isSameLease } from '../../lib/api/kv/lease-id.ts';
+import type { WatchRequest } from '../../lib/api/kv/watch-types.ts';
+import { assert } from '../../lib/kernel/assert.ts';
+import { isEmptyRange } from '../../lib/kernel/bytes.ts';
+import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
+import type { GrantRequest } from '../features/kv/kv-service.ts';
 
 const MIB = 1024 * 1024;
 

@@ -4,7 +4,7 @@ import { before, test } from 'node:test';
 import type { ValidateFunction } from 'ajv/dist/2020.js';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { parse } from 'yaml';
-import { ERROR_CODES, MatrixError } from '../../kernel/errors.ts';
+import { ERROR_CODES, MatrixError } from '../../lib/kernel/errors.ts';
 import { writeConsoleFiles } from './testing/console-files.ts';
 import type { TestServer } from './testing/memory-services.ts';
 import { routesOfServer, startTestServer } from './testing/memory-services.ts';

@@ -7,9 +7,9 @@ import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import { Client, credentials } from '@grpc/grpc-js';
 import { connect as connectClient } from '../../client/connect.ts';
-import { KV } from '../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toMethodDefinition } from '../../wire/grpc/grpc.ts';
-import { FRAMES_PREFACE } from '../../wire/tcp/first-bytes.ts';
+import { KV } from '../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { toMethodDefinition } from '../../lib/wire/grpc/grpc.ts';
+import { FRAMES_PREFACE } from '../../lib/wire/tcp/first-bytes.ts';
 import { type MemoryNode, startMemoryNode } from './testing/memory-node.ts';
 import { ManualClock } from './testing/memory-services.ts';
 

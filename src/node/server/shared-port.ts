@@ -4,12 +4,12 @@
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Clock } from '../../kernel/clock.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
 import {
   detectProtocol,
   type Protocol,
   type ProtocolDetector,
-} from '../../wire/tcp/first-bytes.ts';
+} from '../../lib/wire/tcp/first-bytes.ts';
 
 export interface SharedPortOptions {
   readonly server: Server;

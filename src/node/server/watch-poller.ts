@@ -1,9 +1,9 @@
 // Runs one poll of a watch for any protocol, and counts its events.
 
-import { MatrixError } from '../../kernel/errors.ts';
-import type { WatchRequest, WatchResult } from '../../kernel/kv/watch-types.ts';
-import type { Metrics, Series } from '../../kernel/observer.ts';
-import type { KvContext, KvService } from '../kv/kv-service.ts';
+import type { WatchRequest, WatchResult } from '../../lib/api/kv/watch-types.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import type { Metrics, Series } from '../../lib/kernel/observer.ts';
+import type { KvContext, KvService } from '../features/kv/kv-service.ts';
 
 export class WatchPoller {
   readonly #kv: Pick<KvService, 'watch'>;

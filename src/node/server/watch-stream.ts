@@ -2,13 +2,13 @@
 // response has left the socket, so a slow watcher holds one response and falls behind in the
 // shard's history instead of in a buffer.
 
-import { must } from '../../kernel/assert.ts';
-import { type Clock, sleep } from '../../kernel/clock.ts';
-import { isFinal, MatrixError } from '../../kernel/errors.ts';
-import type { WatchRequest, WatchResult } from '../../kernel/kv/watch-types.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import type { KvContext } from '../kv/kv-service.ts';
-import { PartialOutageError } from '../kv/watch/partial-outage.ts';
+import type { WatchRequest, WatchResult } from '../../lib/api/kv/watch-types.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { type Clock, sleep } from '../../lib/kernel/clock.ts';
+import { isFinal, MatrixError } from '../../lib/kernel/errors.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import type { KvContext } from '../features/kv/kv-service.ts';
+import { PartialOutageError } from '../features/kv/watch/partial-outage.ts';
 import type { Account, Ticket } from './admission.ts';
 import { Reservation } from './budget/reservation.ts';
 import { toFailure } from './failure.ts';

@@ -1,8 +1,8 @@
 // Derives what a Job has achieved from its conditions and from the termination messages of its
 // pods, where mkv writes its result as JSON.
 
-import { formatTime, parseTime } from '../../kernel/clock.ts';
-import { type JsonObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
+import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
+import { type JsonObject, parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 import { isControlledBy } from '../cluster/ownership.ts';
 import { count, text } from '../cluster/spec-fields.ts';
 import type { Condition, ContainerState, Job, Pod } from '../kube/objects.ts';

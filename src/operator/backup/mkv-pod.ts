@@ -1,7 +1,7 @@
 // Builds the template of a pod that runs one mkv command against a cluster and a backup location.
 // It meets the restricted Pod Security Standard, and runs no shell.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT } from '../cluster/names.ts';
 import { part } from '../cluster/spec-fields.ts';

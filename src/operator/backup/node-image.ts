@@ -1,7 +1,7 @@
 // Finds out how the data pods get their image. The pods of backups and restores get it the same
 // way, so that a pinned digest or a private registry applies to them too.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import { type MatrixKVCluster, readSpec } from '../cluster/custom-resource.ts';
 import { list, part, text } from '../cluster/spec-fields.ts';
 import { CONTAINER, imageOf, podTemplate } from '../objects/pod-template.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must } from '../../kernel/assert.ts';
-import { formatTime } from '../../kernel/clock.ts';
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ClusterStatus, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { selectorOf } from '../cluster/names.ts';
 import { hasLabels, referenceTo } from '../cluster/ownership.ts';

@@ -1,7 +1,7 @@
 // The MatrixKVBackup and MatrixKVRestore types, and the readers of their specs. The API server
 // validates each object against its CRD in deploy/crds and fills in defaults.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ClusterCondition } from '../cluster/custom-resource.ts';
 import { count, duration, fail, part, text } from '../cluster/spec-fields.ts';
 import type { KubeObject } from '../kube/objects.ts';

@@ -1,7 +1,7 @@
 // Keeps the result of a completed restore in an annotation as well, because tools such as Velero
 // restore a resource without its status and without its completed Job.
 
-import { parseObjectOrEmpty } from '../../kernel/json-reader.ts';
+import { parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 import { text } from '../cluster/spec-fields.ts';
 import { hashOf } from '../objects/hash.ts';
 import { backupIn } from './job-outcome.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatTime } from '../../kernel/clock.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
 import { Schedule } from './schedule.ts';
 
 /** A start in 2026 and the next three times in UTC, as github.com/robfig/cron 3.0.1 gives them. */

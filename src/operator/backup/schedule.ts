@@ -3,7 +3,7 @@
 // (github.com/robfig/cron), and croner does the calendar and the time zones.
 
 import { Cron } from 'croner';
-import { formatTime } from '../../kernel/clock.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
 import { fail } from '../cluster/spec-fields.ts';
 
 interface Field {

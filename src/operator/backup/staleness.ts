@@ -1,6 +1,6 @@
 // Decides whether a schedule has stopped producing backups.
 
-import { formatTime } from '../../kernel/clock.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import type { Job } from '../kube/objects.ts';
 import { type Finding, no, yes } from '../status/finding.ts';

@@ -2,7 +2,7 @@
 // caches, because the status is the only record of finished Jobs: a stale one could lose the last
 // backup, or run a restore again. These resources change rarely, so the reads cost little.
 
-import type { Clock } from '../../kernel/clock.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
 import { deleteObject, writeObject } from '../execute/object-writer.ts';
 import {
   KINDS,

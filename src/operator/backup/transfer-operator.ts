@@ -1,8 +1,8 @@
 // Runs the watches and the work queue of backups and restores. They are separate from those of
 // clusters, so that no trouble here delays the repair of a cluster.
 
-import { must } from '../../kernel/assert.ts';
-import { NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { LABELS } from '../cluster/names.ts';
 import { KINDS, type Kind, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';

@@ -1,7 +1,7 @@
 // What one reconcile knows about a MatrixKVBackup or MatrixKVRestore, and what it plans. A transfer
 // is either of the two.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { controllerOf, referenceTo } from '../cluster/ownership.ts';
 import type { Job, KubeObject, ObjectMeta, Pod } from '../kube/objects.ts';

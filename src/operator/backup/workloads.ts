@@ -1,6 +1,6 @@
 // Builds the CronJob of a MatrixKVBackup and the Job of a MatrixKVRestore.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { LABELS, MANAGER } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
 import { part } from '../cluster/spec-fields.ts';

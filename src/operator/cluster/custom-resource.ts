@@ -2,7 +2,7 @@
 // against the CRD in deploy/crds and fills in defaults. An object that predates a field lacks that
 // field's default, so the defaults that the operator relies on are repeated here.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { Condition, KubeObject } from '../kube/objects.ts';
 import { count, duration, fail, MINUTE_MS, part, quantity, text } from './spec-fields.ts';
 import { readTlsSpec, type TlsSpec, type TlsStatus } from './tls-spec.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { checkServerIdentity } from 'node:tls';
-import { TestAuthority } from '../../tls/testing/test-authority.ts';
+import { TestAuthority } from '../../lib/tls/testing/test-authority.ts';
 import { clusterOf } from '../testing/test-world.ts';
 import type { MatrixKVCluster } from './custom-resource.ts';
 import { KEYSPACES_ANNOTATION, profileOf } from './tls-names.ts';

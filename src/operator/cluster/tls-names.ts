@@ -1,6 +1,6 @@
 // The names of a cluster's TLS objects and of their contents, and the names in its certificates.
 
-import { clientUri, nodeUri } from '../../tls/identity.ts';
+import { clientUri, nodeUri } from '../../lib/tls/identity.ts';
 import type { MatrixKVCluster } from './custom-resource.ts';
 import { COMPONENTS, peerServiceName, podName } from './names.ts';
 import { count, part } from './spec-fields.ts';

@@ -1,6 +1,6 @@
 // The types of `spec.tls` and `status.tls`, and the reader of the former.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import { count, duration, fail, HOUR_MS, list, part, text } from './spec-fields.ts';
 
 /** From the weakest to the strongest. Nodes can communicate only with the same or a neighbour. */

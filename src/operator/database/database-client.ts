@@ -2,9 +2,9 @@
 // response is enough. The client uses pod IPs, because a Service hides which node responded and its
 // DNS name may not resolve yet.
 
-import { excerptOf, reasonOf } from '../../kernel/error-text.ts';
-import { isObject, type JsonObject, objectsIn } from '../../kernel/json-reader.ts';
-import { formatHostPort } from '../../kernel/quantity.ts';
+import { excerptOf, reasonOf } from '../../lib/kernel/error-text.ts';
+import { isObject, type JsonObject, objectsIn } from '../../lib/kernel/json-reader.ts';
+import { formatHostPort } from '../../lib/kernel/quantity.ts';
 import { CLIENT_PORT } from '../cluster/names.ts';
 import {
   type DatabaseView,

@@ -9,7 +9,7 @@ import {
   objectIn,
   objectsIn,
   stringIn,
-} from '../../kernel/json-reader.ts';
+} from '../../lib/kernel/json-reader.ts';
 import type { MemberState, StoreState } from '../cluster/custom-resource.ts';
 
 export interface NodeEndpoint {

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import { test } from 'node:test';
 import { createSecureContext } from 'node:tls';
-import { SystemClock } from '../../kernel/clock.ts';
-import { TestAuthority } from '../../tls/testing/test-authority.ts';
+import { SystemClock } from '../../lib/kernel/clock.ts';
+import { TestAuthority } from '../../lib/tls/testing/test-authority.ts';
 import { httpFetch } from './http-fetch.ts';
 
 test('httpFetch() rejects a node whose certificate lacks the required name', async () => {

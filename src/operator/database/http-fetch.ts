@@ -3,8 +3,8 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
-import type { Clock } from '../../kernel/clock.ts';
-import { checkNodeIdentity } from '../../tls/identity.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { checkNodeIdentity } from '../../lib/tls/identity.ts';
 import { readText } from '../kube/http-exchange.ts';
 import type { Fetch } from './database-client.ts';
 import type { NodeTls } from './database-view.ts';

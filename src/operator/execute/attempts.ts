@@ -1,9 +1,9 @@
 // Tracks failed actions, with a separate exponential backoff for each. A volume that cannot be
 // resized therefore neither blocks a restart nor causes an API request every two seconds.
 
-import type { Clock } from '../../kernel/clock.ts';
-import type { Random } from '../../kernel/random.ts';
-import { nextBackoffMs } from '../../retry/backoff.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import type { Random } from '../../lib/kernel/random.ts';
+import { nextBackoffMs } from '../../lib/retry/backoff.ts';
 
 const BACKOFF_FIRST_MS = 2_000;
 const BACKOFF_MS_MAX = 300_000;

@@ -1,10 +1,15 @@
 // Executes the actions that create keys and write Secrets. The plan of a cluster contains no
 // private key: it names certificates only by their fingerprints.
 
-import { unreachable } from '../../kernel/assert.ts';
-import { type Clock, formatTime } from '../../kernel/clock.ts';
-import { createAuthority, issueCertificate, type KeyPair, type Validity } from '../../tls/issue.ts';
-import { certificatesIn } from '../../tls/pem.ts';
+import { unreachable } from '../../lib/kernel/assert.ts';
+import { type Clock, formatTime } from '../../lib/kernel/clock.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  type KeyPair,
+  type Validity,
+} from '../../lib/tls/issue.ts';
+import { certificatesIn } from '../../lib/tls/pem.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { MINUTE_MS } from '../cluster/spec-fields.ts';
 import {

@@ -1,10 +1,10 @@
 // Executes a plan sequentially. A step that is rejected or times out is reported in the log and as
 // an event, and is retried with backoff. It does not block independent steps.
 
-import { AssertionError, unreachable } from '../../kernel/assert.ts';
-import type { Clock } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import type { Random } from '../../kernel/random.ts';
+import { AssertionError, unreachable } from '../../lib/kernel/assert.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import type { Random } from '../../lib/kernel/random.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
 import type { KubeClient } from '../kube/kube-client.ts';

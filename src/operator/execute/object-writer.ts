@@ -1,7 +1,7 @@
 // Writes objects without ever overwriting a foreign object: a new object is created
 // with POST, and an existing one is applied with its uid as a precondition.
 
-import type { Clock } from '../../kernel/clock.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { MANAGER } from '../cluster/names.ts';
 import { isOwnObject } from '../cluster/ownership.ts';

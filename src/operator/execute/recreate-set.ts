@@ -1,7 +1,7 @@
 // Gives a StatefulSet another claim template, which Kubernetes allows only by recreating it. Its
 // pods keep running, and the successor adopts them.
 
-import { type Clock, sleep } from '../../kernel/clock.ts';
+import { type Clock, sleep } from '../../lib/kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { isControlledBy, isOwnObject } from '../cluster/ownership.ts';
 import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';

@@ -1,6 +1,6 @@
 // Executes one action, and provides the safety check that precedes a disruptive one.
 
-import { unreachable } from '../../kernel/assert.ts';
+import { unreachable } from '../../lib/kernel/assert.ts';
 import { LABELS } from '../cluster/names.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';

@@ -1,8 +1,8 @@
 // The requests to a cluster's nodes for one MatrixKVKeyspace.
 
-import { objectsIn, stringIn } from '../../kernel/json-reader.ts';
-import { readKeyspaceStatus } from '../../kernel/keyspace/keyspace-codec.ts';
-import type { KeyspaceSettings } from '../../kernel/keyspace/keyspace-service.ts';
+import { readKeyspaceStatus } from '../../lib/api/keyspace/keyspace-codec.ts';
+import type { KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
+import { objectsIn, stringIn } from '../../lib/kernel/json-reader.ts';
 import { list } from '../cluster/spec-fields.ts';
 import { type DatabaseClient, NotFoundError } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';

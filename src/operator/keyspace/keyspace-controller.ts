@@ -1,7 +1,7 @@
 // Reconciles one MatrixKVKeyspace: observes it, executes the plan, and writes the status.
 
-import { AssertionError, must, unreachable } from '../../kernel/assert.ts';
-import type { Clock } from '../../kernel/clock.ts';
+import { AssertionError, must, unreachable } from '../../lib/kernel/assert.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
 import { MINUTE_MS } from '../cluster/spec-fields.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';

@@ -1,8 +1,8 @@
 // Builds the Service, the Secret and cert-manager's Certificate of a keyspace.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
-import { clientUri } from '../../tls/identity.ts';
-import type { KeyPair } from '../../tls/pem.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
+import { clientUri } from '../../lib/tls/identity.ts';
+import type { KeyPair } from '../../lib/tls/pem.ts';
 import { LABELS, MANAGER, selectorOf } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
 import { type CertificateProfile, TLS_KEYS } from '../cluster/tls-names.ts';

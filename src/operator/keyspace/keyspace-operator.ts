@@ -1,7 +1,7 @@
 // Runs the watches and the work queue of keyspaces. They are separate from those of clusters, so
 // that no trouble here delays the repair of a cluster.
 
-import { NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { LABELS } from '../cluster/names.ts';
 import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';

@@ -1,7 +1,7 @@
 // Decides which user, and role of the same name, the certificate of a keyspace names.
 
-import { checkClientIdentity } from '../../tls/identity.ts';
-import { certificatesIn } from '../../tls/pem.ts';
+import { checkClientIdentity } from '../../lib/tls/identity.ts';
+import { certificatesIn } from '../../lib/tls/pem.ts';
 import { clusterIdOf } from '../model/world.ts';
 import { keyPairIn } from '../observe/certificates.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';

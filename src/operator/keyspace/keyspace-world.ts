@@ -1,6 +1,6 @@
 // What one reconcile knows about a MatrixKVKeyspace, and what it plans.
 
-import type { KeyspaceSettings, KeyspaceStatus } from '../../kernel/keyspace/keyspace-service.ts';
+import type { KeyspaceSettings, KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
 import type { CertificateProfile } from '../cluster/tls-names.ts';
 import type { Certificate, KubeObject, Secret } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';

@@ -1,8 +1,8 @@
 // Gathers the `KeyspaceWorld`. It reads objects from the API server by name, because the operator
 // may not list Secrets.
 
-import { KEYSPACE_VERSION } from '../../kernel/cluster/cluster-version.ts';
-import { certificatesIn } from '../../tls/pem.ts';
+import { KEYSPACE_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { certificatesIn } from '../../lib/tls/pem.ts';
 import { KEYSPACE_SERVICES_MAX, secretName } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
 import { KINDS, type Kind, type KubeClient } from '../kube/kube-client.ts';

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must } from '../../kernel/assert.ts';
-import { DEFAULT_KEYSPACE_SETTINGS } from '../../kernel/keyspace/keyspace-service.ts';
-import { authoritiesIn } from '../../tls/chain.ts';
-import { DAY_MS, TestAuthority } from '../../tls/testing/test-authority.ts';
+import { DEFAULT_KEYSPACE_SETTINGS } from '../../lib/api/keyspace/keyspace-service.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { authoritiesIn } from '../../lib/tls/chain.ts';
+import { DAY_MS, TestAuthority } from '../../lib/tls/testing/test-authority.ts';
 import { KEYSPACES_ANNOTATION, profileOf } from '../cluster/tls-names.ts';
 import { readTlsSpec, type TlsMode } from '../cluster/tls-spec.ts';
 import type { KubeObject, Secret } from '../kube/objects.ts';

@@ -1,7 +1,7 @@
 // Plans the Secret of a keyspace. Its client certificate follows the authority of the node
 // certificate: every node trusts that one, and the previous one stays trusted for `trustOverlap`.
 
-import type { Authority } from '../../tls/chain.ts';
+import type { Authority } from '../../lib/tls/chain.ts';
 import { isControlledBy } from '../cluster/ownership.ts';
 import type { Secret } from '../kube/objects.ts';
 import { modesInUse } from '../model/tls-mode.ts';

@@ -1,8 +1,8 @@
 // The MatrixKVKeyspace types, and the names that are derived from the resource. The keyspace has
 // the name of the resource, so no two resources can claim the same one.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
-import type { KeyspaceSettings } from '../../kernel/keyspace/keyspace-service.ts';
+import type { KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ClusterCondition } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { belongsTo } from '../cluster/ownership.ts';

@@ -3,8 +3,8 @@
 // retried after that delay, unless the delay would exceed the timeout; then the call fails.
 
 import type { IncomingMessage } from 'node:http';
-import { type Clock, sleep } from '../../kernel/clock.ts';
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { type Clock, sleep } from '../../lib/kernel/clock.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { Credentials } from './credentials.ts';
 import { Connections, type Exchange, readLines, readText } from './http-exchange.ts';
 import {

@@ -5,7 +5,7 @@
 
 import type { RequestOptions } from 'node:https';
 import { KubeConfig } from '@kubernetes/client-node';
-import { trustOptions } from '../../tls/trust-anchors.ts';
+import { trustOptions } from '../../lib/tls/trust-anchors.ts';
 
 export interface Credentials {
   /** For example `https://10.96.0.1:443`, without a trailing slash. */

@@ -2,7 +2,7 @@
 // `api-server.ts` implements it. Every call returns a result or throws a KubeError within the
 // request timeout.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { KubeObject } from './objects.ts';
 
 /** Identifies a resource type and its URL path. */

@@ -8,11 +8,11 @@
 //   with the same name is reported as `gone` followed by `set`.
 // - Listeners run after the cache was updated. An exception in a listener is logged and ignored.
 
-import { type Clock, sleep } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import { unlessAborted } from '../../kernel/promised.ts';
-import type { Random } from '../../kernel/random.ts';
-import { nextBackoffMs } from '../../retry/backoff.ts';
+import { type Clock, sleep } from '../../lib/kernel/clock.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import { unlessAborted } from '../../lib/kernel/promised.ts';
+import type { Random } from '../../lib/kernel/random.ts';
+import { nextBackoffMs } from '../../lib/retry/backoff.ts';
 import { type ApiServer, WATCH_SECONDS, type WatchEvent } from './api-server.ts';
 import {
   type Kind,

@@ -1,6 +1,6 @@
 // Builds the URL paths of the Kubernetes API.
 
-import { must } from '../../kernel/assert.ts';
+import { must } from '../../lib/kernel/assert.ts';
 import { KINDS, type Kind, type ObjectKey } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';
 

@@ -1,7 +1,7 @@
 // Validates and parses the API server's responses: objects and errors.
 
-import { reasonOf } from '../../kernel/error-text.ts';
-import { isObject, type JsonObject, parseObjectOrEmpty } from '../../kernel/json-reader.ts';
+import { reasonOf } from '../../lib/kernel/error-text.ts';
+import { isObject, type JsonObject, parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 import { type Kind, KubeError, type ReadOptions } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';
 

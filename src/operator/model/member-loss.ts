@@ -1,8 +1,8 @@
 // Detects a Prophet member that will not recover by itself. Timestamps come from the status,
 // because Prophet's own observations reset with each new leader.
 
-import { parseTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
+import { parseTime } from '../../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import type { MemberStatus } from '../cluster/custom-resource.ts';
 import type { MemberView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { formatTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import { type ClusterStatus, readSpec } from '../cluster/custom-resource.ts';
 import { MEMBERS_ANNOTATION } from '../cluster/names.ts';
 import { DatabaseClient } from '../database/database-client.ts';

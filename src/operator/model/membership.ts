@@ -3,8 +3,8 @@
 // member list. While Prophet does not respond, the last known list is read from the ConfigMap, or
 // from the PVCs if nothing else is left.
 
-import { MEMBERSHIP_VERSION } from '../../kernel/cluster/cluster-version.ts';
-import { MEMBERS_MAX } from '../../kernel/cluster/membership.ts';
+import { MEMBERSHIP_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { MEMBERS_MAX } from '../../lib/kernel/cluster/membership.ts';
 import {
   MEMBERS_ANNOTATION,
   ordinalOf,

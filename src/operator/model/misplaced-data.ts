@@ -1,6 +1,6 @@
 // Finds the pods whose data must move to other storage, and checks whether it can.
 
-import { formatSize } from '../../kernel/quantity.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, ordinalOf } from '../cluster/names.ts';
 import { quantityOf } from '../cluster/quantity.ts';

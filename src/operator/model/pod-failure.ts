@@ -1,8 +1,8 @@
 // Classifies why a pod is not Ready, and keeps Kubernetes' own message for the user. A failure does
 // not imply that the node is down, because the failing container may be a sidecar.
 
-import { parseTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
+import { parseTime } from '../../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import type { ContainerState, ContainerStatus, Pod } from '../kube/objects.ts';
 import { CONTAINER } from '../objects/pod-template.ts';
 import { isOverdue, nodeContainerOf } from './pod-state.ts';

@@ -10,8 +10,8 @@
 // The step is derived from the Secrets, ca.crt and the nodes' reports. The status adds only two
 // timestamps per authority, and losing them only prolongs a step.
 
-import { formatTime, parseTime } from '../../kernel/clock.ts';
-import type { Authority } from '../../tls/chain.ts';
+import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
+import type { Authority } from '../../lib/tls/chain.ts';
 import {
   type AuthorityStatus,
   HOLDERS,

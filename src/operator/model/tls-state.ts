@@ -1,6 +1,6 @@
 // What a reconcile observed about a cluster's certificates. It contains no private key.
 
-import type { Authority, Chain } from '../../tls/chain.ts';
+import type { Authority, Chain } from '../../lib/tls/chain.ts';
 import type { Holder, TlsSpec } from '../cluster/tls-spec.ts';
 import type { NodeReport } from '../database/database-view.ts';
 import type { KubeObject } from '../kube/objects.ts';

@@ -1,7 +1,7 @@
 // An immutable snapshot of everything that one reconcile knows about a cluster. It is the only
 // input of `plan.ts`, so every decision can be covered by a table-driven test.
 
-import { parseTime } from '../../kernel/clock.ts';
+import { parseTime } from '../../lib/kernel/clock.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { claimName, LABELS, ordinalOf, setName } from '../cluster/names.ts';
 import { isOwnPod } from '../cluster/ownership.ts';

@@ -1,6 +1,6 @@
 // The volumeClaimTemplate of a StatefulSet, and the annotations of its PVCs.
 
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ComponentSpec } from '../cluster/custom-resource.ts';
 import { CLAIM_TEMPLATE } from '../cluster/names.ts';
 import { isSameQuantity } from '../cluster/quantity.ts';

@@ -1,8 +1,8 @@
 // Builds the desired state of all objects of a cluster. The functions are pure: the same input
 // yields the same objects. `plan.ts` decides which of them to apply, and when.
 
-import { MEMBERS_MAX } from '../../kernel/cluster/membership.ts';
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import { MEMBERS_MAX } from '../../lib/kernel/cluster/membership.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import {
   CLIENT_PORT,

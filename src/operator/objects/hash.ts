@@ -1,7 +1,7 @@
 // A short hash of a JSON value that does not depend on the order of object keys.
 
 import { createHash } from 'node:crypto';
-import { isObject } from '../../kernel/json-reader.ts';
+import { isObject } from '../../lib/kernel/json-reader.ts';
 
 export function hashOf(value: unknown): string {
   return createHash('sha256').update(canonical(value)).digest('hex').slice(0, 16);

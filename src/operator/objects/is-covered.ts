@@ -1,7 +1,7 @@
 // Checks whether a live object matches the desired one. The API server adds defaults and metadata,
 // so the live object must contain every desired field and may contain others.
 
-import { isObject } from '../../kernel/json-reader.ts';
+import { isObject } from '../../lib/kernel/json-reader.ts';
 import { isSameQuantity } from '../cluster/quantity.ts';
 import type { KubeObject } from '../kube/objects.ts';
 

@@ -1,7 +1,7 @@
 // How releases up to c3fd86d8 merged a user's pod template. It serves only to recognize and keep
 // the templates of their pods.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 
 type Named = JsonObject & { readonly name: string };
 

@@ -1,6 +1,6 @@
 // Adds the kind and the metadata that all objects of a cluster share.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { instanceLabels } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';

@@ -5,7 +5,7 @@
 // the template depends only on the resource and on two operator options, and a golden test in
 // pod-template.test.ts pins it.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import {
   CLAIM_TEMPLATE,

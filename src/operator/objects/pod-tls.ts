@@ -3,7 +3,7 @@
 // The options are flags and not part of the ConfigMap. An image that lacks them then fails to start
 // instead of serving unprotected, and a container that restarts in an old pod keeps its mode.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT, LABELS } from '../cluster/names.ts';
 import { list, part } from '../cluster/spec-fields.ts';

@@ -1,7 +1,7 @@
 // Kubernetes' strategic merge patch, with the directives `$patch: replace` and `$patch: delete`.
 // Unlike there, new list items come last, because a variable can refer only to earlier ones.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 
 /** For each list that is merged, the field that identifies its items. Other lists are atomic. */
 export type MergeKeys = ReadonlyMap<string, string>;

@@ -2,7 +2,7 @@
 // `execute/certificates.ts` builds them.
 
 import { isIP } from 'node:net';
-import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT, instanceLabels, LABELS, PEER_PORT, selectorOf } from '../cluster/names.ts';
 import {

@@ -2,9 +2,9 @@
 // operator's own token. They are normally the API server's. EKS signs tokens with other keys, which
 // only its issuer publishes.
 
-import type { Clock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { claimsOf, signatureProblem } from '../../tls/key-set.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { claimsOf, signatureProblem } from '../../lib/tls/key-set.ts';
 import type { KubeClient } from '../kube/kube-client.ts';
 import type { TlsState } from '../model/tls-state.ts';
 import type { AccountKeys } from '../objects/tls-objects.ts';

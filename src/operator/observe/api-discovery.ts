@@ -1,8 +1,8 @@
 // Caches what the API server publishes about itself: the optional kinds that it serves, and the
 // keys of service account tokens. Nothing is requested until a cluster with TLS needs it.
 
-import type { Clock } from '../../kernel/clock.ts';
-import { type JsonObject, objectsIn, stringIn } from '../../kernel/json-reader.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { type JsonObject, objectsIn, stringIn } from '../../lib/kernel/json-reader.ts';
 import { type Kind, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import type { AccountKeys } from '../objects/tls-objects.ts';
 

@@ -1,8 +1,8 @@
 // Reads the certificates in Secrets. Anyone may have edited them, so invalid contents are a result
 // and not an error.
 
-import { chainIn, signingAuthorityOf } from '../../tls/chain.ts';
-import type { KeyPair } from '../../tls/issue.ts';
+import { chainIn, signingAuthorityOf } from '../../lib/tls/chain.ts';
+import type { KeyPair } from '../../lib/tls/issue.ts';
 import { TLS_ANNOTATIONS, TLS_KEYS } from '../cluster/tls-names.ts';
 import type { Secret } from '../kube/objects.ts';
 import type { Leaf, OwnAuthorities } from '../model/tls-state.ts';

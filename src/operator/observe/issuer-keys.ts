@@ -1,9 +1,9 @@
 // Fetches the keys of service account tokens from their issuer, by OpenID Connect discovery. The
 // issuer is outside the cluster, so requests carry no credentials and use the public authorities.
 
-import type { Clock } from '../../kernel/clock.ts';
-import { excerptOf, reasonOf } from '../../kernel/error-text.ts';
-import { type JsonObject, objectsIn, parseObject, stringIn } from '../../kernel/json-reader.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { excerptOf, reasonOf } from '../../lib/kernel/error-text.ts';
+import { type JsonObject, objectsIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
 
 /** Short, because tokens fail from a rotation of the key until the nodes have the new one. */
 const AGE_MS_MAX = 60_000;

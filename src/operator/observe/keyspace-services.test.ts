@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatTime } from '../../kernel/clock.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
 import { LABELS } from '../cluster/names.ts';
 import { KEYSPACE_SERVICES_MAX, KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { clusterOf, MINUTE, NOW } from '../testing/test-world.ts';

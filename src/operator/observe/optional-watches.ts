@@ -1,9 +1,9 @@
 // Informer caches of kinds whose CRD or permissions may be missing after an upgrade. They affect no
 // health check, and each starts when its kind becomes available.
 
-import { type Clock, sleep } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import type { Random } from '../../kernel/random.ts';
+import { type Clock, sleep } from '../../lib/kernel/clock.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import type { Random } from '../../lib/kernel/random.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { type Kind, KubeError, type Where } from '../kube/kube-client.ts';
 import { ObjectCache } from '../kube/object-cache.ts';

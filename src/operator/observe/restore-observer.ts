@@ -1,7 +1,7 @@
 // Observes whether a cluster awaits or undergoes a restore. The question reaches every shard and
 // wakes idle ones, so the observer remembers an answer that can no longer change.
 
-import { RESTORE_VERSION } from '../../kernel/cluster/cluster-version.ts';
+import { RESTORE_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { ClusterSpec } from '../cluster/custom-resource.ts';
 import type { DatabaseClient, NoView } from '../database/database-client.ts';
 import type { DatabaseView, RestoreView } from '../database/database-view.ts';

@@ -2,10 +2,10 @@
 // builds the endpoints of the nodes, because those need the operator's certificate.
 
 import { createSecureContext } from 'node:tls';
-import type { Clock } from '../../kernel/clock.ts';
-import { parseObject } from '../../kernel/json-reader.ts';
-import { authoritiesIn } from '../../tls/chain.ts';
-import { trustOptions } from '../../tls/trust-anchors.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { parseObject } from '../../lib/kernel/json-reader.ts';
+import { authoritiesIn } from '../../lib/tls/chain.ts';
+import { trustOptions } from '../../lib/tls/trust-anchors.ts';
 import type { ClusterSpec } from '../cluster/custom-resource.ts';
 import {
   issuedSecretName,

@@ -1,9 +1,9 @@
 // The operator's informer caches: one per kind, either cluster-wide or for each watched namespace.
 // A change to an object is reported only as the key of the cluster that it belongs to.
 
-import type { Clock } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import type { Random } from '../../kernel/random.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import type { Random } from '../../lib/kernel/random.ts';
 import { LABELS } from '../cluster/names.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { KINDS, type Kind, KubeError, type ObjectKey } from '../kube/kube-client.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SeededRandom } from '../../kernel/random.ts';
+import { SeededRandom } from '../../lib/kernel/random.ts';
 import { hashOf } from '../objects/hash.ts';
 import { MembershipModel } from '../testing/membership-model.ts';
 import { setIn } from '../testing/test-world.ts';

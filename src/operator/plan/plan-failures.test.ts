@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { formatTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import type { ClusterStatus } from '../cluster/custom-resource.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { KubeObject } from '../kube/objects.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must } from '../../kernel/assert.ts';
+import { must } from '../../lib/kernel/assert.ts';
 import { selectorOf } from '../cluster/names.ts';
 import type { Pod } from '../kube/objects.ts';
 import { modesInUse, nextMode } from '../model/tls-mode.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must } from '../../kernel/assert.ts';
+import { must } from '../../lib/kernel/assert.ts';
 import { HOUR_MS } from '../cluster/spec-fields.ts';
 import { HOLDERS } from '../cluster/tls-spec.ts';
 import { modesInUse } from '../model/tls-mode.ts';

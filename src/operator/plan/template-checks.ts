@@ -1,6 +1,6 @@
 // Rejects a user's pod template that takes away something that the node needs.
 
-import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ClusterSpec, Component } from '../cluster/custom-resource.ts';
 import {
   CLAIM_TEMPLATE,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SeededRandom } from '../../kernel/random.ts';
+import { SeededRandom } from '../../lib/kernel/random.ts';
 import { COMPONENTS } from '../cluster/names.ts';
 import { HOLDERS } from '../cluster/tls-spec.ts';
 import { ownAuthoritiesOf } from '../policies/renew-certificates.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatTime } from '../../kernel/clock.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
 import type { DatabaseView, StoreView } from '../database/database-view.ts';
 import type { ObjectMeta } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';

@@ -2,7 +2,7 @@
 // confirms that the volume holds nothing that the cluster needs. The decision uses only the current
 // state, so it survives an operator restart. If in doubt, the operator keeps the PVC.
 
-import { parseTime } from '../../kernel/clock.ts';
+import { parseTime } from '../../lib/kernel/clock.ts';
 import { parseClaimName, podName } from '../cluster/names.ts';
 import { controllerOf } from '../cluster/ownership.ts';
 import type { VolumeClaim } from '../kube/objects.ts';

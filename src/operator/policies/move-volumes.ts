@@ -5,7 +5,7 @@
 // Otherwise its volume is replaced like a lost one, and so is that of a Prophet member. Data that
 // has no second copy gets temporary pods.
 
-import { assert } from '../../kernel/assert.ts';
+import { assert } from '../../lib/kernel/assert.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS } from '../cluster/names.ts';
 import type { Action } from '../model/actions.ts';

@@ -1,7 +1,7 @@
 // Creates the operator's authority, and issues or copies certificates when they are missing, due
 // for renewal, or free to follow a new authority (`model/rotation.ts`). No pod restarts for this.
 
-import type { Authority } from '../../tls/chain.ts';
+import type { Authority } from '../../lib/tls/chain.ts';
 import { HOUR_MS } from '../cluster/spec-fields.ts';
 import { type CertificateProfile, profileOf } from '../cluster/tls-names.ts';
 import { HOLDERS, type Holder } from '../cluster/tls-spec.ts';

@@ -2,7 +2,7 @@
 // Prophet first replaces the member with a pending one of the same name. Once the old member is no
 // longer listed, the operator restarts the pod or gives it a new volume, so that it can join.
 
-import { formatTime, parseTime } from '../../kernel/clock.ts';
+import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
 import { ordinalOf } from '../cluster/names.ts';
 import type { MemberView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import type { NodeSelectorRequirement, NodeSelectorTerm } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';
 import {

@@ -6,8 +6,8 @@
 // for `replaceAfter`, unless its data is provably lost or moved, and `run-action.ts` checks with
 // Prophet again immediately before the deletion.
 
-import { formatTime, parseTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
+import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import { ordinalOf } from '../cluster/names.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';

@@ -4,7 +4,7 @@
 // The StatefulSet controller updates the references of a PVC only while its pod exists. Those that
 // it added under an earlier policy are therefore removed here.
 
-import { isObject } from '../../kernel/json-reader.ts';
+import { isObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { COMPONENTS, claimName, setName } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';

@@ -13,8 +13,8 @@
 // therefore proceeds without the member, although Prophet may then briefly lose its quorum at each
 // restart.
 
-import { parseTime } from '../../kernel/clock.ts';
-import { counted } from '../../kernel/quantity.ts';
+import { parseTime } from '../../lib/kernel/clock.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';

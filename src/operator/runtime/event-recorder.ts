@@ -5,10 +5,10 @@
 // - The number of distinct events per object and reason is limited. A message that contains a
 //   changing number could otherwise fill etcd or crowd out other reasons.
 
-import type { Clock, Timer } from '../../kernel/clock.ts';
-import { formatTime } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import type { Random } from '../../kernel/random.ts';
+import type { Clock, Timer } from '../../lib/kernel/clock.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import type { Random } from '../../lib/kernel/random.ts';
 import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';

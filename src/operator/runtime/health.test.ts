@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
-import { NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { KINDS } from '../kube/kube-client.ts';
 import { Health, startHealthServer } from './health.ts';
 

@@ -4,8 +4,8 @@
 
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { type Clock, every, type Timer } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
+import { type Clock, every, type Timer } from '../../lib/kernel/clock.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
 import type { Kind } from '../kube/kube-client.ts';
 
 export interface HealthOptions {

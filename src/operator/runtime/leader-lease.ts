@@ -11,10 +11,10 @@
 //   because nothing proves that its predecessor has exited.
 // - Losing the Lease is final. The process must exit, because work may still be in flight.
 
-import { type Clock, formatTime, sleep, type Timer } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import { unlessAborted } from '../../kernel/promised.ts';
-import { between, type Random } from '../../kernel/random.ts';
+import { type Clock, formatTime, sleep, type Timer } from '../../lib/kernel/clock.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import { unlessAborted } from '../../lib/kernel/promised.ts';
+import { between, type Random } from '../../lib/kernel/random.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { KINDS, KubeError, type ObjectKey } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
-import { NOOP_OBSERVER } from '../../kernel/observer.ts';
-import { SeededRandom } from '../../kernel/random.ts';
-import { MetricValues } from '../../telemetry/metric-values.ts';
+import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
+import { SeededRandom } from '../../lib/kernel/random.ts';
+import { MetricValues } from '../../lib/telemetry/metric-values.ts';
 import { KubeError } from '../kube/kube-client.ts';
 import { OPERATOR_METRICS } from '../metrics.ts';
 import { WorkQueue } from './work-queue.ts';

@@ -9,11 +9,11 @@
 //
 // The queue needs no size limit, because there are never more keys than objects.
 
-import { AssertionError } from '../../kernel/assert.ts';
-import type { Clock, Timer } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
-import type { Random } from '../../kernel/random.ts';
-import { nextBackoffMs } from '../../retry/backoff.ts';
+import { AssertionError } from '../../lib/kernel/assert.ts';
+import type { Clock, Timer } from '../../lib/kernel/clock.ts';
+import type { Observer } from '../../lib/kernel/observer.ts';
+import type { Random } from '../../lib/kernel/random.ts';
+import { nextBackoffMs } from '../../lib/retry/backoff.ts';
 import { KubeError } from '../kube/kube-client.ts';
 
 export interface WorkQueueOptions {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { must } from '../../kernel/assert.ts';
+import { must } from '../../lib/kernel/assert.ts';
 import type { ClusterCondition, StoreState } from '../cluster/custom-resource.ts';
 import type { StatefulSet } from '../kube/objects.ts';
 import { databaseOf, isOutdated, isReady, podsOf, setOf, type World } from '../model/world.ts';

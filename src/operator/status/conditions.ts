@@ -3,8 +3,8 @@
 // A condition reports only what this reconcile observed, and is Unknown otherwise.
 // conditions.test.ts lists the rules that hold between them.
 
-import { formatTime } from '../../kernel/clock.ts';
-import { counted } from '../../kernel/quantity.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import type {
   ClusterCondition,
   ClusterStatus,

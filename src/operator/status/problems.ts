@@ -1,8 +1,8 @@
 // Lists the problems of a cluster, causes before their effects. Each problem has a stable reason
 // that scripts and alerts may rely on.
 
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
-import { counted } from '../../kernel/quantity.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, podName, setName } from '../cluster/names.ts';
 import type { DatabaseView } from '../database/database-view.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { NOW } from '../testing/test-world.ts';
 import { DAY_MS, TlsModel } from '../testing/tls-model.ts';
 import { StatusGauges } from './status-gauges.ts';

@@ -1,8 +1,8 @@
 // Exports the conditions and certificate expiries of all clusters as gauges for alerting, and
 // removes the gauges that a status no longer has.
 
-import { parseTime } from '../../kernel/clock.ts';
-import type { ProgramObserver } from '../../telemetry/program-observer.ts';
+import { parseTime } from '../../lib/kernel/clock.ts';
+import type { ProgramObserver } from '../../lib/telemetry/program-observer.ts';
 import type { ClusterStatus } from '../cluster/custom-resource.ts';
 import type { ObjectKey } from '../kube/kube-client.ts';
 import { formatKey } from '../kube/object-key.ts';

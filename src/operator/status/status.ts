@@ -2,8 +2,8 @@
 // observed at the moment, carry over from the previous status. No field changes with time alone, so
 // a stable cluster causes no writes.
 
-import { formatTime } from '../../kernel/clock.ts';
-import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster/cluster-version.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { FIRST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type {
   ClusterStatus,
   Component,

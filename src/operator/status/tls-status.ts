@@ -1,7 +1,7 @@
 // Computes `status.tls`, the condition TLSReady, and the part of Progressing that is about TLS.
 
-import { formatTime, parseTime } from '../../kernel/clock.ts';
-import { counted } from '../../kernel/quantity.ts';
+import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
 import { MINUTE_MS } from '../cluster/spec-fields.ts';
 import { audienceOf, secretName, trustName } from '../cluster/tls-names.ts';
 import { HOLDERS, TLS_MODES, type TlsStatus } from '../cluster/tls-spec.ts';

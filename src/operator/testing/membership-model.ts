@@ -2,9 +2,9 @@
 // It asserts the rules that the real components rely on, and those that no plan may break.
 
 import assert from 'node:assert/strict';
-import { must } from '../../kernel/assert.ts';
-import { formatTime } from '../../kernel/clock.ts';
-import { NODE_EXIT_CODES } from '../../kernel/cluster/node-exit-codes.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import { type ClusterStatus, type MemberState, readSpec } from '../cluster/custom-resource.ts';
 import { claimName, ordinalOf } from '../cluster/names.ts';
 import type { ConfigMap, KubeObject, Pod, VolumeClaim } from '../kube/objects.ts';

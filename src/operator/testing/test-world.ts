@@ -2,8 +2,8 @@
 // objects are returned as the API server would store them, so that a test can plan, apply and plan
 // again.
 
-import { must } from '../../kernel/assert.ts';
-import { formatTime } from '../../kernel/clock.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
 import type {
   ClusterCondition,
   ClusterStatus,

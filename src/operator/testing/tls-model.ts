@@ -2,8 +2,8 @@
 // the operator's TLS plans. Certificates are only names and dates. Every part lags on its own, so a
 // test chooses the order in which they catch up.
 
-import { must } from '../../kernel/assert.ts';
-import type { Authority } from '../../tls/chain.ts';
+import { must } from '../../lib/kernel/assert.ts';
+import type { Authority } from '../../lib/tls/chain.ts';
 import { type ClusterStatus, type Component, readSpec } from '../cluster/custom-resource.ts';
 import { COMPONENTS, LABELS } from '../cluster/names.ts';
 import { HOUR_MS, MINUTE_MS } from '../cluster/spec-fields.ts';

@@ -2,8 +2,8 @@
 // "linearizable" is a failure.
 
 import { Worker } from 'node:worker_threads';
-import type { Operation } from '../../../src/verify/history.ts';
-import type { Verdict } from '../../../src/verify/linearizable.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
+import type { Verdict } from '../../../src/lib/verify/linearizable.ts';
 
 export class Judge {
   readonly #worker = new Worker(new URL('checker-worker.ts', import.meta.url));

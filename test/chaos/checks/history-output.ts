@@ -2,8 +2,8 @@
 
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
-import type { Operation } from '../../../src/verify/history.ts';
-import { headerLine, operationLine } from '../../../src/verify/history-file.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
+import { headerLine, operationLine } from '../../../src/lib/verify/history-file.ts';
 
 export class HistoryFile {
   readonly #file: WriteStream | undefined;

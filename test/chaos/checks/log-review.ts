@@ -2,7 +2,7 @@
 
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { type JsonObject, parseObject } from '../../../src/kernel/json-reader.ts';
+import { type JsonObject, parseObject } from '../../../src/lib/kernel/json-reader.ts';
 
 export interface NodeLog {
   readonly node: string;

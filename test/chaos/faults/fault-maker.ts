@@ -2,7 +2,7 @@
 
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { must, unreachable } from '../../../src/kernel/assert.ts';
+import { must, unreachable } from '../../../src/lib/kernel/assert.ts';
 import type { PlainNodes } from '../../process/plain-nodes.ts';
 import { pause } from '../../process/until.ts';
 import { findMissingReplicas, SILENT_MS_MAX } from '../checks/full-replication.ts';

@@ -1,7 +1,7 @@
 // The external faults of a run, described as data that can be generated, printed and injected.
 
-import { unreachable } from '../../../src/kernel/assert.ts';
-import { counted, formatDuration } from '../../../src/kernel/quantity.ts';
+import { unreachable } from '../../../src/lib/kernel/assert.ts';
+import { counted, formatDuration } from '../../../src/lib/kernel/quantity.ts';
 
 /** The values of `--faults`. */
 export const FAULT_KINDS = [

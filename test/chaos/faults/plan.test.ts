@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { SeededRandom } from '../../../src/kernel/random.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { UsageError } from '../../usage-error.ts';
 import { commandFor, parseOptions } from '../options.ts';
 import { FAULT_KINDS, type FaultKind } from './fault.ts';

@@ -2,8 +2,8 @@
 // the seed before the run starts. The same seed, nodes, kinds and duration give the same plan, but
 // the actual timing differs between runs.
 
-import { must, unreachable } from '../../../src/kernel/assert.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import { must, unreachable } from '../../../src/lib/kernel/assert.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
 import { describeFault, type Fault, type FaultKind } from './fault.ts';
 
 export interface PlannedFault {

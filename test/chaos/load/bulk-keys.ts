@@ -2,8 +2,8 @@
 // by one. Each group of keys has one call in flight at a time, so a read needs no linearizability
 // checker: it must return the last acknowledged write, or one whose outcome is unknown.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { generateBytes, type Random } from '../../../src/kernel/random.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { generateBytes, type Random } from '../../../src/lib/kernel/random.ts';
 import { type Call, CallFailure, call, type Reply } from '../../process/http-calls.ts';
 
 export interface BulkKeysOptions {

@@ -1,8 +1,8 @@
 // The bulk load gives a run a realistic amount of data. It keeps LevelDB compacting during
 // consistency checks, splits and snapshots, and makes the shards of the checked keys split.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { fork, type Random } from '../../../src/kernel/random.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { fork, type Random } from '../../../src/lib/kernel/random.ts';
 import type { PlainNodes } from '../../process/plain-nodes.ts';
 import { pause } from '../../process/until.ts';
 import { BulkKeys, tryCall } from './bulk-keys.ts';

@@ -3,17 +3,17 @@
 
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { type Client, connect } from '../../../src/client/connect.ts';
-import { must } from '../../../src/kernel/assert.ts';
-import { SystemClock } from '../../../src/kernel/clock.ts';
-import { fork, type Random } from '../../../src/kernel/random.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { SystemClock } from '../../../src/lib/kernel/clock.ts';
+import { fork, type Random } from '../../../src/lib/kernel/random.ts';
 import {
   type InvariantResult,
   runInvariant,
-} from '../../../src/verify/invariants/invariant-run.ts';
+} from '../../../src/lib/verify/invariants/invariant-run.ts';
 import {
   INVARIANT_NAMES,
   type InvariantName,
-} from '../../../src/verify/invariants/workload-names.ts';
+} from '../../../src/lib/verify/invariants/workload-names.ts';
 import { until } from '../../process/until.ts';
 import { splitAt } from '../faults/split.ts';
 

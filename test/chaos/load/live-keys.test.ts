@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Operation } from '../../../src/verify/history.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
 import { LiveKeys } from './live-keys.ts';
 import { narrow, widen } from './value-text.ts';
 

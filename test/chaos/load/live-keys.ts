@@ -3,14 +3,14 @@
 // This bounds the memory of a long run, and keeps the length and the unknown outcomes of each
 // history small enough for the checker to decide.
 
-import { must } from '../../../src/kernel/assert.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
 import {
   type Action,
   type Ending,
   History,
   type Moment,
   type Operation,
-} from '../../../src/verify/history.ts';
+} from '../../../src/lib/verify/history.ts';
 
 /** These limits keep the checker's search short; see `linearizable-search.ts`. */
 const OPERATIONS_MAX = 2_000;

@@ -1,11 +1,11 @@
 // One client of the load. It makes one call at a time, records it in the history, and remembers the
 // last version that it saw of each key.
 
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { Action, Ending, Result } from '../../../src/verify/history.ts';
-import { randomAction } from '../../../src/verify/random-actions.ts';
-import { readsOfPage } from '../../../src/verify/scanned-keys.ts';
-import type { Counters } from '../../../src/verify/workload-client.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { Action, Ending, Result } from '../../../src/lib/verify/history.ts';
+import { randomAction } from '../../../src/lib/verify/random-actions.ts';
+import { readsOfPage } from '../../../src/lib/verify/scanned-keys.ts';
+import type { Counters } from '../../../src/lib/verify/workload-client.ts';
 import { performCall } from '../../process/recorded-call.ts';
 import type { Unavailability } from '../checks/unavailability.ts';
 import type { LiveKeys } from './live-keys.ts';

@@ -3,9 +3,9 @@
 // from random nodes with longer timeouts, which fills the logs and lets faults hit calls in flight.
 // Roamers also scan.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { between, chance, fork, type Random } from '../../../src/kernel/random.ts';
-import { Counters } from '../../../src/verify/workload-client.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { between, chance, fork, type Random } from '../../../src/lib/kernel/random.ts';
+import { Counters } from '../../../src/lib/verify/workload-client.ts';
 import { pause } from '../../process/until.ts';
 import { LoadClient, type LoadClientOptions, type Operation, type Outcome } from './load-client.ts';
 

@@ -7,7 +7,7 @@ import {
   objectsIn,
   parseObject,
   stringIn,
-} from '../../../src/kernel/json-reader.ts';
+} from '../../../src/lib/kernel/json-reader.ts';
 import { pause } from '../../process/until.ts';
 import { tryCall } from './bulk-keys.ts';
 

@@ -1,7 +1,7 @@
 // Reads one page of a scan with one HTTP call.
 
-import { numberIn, objectsIn, parseObject, stringIn } from '../../../src/kernel/json-reader.ts';
-import type { CheckedPage } from '../../../src/verify/checked-node.ts';
+import { numberIn, objectsIn, parseObject, stringIn } from '../../../src/lib/kernel/json-reader.ts';
+import type { CheckedPage } from '../../../src/lib/verify/checked-node.ts';
 import { CallFailure, call } from '../../process/http-calls.ts';
 
 export interface ScanCall {

@@ -2,7 +2,7 @@
 // table (ADR 0036).
 
 import { join } from 'node:path';
-import { findFiles } from '../../../src/node/storage/level-files/database-files.ts';
+import { findFiles } from '../../../src/node/core/storage/level-files/database-files.ts';
 import { BulkKeys } from './bulk-keys.ts';
 
 export interface TableBorders {

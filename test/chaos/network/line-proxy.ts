@@ -1,7 +1,7 @@
 // A TCP proxy for the connections from one node to another. Each direction passes through a `Gate`.
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { isObject } from '../../../src/kernel/json-reader.ts';
+import { isObject } from '../../../src/lib/kernel/json-reader.ts';
 import { type Gate, Passage } from './link-shaper.ts';
 
 export interface LineProxyOptions {

@@ -3,8 +3,8 @@
 // time out.
 
 import type { Socket } from 'node:net';
-import { type Clock, SystemClock, type Timer } from '../../../src/kernel/clock.ts';
-import { chance, type Random } from '../../../src/kernel/random.ts';
+import { type Clock, SystemClock, type Timer } from '../../../src/lib/kernel/clock.ts';
+import { chance, type Random } from '../../../src/lib/kernel/random.ts';
 import type { BadLine } from '../faults/fault.ts';
 
 /** The retransmission delay of a lost packet, which also delays all later data. */

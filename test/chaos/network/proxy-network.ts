@@ -1,8 +1,8 @@
 // Runs all nodes on loopback, which needs no privileges or tools. Each node reaches each peer
 // through a dedicated proxy port, to which `redirect.ts` diverts its connections.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { fork, type Random } from '../../../src/kernel/random.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { fork, type Random } from '../../../src/lib/kernel/random.ts';
 import { findFreePorts } from '../../process/free-ports.ts';
 import type { BadLine } from '../faults/fault.ts';
 import { LineProxy } from './line-proxy.ts';

@@ -2,7 +2,7 @@
 // and leaves all others unchanged. CHAOS_REDIRECTS is JSON: {"host:port": port}.
 
 import { Socket } from 'node:net';
-import { isObject } from '../../../src/kernel/json-reader.ts';
+import { isObject } from '../../../src/lib/kernel/json-reader.ts';
 
 const ports = new Map<string, number>();
 const given: unknown = JSON.parse(process.env['CHAOS_REDIRECTS'] ?? '{}');

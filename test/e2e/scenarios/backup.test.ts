@@ -8,7 +8,7 @@ import { isIPv4 } from 'node:net';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
-import { must } from '../../../src/kernel/assert.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
 import type { BackupStatus, RestoreStatus } from '../../../src/operator/backup/resources.ts';
 import { BUCKET, Seaweed, SKIP_WITHOUT_SEAWEED, WRITER } from '../../backup/seaweed.ts';
 import { run } from '../command.ts';

@@ -1,7 +1,7 @@
 // Clients that write must barely notice the loss of a node.
 
 import { test } from 'node:test';
-import { must } from '../../../src/kernel/assert.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
 import { busiestStore, dataPods, NAMESPACE, untilTrue } from '../database.ts';
 import { isReady, kubectl, type Pod } from '../kubernetes.ts';
 import { seconds, underLoad } from '../load.ts';

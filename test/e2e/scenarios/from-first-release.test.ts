@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SUPPORTED_CLUSTER_VERSION } from '../../../src/kernel/cluster/cluster-version.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { installChart } from '../chart.ts';
 import {
   allClaims,

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { must } from '../../../src/kernel/assert.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
 import { useLibrary } from '../../process/outside-clients.ts';
 import { until } from '../../process/until.ts';
 import {

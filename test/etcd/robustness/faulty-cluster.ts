@@ -2,7 +2,7 @@
 
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Random } from '../../../src/kernel/random.ts';
+import type { Random } from '../../../src/lib/kernel/random.ts';
 import { reviewLogs } from '../../chaos/checks/log-review.ts';
 import { FaultMaker } from '../../chaos/faults/fault-maker.ts';
 import type { PlannedFault } from '../../chaos/faults/plan.ts';

@@ -1,6 +1,6 @@
 // Loaded into a node with `--import`. It plants one of the simulator's bugs.
 
-import { must } from '../../../src/kernel/assert.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
 import { mutantNamed } from '../../sim/mutants/mutants.ts';
 import { plant } from '../../sim/mutants/planting.ts';
 

@@ -4,16 +4,16 @@
 
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { must } from '../../../src/kernel/assert.ts';
-import { toHex, view } from '../../../src/kernel/bytes.ts';
-import type { EntryId } from '../../../src/kernel/ids.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { toHex, view } from '../../../src/lib/kernel/bytes.ts';
+import type { EntryId } from '../../../src/lib/kernel/ids.ts';
+import { KeyspaceOutcome } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import {
   type Action,
   decodeKeyspaceCommand,
   SESSION_FAILURES,
-} from '../../../src/node/etcd/state/commands.ts';
-import { KeyspaceMachine } from '../../../src/node/etcd/state/keyspace-machine.ts';
-import { KeyspaceOutcome } from '../../../src/wire/gen/matrixkv/v1/keyspace_pb.ts';
+} from '../../../src/node/features/etcd/state/commands.ts';
+import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
 
 const DIRECTORY = must(process.env['ETCD_COMMANDS'], 'ETCD_COMMANDS is set');
 const NOT_ADMITTED: readonly string[] = Object.values(SESSION_FAILURES);

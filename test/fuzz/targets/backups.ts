@@ -2,25 +2,25 @@
 // checksum, so most targets do that after the mutation, and reach the checks behind it.
 
 import { createHash } from 'node:crypto';
-import { SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
-import { decodeEntries, encodeEntries } from '../../../src/backup/api/entries.ts';
-import { BackupError } from '../../../src/backup/backup-error.ts';
-import { type BackupKey, parseBackupKey } from '../../../src/backup/format/backup-key.ts';
-import { chunkIdFor, decodeChunk, encodeChunk } from '../../../src/backup/format/chunk.ts';
+import { SAMPLE_POLICY } from '../../../src/lib/auth/testing/sample-policy.ts';
+import { decodeEntries, encodeEntries } from '../../../src/lib/backup/api/entries.ts';
+import { BackupError } from '../../../src/lib/backup/backup-error.ts';
+import { type BackupKey, parseBackupKey } from '../../../src/lib/backup/format/backup-key.ts';
+import { chunkIdFor, decodeChunk, encodeChunk } from '../../../src/lib/backup/format/chunk.ts';
 import {
   decodeKeyspaceKeys,
   decodeKeyspaceLeases,
   encodeKeyspaceKeys,
   encodeKeyspaceLeases,
-} from '../../../src/backup/format/keyspace-entries.ts';
+} from '../../../src/lib/backup/format/keyspace-entries.ts';
 import {
   decodeManifest,
   decodeSummary,
   encodeManifest,
-} from '../../../src/backup/format/manifest.ts';
-import { checksumFrame, compress } from '../../../src/backup/format/zstd.ts';
-import { concatBytes, EMPTY, utf8, view } from '../../../src/kernel/bytes.ts';
-import { SeededRandom } from '../../../src/kernel/random.ts';
+} from '../../../src/lib/backup/format/manifest.ts';
+import { checksumFrame, compress } from '../../../src/lib/backup/format/zstd.ts';
+import { concatBytes, EMPTY, utf8, view } from '../../../src/lib/kernel/bytes.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { bytesDecoder, isDecodeError, refusesWith, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { CliError, EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { runProgram } from '../../../src/cli/program.ts';
 import { parseOperands } from '../../../src/cli/watch/watch-arguments.ts';
-import { SeededRandom } from '../../../src/kernel/random.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
 import { textDecoder } from '../decoder.ts';
 import { mutatedText } from '../mutations.ts';

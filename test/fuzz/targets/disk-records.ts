@@ -2,29 +2,11 @@
 // corruption, but not from a peer that sends a snapshot. Mutated records therefore get a valid
 // checksum, as they would from that peer.
 
-import { SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
-import { must } from '../../../src/kernel/assert.ts';
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { type ClusterFacts, NO_FACTS } from '../../../src/kernel/cluster/membership.ts';
-import { decodeIdent, encodeIdent } from '../../../src/node/disk-identity/ident.ts';
-import {
-  decodeMemberDisk,
-  encodeMemberDisk,
-} from '../../../src/node/disk-identity/member-disks.ts';
-import {
-  decodeMachineRecord,
-  encodeMachineRecord,
-} from '../../../src/node/kv/state/machine-record.ts';
-import { decodeValue, encodeValue } from '../../../src/node/kv/state/record.ts';
-import {
-  decodeSession,
-  encodeSession,
-} from '../../../src/node/kv/state/sessions/session-records.ts';
-import { SessionResults } from '../../../src/node/kv/state/sessions/session-results.ts';
-import { SessionTable } from '../../../src/node/kv/state/sessions/sessions.ts';
-import * as policy from '../../../src/node/prophet/state/policy-records.ts';
-import * as prophet from '../../../src/node/prophet/state/records.ts';
-import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
+import { SAMPLE_POLICY } from '../../../src/lib/auth/testing/sample-policy.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { type ClusterFacts, NO_FACTS } from '../../../src/lib/kernel/cluster/membership.ts';
+import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import {
   decodeApplyState,
   decodeGarbage,
@@ -34,15 +16,33 @@ import {
   putHardState,
   putMeta,
   putTombstone,
-} from '../../../src/node/shard/shard-records.ts';
+} from '../../../src/node/core/shard/shard-records.ts';
 import {
   decodeHeader,
   decodePart,
   encodeHeader,
   encodePart,
-} from '../../../src/node/shard/snapshot-codec.ts';
-import { checksummedRecord, openRecord } from '../../../src/node/storage/checksum.ts';
-import * as keys from '../../../src/node/storage/keys.ts';
+} from '../../../src/node/core/shard/snapshot-codec.ts';
+import { checksummedRecord, openRecord } from '../../../src/node/core/storage/checksum.ts';
+import * as keys from '../../../src/node/core/storage/keys.ts';
+import {
+  decodeMachineRecord,
+  encodeMachineRecord,
+} from '../../../src/node/features/kv/state/machine-record.ts';
+import { decodeValue, encodeValue } from '../../../src/node/features/kv/state/record.ts';
+import {
+  decodeSession,
+  encodeSession,
+} from '../../../src/node/features/kv/state/sessions/session-records.ts';
+import { SessionResults } from '../../../src/node/features/kv/state/sessions/session-results.ts';
+import { SessionTable } from '../../../src/node/features/kv/state/sessions/sessions.ts';
+import { decodeIdent, encodeIdent } from '../../../src/node/integrity/disk-identity/ident.ts';
+import {
+  decodeMemberDisk,
+  encodeMemberDisk,
+} from '../../../src/node/integrity/disk-identity/member-disks.ts';
+import * as policy from '../../../src/node/prophet/state/policy-records.ts';
+import * as prophet from '../../../src/node/prophet/state/records.ts';
 import { bytesDecoder, isDamage, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 import { MapBatch, MEMBERSHIP, META, STORE } from './sample-values.ts';

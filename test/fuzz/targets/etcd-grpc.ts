@@ -5,12 +5,12 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import fc from 'fast-check';
-import { toHex, view } from '../../../src/kernel/bytes.ts';
-import { RequestReader } from '../../../src/node/etcd/server/grpc-requests.ts';
+import { toHex, view } from '../../../src/lib/kernel/bytes.ts';
+import type { NewCall } from '../../../src/lib/wire/grpc/grpc-host.ts';
+import { RequestReader } from '../../../src/node/features/etcd/server/grpc-requests.ts';
 import { Admission } from '../../../src/node/server/admission.ts';
 import { ProtocolError } from '../../../src/node/server/grpc/request-message.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
-import type { NewCall } from '../../../src/wire/grpc/grpc-host.ts';
 import { mutatedBytes } from '../mutations.ts';
 import { type Target, target } from '../target.ts';
 

@@ -1,10 +1,10 @@
 // Fuzzes the request bodies of etcd's JSON gateway.
 
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { splitRequests } from '../../../src/node/etcd/server/json-requests.ts';
-import { JsonTranscoder } from '../../../src/node/etcd/server/json-transcoder.ts';
-import { KV, Watch } from '../../../src/wire/gen/etcd/rpc_pb.ts';
-import type { Method } from '../../../src/wire/protobuf/service.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import type { Method } from '../../../src/lib/wire/protobuf/service.ts';
+import { splitRequests } from '../../../src/node/features/etcd/server/json-requests.ts';
+import { JsonTranscoder } from '../../../src/node/features/etcd/server/json-transcoder.ts';
 import { bytesDecoder, refusesWith } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

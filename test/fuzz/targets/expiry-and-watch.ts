@@ -1,23 +1,23 @@
 // Fuzzes the commands of expiry, leases and histories, and the ids and tokens that clients send.
 
-import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import { formatLeaseId, parseLeaseId } from '../../../src/kernel/kv/lease-id.ts';
+import { formatLeaseId, parseLeaseId } from '../../../src/lib/api/kv/lease-id.ts';
+import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { WatchRequest, WatchResponse } from '../../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { fromWatchRequest, fromWatchResponse } from '../../../src/lib/wire/protobuf/watch-codec.ts';
 import {
   decodeExpiryCommand,
   type ExpiryCommand,
   encodeExpiryCommand,
-} from '../../../src/node/kv/state/expiry/expiry-commands.ts';
-import { withTimestamp } from '../../../src/node/kv/state/expiry/shard-clock.ts';
+} from '../../../src/node/features/kv/state/expiry/expiry-commands.ts';
+import { withTimestamp } from '../../../src/node/features/kv/state/expiry/shard-clock.ts';
 import {
   decodeHistoryCommand,
   encodeHistoryCommand,
   type HistoryCommand,
-} from '../../../src/node/kv/state/history/history-commands.ts';
-import { KvMachine } from '../../../src/node/kv/state/kv-machine.ts';
-import { encodeShardCommand } from '../../../src/node/kv/state/shard-command.ts';
-import { formatToken, parseToken } from '../../../src/node/kv/watch/watch-token.ts';
-import { WatchRequest, WatchResponse } from '../../../src/wire/gen/matrixkv/v1/kv_pb.ts';
-import { fromWatchRequest, fromWatchResponse } from '../../../src/wire/protobuf/watch-codec.ts';
+} from '../../../src/node/features/kv/state/history/history-commands.ts';
+import { KvMachine } from '../../../src/node/features/kv/state/kv-machine.ts';
+import { encodeShardCommand } from '../../../src/node/features/kv/state/shard-command.ts';
+import { formatToken, parseToken } from '../../../src/node/features/kv/watch/watch-token.ts';
 import { bytesDecoder, isDecodeError, refusesWith, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';
 import { applierOf } from './log-entries.ts';

@@ -2,13 +2,13 @@
 // reader must return the same frames however the input is chunked, or reject the input.
 
 import assert from 'node:assert/strict';
-import { utf8 } from '../../../src/kernel/bytes.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import {
   FRAME_KINDS,
   type Frame,
   FrameReader,
   smallFrame,
-} from '../../../src/wire/streams/frame-reader.ts';
+} from '../../../src/lib/wire/streams/frame-reader.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

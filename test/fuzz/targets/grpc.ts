@@ -4,24 +4,24 @@
 import assert from 'node:assert/strict';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import fc from 'fast-check';
-import { SystemClock } from '../../../src/kernel/clock.ts';
-import type { ErrorCode } from '../../../src/kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../../src/kernel/observer.ts';
-import { SeededRandom } from '../../../src/kernel/random.ts';
+import { SystemClock } from '../../../src/lib/kernel/clock.ts';
+import type { ErrorCode } from '../../../src/lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { KV } from '../../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import {
+  ExchangeRequest,
+  InstallSnapshotRequest,
+} from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
+import { fromServiceError } from '../../../src/lib/wire/grpc/grpc.ts';
+import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
+import { NOOP_EVENTS } from '../../../src/lib/wire/streams/link.ts';
+import { GrpcWire } from '../../../src/node/core/transport/grpc-wire.ts';
+import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
 import { addKvService } from '../../../src/node/server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { MemoryAdmin, MemoryKv } from '../../../src/node/server/testing/memory-services.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
-import { GrpcWire } from '../../../src/node/transport/grpc-wire.ts';
-import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
-import { KV } from '../../../src/wire/gen/matrixkv/v1/kv_pb.ts';
-import {
-  ExchangeRequest,
-  InstallSnapshotRequest,
-} from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import { fromServiceError } from '../../../src/wire/grpc/grpc.ts';
-import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
-import { NOOP_EVENTS } from '../../../src/wire/streams/link.ts';
 import { findFreePorts } from '../../process/free-ports.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';

@@ -4,12 +4,12 @@
 
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
-import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import { ERROR_CODES } from '../../../src/kernel/errors.ts';
+import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { ERROR_CODES } from '../../../src/lib/kernel/errors.ts';
+import { OperateRequest } from '../../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { FRAME_KINDS, smallFrame } from '../../../src/lib/wire/streams/frame-reader.ts';
+import { FRAMES_PREFACE } from '../../../src/lib/wire/tcp/first-bytes.ts';
 import { type MemoryNode, startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
-import { OperateRequest } from '../../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import { FRAME_KINDS, smallFrame } from '../../../src/wire/streams/frame-reader.ts';
-import { FRAMES_PREFACE } from '../../../src/wire/tcp/first-bytes.ts';
 import { type HttpResponse, readResponses } from '../http-responses.ts';
 import { mutatedText } from '../mutations.ts';
 import { type Target, target } from '../target.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { parseEntryObject } from '../../../src/cli/transfer/entry-json.ts';
 import { InputError } from '../../../src/cli/transfer/input-error.ts';
-import { utf8 } from '../../../src/kernel/bytes.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { readInput } from '../../transfer/read-input.ts';
 import { bytesDecoder } from '../decoder.ts';
 import { mutatedBytes } from '../mutations.ts';

@@ -1,6 +1,5 @@
 // Fuzzes the binary bodies under /v1/keyspaces.
 
-import { utf8 } from '../../../src/kernel/bytes.ts';
 import {
   decodeKeyspaceContent,
   decodeKeyspaceLeases,
@@ -8,7 +7,8 @@ import {
   encodeKeyspaceContent,
   encodeKeyspaceLeases,
   encodeKeyspacePage,
-} from '../../../src/kernel/keyspace/keyspace-codec.ts';
+} from '../../../src/lib/api/keyspace/keyspace-codec.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

@@ -1,16 +1,19 @@
 // The commands of a keyspace, and the transactions inside them.
 
-import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import { EtcdError } from '../../../src/node/etcd/etcd-error.ts';
+import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { TxnRequest } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceCommandInit } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { EtcdError } from '../../../src/node/features/etcd/etcd-error.ts';
 import {
   decodeKeyspaceCommand,
   encodeKeyspaceCommand,
-} from '../../../src/node/etcd/state/commands.ts';
-import { KeyspaceMachine } from '../../../src/node/etcd/state/keyspace-machine.ts';
-import { checkDuplicates, parseTransaction } from '../../../src/node/etcd/state/transaction.ts';
-import { stampOf } from '../../../src/node/kv/testing/machine-harness.ts';
-import { TxnRequest } from '../../../src/wire/gen/etcd/rpc_pb.ts';
-import type { KeyspaceCommandInit } from '../../../src/wire/gen/matrixkv/v1/keyspace_pb.ts';
+} from '../../../src/node/features/etcd/state/commands.ts';
+import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
+import {
+  checkDuplicates,
+  parseTransaction,
+} from '../../../src/node/features/etcd/state/transaction.ts';
+import { stampOf } from '../../../src/node/features/kv/testing/machine-harness.ts';
 import { bytesDecoder, refusesWith } from '../decoder.ts';
 import type { Target } from '../target.ts';
 import { applierOf } from './log-entries.ts';

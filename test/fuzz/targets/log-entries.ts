@@ -1,45 +1,45 @@
 // Fuzzes Raft log entries and their results. A follower accepts entries as the leader sends them,
 // so a state machine that throws on one would crash every replica in turn.
 
-import { encodeEntries } from '../../../src/backup/api/entries.ts';
-import { AssertionError } from '../../../src/kernel/assert.ts';
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import type { Command } from '../../../src/node/kv/state/commands.ts';
-import { decodeCommand, encodeCommand } from '../../../src/node/kv/state/commands.ts';
-import { KvMachine } from '../../../src/node/kv/state/kv-machine.ts';
-import { decodeLoad } from '../../../src/node/kv/state/restore/loaded-entries.ts';
-import {
-  decodeRestoreCommand,
-  encodeRestoreCommand,
-} from '../../../src/node/kv/state/restore/restore-commands.ts';
-import type { CommandResult } from '../../../src/node/kv/state/results.ts';
-import {
-  decodeRemoteResult,
-  decodeResult,
-  encodeResult,
-} from '../../../src/node/kv/state/results.ts';
-import { decodeShardCommand } from '../../../src/node/kv/state/shard-command.ts';
-import { transactionIdOf } from '../../../src/node/kv/state/transactions/transaction.ts';
-import {
-  decodeTransactionCommand,
-  encodeTransactionCommand,
-  type TransactionCommand,
-} from '../../../src/node/kv/state/transactions/transaction-commands.ts';
-import type { Command as ProphetCommand } from '../../../src/node/prophet/state/commands.ts';
-import * as prophet from '../../../src/node/prophet/state/commands.ts';
-import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
-import type { ConfChange } from '../../../src/node/shard/conf-change.ts';
-import { decodeConfChange, encodeConfChange } from '../../../src/node/shard/conf-change.ts';
-import { decodeEntryBatch, encodeEntryBatch } from '../../../src/node/shard/entry-batch.ts';
+import { encodeEntries } from '../../../src/lib/backup/api/entries.ts';
+import { AssertionError } from '../../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import type { ConfChange } from '../../../src/node/core/shard/conf-change.ts';
+import { decodeConfChange, encodeConfChange } from '../../../src/node/core/shard/conf-change.ts';
+import { decodeEntryBatch, encodeEntryBatch } from '../../../src/node/core/shard/entry-batch.ts';
 import {
   decodeHashCommand,
   decodeHashResult,
   encodeHashCommand,
   encodeHashResult,
   HASH_BYTES,
-} from '../../../src/node/shard/hash-commands.ts';
-import type { StateMachine } from '../../../src/node/shard/model/state-machine.ts';
+} from '../../../src/node/core/shard/hash-commands.ts';
+import type { StateMachine } from '../../../src/node/core/shard/model/state-machine.ts';
+import type { Command } from '../../../src/node/features/kv/state/commands.ts';
+import { decodeCommand, encodeCommand } from '../../../src/node/features/kv/state/commands.ts';
+import { KvMachine } from '../../../src/node/features/kv/state/kv-machine.ts';
+import { decodeLoad } from '../../../src/node/features/kv/state/restore/loaded-entries.ts';
+import {
+  decodeRestoreCommand,
+  encodeRestoreCommand,
+} from '../../../src/node/features/kv/state/restore/restore-commands.ts';
+import type { CommandResult } from '../../../src/node/features/kv/state/results.ts';
+import {
+  decodeRemoteResult,
+  decodeResult,
+  encodeResult,
+} from '../../../src/node/features/kv/state/results.ts';
+import { decodeShardCommand } from '../../../src/node/features/kv/state/shard-command.ts';
+import { transactionIdOf } from '../../../src/node/features/kv/state/transactions/transaction.ts';
+import {
+  decodeTransactionCommand,
+  encodeTransactionCommand,
+  type TransactionCommand,
+} from '../../../src/node/features/kv/state/transactions/transaction-commands.ts';
+import type { Command as ProphetCommand } from '../../../src/node/prophet/state/commands.ts';
+import * as prophet from '../../../src/node/prophet/state/commands.ts';
+import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 import { EPOCH, MapBatch, META, POLICY_CHANGES, STORE } from './sample-values.ts';

@@ -1,19 +1,19 @@
 // Fuzzes the WAL and blob files. A record has a checksum, but the surrounding bytes may be left
 // over from an earlier use of the file or from a crash.
 
-import { utf8 } from '../../../src/kernel/bytes.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import {
   decodePointer,
   decodeUsage,
   encodePointer,
-} from '../../../src/node/storage/blob-engine/blob-records.ts';
-import { checksummedRecord } from '../../../src/node/storage/checksum.ts';
-import { blobUsageKey, hardStateKey, logKey } from '../../../src/node/storage/keys.ts';
+} from '../../../src/node/core/storage/blob-engine/blob-records.ts';
+import { checksummedRecord } from '../../../src/node/core/storage/checksum.ts';
+import { blobUsageKey, hardStateKey, logKey } from '../../../src/node/core/storage/keys.ts';
 import {
   decodeWrite,
   encodeWrite,
   type LoggedWrite,
-} from '../../../src/node/storage/logged-engine/write-codec.ts';
+} from '../../../src/node/core/storage/logged-engine/write-codec.ts';
 import {
   decodeHeader,
   encodeHeader,
@@ -21,7 +21,7 @@ import {
   findLater,
   RECORDS_AT,
   recordAt,
-} from '../../../src/node/storage/segment-log/segment-codec.ts';
+} from '../../../src/node/core/storage/segment-log/segment-codec.ts';
 import { bytesDecoder, isDamage, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

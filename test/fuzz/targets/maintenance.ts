@@ -1,14 +1,17 @@
 // The commands of recounts, merges and range deletes.
 
-import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import { decodeDeleteKeys, encodeDeleteKeys } from '../../../src/node/kv/state/delete-keys.ts';
+import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import {
+  decodeDeleteKeys,
+  encodeDeleteKeys,
+} from '../../../src/node/features/kv/state/delete-keys.ts';
 import {
   decodeMaintenanceCommand,
   encodeMaintenanceCommand,
   type MaintenanceStep,
-} from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
-import { SessionResults } from '../../../src/node/kv/state/sessions/session-results.ts';
-import { clientId, stampOf } from '../../../src/node/kv/testing/machine-harness.ts';
+} from '../../../src/node/features/kv/state/resizing/maintenance-commands.ts';
+import { SessionResults } from '../../../src/node/features/kv/state/sessions/session-results.ts';
+import { clientId, stampOf } from '../../../src/node/features/kv/testing/machine-harness.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

@@ -2,13 +2,9 @@
 // messages with hostile values in some fields. Each message is decoded, re-encoded and decoded
 // again.
 
-import { SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import * as policy from '../../../src/node/prophet-client/policy-codec.ts';
-import * as prophet from '../../../src/node/prophet-client/prophet-codec.ts';
-import { fromWireEnvelope, toWireEnvelope } from '../../../src/node/transport/envelope-codec.ts';
-import { HeartbeatColumns, readHeartbeats } from '../../../src/node/transport/heartbeat-columns.ts';
-import { OperateRequest } from '../../../src/wire/gen/matrixkv/v1/operations_pb.ts';
+import { SAMPLE_POLICY } from '../../../src/lib/auth/testing/sample-policy.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { OperateRequest } from '../../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import {
   ChangeMemberRequest,
   ChangePolicyRequest,
@@ -20,23 +16,36 @@ import {
   type ShardRequestInit,
   type ShardResponse,
   type ShardResponseInit,
-} from '../../../src/wire/gen/matrixkv/v1/peer_pb.ts';
+} from '../../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import {
   ExchangeRequest,
   ExchangeResponse,
-} from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
+} from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import {
   decodeError,
   encodeError,
   fromErrorMessage,
   toErrorMessage,
-} from '../../../src/wire/protobuf/error-codec.ts';
-import * as kv from '../../../src/wire/protobuf/kv-codec.ts';
-import { fromMembership } from '../../../src/wire/protobuf/membership-codec.ts';
-import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
-import { decodeOperationSlice } from '../../../src/wire/protobuf/operation-slices.ts';
-import type { PeerQuestion, PeerResponseBody } from '../../../src/wire/protobuf/peer-messages.ts';
-import * as grpcStatus from '../../../src/wire/protobuf/status.ts';
+} from '../../../src/lib/wire/protobuf/error-codec.ts';
+import * as kv from '../../../src/lib/wire/protobuf/kv-codec.ts';
+import { fromMembership } from '../../../src/lib/wire/protobuf/membership-codec.ts';
+import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
+import { decodeOperationSlice } from '../../../src/lib/wire/protobuf/operation-slices.ts';
+import type {
+  PeerQuestion,
+  PeerResponseBody,
+} from '../../../src/lib/wire/protobuf/peer-messages.ts';
+import * as grpcStatus from '../../../src/lib/wire/protobuf/status.ts';
+import {
+  fromWireEnvelope,
+  toWireEnvelope,
+} from '../../../src/node/core/transport/envelope-codec.ts';
+import {
+  HeartbeatColumns,
+  readHeartbeats,
+} from '../../../src/node/core/transport/heartbeat-columns.ts';
+import * as policy from '../../../src/node/prophet/client/policy-codec.ts';
+import * as prophet from '../../../src/node/prophet/client/prophet-codec.ts';
 import { bytesDecoder, refusesWith } from '../decoder.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';

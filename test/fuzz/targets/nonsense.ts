@@ -7,8 +7,8 @@ import {
   type ExchangeRequestInit,
   ExchangeResponse,
   type ExchangeResponseInit,
-} from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
+} from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
+import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
 import { NodeCluster } from '../../node/node-cluster.ts';
 import { expectService, NODES } from '../expected-service.ts';
 import { spoil } from '../hostile-fields.ts';

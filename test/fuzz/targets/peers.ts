@@ -4,12 +4,16 @@
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { encodeValue } from '../../../src/node/kv/state/record.ts';
-import { decodeHeader, encodeHeader, encodePart } from '../../../src/node/shard/snapshot-codec.ts';
-import { dataKey } from '../../../src/node/storage/keys.ts';
-import { ExchangeRequest } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import type { LinkEvents } from '../../../src/wire/streams/link.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { ExchangeRequest } from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
+import type { LinkEvents } from '../../../src/lib/wire/streams/link.ts';
+import {
+  decodeHeader,
+  encodeHeader,
+  encodePart,
+} from '../../../src/node/core/shard/snapshot-codec.ts';
+import { dataKey } from '../../../src/node/core/storage/keys.ts';
+import { encodeValue } from '../../../src/node/features/kv/state/record.ts';
 import { NodeCluster } from '../../node/node-cluster.ts';
 import { expectService, isOfLaterProcess, NODES } from '../expected-service.ts';
 import { mutatedFrames, spoil } from '../hostile-fields.ts';

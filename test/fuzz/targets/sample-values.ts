@@ -1,11 +1,11 @@
 // Values that several samples share.
 
-import { SAMPLE_CHANGES, SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
-import { toMapKey, utf8 } from '../../../src/kernel/bytes.ts';
-import type { Membership } from '../../../src/kernel/cluster/membership.ts';
+import { SAMPLE_CHANGES, SAMPLE_POLICY } from '../../../src/lib/auth/testing/sample-policy.ts';
+import { toMapKey, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import type { Membership } from '../../../src/lib/kernel/cluster/membership.ts';
+import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
+import type { ApplyBatch } from '../../../src/node/core/shard/model/state-machine.ts';
 import type { ChangePolicyRequest, StoreDescriptor } from '../../../src/node/prophet/protocol.ts';
-import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
-import type { ApplyBatch } from '../../../src/node/shard/model/state-machine.ts';
 
 export const EPOCH = { generation: 3, confVersion: 5 } as const;
 

@@ -5,7 +5,7 @@ import {
   encodePage,
   parseSnapshot,
   snapshotToJson,
-} from '../../../src/backup/api/snapshot-codec.ts';
+} from '../../../src/lib/backup/api/snapshot-codec.ts';
 import { MemorySnapshots } from '../../../src/node/server/testing/memory-snapshots.ts';
 import { bytesDecoder, isDecodeError, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';

@@ -5,17 +5,17 @@ import { CliError, EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { parseEndpoints } from '../../../src/cli/http/endpoints.ts';
 import { parseHex, toHex } from '../../../src/console/model/bytes.ts';
 import * as notation from '../../../src/console/model/key-notation.ts';
-import { AssertionError } from '../../../src/kernel/assert.ts';
-import { utf8, view } from '../../../src/kernel/bytes.ts';
-import { formatTime, parseTime } from '../../../src/kernel/clock.ts';
-import { parseObjectOrEmpty } from '../../../src/kernel/json-reader.ts';
+import { AssertionError } from '../../../src/lib/kernel/assert.ts';
+import { utf8, view } from '../../../src/lib/kernel/bytes.ts';
+import { formatTime, parseTime } from '../../../src/lib/kernel/clock.ts';
+import { parseObjectOrEmpty } from '../../../src/lib/kernel/json-reader.ts';
 import {
   formatHostPort,
   parseDuration,
   parseHostPort,
   parseSize,
-} from '../../../src/kernel/quantity.ts';
-import { parseConfig } from '../../../src/node/config/config.ts';
+} from '../../../src/lib/kernel/quantity.ts';
+import { HistoryReader, headerLine, operationLine } from '../../../src/lib/verify/history-file.ts';
 import { parseBatch } from '../../../src/node/server/routes/input/batch-json.ts';
 import { parseJsonObject, stringField } from '../../../src/node/server/routes/input/json-body.ts';
 import * as policyJson from '../../../src/node/server/routes/input/policy-json.ts';
@@ -26,13 +26,13 @@ import {
 } from '../../../src/node/server/routes/input/preconditions.ts';
 import { decodePercent, parseInteger, Query } from '../../../src/node/server/routes/input/query.ts';
 import { decodeScanToken, encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
+import { parseConfig } from '../../../src/node/wiring/config/config.ts';
 import { parseClaimName } from '../../../src/operator/cluster/names.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';
 import { KubeError } from '../../../src/operator/kube/kube-client.ts';
 import { formatKey, parseKey } from '../../../src/operator/kube/object-key.ts';
 import { parseResponse } from '../../../src/operator/kube/responses.ts';
 import { clusterOf } from '../../../src/operator/testing/test-world.ts';
-import { HistoryReader, headerLine, operationLine } from '../../../src/verify/history-file.ts';
 import { refusesWith, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

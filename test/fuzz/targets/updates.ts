@@ -1,19 +1,19 @@
 // Fuzzes the requests of increments and touches, their results, and the values of counters.
 
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { parseCounter } from '../../../src/kernel/kv/counters.ts';
-import { parseIncrement, parseTouch } from '../../../src/node/server/routes/input/batch-json.ts';
-import { parseJsonObject } from '../../../src/node/server/routes/input/json-body.ts';
+import { parseCounter } from '../../../src/lib/api/kv/counters.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import {
   BatchResponse,
   IncrementRequest,
   TouchRequest,
-} from '../../../src/wire/gen/matrixkv/v1/kv_pb.ts';
+} from '../../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import {
   fromBatchResponse,
   fromIncrementRequest,
   fromTouchRequest,
-} from '../../../src/wire/protobuf/kv-codec.ts';
+} from '../../../src/lib/wire/protobuf/kv-codec.ts';
+import { parseIncrement, parseTouch } from '../../../src/node/server/routes/input/batch-json.ts';
+import { parseJsonObject } from '../../../src/node/server/routes/input/json-body.ts';
 import { bytesDecoder, refusesWith, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

@@ -1,19 +1,19 @@
 // A simulated administrator who gives one user after another a token, and later revokes the access
 // in one of the possible ways. Each call goes to a random node, and is repeated until it succeeds.
 
-import { type Permission, tokenId } from '../../../src/auth/policy.ts';
+import { type Permission, tokenId } from '../../../src/lib/auth/policy.ts';
 import type {
   PolicyChange,
   PolicyContext,
   PolicyService,
-} from '../../../src/auth/policy-service.ts';
-import { hashToken } from '../../../src/auth/token-secret.ts';
-import { must } from '../../../src/kernel/assert.ts';
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { AUTH_VERSION } from '../../../src/kernel/cluster/cluster-version.ts';
-import { between } from '../../../src/kernel/random.ts';
-import type { AdminService } from '../../../src/node/admin/admin-service.ts';
+} from '../../../src/lib/auth/policy-service.ts';
+import { hashToken } from '../../../src/lib/auth/token-secret.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { AUTH_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { between } from '../../../src/lib/kernel/random.ts';
+import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { type Acknowledgement, Grant, STALE_MS_MAX } from './grant.ts';

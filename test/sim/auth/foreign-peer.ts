@@ -2,10 +2,10 @@
 // access policy, and no node may respond. The simulator has no certificates, so this checks the
 // handshake; test/node/tls-ports.test.ts checks the certificate of such a peer.
 
-import { sleep } from '../../../src/kernel/clock.ts';
-import { NO_ID } from '../../../src/kernel/ids.ts';
-import { NOOP_OBSERVER } from '../../../src/kernel/observer.ts';
-import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { NO_ID } from '../../../src/lib/kernel/ids.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
+import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext } from '../simulation.ts';

@@ -1,10 +1,10 @@
 // A user who keeps one connection to one node, and sends requests inside and outside its prefix.
 
 import { Client } from '../../../src/client/client.ts';
-import { must } from '../../../src/kernel/assert.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { between, fork } from '../../../src/kernel/random.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between, fork } from '../../../src/lib/kernel/random.ts';
 import type { ActorContext } from '../simulation.ts';
 import type { Grant, Probe } from './grant.ts';
 

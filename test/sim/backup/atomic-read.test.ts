@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type Action, History } from '../../../src/verify/history.ts';
+import { type Action, History } from '../../../src/lib/verify/history.ts';
 import { checkAtomicRead } from './atomic-read.ts';
 
 /** Builds a history. A value is the name of its key, followed by its version: `a2`. */

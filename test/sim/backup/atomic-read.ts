@@ -6,9 +6,9 @@
 // An instant is the gap after a position of the history. A read that lasts for a span of instants
 // fits if it fits at one of them, so a bisection finds the instant without trying each.
 
-import type { Operation, Result } from '../../../src/verify/history.ts';
-import { checkLinearizable } from '../../../src/verify/linearizable.ts';
-import { searchOrder } from '../../../src/verify/linearizable-search.ts';
+import type { Operation, Result } from '../../../src/lib/verify/history.ts';
+import { checkLinearizable } from '../../../src/lib/verify/linearizable.ts';
+import { searchOrder } from '../../../src/lib/verify/linearizable-search.ts';
 import { violated } from '../invariants/violation.ts';
 
 export interface AtomicRead {

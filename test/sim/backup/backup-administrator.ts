@@ -1,16 +1,16 @@
 // A simulated administrator who creates one backup after another in the same location, so that each
 // builds on the chunks of the one before. The last one starts after the faults, and must succeed.
 
-import type { Entry } from '../../../src/backup/api/entries.ts';
-import type { SnapshotService } from '../../../src/backup/api/snapshot-service.ts';
-import { createBackup } from '../../../src/backup/create/create-backup.ts';
-import { readBackupRange } from '../../../src/backup/read-backup-range.ts';
-import { MemoryStore } from '../../../src/backup/testing/memory-store.ts';
-import { verifyBackup } from '../../../src/backup/verify-backup.ts';
-import { must } from '../../../src/kernel/assert.ts';
-import { EMPTY } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { between, chance, fork, SeededRandom } from '../../../src/kernel/random.ts';
+import type { Entry } from '../../../src/lib/backup/api/entries.ts';
+import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import { createBackup } from '../../../src/lib/backup/create/create-backup.ts';
+import { readBackupRange } from '../../../src/lib/backup/read-backup-range.ts';
+import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
+import { verifyBackup } from '../../../src/lib/backup/verify-backup.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { EMPTY } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between, chance, fork, SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { checkCountersIn, isOfCounters } from '../counters/counter-clients.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { checkAtomicRead, type Span } from './atomic-read.ts';

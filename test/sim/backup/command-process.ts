@@ -2,13 +2,13 @@
 // over a connection that may break, and it may be killed at any time. A call that was sent can
 // still reach its node afterwards.
 
-import type { CallOptions } from '../../../src/backup/api/call-options.ts';
-import type { RestoreService } from '../../../src/backup/api/restore-service.ts';
-import type { SnapshotService } from '../../../src/backup/api/snapshot-service.ts';
-import { must } from '../../../src/kernel/assert.ts';
-import { type Clock, every } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { between, chance } from '../../../src/kernel/random.ts';
+import type { CallOptions } from '../../../src/lib/backup/api/call-options.ts';
+import type { RestoreService } from '../../../src/lib/backup/api/restore-service.ts';
+import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { type Clock, every } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between, chance } from '../../../src/lib/kernel/random.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { ActorContext } from '../simulation.ts';
 import { SimulatedClock } from '../world/simulated-clock.ts';

@@ -1,10 +1,10 @@
 // The first cluster of a run with `--restores`. It runs briefly without faults, and keeps accepting
 // writes after the backup that the second cluster restores.
 
-import type { Entry } from '../../../src/backup/api/entries.ts';
-import type { ObjectStore } from '../../../src/backup/api/object-store.ts';
-import { must } from '../../../src/kernel/assert.ts';
-import type { Operation } from '../../../src/verify/history.ts';
+import type { Entry } from '../../../src/lib/backup/api/entries.ts';
+import type { ObjectStore } from '../../../src/lib/backup/api/object-store.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
 import { CALM_NETWORK, NOTHING_LOST } from '../faults/fault-plan.ts';
 import { type ActorContext, simulate } from '../simulation.ts';
 import { makeRealNode, USUAL_SETTINGS } from '../world/real-node.ts';

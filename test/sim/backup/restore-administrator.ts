@@ -1,13 +1,13 @@
 // A simulated administrator who restores a backup into the new cluster, and runs the command again
 // whenever it fails or is killed. Clients call from the start.
 
-import type { CallOptions } from '../../../src/backup/api/call-options.ts';
-import type { RestoreService } from '../../../src/backup/api/restore-service.ts';
-import { restoreBackup } from '../../../src/backup/restore/restore-backup.ts';
-import { view } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { between, chance, fork } from '../../../src/kernel/random.ts';
-import { describeOperation, type Operation } from '../../../src/verify/history.ts';
+import type { CallOptions } from '../../../src/lib/backup/api/call-options.ts';
+import type { RestoreService } from '../../../src/lib/backup/api/restore-service.ts';
+import { restoreBackup } from '../../../src/lib/backup/restore/restore-backup.ts';
+import { view } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between, chance, fork } from '../../../src/lib/kernel/random.ts';
+import { describeOperation, type Operation } from '../../../src/lib/verify/history.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { checkAtomicRead } from './atomic-read.ts';

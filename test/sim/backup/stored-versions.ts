@@ -1,13 +1,16 @@
 // The version under which the nodes stored each value. A backup holds no versions, and the history
 // lacks that of a write whose outcome no client learned, but the checker needs one for each read.
 
-import type { Entry } from '../../../src/backup/api/entries.ts';
-import { view } from '../../../src/kernel/bytes.ts';
-import { decodeValue } from '../../../src/node/kv/state/record.ts';
-import { nameOf as transactionName } from '../../../src/node/kv/state/transactions/transaction.ts';
-import { COMMITS, LOCKS } from '../../../src/node/kv/state/transactions/transaction-records.ts';
-import { readRecord } from '../../../src/node/storage/checksum.ts';
-import { userKeyOf } from '../../../src/node/storage/keys.ts';
+import type { Entry } from '../../../src/lib/backup/api/entries.ts';
+import { view } from '../../../src/lib/kernel/bytes.ts';
+import { readRecord } from '../../../src/node/core/storage/checksum.ts';
+import { userKeyOf } from '../../../src/node/core/storage/keys.ts';
+import { decodeValue } from '../../../src/node/features/kv/state/record.ts';
+import { nameOf as transactionName } from '../../../src/node/features/kv/state/transactions/transaction.ts';
+import {
+  COMMITS,
+  LOCKS,
+} from '../../../src/node/features/kv/state/transactions/transaction-records.ts';
 import { kindOfRecord } from '../faults/record-kinds.ts';
 import { nameOf } from '../invariants/single-effects.ts';
 import type { World } from '../world/world.ts';

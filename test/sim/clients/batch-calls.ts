@@ -1,17 +1,17 @@
 // Generates random write batches and converts their responses into per-key outcomes.
 
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import type { MatrixError } from '../../../src/kernel/errors.ts';
 import type {
   BatchEntry,
   BatchResult,
   KeyWrite,
   Precondition,
-} from '../../../src/kernel/kv/kv-types.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { Action, Ending } from '../../../src/verify/history.ts';
-import { type ActionInput, randomPrecondition } from '../../../src/verify/random-actions.ts';
-import { isMetBy } from '../../../src/verify/register-model.ts';
+} from '../../../src/lib/api/kv/kv-types.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { Action, Ending } from '../../../src/lib/verify/history.ts';
+import { type ActionInput, randomPrecondition } from '../../../src/lib/verify/random-actions.ts';
+import { isMetBy } from '../../../src/lib/verify/register-model.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Endings } from './scan-endings.ts';
 

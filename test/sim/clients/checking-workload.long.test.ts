@@ -3,17 +3,17 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { fork, SeededRandom } from '../../../src/kernel/random.ts';
-import { Availability } from '../../../src/verify/availability.ts';
+import { fork, SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { Availability } from '../../../src/lib/verify/availability.ts';
 import {
   type CheckRunOptions,
   type CheckRunResult,
   checkRun,
-} from '../../../src/verify/check-run.ts';
-import type { Operation } from '../../../src/verify/history.ts';
-import { checkLinearizable } from '../../../src/verify/linearizable.ts';
-import { Workload } from '../../../src/verify/workload.ts';
-import { Counters } from '../../../src/verify/workload-client.ts';
+} from '../../../src/lib/verify/check-run.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
+import { checkLinearizable } from '../../../src/lib/verify/linearizable.ts';
+import { Workload } from '../../../src/lib/verify/workload.ts';
+import { Counters } from '../../../src/lib/verify/workload-client.ts';
 import { Scheduler } from '../world/scheduler.ts';
 import { SimulatedClock } from '../world/simulated-clock.ts';
 import { type Bug, SmallStore } from './small-store.ts';

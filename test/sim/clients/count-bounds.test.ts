@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Action, type Ending, History } from '../../../src/verify/history.ts';
+import { type Action, type Ending, History } from '../../../src/lib/verify/history.ts';
 import { boundsOfCount, type CountBounds } from './count-bounds.ts';
 
 const PUT: Action = { type: 'put', value: 'v' };

@@ -2,7 +2,7 @@
 // those that may have existed at any point during it. A count over several shards is not a
 // snapshot, so each key is considered separately.
 
-import type { Operation } from '../../../src/verify/history.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
 
 export interface CountBounds {
   readonly min: number;

@@ -3,15 +3,15 @@
 // library call to end.
 
 import type { Client } from '../../../src/client/client.ts';
-import { keyAfter } from '../../../src/kernel/bytes.ts';
-import type { Clock } from '../../../src/kernel/clock.ts';
 import type {
   Precondition,
   ScanItem,
   ScanRequest,
   ScanResult,
-} from '../../../src/kernel/kv/kv-types.ts';
-import type { CallContext } from '../../../src/node/routing/call-context.ts';
+} from '../../../src/lib/api/kv/kv-types.ts';
+import { keyAfter } from '../../../src/lib/kernel/bytes.ts';
+import type { Clock } from '../../../src/lib/kernel/clock.ts';
+import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
 import type { KeyService } from '../world/targets.ts';
 
 export interface LibraryKvOptions {

@@ -1,6 +1,6 @@
 // The load pattern of a run: steady, or uneven like that of real clients.
 
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
 
 /** How the load differs from a steady one. */
 export interface Load {

@@ -4,8 +4,8 @@
 
 import { Client } from '../../../src/client/client.ts';
 import type { Dial } from '../../../src/client/ports.ts';
-import type { Clock } from '../../../src/kernel/clock.ts';
-import { between, fork, type Random } from '../../../src/kernel/random.ts';
+import type { Clock } from '../../../src/lib/kernel/clock.ts';
+import { between, fork, type Random } from '../../../src/lib/kernel/random.ts';
 import type { Endpoint, Target } from '../world/targets.ts';
 import { libraryKv } from './library-kv.ts';
 

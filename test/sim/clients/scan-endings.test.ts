@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rangeContains, utf8 } from '../../../src/kernel/bytes.ts';
-import { SeededRandom } from '../../../src/kernel/random.ts';
+import { rangeContains, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { drawScan } from './scan-endings.ts';
 
 const ALL = ['a', 'b', 'c', 'd', 'e'];

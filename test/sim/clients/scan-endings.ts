@@ -1,10 +1,10 @@
 // Converts a scan into per-key outcomes. A scan is not a snapshot, so it is checked as one read per
 // key, each at its own point between the start and the end of the call.
 
-import { compareBytes, EMPTY, utf8, view } from '../../../src/kernel/bytes.ts';
-import type { ScanRequest, ScanResult } from '../../../src/kernel/kv/kv-types.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { Ending } from '../../../src/verify/history.ts';
+import type { ScanRequest, ScanResult } from '../../../src/lib/api/kv/kv-types.ts';
+import { compareBytes, EMPTY, utf8, view } from '../../../src/lib/kernel/bytes.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { Ending } from '../../../src/lib/verify/history.ts';
 
 export interface Endings {
   readonly type: 'ok';

@@ -2,14 +2,14 @@
 // every request and response in the history. Values are unique, so a read identifies the write that
 // it observed.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { compareBytes, utf8, view } from '../../../src/kernel/bytes.ts';
-import type { Clock } from '../../../src/kernel/clock.ts';
-import type { MatrixError } from '../../../src/kernel/errors.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { CallContext } from '../../../src/node/routing/call-context.ts';
-import type { Action, Ending, History, Result } from '../../../src/verify/history.ts';
-import { randomAction } from '../../../src/verify/random-actions.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { compareBytes, utf8, view } from '../../../src/lib/kernel/bytes.ts';
+import type { Clock } from '../../../src/lib/kernel/clock.ts';
+import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { Action, Ending, History, Result } from '../../../src/lib/verify/history.ts';
+import { randomAction } from '../../../src/lib/verify/random-actions.ts';
+import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Endpoint, KeyService } from '../world/targets.ts';
 import { drawBatch, endingsOfBatch, isApart } from './batch-calls.ts';

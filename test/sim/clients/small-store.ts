@@ -1,16 +1,16 @@
 // A small store in simulated time for testing workloads and checkers. It is either correct or has
 // one chosen bug.
 
-import { sleep } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
 import type {
   CheckedCall,
   CheckedNode,
   CheckedPage,
   CheckedScan,
-} from '../../../src/verify/checked-node.ts';
-import type { Result } from '../../../src/verify/history.ts';
+} from '../../../src/lib/verify/checked-node.ts';
+import type { Result } from '../../../src/lib/verify/history.ts';
 import type { SimulatedClock } from '../world/simulated-clock.ts';
 
 export type Bug =

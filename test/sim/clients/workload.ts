@@ -1,9 +1,9 @@
 // Runs the clients and tracks how well each node serves them. Each client calls one node at a time,
 // at its own pace. simulated-client.ts chooses the calls.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { between, chance, fork, type Random } from '../../../src/kernel/random.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between, chance, fork, type Random } from '../../../src/lib/kernel/random.ts';
 import type { Target } from '../world/targets.ts';
 import { type ClientOptions, SimulatedClient } from './simulated-client.ts';
 

@@ -1,9 +1,9 @@
 // Runs the counter workload of `mkv verify` through the client library, whose retries on other
 // nodes must not repeat an increment.
 
-import type { Entry } from '../../../src/backup/api/entries.ts';
-import { view } from '../../../src/kernel/bytes.ts';
-import { runInvariant } from '../../../src/verify/invariants/invariant-run.ts';
+import type { Entry } from '../../../src/lib/backup/api/entries.ts';
+import { view } from '../../../src/lib/kernel/bytes.ts';
+import { runInvariant } from '../../../src/lib/verify/invariants/invariant-run.ts';
 import { keyNamed } from '../clients/simulated-client.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext } from '../simulation.ts';

@@ -2,13 +2,13 @@
 // arbitrary times, through any node, without checking whether that is safe. Rejections are
 // expected.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { type Clock, sleep } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { AdminService } from '../../../src/node/admin/admin-service.ts';
-import type { CallContext } from '../../../src/node/routing/call-context.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { type Clock, sleep } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
+import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { keyNamed } from '../clients/simulated-client.ts';
 import type { Target } from '../world/targets.ts';

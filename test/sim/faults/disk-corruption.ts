@@ -1,18 +1,18 @@
 // Finds the corrupt records on a disk, whether or not the node has noticed them, and their owners.
 
-import { type KeyRange, rangeContains } from '../../../src/kernel/bytes.ts';
-import { CorruptionError } from '../../../src/kernel/corruption.ts';
-import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
-import { decodeMeta } from '../../../src/node/shard/shard-records.ts';
-import { openRecord } from '../../../src/node/storage/checksum.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
+import { type KeyRange, rangeContains } from '../../../src/lib/kernel/bytes.ts';
+import { CorruptionError } from '../../../src/lib/kernel/corruption.ts';
+import { PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';
+import { decodeMeta } from '../../../src/node/core/shard/shard-records.ts';
+import { openRecord } from '../../../src/node/core/storage/checksum.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
 import {
   identKey,
   metasRange,
   ownerKeyOf,
   quarantineKey,
   quarantinesRange,
-} from '../../../src/node/storage/keys.ts';
+} from '../../../src/node/core/storage/keys.ts';
 import { readAll } from '../invariants/disk-leftovers.ts';
 import { shardIdIn } from '../invariants/stored-key.ts';
 import { kindOfRecord } from './record-kinds.ts';

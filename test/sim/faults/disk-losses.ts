@@ -3,13 +3,13 @@
 // replicated, and enough stores must remain for re-replication. The same applies to losing
 // individual records.
 
-import { CorruptionError } from '../../../src/kernel/corruption.ts';
-import { PROPHET_SHARD, type ShardId, type StoreId } from '../../../src/kernel/ids.ts';
-import { readLog } from '../../../src/node/shard/log-store.ts';
-import { replicaById, type ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
-import { decodeMeta, type MetaRecord } from '../../../src/node/shard/shard-records.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
-import { metaKey, metasRange, quarantineKey } from '../../../src/node/storage/keys.ts';
+import { CorruptionError } from '../../../src/lib/kernel/corruption.ts';
+import { PROPHET_SHARD, type ShardId, type StoreId } from '../../../src/lib/kernel/ids.ts';
+import { readLog } from '../../../src/node/core/shard/log-store.ts';
+import { replicaById, type ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
+import { decodeMeta, type MetaRecord } from '../../../src/node/core/shard/shard-records.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
+import { metaKey, metasRange, quarantineKey } from '../../../src/node/core/storage/keys.ts';
 import { readProphet, storesByMachine } from '../invariants/disk-inspection.ts';
 import { readAll } from '../invariants/disk-leftovers.ts';
 import { findAllDamage, type Owner, ownersOn } from './disk-corruption.ts';

@@ -2,11 +2,11 @@
 // that exit as a result, like a supervisor. It counts only faults that had an effect: crashing a
 // machine that is already down does not count.
 
-import { must, unreachable } from '../../../src/kernel/assert.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
-import { identKey } from '../../../src/node/storage/keys.ts';
-import type { MemoryNetwork } from '../../../src/node/transport/testing/memory-wire.ts';
+import { must, unreachable } from '../../../src/lib/kernel/assert.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
+import { identKey } from '../../../src/node/core/storage/keys.ts';
+import type { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
 import { programOn } from '../clients/program.ts';
 import { tellsOfDisk } from '../world/disk-faults.ts';
 import type { Machine } from '../world/machine.ts';

@@ -3,8 +3,8 @@
 // more deeply than a run with all, and a fault that hits a busy leader finds more bugs than one
 // that hits a random node.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
 import type { Lossiness } from '../world/lossy-transport.ts';
 import type { DiskSpeed } from '../world/simulated-disk.ts';
 import type { NetworkQuality } from '../world/simulated-network.ts';

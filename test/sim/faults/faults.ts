@@ -1,6 +1,6 @@
 // The faults of a run as plain data, so that a plan can be printed and shrunk.
 
-import { unreachable } from '../../../src/kernel/assert.ts';
+import { unreachable } from '../../../src/lib/kernel/assert.ts';
 import type { RecordKind } from './record-kinds.ts';
 
 /** Selects a machine by its role at the time of the fault. */

@@ -2,16 +2,16 @@
 // through any node, and occasionally destroys a member's disk. It retries each request until it
 // gets a result.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { type Clock, sleep } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { type Clock, sleep } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
 import type {
   AdminService,
   MemberChange,
   MemberView,
-} from '../../../src/node/admin/admin-service.ts';
-import type { CallContext } from '../../../src/node/routing/call-context.ts';
+} from '../../../src/node/server/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { Deployment } from '../world/deployment.ts';
 import type { World } from '../world/world.ts';

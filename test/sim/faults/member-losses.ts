@@ -1,9 +1,9 @@
 // Decides from the contents of all disks whether Prophet can tolerate losing a member's disk during
 // membership changes. It needs at least three voters, all up to date and intact.
 
-import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
-import { readMeta } from '../../../src/node/shard/shard-records.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
+import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
+import { readMeta } from '../../../src/node/core/shard/shard-records.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
 import { readProphet } from '../invariants/disk-inspection.ts';
 import { findAllDamage } from './disk-corruption.ts';
 import { maySpareDisk } from './disk-losses.ts';

@@ -2,10 +2,10 @@
 // or is rejected because its shards have been re-replicated. The machine then gets the newer disk
 // back, which is accepted or rejected in the same way. One of the two disks always serves.
 
-import { type ErrorCode, MatrixError } from '../../../src/kernel/errors.ts';
-import { NO_ID } from '../../../src/kernel/ids.ts';
-import { decodeIdent } from '../../../src/node/disk-identity/ident.ts';
-import { identKey } from '../../../src/node/storage/keys.ts';
+import { type ErrorCode, MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { NO_ID } from '../../../src/lib/kernel/ids.ts';
+import { identKey } from '../../../src/node/core/storage/keys.ts';
+import { decodeIdent } from '../../../src/node/integrity/disk-identity/ident.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 

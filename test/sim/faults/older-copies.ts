@@ -2,14 +2,14 @@
 // has the right identity but lacks later votes and entries. The node must detect this and exit
 // before it sends any message to its groups. The machine then gets its newest disk back.
 
-import { equalBytes } from '../../../src/kernel/bytes.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { NO_ID } from '../../../src/kernel/ids.ts';
-import { decodeIdent, type Ident } from '../../../src/node/disk-identity/ident.ts';
+import { equalBytes } from '../../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { NO_ID } from '../../../src/lib/kernel/ids.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
+import { identKey } from '../../../src/node/core/storage/keys.ts';
+import type { SortedMap } from '../../../src/node/core/storage/sorted-map.ts';
+import { decodeIdent, type Ident } from '../../../src/node/integrity/disk-identity/ident.ts';
 import { decodeStore, storeKey } from '../../../src/node/prophet/state/records.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
-import { identKey } from '../../../src/node/storage/keys.ts';
-import type { SortedMap } from '../../../src/node/storage/sorted-map.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Scheduler } from '../world/scheduler.ts';

@@ -1,9 +1,9 @@
 // Replicas with the same applied index have the same state (lesson 1): data, sessions, counters,
 // range and members. The first replica to reach an index defines the expected state there.
 
-import { rangeContains, toHex } from '../../../src/kernel/bytes.ts';
-import { type LogIndex, PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
-import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
+import { rangeContains, toHex } from '../../../src/lib/kernel/bytes.ts';
+import { type LogIndex, PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';
+import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import type { StoredMachine, StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

@@ -6,8 +6,8 @@
 // be overwritten. Only appends reveal the leader's commit index, because a heartbeat caps it at the
 // receiver's match index.
 
-import type { LogIndex, ShardId, Term } from '../../../src/kernel/ids.ts';
-import type { AppendRequest } from '../../../src/node/raft/messages.ts';
+import type { LogIndex, ShardId, Term } from '../../../src/lib/kernel/ids.ts';
+import type { AppendRequest } from '../../../src/node/core/raft/messages.ts';
 import type { StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

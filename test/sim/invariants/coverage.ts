@@ -7,10 +7,10 @@ import {
   EMPTY,
   equalBytes,
   isEmptyRange,
-} from '../../../src/kernel/bytes.ts';
-import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
-import { type ShardMeta, supersedes } from '../../../src/node/shard/model/shard-meta.ts';
-import type { MetaRecord } from '../../../src/node/shard/shard-records.ts';
+} from '../../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';
+import { type ShardMeta, supersedes } from '../../../src/node/core/shard/model/shard-meta.ts';
+import type { MetaRecord } from '../../../src/node/core/shard/shard-records.ts';
 import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

@@ -4,7 +4,8 @@
 // difference.
 
 import { createHash, type Hash } from 'node:crypto';
-import { must } from '../../../src/kernel/assert.ts';
+import { isKeyspaceShard } from '../../../src/lib/api/keyspace/keyspace-name.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
 import {
   compareBytes,
   describeBytes,
@@ -12,25 +13,19 @@ import {
   equalBytes,
   type KeyRange,
   rangeContains,
-} from '../../../src/kernel/bytes.ts';
-import { PROPHET_SHARD, type ReplicaId, type ShardId } from '../../../src/kernel/ids.ts';
-import { isKeyspaceShard } from '../../../src/kernel/keyspace/keyspace-name.ts';
-import { mergeIn } from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
-import type { ProphetState } from '../../../src/node/prophet/state/command-checks.ts';
-import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
-import type { StoreRecord } from '../../../src/node/prophet/state/records.ts';
+} from '../../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD, type ReplicaId, type ShardId } from '../../../src/lib/kernel/ids.ts';
 import {
   replicaById,
   type ShardMeta,
   sameEpoch,
-} from '../../../src/node/shard/model/shard-meta.ts';
+} from '../../../src/node/core/shard/model/shard-meta.ts';
 import {
   decodeApplyState,
   decodeMeta,
   type MetaRecord,
-} from '../../../src/node/shard/shard-records.ts';
-import { stateRangesOf } from '../../../src/node/shard-kinds.ts';
-import type { Engine, EngineEntry } from '../../../src/node/storage/engine.ts';
+} from '../../../src/node/core/shard/shard-records.ts';
+import type { Engine, EngineEntry } from '../../../src/node/core/storage/engine.ts';
 import {
   applyStateKey,
   indexOfLogKey,
@@ -38,8 +33,13 @@ import {
   metasRange,
   ownerKeyOf,
   shardIdOfMetaKey,
-} from '../../../src/node/storage/keys.ts';
-import { stateReader } from '../../../src/node/store/replicas/state-reader.ts';
+} from '../../../src/node/core/storage/keys.ts';
+import { stateReader } from '../../../src/node/core/store/replicas/state-reader.ts';
+import { mergeIn } from '../../../src/node/features/kv/state/resizing/maintenance-commands.ts';
+import type { ProphetState } from '../../../src/node/prophet/state/command-checks.ts';
+import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
+import type { StoreRecord } from '../../../src/node/prophet/state/records.ts';
+import { stateRangesOf } from '../../../src/node/wiring/shard-kinds.ts';
 import { type Damages, findAllDamage, isMemberOut } from '../faults/disk-corruption.ts';
 import { kindOfRecord } from '../faults/record-kinds.ts';
 import type { Inspect, Inspection } from '../simulation.ts';

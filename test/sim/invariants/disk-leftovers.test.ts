@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { putHardState, putMeta } from '../../../src/node/shard/shard-records.ts';
+import { putHardState, putMeta } from '../../../src/node/core/shard/shard-records.ts';
 import {
   garbageKey,
   hardStateKey,
@@ -9,9 +9,9 @@ import {
   quarantineKey,
   stagingKey,
   timerKey,
-} from '../../../src/node/storage/keys.ts';
-import { OverlayBatch } from '../../../src/node/storage/overlay-batch.ts';
-import { MemoryEngine } from '../../../src/node/storage/testing/memory-engine.ts';
+} from '../../../src/node/core/storage/keys.ts';
+import { OverlayBatch } from '../../../src/node/core/storage/overlay-batch.ts';
+import { MemoryEngine } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { shardMeta } from '../../store/hand-made.ts';
 import { findLeftover } from './disk-leftovers.ts';
 

@@ -2,11 +2,10 @@
 // leave only the two copies of its tombstone. A replica that voted and was removed before it had
 // any state may leave only its vote. The clients have stopped, so all TTLs and leases must end too.
 
-import { EMPTY, type KeyRange } from '../../../src/kernel/bytes.ts';
-import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
-import { decodeValue } from '../../../src/node/kv/state/record.ts';
-import { decodeMeta } from '../../../src/node/shard/shard-records.ts';
-import type { Engine, EngineEntry } from '../../../src/node/storage/engine.ts';
+import { EMPTY, type KeyRange } from '../../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';
+import { decodeMeta } from '../../../src/node/core/shard/shard-records.ts';
+import type { Engine, EngineEntry } from '../../../src/node/core/storage/engine.ts';
 import {
   dataRange,
   garbageRange,
@@ -15,7 +14,8 @@ import {
   quarantinesRange,
   shardIdOfMetaKey,
   stagingsRange,
-} from '../../../src/node/storage/keys.ts';
+} from '../../../src/node/core/storage/keys.ts';
+import { decodeValue } from '../../../src/node/features/kv/state/record.ts';
 import { kindOfRecord } from '../faults/record-kinds.ts';
 import { shardIdIn } from './stored-key.ts';
 

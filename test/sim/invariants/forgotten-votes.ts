@@ -1,8 +1,8 @@
 // A replica whose disk was wiped has lost its votes and entries, so it must not count in any quorum
 // under its old id (ADR 0008).
 
-import type { ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
-import type { Message } from '../../../src/node/raft/messages.ts';
+import type { ReplicaId, ShardId } from '../../../src/lib/kernel/ids.ts';
+import type { Message } from '../../../src/node/core/raft/messages.ts';
 import type { StoredMachine } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

@@ -1,7 +1,7 @@
 // A replica's term and commit index never decrease, and it votes once per term (Raft 5.1, 5.2).
 // Each disk write is compared with the previous state.
 
-import type { HardState } from '../../../src/node/raft/messages.ts';
+import type { HardState } from '../../../src/node/core/raft/messages.ts';
 import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

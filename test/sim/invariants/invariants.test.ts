@@ -2,23 +2,26 @@
 
 import assert from 'node:assert/strict';
 import { beforeEach, describe, test } from 'node:test';
-import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
-import { encodeValue } from '../../../src/node/kv/state/record.ts';
-import { encodeMaintenanceCommand } from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
-import type { Entry } from '../../../src/node/raft/messages.ts';
-import { putEntries } from '../../../src/node/shard/log-store.ts';
-import type { ReplicaDescriptor, ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
-import type { ApplyBatch } from '../../../src/node/shard/model/state-machine.ts';
+import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import type { Entry } from '../../../src/node/core/raft/messages.ts';
+import { putEntries } from '../../../src/node/core/shard/log-store.ts';
+import type {
+  ReplicaDescriptor,
+  ShardMeta,
+} from '../../../src/node/core/shard/model/shard-meta.ts';
+import type { ApplyBatch } from '../../../src/node/core/shard/model/state-machine.ts';
 import {
   putApplyState,
   putHardState,
   putMeta,
   putTombstone,
-} from '../../../src/node/shard/shard-records.ts';
-import { writeFirstState } from '../../../src/node/shard/split-apply.ts';
-import { dataKey, metaKey } from '../../../src/node/storage/keys.ts';
-import { OverlayBatch } from '../../../src/node/storage/overlay-batch.ts';
-import { MemoryEngine } from '../../../src/node/storage/testing/memory-engine.ts';
+} from '../../../src/node/core/shard/shard-records.ts';
+import { writeFirstState } from '../../../src/node/core/shard/split-apply.ts';
+import { dataKey, metaKey } from '../../../src/node/core/storage/keys.ts';
+import { OverlayBatch } from '../../../src/node/core/storage/overlay-batch.ts';
+import { MemoryEngine } from '../../../src/node/core/storage/testing/memory-engine.ts';
+import { encodeValue } from '../../../src/node/features/kv/state/record.ts';
+import { encodeMaintenanceCommand } from '../../../src/node/features/kv/state/resizing/maintenance-commands.ts';
 import { envelope, shardMeta } from '../../store/hand-made.ts';
 import { Invariants } from './invariants.ts';
 import { InvariantViolation } from './violation.ts';

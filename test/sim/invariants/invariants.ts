@@ -2,11 +2,11 @@
 // The world reports every durable write and every outgoing Raft message. The checkers never query a
 // node's own view, and throw InvariantViolation.
 
-import type { Entry } from '../../../src/backup/api/entries.ts';
-import { EMPTY } from '../../../src/kernel/bytes.ts';
-import type { WriteOperation } from '../../../src/node/storage/engine.ts';
-import type { SortedMap } from '../../../src/node/storage/sorted-map.ts';
-import type { Envelope } from '../../../src/node/transport/transport.ts';
+import type { Entry } from '../../../src/lib/backup/api/entries.ts';
+import { EMPTY } from '../../../src/lib/kernel/bytes.ts';
+import type { WriteOperation } from '../../../src/node/core/storage/engine.ts';
+import type { SortedMap } from '../../../src/node/core/storage/sorted-map.ts';
+import type { Envelope } from '../../../src/node/core/transport/transport.ts';
 import { AppliedStates } from './applied-states.ts';
 import { CommitTerms } from './commit-terms.ts';
 import { Coverage } from './coverage.ts';

@@ -1,15 +1,15 @@
 // At the end of a run, a keyspace stores only what its state can reach: no deletion or trim is
 // unfinished, its leases have ended, and a deleted keyspace has no records.
 
-import { toHex } from '../../../src/kernel/bytes.ts';
-import type { ShardId } from '../../../src/kernel/ids.ts';
-import { ALL_KEYS } from '../../../src/node/etcd/state/key-index.ts';
-import { KeyspaceMachine } from '../../../src/node/etcd/state/keyspace-machine.ts';
-import { HEAD, Records, VALUE } from '../../../src/node/etcd/state/records.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
-import { historyRange } from '../../../src/node/storage/keys.ts';
-import { stateReader } from '../../../src/node/store/replicas/state-reader.ts';
-import { KeyspacePhase } from '../../../src/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { toHex } from '../../../src/lib/kernel/bytes.ts';
+import type { ShardId } from '../../../src/lib/kernel/ids.ts';
+import { KeyspacePhase } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
+import { historyRange } from '../../../src/node/core/storage/keys.ts';
+import { stateReader } from '../../../src/node/core/store/replicas/state-reader.ts';
+import { ALL_KEYS } from '../../../src/node/features/etcd/state/key-index.ts';
+import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
+import { HEAD, Records, VALUE } from '../../../src/node/features/etcd/state/records.ts';
 import type { Inspection } from '../simulation.ts';
 import { readKeys } from './disk-leftovers.ts';
 

@@ -1,7 +1,7 @@
 // Election safety (Raft 5.2): a shard has at most one leader per term. Appends and heartbeats
 // identify the leaders, because only leaders send them.
 
-import type { ReplicaId, ShardId, Term } from '../../../src/kernel/ids.ts';
+import type { ReplicaId, ShardId, Term } from '../../../src/lib/kernel/ids.ts';
 import { violated } from './violation.ts';
 
 export class Leaders {

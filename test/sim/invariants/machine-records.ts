@@ -1,10 +1,10 @@
 // At the end of a run, every merge and recount has finished, and exact counters match the data.
 
-import { decodeMachineRecord } from '../../../src/node/kv/state/machine-record.ts';
-import { decodeValue } from '../../../src/node/kv/state/record.ts';
-import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
-import { dataRange, machineStateKey, userKeyOf } from '../../../src/node/storage/keys.ts';
+import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
+import { dataRange, machineStateKey, userKeyOf } from '../../../src/node/core/storage/keys.ts';
+import { decodeMachineRecord } from '../../../src/node/features/kv/state/machine-record.ts';
+import { decodeValue } from '../../../src/node/features/kv/state/record.ts';
 import type { Inspection } from '../simulation.ts';
 import { readAll } from './disk-leftovers.ts';
 

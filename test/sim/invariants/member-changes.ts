@@ -2,8 +2,8 @@
 // all earlier ones in its log are committed and applied. Two concurrent changes could produce
 // disjoint majorities.
 
-import type { LogIndex, ShardId, Term } from '../../../src/kernel/ids.ts';
-import type { Message } from '../../../src/node/raft/messages.ts';
+import type { LogIndex, ShardId, Term } from '../../../src/lib/kernel/ids.ts';
+import type { Message } from '../../../src/node/core/raft/messages.ts';
 import { violated } from './violation.ts';
 
 interface Leadership {

@@ -2,11 +2,11 @@
 // after giving it up. A reused id would count twice in a quorum, and a second cluster would start
 // with the ids of the first.
 
-import { equalBytes, toHex } from '../../../src/kernel/bytes.ts';
-import { PROPHET_SHARD, type ReplicaId } from '../../../src/kernel/ids.ts';
-import { decodeIdent } from '../../../src/node/disk-identity/ident.ts';
-import type { WriteOperation } from '../../../src/node/storage/engine.ts';
-import { identKey } from '../../../src/node/storage/keys.ts';
+import { equalBytes, toHex } from '../../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD, type ReplicaId } from '../../../src/lib/kernel/ids.ts';
+import type { WriteOperation } from '../../../src/node/core/storage/engine.ts';
+import { identKey } from '../../../src/node/core/storage/keys.ts';
+import { decodeIdent } from '../../../src/node/integrity/disk-identity/ident.ts';
 import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

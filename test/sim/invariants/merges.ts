@@ -2,13 +2,13 @@
 // it applies the merge, and need not write the commit index first. Until a disk shows the outcome,
 // an entry on a majority therefore counts as committed.
 
-import { compareBytes, rangesOverlap } from '../../../src/kernel/bytes.ts';
-import type { ShardId } from '../../../src/kernel/ids.ts';
+import { compareBytes, rangesOverlap } from '../../../src/lib/kernel/bytes.ts';
+import type { ShardId } from '../../../src/lib/kernel/ids.ts';
+import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import {
   type MergeCommand,
   mergeIn,
-} from '../../../src/node/kv/state/resizing/maintenance-commands.ts';
-import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
+} from '../../../src/node/features/kv/state/resizing/maintenance-commands.ts';
 import type { ReplicatedLogs } from './replicated-logs.ts';
 import { dataOf, type StoredEntrySeen, type WriteSeen } from './stored-machine.ts';
 

@@ -1,7 +1,7 @@
 // A replica sends a vote or acknowledges entries only after they are durable (Raft figure 2), so
 // that a crash just after the message cannot undo them.
 
-import type { Message } from '../../../src/node/raft/messages.ts';
+import type { Message } from '../../../src/node/core/raft/messages.ts';
 import type { StoredShard } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

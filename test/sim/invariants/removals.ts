@@ -2,9 +2,9 @@
 // the replica's own and no longer includes it, or the merge of its shard is committed. Its
 // tombstone prevents the id from returning.
 
-import { describeBytes, isEmptyRange, rangeContains } from '../../../src/kernel/bytes.ts';
-import type { ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
-import { replicaById, type ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
+import { describeBytes, isEmptyRange, rangeContains } from '../../../src/lib/kernel/bytes.ts';
+import type { ReplicaId, ShardId } from '../../../src/lib/kernel/ids.ts';
+import { replicaById, type ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import { Merges } from './merges.ts';
 import type { ReplicatedLogs } from './replicated-logs.ts';
 import type { WriteSeen } from './stored-machine.ts';

@@ -2,9 +2,9 @@
 // (state machine safety, Raft 5.4.3), and no leader commits an entry before it is durable on a
 // majority of the voters (lesson 24).
 
-import type { LogIndex, ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
-import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
-import { FIRST_ENTRY } from '../../../src/node/shard/split.ts';
+import type { LogIndex, ReplicaId, ShardId } from '../../../src/lib/kernel/ids.ts';
+import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
+import { FIRST_ENTRY } from '../../../src/node/core/shard/split.ts';
 import type { Seal, StoredEntrySeen, StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

@@ -6,7 +6,7 @@
 // relations proves that no serial order exists. Calls without a result are left out, which can only
 // remove edges.
 
-import type { Operation } from '../../../src/verify/history.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
 import { violated } from './violation.ts';
 
 interface Step {

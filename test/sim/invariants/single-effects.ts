@@ -1,16 +1,16 @@
 // No write takes effect twice (lesson 4). Clients write unique values, so a value that is stored
 // under two versions was applied twice, unless a touch in some log accounts for the second.
 
-import type { Entry } from '../../../src/backup/api/entries.ts';
-import { tryDecode } from '../../../src/kernel/byte-codec.ts';
-import { toMapKey, view } from '../../../src/kernel/bytes.ts';
-import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
-import { decodeCommand, KIND } from '../../../src/node/kv/state/commands.ts';
-import { readTimestamped } from '../../../src/node/kv/state/expiry/shard-clock.ts';
-import { decodeValue } from '../../../src/node/kv/state/record.ts';
-import { commandsOf } from '../../../src/node/shard/entry-batch.ts';
-import { dataKey } from '../../../src/node/storage/keys.ts';
-import { QUEUE_MARK } from '../../../src/wire/lock-tickets.ts';
+import type { Entry } from '../../../src/lib/backup/api/entries.ts';
+import { tryDecode } from '../../../src/lib/kernel/byte-codec.ts';
+import { toMapKey, view } from '../../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
+import { QUEUE_MARK } from '../../../src/lib/wire/lock-tickets.ts';
+import { commandsOf } from '../../../src/node/core/shard/entry-batch.ts';
+import { dataKey } from '../../../src/node/core/storage/keys.ts';
+import { decodeCommand, KIND } from '../../../src/node/features/kv/state/commands.ts';
+import { readTimestamped } from '../../../src/node/features/kv/state/expiry/shard-clock.ts';
+import { decodeValue } from '../../../src/node/features/kv/state/record.ts';
 import { dataOf, type StoredEntrySeen, type WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

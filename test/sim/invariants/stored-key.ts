@@ -1,7 +1,7 @@
 // Parses the keys of a node's database. Production code only builds keys, but the simulator
 // observes writes from outside and must identify each record by its key.
 
-import type { LogIndex, ShardId } from '../../../src/kernel/ids.ts';
+import type { LogIndex, ShardId } from '../../../src/lib/kernel/ids.ts';
 
 export type StoredKey =
   | { readonly type: 'log'; readonly shardId: ShardId; readonly index: LogIndex }
@@ -21,7 +21,7 @@ const NUMBER_AT = 1;
 const PART_AT = 9;
 const INDEX_AT = 10;
 
-/** See the table in src/node/storage/keys.ts. */
+/** See the table in src/node/core/storage/keys.ts. */
 export function namedBy(key: Uint8Array): StoredKey {
   const bytes = new DataView(key.buffer, key.byteOffset, key.byteLength);
   switch (key[0]) {

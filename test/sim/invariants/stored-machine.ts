@@ -2,19 +2,19 @@
 // after every write without reading the whole disk.
 
 import { crc32 } from 'node:zlib';
-import { must } from '../../../src/kernel/assert.ts';
-import { toMapKey } from '../../../src/kernel/bytes.ts';
-import type { LogIndex, ShardId } from '../../../src/kernel/ids.ts';
-import type { HardState } from '../../../src/node/raft/messages.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { toMapKey } from '../../../src/lib/kernel/bytes.ts';
+import type { LogIndex, ShardId } from '../../../src/lib/kernel/ids.ts';
+import type { HardState } from '../../../src/node/core/raft/messages.ts';
 import {
   type ApplyState,
   decodeApplyState,
   decodeHardState,
   decodeMeta,
   type MetaRecord,
-} from '../../../src/node/shard/shard-records.ts';
-import type { WriteOperation } from '../../../src/node/storage/engine.ts';
-import { ownerKeyOf } from '../../../src/node/storage/keys.ts';
+} from '../../../src/node/core/shard/shard-records.ts';
+import type { WriteOperation } from '../../../src/node/core/storage/engine.ts';
+import { ownerKeyOf } from '../../../src/node/core/storage/keys.ts';
 import { namedBy } from './stored-key.ts';
 
 /** A checksum that represents a key and its record. */

@@ -2,21 +2,21 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { CLIENT_ID_BYTES } from '../../../src/kernel/write-session.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { CLIENT_ID_BYTES } from '../../../src/lib/kernel/write-session.ts';
+import { encodeEntryBatch } from '../../../src/node/core/shard/entry-batch.ts';
+import { putEntries } from '../../../src/node/core/shard/log-store.ts';
+import { writeFirstState } from '../../../src/node/core/shard/split-apply.ts';
+import { OverlayBatch } from '../../../src/node/core/storage/overlay-batch.ts';
+import { MemoryEngine } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import {
   NOT_COMMITTED,
   transactionIdOf,
-} from '../../../src/node/kv/state/transactions/transaction.ts';
+} from '../../../src/node/features/kv/state/transactions/transaction.ts';
 import {
   encodeTransactionCommand,
   type TransactionCommand,
-} from '../../../src/node/kv/state/transactions/transaction-commands.ts';
-import { encodeEntryBatch } from '../../../src/node/shard/entry-batch.ts';
-import { putEntries } from '../../../src/node/shard/log-store.ts';
-import { writeFirstState } from '../../../src/node/shard/split-apply.ts';
-import { OverlayBatch } from '../../../src/node/storage/overlay-batch.ts';
-import { MemoryEngine } from '../../../src/node/storage/testing/memory-engine.ts';
+} from '../../../src/node/features/kv/state/transactions/transaction-commands.ts';
 import { shardMeta } from '../../store/hand-made.ts';
 import { Invariants } from './invariants.ts';
 

@@ -6,18 +6,21 @@
 // were applied, and so were on some disk. The rules therefore hold for the order in which commands
 // first reach any disk, whatever the replicas lose later.
 
-import { EMPTY, type KeyRange, rangeContains, toMapKey } from '../../../src/kernel/bytes.ts';
-import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
-import { describeKey } from '../../../src/kernel/kv/batches.ts';
-import { readTimestamped } from '../../../src/node/kv/state/expiry/shard-clock.ts';
-import { NOT_COMMITTED, nameOf } from '../../../src/node/kv/state/transactions/transaction.ts';
+import { describeKey } from '../../../src/lib/api/kv/batches.ts';
+import { EMPTY, type KeyRange, rangeContains, toMapKey } from '../../../src/lib/kernel/bytes.ts';
+import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
+import { commandsOf } from '../../../src/node/core/shard/entry-batch.ts';
+import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
+import { readTimestamped } from '../../../src/node/features/kv/state/expiry/shard-clock.ts';
+import {
+  NOT_COMMITTED,
+  nameOf,
+} from '../../../src/node/features/kv/state/transactions/transaction.ts';
 import {
   decodeTransactionCommand,
   isTransactionCommand,
   type TransactionCommand,
-} from '../../../src/node/kv/state/transactions/transaction-commands.ts';
-import { commandsOf } from '../../../src/node/shard/entry-batch.ts';
-import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
+} from '../../../src/node/features/kv/state/transactions/transaction-commands.ts';
 import { dataOf, type WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 

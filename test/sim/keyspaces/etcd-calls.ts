@@ -1,19 +1,19 @@
 // Calls the etcd API of a node below gRPC. Every message passes through its codec.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import type { KeyspaceService } from '../../../src/kernel/keyspace/keyspace-service.ts';
-import { between } from '../../../src/kernel/random.ts';
-import type { EtcdCall } from '../../../src/node/etcd/etcd-call.ts';
+import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between } from '../../../src/lib/kernel/random.ts';
+import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
+import type { EtcdCall } from '../../../src/node/features/etcd/etcd-call.ts';
 import {
   EtcdError,
   type Failure,
   failureOf,
   toEtcdError,
-} from '../../../src/node/etcd/etcd-error.ts';
-import type { InstalledEtcd } from '../../../src/node/etcd/install-etcd.ts';
-import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
+} from '../../../src/node/features/etcd/etcd-error.ts';
+import type { InstalledEtcd } from '../../../src/node/features/etcd/install-etcd.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';

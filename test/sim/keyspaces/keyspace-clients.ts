@@ -1,12 +1,12 @@
 // Creates a keyspace during the faults and runs its clients, while tenants create and delete its
 // neighbours. After healing, leases must end, watches catch up, and all replicas respond alike.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { between, chance, fork } from '../../../src/kernel/random.ts';
-import { TTL_SECONDS_MIN } from '../../../src/node/etcd/etcd-limits.ts';
-import { Event_EventType } from '../../../src/wire/gen/etcd/mvcc_pb.ts';
-import { KV, Lease, TxnRequest, TxnResponse } from '../../../src/wire/gen/etcd/rpc_pb.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between, chance, fork } from '../../../src/lib/kernel/random.ts';
+import { Event_EventType } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
+import { KV, Lease, TxnRequest, TxnResponse } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { TTL_SECONDS_MIN } from '../../../src/node/features/etcd/etcd-limits.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { findAllDamage } from '../faults/disk-corruption.ts';
 import { readProphet } from '../invariants/disk-inspection.ts';

@@ -2,9 +2,9 @@
 // revision. Each revision must then be the effect of exactly one call, or of the end of a lease,
 // and each response must equal that of the model at its revision.
 
-import { toMapKey } from '../../../src/kernel/bytes.ts';
-import type { Event } from '../../../src/wire/gen/etcd/mvcc_pb.ts';
-import { type TxnRequest, TxnResponse } from '../../../src/wire/gen/etcd/rpc_pb.ts';
+import { toMapKey } from '../../../src/lib/kernel/bytes.ts';
+import type { Event } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
+import { type TxnRequest, TxnResponse } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Term } from '../watches/lifetimes.ts';
 import type { Ending } from './etcd-calls.ts';

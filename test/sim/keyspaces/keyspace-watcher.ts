@@ -1,17 +1,17 @@
 // A client that watches a keyspace. It keeps moving to other nodes, resumes after the last revision
 // that it was told, and requests progress. Every response is kept for the check.
 
-import { toMapKey } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { between, chance } from '../../../src/kernel/random.ts';
-import { Event_EventType } from '../../../src/wire/gen/etcd/mvcc_pb.ts';
+import { toMapKey } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between, chance } from '../../../src/lib/kernel/random.ts';
+import { Event_EventType } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
 import {
   Watch,
   WatchCreateRequest,
   WatchCreateRequest_FilterType,
   type WatchRequestInit,
   type WatchResponse,
-} from '../../../src/wire/gen/etcd/rpc_pb.ts';
+} from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { violated } from '../invariants/violation.ts';
 import { pick } from '../watches/node-calls.ts';
 import { type EtcdClient, type EtcdStream, openStream, recode } from './etcd-calls.ts';

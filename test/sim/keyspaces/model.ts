@@ -1,8 +1,8 @@
 // What etcd does with a transaction. It shares no code with the state machine, and covers only the
 // requests that `drawRequest` generates.
 
-import { EMPTY, toMapKey } from '../../../src/kernel/bytes.ts';
-import { Event_EventType, type KeyValue } from '../../../src/wire/gen/etcd/mvcc_pb.ts';
+import { EMPTY, toMapKey } from '../../../src/lib/kernel/bytes.ts';
+import { Event_EventType, type KeyValue } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
 import {
   type Compare,
   Compare_CompareResult,
@@ -12,7 +12,7 @@ import {
   TxnRequest,
   TxnResponse,
   type TxnResponseInit,
-} from '../../../src/wire/gen/etcd/rpc_pb.ts';
+} from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 
 /** The keys of one revision. */
 export type State = ReadonlyMap<string, KeyValue>;

@@ -1,7 +1,7 @@
 // Generates the key-value requests of the keyspace workload. Every put has a value of its own.
 
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
@@ -9,7 +9,7 @@ import {
   type RequestOpInit,
   TxnRequest,
   type TxnRequestInit,
-} from '../../../src/wire/gen/etcd/rpc_pb.ts';
+} from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { pick } from '../watches/node-calls.ts';
 import { recode } from './etcd-calls.ts';
 import type { KeyspaceHistory } from './keyspace-history.ts';

@@ -1,10 +1,10 @@
 // The only user of one keyspace name. It creates or imports the keyspace, writes, reads and deletes
 // it, again and again. A call with an unknown outcome may take effect at any later time.
 
-import { toMapKey, utf8 } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { between, chance } from '../../../src/kernel/random.ts';
-import { KV, Lease } from '../../../src/wire/gen/etcd/rpc_pb.ts';
+import { toMapKey, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between, chance } from '../../../src/lib/kernel/random.ts';
+import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { violated } from '../invariants/violation.ts';
 import { administer, callEtcd, type Ending, type EtcdClient } from './etcd-calls.ts';
 

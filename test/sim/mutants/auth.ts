@@ -8,7 +8,7 @@ export const AUTH: readonly Mutant[] = [
     text: 'An open stream keeps the permissions that it started with',
     edits: [
       {
-        file: 'auth/credential.ts',
+        file: 'lib/auth/credential.ts',
         replace: 'if (index !== this.#index) {',
         by: 'if (this.#index === undefined) {',
       },
@@ -21,7 +21,7 @@ export const AUTH: readonly Mutant[] = [
     text: 'A node that cannot reach Prophet uses its access policy forever',
     edits: [
       {
-        file: 'node/auth/policy-cache.ts',
+        file: 'node/server/auth/policy-cache.ts',
         replace: 'if (this.#expiryTimer !== undefined) return undefined;',
         by: 'if (this.#policy !== undefined) return undefined;',
       },
@@ -34,7 +34,7 @@ export const AUTH: readonly Mutant[] = [
     text: 'A revocation returns before the nodes have loaded it, without naming them',
     edits: [
       {
-        file: 'node/auth/policy-admin.ts',
+        file: 'node/server/auth/policy-admin.ts',
         replace: 'const query = { minRevision: revision,',
         by: 'if (change.type !== "create-token") return { revision, pendingNodes: [] };\nconst query = { minRevision: revision,',
       },
@@ -45,7 +45,9 @@ export const AUTH: readonly Mutant[] = [
   {
     name: 'scan-past-prefix',
     text: 'Only the start of a range is checked against the granted prefix',
-    edits: [{ file: 'auth/grants.ts', replace: ': rangeCovers(granted, range);', by: ': true;' }],
+    edits: [
+      { file: 'lib/auth/grants.ts', replace: ': rangeCovers(granted, range);', by: ': true;' },
+    ],
     scenario: 'revocations',
     runsMax: 9,
   },
@@ -67,7 +69,7 @@ export const AUTH: readonly Mutant[] = [
     text: 'A peer of another cluster is accepted',
     edits: [
       {
-        file: 'node/transport/handshake.ts',
+        file: 'node/core/transport/handshake.ts',
         replace: 'if (hello.clusterId !== this.#clusterId) throw',
         by: 'if (false) throw',
       },

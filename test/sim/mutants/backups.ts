@@ -2,8 +2,8 @@
 
 import type { Mutant } from './mutant.ts';
 
-const ATTEMPT = 'node/backup/snapshot/attempt.ts';
-const PARTICIPANT = 'node/backup/snapshot/store-participant.ts';
+const ATTEMPT = 'node/features/backup/snapshot/attempt.ts';
+const PARTICIPANT = 'node/features/backup/snapshot/store-participant.ts';
 const CONFIRMED_LOOP = 'for (const shardId of result.unchangedShardIds)';
 const NO_CONFIRMATION = {
   file: ATTEMPT,
@@ -93,7 +93,7 @@ export const BACKUPS: readonly Mutant[] = [
     text: 'A restored cluster continues with the versions of the backup',
     edits: [
       {
-        file: 'backup/restore/version-floor.ts',
+        file: 'lib/backup/restore/version-floor.ts',
         replace: 'return Math.max(timeFloor, versionsAbove ?? 0);',
         by: 'return highest;',
       },
@@ -106,13 +106,13 @@ export const BACKUPS: readonly Mutant[] = [
     text: 'A late load is applied after the restore has finished',
     edits: [
       {
-        file: 'node/kv/state/restore/restore-state.ts',
+        file: 'node/features/kv/state/restore/restore-state.ts',
         replace: 'if (!isRestoring(state) ||',
         by: "if (state.phase === 'finished' && action === 'load') return true;\nif (!isRestoring(state) ||",
       },
       // Keeps the shard open, so that only the lost write reveals the bug.
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: "this.#restore = { phase: 'loading', backupId };",
         by: "if (isRestoring(this.#restore)) this.#restore = { phase: 'loading', backupId };",
       },
@@ -125,7 +125,7 @@ export const BACKUPS: readonly Mutant[] = [
     text: 'A shard serves reads while it is being restored',
     edits: [
       {
-        file: 'node/kv/kv-shards.ts',
+        file: 'node/features/kv/kv-shards.ts',
         replace: 'if (this.isClosed(replica)) throw closedError(state.phase);',
         by: "if (state.phase === 'unwritten') throw closedError(state.phase);",
       },

@@ -7,7 +7,11 @@ export const CONSENSUS: readonly Mutant[] = [
     name: 'ack-before-sync',
     text: 'A follower acknowledges entries before they are synced',
     edits: [
-      { file: 'node/raft/outbox.ts', replace: "message.type === 'append-response' ||", by: '' },
+      {
+        file: 'node/core/raft/outbox.ts',
+        replace: "message.type === 'append-response' ||",
+        by: '',
+      },
     ],
     scenario: 'elections',
     runsMax: 4,
@@ -16,7 +20,7 @@ export const CONSENSUS: readonly Mutant[] = [
     name: 'vote-before-sync',
     text: 'A vote is sent before it is synced',
     edits: [
-      { file: 'node/raft/outbox.ts', replace: "message.type === 'vote-response' ||", by: '' },
+      { file: 'node/core/raft/outbox.ts', replace: "message.type === 'vote-response' ||", by: '' },
     ],
     scenario: 'elections',
     runsMax: 4,
@@ -28,7 +32,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'A leader counts itself for entries that it writes only a turn later',
     edits: [
       {
-        file: 'node/raft/raft.ts',
+        file: 'node/core/raft/raft.ts',
         replace: 'const entries = log.takeUnstable();',
         by: "const isLater = this.#role.role === 'leader' && (this.isOdd = !this.isOdd);\nconst entries = isLater ? [] : log.takeUnstable();",
       },
@@ -41,7 +45,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'A restart loses the vote',
     edits: [
       {
-        file: 'node/raft/core.ts',
+        file: 'node/core/raft/core.ts',
         replace: 'this.#vote = state.hardState.vote;',
         by: 'this.#vote = NO_ID;',
       },
@@ -54,7 +58,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'A replica votes for every candidate',
     edits: [
       {
-        file: 'node/raft/raft.ts',
+        file: 'node/core/raft/raft.ts',
         replace: 'return vote === NO_ID && this.#role.leader === NO_ID;',
         by: 'return true;',
       },
@@ -67,7 +71,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'A candidate with an outdated log is elected',
     edits: [
       {
-        file: 'node/raft/raft.ts',
+        file: 'node/core/raft/raft.ts',
         replace: '= isUpToDate(request.last, core.log.last);',
         by: '= true;',
       },
@@ -78,7 +82,7 @@ export const CONSENSUS: readonly Mutant[] = [
   {
     name: 'old-term-committed',
     text: 'A leader commits entries of older terms by counting replicas',
-    edits: [{ file: 'node/raft/leader.ts', replace: ' || log.term(stored) !== term', by: '' }],
+    edits: [{ file: 'node/core/raft/leader.ts', replace: ' || log.term(stored) !== term', by: '' }],
     scenario: 'elections',
     runsMax: 25,
   },
@@ -87,7 +91,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'Learners count towards the commit quorum',
     edits: [
       {
-        file: 'node/raft/replication.ts',
+        file: 'node/core/raft/replication.ts',
         replace: 'reachedByMajority(this.#core.conf.voters, (id) => this.#stored(id))',
         by: 'reachedByMajority(this.#core.peers().concat(this.#core.id), (id) => this.#stored(id))',
       },
@@ -100,7 +104,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'Half of the voters count as a quorum',
     edits: [
       {
-        file: 'node/raft/quorum.ts',
+        file: 'node/core/raft/quorum.ts',
         replace: 'Math.floor(count / 2) + 1',
         by: 'Math.ceil(count / 2)',
       },
@@ -113,7 +117,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'A membership change is proposed while another is pending',
     edits: [
       {
-        file: 'node/raft/leader.ts',
+        file: 'node/core/raft/leader.ts',
         replace: "if (kind === 'conf' && this.hasPendingConf) return undefined;",
         by: '',
       },
@@ -126,7 +130,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'A leader serves reads without confirmation from a quorum',
     edits: [
       {
-        file: 'node/raft/reads.ts',
+        file: 'node/core/raft/reads.ts',
         replace: '(this.#acks.get(id) ?? 0)',
         by: 'this.#sequence',
       },
@@ -138,7 +142,11 @@ export const CONSENSUS: readonly Mutant[] = [
     name: 'read-context-reused',
     text: 'All read rounds of a leader have the same number',
     edits: [
-      { file: 'node/raft/reads.ts', replace: 'this.#sequence += 1;', by: 'this.#sequence = 1;' },
+      {
+        file: 'node/core/raft/reads.ts',
+        replace: 'this.#sequence += 1;',
+        by: 'this.#sequence = 1;',
+      },
     ],
     scenario: 'old-leaders',
     runsMax: 12,
@@ -148,7 +156,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'A new leader serves reads before it has committed an entry',
     edits: [
       {
-        file: 'node/raft/leader.ts',
+        file: 'node/core/raft/leader.ts',
         replace: 'return this.isReadReady ? this.#reads.join() : undefined;',
         by: 'return this.#reads.join();',
       },

@@ -8,7 +8,7 @@ export const DISKS: readonly Mutant[] = [
     text: 'A write counts as durable before it is in the WAL',
     edits: [
       {
-        file: 'node/storage/segment-log/segment-log.ts',
+        file: 'node/core/storage/segment-log/segment-log.ts',
         replace: 'await this.#guard.write(() => this.#write(content, sequence));',
         by: 'void this.#guard.write(() => this.#write(content, sequence)).catch(() => {});',
       },
@@ -21,7 +21,7 @@ export const DISKS: readonly Mutant[] = [
     text: 'A WAL segment is reused while its entries are needed',
     edits: [
       {
-        file: 'node/storage/logged-engine/logged-engine.ts',
+        file: 'node/core/storage/logged-engine/logged-engine.ts',
         replace: 'operationsOf(outgrown.records)',
         by: '[]',
       },
@@ -34,7 +34,7 @@ export const DISKS: readonly Mutant[] = [
     text: 'A crash loses both entries and the state applied from them',
     edits: [
       {
-        file: 'node/storage/logged-engine/recovery.ts',
+        file: 'node/core/storage/logged-engine/recovery.ts',
         replace: 'isInState: hasState(position, sequence)',
         by: 'isInState: true',
       },
@@ -47,7 +47,7 @@ export const DISKS: readonly Mutant[] = [
     text: 'A membership change waits for the next checkpoint',
     edits: [
       {
-        file: 'node/store/turn-loop.ts',
+        file: 'node/core/store/turn-loop.ts',
         replace: "collected.survives = 'everything';",
         by: '',
       },
@@ -60,7 +60,7 @@ export const DISKS: readonly Mutant[] = [
     text: 'A pointer is written before its value is durable',
     edits: [
       {
-        file: 'node/storage/blob-engine/blob-engine.ts',
+        file: 'node/core/storage/blob-engine/blob-engine.ts',
         replace: 'await batch.appendTo(files);',
         by: 'void batch.appendTo(files).catch(() => {});',
       },
@@ -73,7 +73,7 @@ export const DISKS: readonly Mutant[] = [
     text: 'A blob file is deleted before the values moved out of it are durable',
     edits: [
       {
-        file: 'node/storage/blob-engine/blob-engine.ts',
+        file: 'node/core/storage/blob-engine/blob-engine.ts',
         replace: 'await batch.appendTo(files);',
         by: 'for (const { usage } of emptied) await files.remove(usage.file); await batch.appendTo(files);',
       },
@@ -86,7 +86,7 @@ export const DISKS: readonly Mutant[] = [
     text: 'A moved value overwrites a newer value of its key',
     edits: [
       {
-        file: 'node/storage/blob-engine/blob-engine.ts',
+        file: 'node/core/storage/blob-engine/blob-engine.ts',
         replace: '[...moved, ...given]',
         by: '[...given, ...moved]',
       },
@@ -99,7 +99,7 @@ export const DISKS: readonly Mutant[] = [
     text: 'A value counts as live because its key points into the same file',
     edits: [
       {
-        file: 'node/storage/blob-engine/blob-collector.ts',
+        file: 'node/core/storage/blob-engine/blob-collector.ts',
         replace: 'pointer?.file === file && pointer.offset === offset',
         by: 'pointer?.file === file',
       },

@@ -2,8 +2,8 @@
 
 import type { Mutant } from './mutant.ts';
 
-const STREAM = 'node/etcd/watch/watch-stream.ts';
-const MACHINE = 'node/etcd/state/keyspace-machine.ts';
+const STREAM = 'node/features/etcd/watch/watch-stream.ts';
+const MACHINE = 'node/features/etcd/state/keyspace-machine.ts';
 
 export const KEYSPACES: readonly Mutant[] = [
   {
@@ -50,7 +50,7 @@ export const KEYSPACES: readonly Mutant[] = [
     text: 'A trim drops the deletes of the compacted revision',
     edits: [
       {
-        file: 'node/etcd/state/revisions.ts',
+        file: 'node/features/etcd/state/revisions.ts',
         replace: '(log[at]?.revision ?? 0) < reached)',
         by: 'log[at].revision < reached || (log[at].revision === reached && log.every((one) => one.revision !== reached || one.version === 0)))',
       },
@@ -63,12 +63,12 @@ export const KEYSPACES: readonly Mutant[] = [
     text: 'Only a replica that proposes transactions validates the revisions that they read',
     edits: [
       {
-        file: 'node/etcd/state/plan-transaction.ts',
+        file: 'node/features/etcd/state/plan-transaction.ts',
         replace: 'checkRevision(operation.value.revision, state);',
         by: 'if (this.#keyspace.hasProposed) checkRevision(operation.value.revision, state);',
       },
       {
-        file: 'node/etcd/leader/keyspace-leader.ts',
+        file: 'node/features/etcd/leader/keyspace-leader.ts',
         replace: 'const timestamp = needsTime(',
         by: 'machine.hasProposed = true; const timestamp = needsTime(',
       },
@@ -94,7 +94,7 @@ export const KEYSPACES: readonly Mutant[] = [
     text: 'The count of a range stops at its limit',
     edits: [
       {
-        file: 'node/etcd/leader/range-page.ts',
+        file: 'node/features/etcd/leader/range-page.ts',
         replace: 'revisions.index.count(rangeOf(request), position)',
         by: 'Math.min(limit || Infinity, revisions.index.count(rangeOf(request), position))',
       },
@@ -107,7 +107,7 @@ export const KEYSPACES: readonly Mutant[] = [
     text: "The ranges in a transaction's response are read at the newest revision",
     edits: [
       {
-        file: 'node/etcd/client/transactions.ts',
+        file: 'node/features/etcd/client/transactions.ts',
         replace: 'after(value.revision) : position',
         by: 'after(value.revision) : undefined',
       },

@@ -2,8 +2,8 @@
 
 import type { Mutant } from './mutant.ts';
 
-const CLOCK = 'node/kv/state/expiry/shard-clock.ts';
-const EXPIRER = 'node/kv/expiry/shard-expirer.ts';
+const CLOCK = 'node/features/kv/state/expiry/shard-clock.ts';
+const EXPIRER = 'node/features/kv/expiry/shard-expirer.ts';
 const LEADER_TIME = 'Math.floor(this.#local.now() + offsetMs)';
 
 export const LIFETIMES: readonly Mutant[] = [
@@ -39,7 +39,11 @@ export const LIFETIMES: readonly Mutant[] = [
         by: 'offsetMs = this.timestamp - this.#local.now()',
       },
       // The timestamp before a transfer would hide the bug.
-      { file: 'node/shard/replica.ts', replace: 'if (this.saveLeaderState())', by: 'if (false)' },
+      {
+        file: 'node/core/shard/replica.ts',
+        replace: 'if (this.saveLeaderState())',
+        by: 'if (false)',
+      },
     ],
     scenario: 'clock-transfers',
     runsMax: 15,
@@ -61,7 +65,11 @@ export const LIFETIMES: readonly Mutant[] = [
     name: 'grace-starts-again',
     text: 'Each new leader gives an overdue lease a whole grace period',
     edits: [
-      { file: 'node/kv/state/expiry/lease-grace.ts', replace: '(STEPS - used)', by: 'STEPS' },
+      {
+        file: 'node/features/kv/state/expiry/lease-grace.ts',
+        replace: '(STEPS - used)',
+        by: 'STEPS',
+      },
     ],
     scenario: 'short-leaderships',
     runsMax: 3,
@@ -78,7 +86,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A key expires although a write has given it a later deadline',
     edits: [
       {
-        file: 'node/kv/state/expiry/key-expiry.ts',
+        file: 'node/features/kv/state/expiry/key-expiry.ts',
         replace: '!clock.hasPassed(current.deadline)',
         by: 'false',
       },
@@ -91,7 +99,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A lease expires although a renewal came first in the log',
     edits: [
       {
-        file: 'node/kv/state/expiry/lease-table.ts',
+        file: 'node/features/kv/state/expiry/lease-table.ts',
         replace: 'this.#options.clock.hasPassed(state.deadline)',
         by: 'true',
       },
@@ -104,7 +112,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A put is applied although its lease has ended',
     edits: [
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: '!this.#leases.isLive(leased.lease, batch)',
         by: 'false',
       },
@@ -117,7 +125,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'The end of a lease deletes a key that was written since',
     edits: [
       {
-        file: 'node/kv/expiry/leases.ts',
+        file: 'node/features/kv/expiry/leases.ts',
         replace: '{ key, precondition }',
         by: '{ key }',
       },
@@ -130,7 +138,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'The end of a lease skips a key that a transaction has locked',
     edits: [
       {
-        file: 'node/kv/state/transactions/two-phase-commit.ts',
+        file: 'node/features/kv/state/transactions/two-phase-commit.ts',
         replace: "return { type: 'locked' };",
         // The scenario's other conditional deletes may fail at any time.
         by: `{
@@ -150,7 +158,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A full lease forgets a key that was put under it again during the pruning',
     edits: [
       {
-        file: 'node/kv/state/expiry/lease-table.ts',
+        file: 'node/features/kv/state/expiry/lease-table.ts',
         replace: 'command.bindings, exactly)',
         by: 'command.bindings, ({ key }) => toMapKey(key))',
       },

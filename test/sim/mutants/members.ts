@@ -21,7 +21,7 @@ export const MEMBERS: readonly Mutant[] = [
     text: 'A founder with an empty disk starts a new cluster despite `--join`',
     edits: [
       {
-        file: 'node/disk-identity/prophet-start.ts',
+        file: 'node/integrity/disk-identity/prophet-start.ts',
         replace: ' && options.isJoining !== true',
         by: '',
       },
@@ -34,12 +34,12 @@ export const MEMBERS: readonly Mutant[] = [
     text: 'A node with an empty disk takes over the replica of the lost disk',
     edits: [
       {
-        file: 'node/disk-identity/prophet-member.ts',
+        file: 'node/integrity/disk-identity/prophet-member.ts',
         replace: 'members.find(({ nonce }) => equalBytes(nonce, identity.nonce))',
         by: 'members.find((member) => member.name === name && isClaimed(member))',
       },
       {
-        file: 'node/prophet-client/address-book.ts',
+        file: 'node/prophet/client/address-book.ts',
         replace: 'return this.#membership === undefined ||',
         by: 'return true ||',
       },
@@ -52,7 +52,7 @@ export const MEMBERS: readonly Mutant[] = [
     text: 'A Prophet member deletes its replica before its removal is committed',
     edits: [
       {
-        file: 'node/disk-identity/prophet-member.ts',
+        file: 'node/integrity/disk-identity/prophet-member.ts',
         replace: 'if (own !== undefined) await run(own, options);',
         by: 'if (own?.isLeaving) await group.leave(); else if (own) await run(own, options);',
       },

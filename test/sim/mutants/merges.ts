@@ -2,8 +2,8 @@
 
 import type { Mutant } from './mutant.ts';
 
-const VALUES = 'node/kv/state/shard-values.ts';
-const PARTICIPANT = 'node/kv/state/resizing/merge-participant.ts';
+const VALUES = 'node/features/kv/state/shard-values.ts';
+const PARTICIPANT = 'node/features/kv/state/resizing/merge-participant.ts';
 
 export const MERGES: readonly Mutant[] = [
   {
@@ -37,7 +37,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A shard freezes with a lease',
     edits: [
       {
-        file: 'node/kv/resizing/local-merges.ts',
+        file: 'node/features/kv/resizing/local-merges.ts',
         replace: 'leases.entries.length > 0',
         by: 'false',
       },
@@ -50,7 +50,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A write that follows the freeze in the log is applied',
     edits: [
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: "this.merges.phase === 'frozen'",
         by: 'false',
       },
@@ -63,7 +63,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A frozen shard serves reads',
     edits: [
       {
-        file: 'node/store/shard-access.ts',
+        file: 'node/core/store/shard-access.ts',
         replace: 'if (replica.isFrozen)',
         by: 'if (false)',
       },
@@ -77,7 +77,11 @@ export const MERGES: readonly Mutant[] = [
     edits: [
       { file: PARTICIPANT, replace: ' || this.#startGeneration > source.generation', by: '' },
       // A leader sends its merge only once, which makes duplicates too rare for a short search.
-      { file: 'node/kv/resizing/merger.ts', replace: 'this.#handedOver.add(replica);', by: '' },
+      {
+        file: 'node/features/kv/resizing/merger.ts',
+        replace: 'this.#handedOver.add(replica);',
+        by: '',
+      },
     ],
     scenario: 'distant-merges',
     runsMax: 15,
@@ -114,7 +118,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A merge is applied while the store still has keys of a lagging source',
     edits: [
       {
-        file: 'node/store/replicas/merge-gate.ts',
+        file: 'node/core/store/replicas/merge-gate.ts',
         replace: 'host.conflict(shardId, merged) !== undefined',
         by: 'false',
       },
@@ -134,7 +138,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A replica of the source is deleted without the keys that it still has',
     edits: [
       {
-        file: 'node/store/replicas/lifecycle.ts',
+        file: 'node/core/store/replicas/lifecycle.ts',
         replace: 'replica?.isFrozen === true && replica.machine.counters?.keys === 0',
         by: 'true',
       },
@@ -147,7 +151,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A watch continues past the changes of a merged shard',
     edits: [
       {
-        file: 'node/kv/watch/history-requests.ts',
+        file: 'node/features/kv/watch/history-requests.ts',
         replace: 'merged.some((one) => after < one.floor)',
         by: 'false',
       },
@@ -160,7 +164,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A replica of a merged shard stays on a store without the target',
     edits: [
       {
-        file: 'node/stale-replicas/stale-replicas.ts',
+        file: 'node/integrity/stale-replicas/stale-replicas.ts',
         replace: 'proof?.isLive === true',
         by: 'false',
       },
@@ -173,7 +177,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'The estimated counters of a split count as exact',
     edits: [
       {
-        file: 'node/kv/state/shard-counters.ts',
+        file: 'node/features/kv/state/shard-counters.ts',
         replace: "=== 'exact' ? 'counting' : this.accuracy",
         by: '',
       },
@@ -206,7 +210,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'The deadline of a moved key stays on the clock of the source',
     edits: [
       {
-        file: 'node/kv/resizing/local-merges.ts',
+        file: 'node/features/kv/resizing/local-merges.ts',
         replace: 'replica.machine.clock.remainingMs(deadline)',
         by: 'deadline',
       },
@@ -219,7 +223,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'The TTL of a moved key counts from an old timestamp of the target',
     edits: [
       {
-        file: 'node/kv/state/resizing/kv-resizing.ts',
+        file: 'node/features/kv/state/resizing/kv-resizing.ts',
         replace: 'clock.advance(timestamp)',
         by: 'clock.advance(0)',
       },
@@ -241,7 +245,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'A frozen replica is deleted without its keys',
     edits: [
       {
-        file: 'node/store/replicas/lifecycle.ts',
+        file: 'node/core/store/replicas/lifecycle.ts',
         replace: ' && replica.machine.counters?.keys === 0',
         by: '',
       },

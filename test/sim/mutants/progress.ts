@@ -1,10 +1,10 @@
 // Actors that check the progress of calls while no node fails: under contention for hot keys, and
 // beside a shard that has lost its quorum. They use keys above those of the workload.
 
-import { prefixEnd, rangeContains, utf8 } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import type { BatchEntry } from '../../../src/kernel/kv/kv-types.ts';
-import { between } from '../../../src/kernel/random.ts';
+import type { BatchEntry } from '../../../src/lib/api/kv/kv-types.ts';
+import { prefixEnd, rangeContains, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between } from '../../../src/lib/kernel/random.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext, CreateActor } from '../simulation.ts';
 import { callNode, pick } from '../watches/node-calls.ts';

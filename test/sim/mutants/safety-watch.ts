@@ -1,7 +1,7 @@
 // Checks Prophet's verdicts on whether a store may be restarted or its disk destroyed. An approval
 // must never cost a quorum: every shard needs enough voters on other running machines.
 
-import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
+import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
 import { findAllDamage } from '../faults/disk-corruption.ts';
 import { readProphet } from '../invariants/disk-inspection.ts';
 import { violated } from '../invariants/violation.ts';

@@ -8,7 +8,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Term and vote are written in separate batches',
     edits: [
       {
-        file: 'node/shard/ready-writer.ts',
+        file: 'node/core/shard/ready-writer.ts',
         replace: 'putHardState(batch, this.#shardId, this.#hardStateDue, snapshot === undefined);',
         by: '{\nconst due = this.#hardStateDue;\nconst isNew = due.term !== this.termWritten;\nputHardState(batch, this.#shardId, isNew ? { ...due, vote: NO_ID } : due, true);\nthis.termWritten = due.term;\n}',
       },
@@ -21,7 +21,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A restart applies the entries in the log again',
     edits: [
       {
-        file: 'node/shard/replica.ts',
+        file: 'node/core/shard/replica.ts',
         replace: 'applied: log.applied.index }',
         by: 'applied: log.truncated.index }',
       },
@@ -34,7 +34,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'The applied index is written a turn after the applied state',
     edits: [
       {
-        file: 'node/shard/replica.ts',
+        file: 'node/core/shard/replica.ts',
         replace: '{ applied: this.#flushing,',
         by: '{ applied: this.#flushed,',
       },
@@ -45,7 +45,9 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'log-cut-above-durable',
     text: 'The log is truncated beyond the applied index',
-    edits: [{ file: 'node/shard/log-compaction.ts', replace: '    status.applied,\n', by: '' }],
+    edits: [
+      { file: 'node/core/shard/log-compaction.ts', replace: '    status.applied,\n', by: '' },
+    ],
     scenario: 'snapshots',
     runsMax: 4,
   },
@@ -54,7 +56,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Entries are truncated while their applied state is only in memory',
     edits: [
       {
-        file: 'node/shard/replica.ts',
+        file: 'node/core/shard/replica.ts',
         replace: 'this.#applier.flush(turn.batch);',
         by: 'if (!isCompacted) this.#applier.flush(turn.batch);',
       },
@@ -67,7 +69,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Shard metadata reaches the disk without the state applied before it',
     edits: [
       {
-        file: 'node/shard/applier.ts',
+        file: 'node/core/shard/applier.ts',
         replace: '    turn.checkpoint();\n    this.#wantsFlush = true;',
         by: '    turn.checkpoint();',
       },
@@ -80,7 +82,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A get misses unflushed values',
     edits: [
       {
-        file: 'node/kv/keys/read-requests.ts',
+        file: 'node/features/kv/keys/read-requests.ts',
         replace: 'machine.read(key, this.#options.flushed)',
         by: 'this.#options.flushed.get(key)',
       },
@@ -93,7 +95,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A retried put is applied again on the fast path',
     edits: [
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: 'session?.results.isNew(sequence, acknowledgedBelow) !== true',
         by: 'session === undefined',
       },
@@ -106,12 +108,12 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Epoch and range are not checked when a write is applied',
     edits: [
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: 'command.generation !== meta.epoch.generation || !isInRange',
         by: 'false',
       },
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: 'if (!areAllInRange)',
         by: 'if (!areAllInRange && writes.length > 1)',
       },
@@ -124,7 +126,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Preconditions of writes are ignored',
     edits: [
       {
-        file: 'node/kv/state/shard-values.ts',
+        file: 'node/features/kv/state/shard-values.ts',
         replace: '= holds(write.precondition, current)',
         by: '= true',
       },
@@ -137,7 +139,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A retried write is applied again',
     edits: [
       {
-        file: 'node/kv/state/sessions/sessions.ts',
+        file: 'node/features/kv/state/sessions/sessions.ts',
         replace: 'if (result !== undefined)',
         by: 'if (false)',
       },
@@ -148,7 +150,13 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'heads-outlive-state',
     text: 'The value metadata cache survives a snapshot installation',
-    edits: [{ file: 'node/kv/state/shard-values.ts', replace: 'this.#metadata.clear();', by: '' }],
+    edits: [
+      {
+        file: 'node/features/kv/state/shard-values.ts',
+        replace: 'this.#metadata.clear();',
+        by: '',
+      },
+    ],
     scenario: 'moves',
     runsMax: 12,
   },
@@ -157,7 +165,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'The first write of a batch is skipped',
     edits: [
       {
-        file: 'node/kv/state/shard-values.ts',
+        file: 'node/features/kv/state/shard-values.ts',
         replace: 'this.#write(one, version);',
         by: 'if (found.length === 1 || one !== found[0]) this.#write(one, version);',
       },
@@ -168,7 +176,9 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'batch-despite-conditions',
     text: 'A batch is applied although only some of its preconditions hold',
-    edits: [{ file: 'node/kv/state/kv-machine.ts', replace: 'found.every(', by: 'found.some(' }],
+    edits: [
+      { file: 'node/features/kv/state/kv-machine.ts', replace: 'found.every(', by: 'found.some(' },
+    ],
     scenario: 'batches',
     runsMax: 4,
   },
@@ -177,7 +187,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A session does not record the results of batches',
     edits: [
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: 'this.#sessions.record(',
         by: "if (command.type !== 'batch') this.#sessions.record(",
       },
@@ -190,7 +200,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A split does not write the hard state of the new shards',
     edits: [
       {
-        file: 'node/shard/split-apply.ts',
+        file: 'node/core/shard/split-apply.ts',
         replace: 'putHardState(batch, meta.id, firstHardState(batch, meta.id));',
         by: '',
       },
@@ -203,7 +213,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A new shard restarts its version counter',
     edits: [
       {
-        file: 'node/kv/state/resizing/kv-resizing.ts',
+        file: 'node/features/kv/state/resizing/kv-resizing.ts',
         replace: '{ lastVersion: before.lastVersion, sizeBytes',
         by: '{ lastVersion: 0, sizeBytes',
       },
@@ -218,12 +228,12 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A split overwrites a vote that the new replica has already cast',
     edits: [
       {
-        file: 'node/shard/split-apply.ts',
+        file: 'node/core/shard/split-apply.ts',
         replace: 'if (bytes === undefined) return first;',
         by: 'return first;',
       },
       {
-        file: 'node/store/store.ts',
+        file: 'node/core/store/store.ts',
         replace: 'EARLY_ELECTION_TICKS = 6',
         by: 'EARLY_ELECTION_TICKS = 1',
       },
@@ -234,14 +244,14 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'removed-id-returns',
     text: 'The id of a removed replica can return',
-    edits: [{ file: 'node/shard/shard-records.ts', replace: 'replicaId + 1);', by: '0);' }],
+    edits: [{ file: 'node/core/shard/shard-records.ts', replace: 'replicaId + 1);', by: '0);' }],
     scenario: 'moves',
     runsMax: 20,
   },
   {
     name: 'split-unreserved',
     text: 'The range of a new shard is not reserved until it is opened',
-    edits: [{ file: 'node/shard/split-apply.ts', replace: 'turn.reserve(meta);', by: '' }],
+    edits: [{ file: 'node/core/shard/split-apply.ts', replace: 'turn.reserve(meta);', by: '' }],
     scenario: 'splits',
     runsMax: 12,
   },

@@ -8,7 +8,7 @@ export const STORES: readonly Mutant[] = [
     text: 'A failed write counts as successful',
     edits: [
       {
-        file: 'node/store/turn-loop.ts',
+        file: 'node/core/store/turn-loop.ts',
         replace: 'await engine.write(operations, needed);',
         by: 'await engine.write(operations).catch(() => {});',
       },
@@ -19,7 +19,7 @@ export const STORES: readonly Mutant[] = [
   {
     name: 'stale-scans',
     text: 'A cached scan misses later writes',
-    edits: [{ file: 'node/store/turn-loop.ts', replace: 'written(operations);', by: '' }],
+    edits: [{ file: 'node/core/store/turn-loop.ts', replace: 'written(operations);', by: '' }],
     scenario: 'splits',
     runsMax: 10,
   },
@@ -28,7 +28,7 @@ export const STORES: readonly Mutant[] = [
     text: 'A snapshot is installed without clearing the old state',
     edits: [
       {
-        file: 'node/store/replicas/snapshot-install.ts',
+        file: 'node/core/store/replicas/snapshot-install.ts',
         replace: '[...old, ...kindOf(meta).stateRanges(meta), log]',
         by: '[log]',
       },
@@ -43,22 +43,22 @@ export const STORES: readonly Mutant[] = [
     text: "A live replica is removed because Prophet's list does not name it",
     edits: [
       {
-        file: 'node/stale-replicas/stale-replicas.ts',
+        file: 'node/integrity/stale-replicas/stale-replicas.ts',
         replace: 'const successor =',
         by: 'for (const one of routes) if (one.id === meta.id) store.acceptProof(one); const successor =',
       },
       {
-        file: 'node/stale-replicas/stale-replicas.ts',
+        file: 'node/integrity/stale-replicas/stale-replicas.ts',
         replace: 'LEADERLESS_MS = 5000',
         by: 'LEADERLESS_MS = -1',
       },
       {
-        file: 'node/stale-replicas/stale-replicas.ts',
+        file: 'node/integrity/stale-replicas/stale-replicas.ts',
         replace: 'SCAN_MS = 5000',
         by: 'SCAN_MS = 50',
       },
       {
-        file: 'node/store/replicas/lifecycle.ts',
+        file: 'node/core/store/replicas/lifecycle.ts',
         replace: 'if (proof.epoch.confVersion <= known.meta.epoch.confVersion) return;',
         by: '',
       },
@@ -71,12 +71,12 @@ export const STORES: readonly Mutant[] = [
     text: 'A Prophet member votes after it has lost its disk',
     edits: [
       {
-        file: 'node/disk-identity/prophet-start.ts',
+        file: 'node/integrity/disk-identity/prophet-start.ts',
         replace: 'return response.hasTakenPart;',
         by: 'return false;',
       },
       {
-        file: 'node/disk-identity/member-history.ts',
+        file: 'node/integrity/disk-identity/member-history.ts',
         replace: "return response.hasOtherDisk ? 'other-disk' : 'remembered';",
         by: "return 'remembered';",
       },
@@ -89,7 +89,7 @@ export const STORES: readonly Mutant[] = [
     text: 'Only the leader records the disk with which a Prophet member first voted',
     edits: [
       {
-        file: 'node/disk-identity/member-history.ts',
+        file: 'node/integrity/disk-identity/member-history.ts',
         replace: "return response.hasOtherDisk ? 'other-disk' : 'remembered';",
         by: "return 'remembered';",
       },
@@ -102,7 +102,7 @@ export const STORES: readonly Mutant[] = [
     text: 'A node continues with an older copy of its disk',
     edits: [
       {
-        file: 'kernel/cluster/incarnation.ts',
+        file: 'lib/kernel/cluster/incarnation.ts',
         replace: 'if (incarnation <= known) return incarnation === known;',
         by: 'return true;',
       },
@@ -115,7 +115,7 @@ export const STORES: readonly Mutant[] = [
     text: 'Epoch and range are not checked when a read is executed',
     edits: [
       {
-        file: 'node/store/shard-access.ts',
+        file: 'node/core/store/shard-access.ts',
         replace: '          this.check(address);',
         by: '',
       },
@@ -128,7 +128,7 @@ export const STORES: readonly Mutant[] = [
     text: 'Late ticks fire in a burst',
     edits: [
       {
-        file: 'kernel/clock.ts',
+        file: 'lib/kernel/clock.ts',
         replace: '    timer = clock.after(intervalMs, run);',
         by: '    const due = (timer.due ?? clock.now()) + intervalMs;\ntimer = Object.assign(clock.after(Math.max(0, due - clock.now()), run), { due });',
       },
@@ -143,12 +143,12 @@ export const STORES: readonly Mutant[] = [
     text: 'A snapshot that overlaps another shard is accepted',
     edits: [
       {
-        file: 'node/store/replicas/replica-host.ts',
+        file: 'node/core/store/replicas/replica-host.ts',
         replace: 'return other === undefined ? undefined : ',
         by: 'return undefined;\n',
       },
       {
-        file: 'node/store/snapshots/snapshot-sender.ts',
+        file: 'node/core/store/snapshots/snapshot-sender.ts',
         replace: 'SPLIT_GRACE_MS = 10_000',
         by: 'SPLIT_GRACE_MS = 0',
       },
@@ -161,7 +161,7 @@ export const STORES: readonly Mutant[] = [
     text: 'A scan ends at the end of its first shard',
     edits: [
       {
-        file: 'node/kv/keys/read-requests.ts',
+        file: 'node/features/kv/keys/read-requests.ts',
         replace: 'return isDone ? undefined : read.end;',
         by: 'return undefined;',
       },
@@ -172,7 +172,9 @@ export const STORES: readonly Mutant[] = [
   {
     name: 'count-of-one-shard',
     text: 'A count includes only the last shard',
-    edits: [{ file: 'node/kv/keys/range-requests.ts', replace: 'count += ', by: 'count = ' }],
+    edits: [
+      { file: 'node/features/kv/keys/range-requests.ts', replace: 'count += ', by: 'count = ' },
+    ],
     scenario: 'splits',
     runsMax: 40,
   },
@@ -181,7 +183,7 @@ export const STORES: readonly Mutant[] = [
     text: 'A write with an unknown outcome is reported as not applied',
     edits: [
       {
-        file: 'node/routing/leader-search.ts',
+        file: 'node/core/routing/leader-search.ts',
         replace: 'this.isWrite = call.operation.isWrite(call.request);',
         by: 'this.isWrite = false;',
       },

@@ -1,7 +1,7 @@
 // Scenarios that each target one class of bugs that random runs would take long to hit. All their
 // faults are legal, so a correct node passes every scenario.
 
-import { between, type Random, SeededRandom } from '../../../src/kernel/random.ts';
+import { between, type Random, SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { runCluster, runMemberChanges } from '../cluster-run.ts';
 import { COUNTER_PREFIXES } from '../counters/counter-clients.ts';
 import { NOTHING_LOST } from '../faults/fault-plan.ts';

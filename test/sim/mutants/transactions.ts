@@ -8,7 +8,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A lock that times out is dropped without asking the primary',
     edits: [
       {
-        file: 'node/kv/transactions/lock-resolver.ts',
+        file: 'node/features/kv/transactions/lock-resolver.ts',
         replace: "const outcome = await this.#send({ type: 'abort', transaction });",
         by: "const outcome = { type: 'outcome', version: 0 };",
       },
@@ -21,7 +21,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: "The version of a transaction follows from the primary's counter alone",
     edits: [
       {
-        file: 'node/kv/state/transactions/two-phase-commit.ts',
+        file: 'node/features/kv/state/transactions/two-phase-commit.ts',
         replace: 'values.raiseVersion(command.versionFloor);',
         by: '',
       },
@@ -34,7 +34,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A get does not wait for a lock',
     edits: [
       {
-        file: 'node/kv/state/transactions/transaction-table.ts',
+        file: 'node/features/kv/state/transactions/transaction-table.ts',
         replace: "return lock?.write.type === 'check' ? undefined : lock;",
         by: 'return undefined;',
       },
@@ -47,7 +47,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A scan does not stop at a lock',
     edits: [
       {
-        file: 'node/kv/state/transactions/transaction-table.ts',
+        file: 'node/features/kv/state/transactions/transaction-table.ts',
         replace: '    return first;',
         by: '    return undefined;',
       },
@@ -60,12 +60,12 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A scan that has waited for one lock reads through all others',
     edits: [
       {
-        file: 'node/kv/keys/read-requests.ts',
+        file: 'node/features/kv/keys/read-requests.ts',
         replace: '=> this.scan(next, deadline, onRead);',
         by: '=> this.scan({ ...next, hasWaited: true }, deadline, onRead);',
       },
       {
-        file: 'node/kv/keys/read-requests.ts',
+        file: 'node/features/kv/keys/read-requests.ts',
         replace: 'const { lock, ...readable } = unlockedPart(replica, scan);',
         by: 'const { lock, ...readable } = request.hasWaited ? intersectRanges(replica.meta, scan) : unlockedPart(replica, scan);',
       },
@@ -78,7 +78,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A single write ignores locks',
     edits: [
       {
-        file: 'node/kv/state/transactions/transaction-table.ts',
+        file: 'node/features/kv/state/transactions/transaction-table.ts',
         replace: 'if (lock === undefined) continue;',
         by: 'if (lock === undefined || (own === undefined && writes.length === 1)) continue;',
       },
@@ -91,7 +91,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'An aborted transaction can still commit',
     edits: [
       {
-        file: 'node/kv/state/transactions/two-phase-commit.ts',
+        file: 'node/features/kv/state/transactions/two-phase-commit.ts',
         replace: 'sessions.record(stampOf(transaction), encodeResult(outcome), batch);',
         by: '',
       },
@@ -104,7 +104,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A check takes no lock',
     edits: [
       {
-        file: 'node/kv/state/transactions/transaction-table.ts',
+        file: 'node/features/kv/state/transactions/transaction-table.ts',
         replace: 'for (const write of writes) this.#byKey.set(',
         by: "for (const write of writes) if (write.type !== 'check') this.#byKey.set(",
       },
@@ -117,7 +117,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A commit record is deleted before its locks are resolved',
     edits: [
       {
-        file: 'node/kv/transactions/lock-resolver.ts',
+        file: 'node/features/kv/transactions/lock-resolver.ts',
         replace: 'await this.resolve(record);',
         by: "await this.#send({ type: 'forget', transaction: record.transaction }); await this.resolve(record);",
       },
@@ -130,7 +130,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A failed condition is reported without asking the primary, where a retry may have committed',
     edits: [
       {
-        file: 'node/kv/transactions/batch-coordinator.ts',
+        file: 'node/features/kv/transactions/batch-coordinator.ts',
         replace: "const result = await this.#decide({ type: 'commit', ...fields,",
         by: "const result = await this.#decide({ type: 'commit', ...fields, ...(prepared.some((one) => !one.conditionHeld) && { session: this.#context.session.begin().stamp }),",
       },
@@ -143,7 +143,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A split does not move a commit record with its primary key',
     edits: [
       {
-        file: 'node/kv/state/transactions/transaction-table.ts',
+        file: 'node/features/kv/state/transactions/transaction-table.ts',
         replace: 'if (isPrimaryOf(part, record)) this.#commits.putInto(part.id, record, batch);',
         by: '',
       },
@@ -156,7 +156,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A split does not move locks with their keys',
     edits: [
       {
-        file: 'node/kv/state/transactions/transaction-table.ts',
+        file: 'node/features/kv/state/transactions/transaction-table.ts',
         replace: 'if (share.writes.length > 0) this.#locks.putInto(part.id, share, batch);',
         by: '',
       },
@@ -169,7 +169,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A resolve is assumed to cover all keys of the cached route',
     edits: [
       {
-        file: 'node/kv/transactions/lock-resolver.ts',
+        file: 'node/features/kv/transactions/lock-resolver.ts',
         replace: 'if (rest.length > 0) await',
         by: 'if (false) await',
       },
@@ -182,7 +182,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'An older transaction waits for a younger one, so only a timeout ends a deadlock',
     edits: [
       {
-        file: 'node/kv/transactions/lock-waits.ts',
+        file: 'node/features/kv/transactions/lock-waits.ts',
         replace: 'this.#options.cleaner.abortNow(shardId, holder);',
         by: ';',
       },
@@ -195,7 +195,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'Younger transactions lock the keys for which an older call waits',
     edits: [
       {
-        file: 'node/kv/transactions/lock-waits.ts',
+        file: 'node/features/kv/transactions/lock-waits.ts',
         replace: 'this.#reservations.add(reservation);',
         by: '',
       },
@@ -208,7 +208,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A call that waits for a stuck lock keeps its other keys reserved',
     edits: [
       {
-        file: 'node/kv/transactions/lock-waits.ts',
+        file: 'node/features/kv/transactions/lock-waits.ts',
         replace: 'if (!this.#options.cleaner.isStuck(shardId, transaction)) return;',
         by: 'return;',
       },
@@ -221,12 +221,12 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A late duplicate of a prepare locks its keys again',
     edits: [
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: 'const check = this.#sessions.check(command.session, batch);',
         by: "const check = command.type === 'prepare' ? { type: 'new' } : this.#sessions.check(command.session, batch);",
       },
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: 'this.#sessions.record(command.session, encoded, batch);',
         by: "if (command.type !== 'prepare') this.#sessions.record(command.session, encoded, batch);",
       },
@@ -239,7 +239,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A backup omits the locked writes of committed transactions',
     edits: [
       {
-        file: 'node/backup/snapshot/open-snapshots.ts',
+        file: 'node/features/backup/snapshot/open-snapshots.ts',
         replace: 'names.has(nameOf(transaction))',
         by: 'false',
       },
@@ -252,7 +252,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A backup includes the locked writes of undecided transactions',
     edits: [
       {
-        file: 'node/backup/snapshot/attempt.ts',
+        file: 'node/features/backup/snapshot/attempt.ts',
         replace: 'this.#commits.has(toHex(one))',
         by: 'true',
       },

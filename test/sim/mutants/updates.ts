@@ -2,7 +2,7 @@
 
 import type { Mutant } from './mutant.ts';
 
-const EVALUATION = 'node/kv/state/updates/updates.ts';
+const EVALUATION = 'node/features/kv/state/updates/updates.ts';
 
 export const UPDATES: readonly Mutant[] = [
   {
@@ -10,7 +10,7 @@ export const UPDATES: readonly Mutant[] = [
     text: 'A shard applies the retry of an increment again',
     edits: [
       {
-        file: 'node/kv/state/kv-machine.ts',
+        file: 'node/features/kv/state/kv-machine.ts',
         replace: "if (check.type === 'duplicate') return check.result;",
         by: `if (check.type === 'duplicate') {
           if (command.type === 'batch' && command.writes[0].type === 'increment')
@@ -54,7 +54,7 @@ export const UPDATES: readonly Mutant[] = [
     text: 'The end of a lease skips a key that has kept the lease across a put',
     edits: [
       {
-        file: 'node/kv/state/shard-values.ts',
+        file: 'node/features/kv/state/shard-values.ts',
         replace: 'this.#read(write.key, batch)?.boundVersion ?? current.version',
         by: 'current.version',
       },
@@ -67,7 +67,7 @@ export const UPDATES: readonly Mutant[] = [
     text: 'A watch reports the keys of a revoked lease as expired',
     edits: [
       {
-        file: 'node/kv/expiry/leases.ts',
+        file: 'node/features/kv/expiry/leases.ts',
         replace: "isExpired: type === 'lease-expired'",
         by: 'isExpired: true',
       },
@@ -80,7 +80,7 @@ export const UPDATES: readonly Mutant[] = [
     text: 'A watch reports an expired key as deleted',
     edits: [
       {
-        file: 'node/kv/state/expiry/key-expiry.ts',
+        file: 'node/features/kv/state/expiry/key-expiry.ts',
         replace: 'current, isMarked)',
         by: 'current)',
       },

@@ -2,8 +2,8 @@
 
 import type { Mutant } from './mutant.ts';
 
-const HISTORY = 'node/kv/state/history/history.ts';
-const COLLECTOR = 'node/kv/watch/collect-events.ts';
+const HISTORY = 'node/features/kv/state/history/history.ts';
+const COLLECTOR = 'node/features/kv/watch/collect-events.ts';
 /** This second safeguard would hide a wrong range, unless a cached route is stale. */
 const NO_CUT_AT_ROUTES = { file: COLLECTOR, replace: '...cutAtShards(piece, known)', by: 'piece' };
 
@@ -13,7 +13,7 @@ export const WATCHES: readonly Mutant[] = [
     text: 'A token has one position for all shards',
     edits: [
       {
-        file: 'node/kv/watch/watch-token.ts',
+        file: 'node/features/kv/watch/watch-token.ts',
         replace: 'last?.position === piece.position',
         by: 'last !== undefined',
       },
@@ -75,7 +75,7 @@ export const WATCHES: readonly Mutant[] = [
     edits: [
       NO_CUT_AT_ROUTES,
       {
-        file: 'node/kv/watch/history-reader.ts',
+        file: 'node/features/kv/watch/history-reader.ts',
         replace: 'intersectRanges(request.range, shard)',
         by: 'request.range',
       },
@@ -88,7 +88,7 @@ export const WATCHES: readonly Mutant[] = [
     text: 'Each read of a history asks a quorum, so a watched shard never hibernates',
     edits: [
       {
-        file: 'node/kv/watch/history-requests.ts',
+        file: 'node/features/kv/watch/history-requests.ts',
         replace: 'if (!history.covers(after)) await',
         by: 'await',
       },

@@ -2,10 +2,10 @@
 // without a quorum may delay that without limit, so the bound counts only the time between two
 // writes to the probe's key that both commit quickly. No other client locks that key.
 
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import type { Lifetime } from '../../../src/kernel/kv/kv-types.ts';
-import type { PutRequest } from '../../../src/node/kv/kv-service.ts';
+import type { Lifetime } from '../../../src/lib/api/kv/kv-types.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import type { PutRequest } from '../../../src/node/features/kv/kv-service.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';
 import { callNode } from './node-calls.ts';

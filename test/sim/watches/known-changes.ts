@@ -2,7 +2,7 @@
 // nodes store, and the events of all watches. A write with an unknown outcome and an expiry have no
 // other witness.
 
-import type { Operation } from '../../../src/verify/history.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
 import { violated } from '../invariants/violation.ts';
 
 export interface Change {

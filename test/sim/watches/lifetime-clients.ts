@@ -1,15 +1,15 @@
 // The clients that write keys with TTLs and leases. They often act at the very end of a term, where
 // their call races with the expiry.
 
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
 import {
   KEY_BYTES_MAX,
   LEASE_KEY_BYTES_MAX,
   LEASE_TTL_MS_MIN,
-} from '../../../src/kernel/kv/kv-limits.ts';
-import type { LeaseId } from '../../../src/kernel/kv/lease-id.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
+} from '../../../src/lib/api/kv/kv-limits.ts';
+import type { LeaseId } from '../../../src/lib/api/kv/lease-id.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
 import type { ActorContext } from '../simulation.ts';
 import type { LifetimeKeys } from './lifetime-keys.ts';
 import { Term } from './lifetimes.ts';

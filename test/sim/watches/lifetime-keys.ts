@@ -1,9 +1,9 @@
 // Reads and writes the keys with lifetimes, and records the calls in a history of their own.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { utf8, view } from '../../../src/kernel/bytes.ts';
-import type { GetResult, KeyWrite, Lifetime } from '../../../src/kernel/kv/kv-types.ts';
-import { type Action, History, type Result } from '../../../src/verify/history.ts';
+import type { GetResult, KeyWrite, Lifetime } from '../../../src/lib/api/kv/kv-types.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { utf8, view } from '../../../src/lib/kernel/bytes.ts';
+import { type Action, History, type Result } from '../../../src/lib/verify/history.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';
 import { shorten } from './known-changes.ts';

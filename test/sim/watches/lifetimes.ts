@@ -1,8 +1,8 @@
 // Checks the keys with a TTL or a lease. They have no unconditional deletes, so a value may vanish
 // only when its own lifetime permits it.
 
-import { formatLeaseId, type LeaseId } from '../../../src/kernel/kv/lease-id.ts';
-import type { Operation } from '../../../src/verify/history.ts';
+import { formatLeaseId, type LeaseId } from '../../../src/lib/api/kv/lease-id.ts';
+import type { Operation } from '../../../src/lib/verify/history.ts';
 import { DRIFT_PPM_MAX } from '../faults/fault-plan.ts';
 import { violated } from '../invariants/violation.ts';
 import { type Change, type KnownChanges, mayHaveWritten, shorten } from './known-changes.ts';

@@ -2,10 +2,10 @@
 // until it releases the lock or its signal is aborted, and each has a higher fencing token.
 
 import type { Client } from '../../../src/client/client.ts';
-import { utf8 } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { LEASE_TTL_MS_MIN } from '../../../src/kernel/kv/kv-limits.ts';
-import { between } from '../../../src/kernel/random.ts';
+import { LEASE_TTL_MS_MIN } from '../../../src/lib/api/kv/kv-limits.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between } from '../../../src/lib/kernel/random.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';

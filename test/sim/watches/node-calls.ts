@@ -1,11 +1,11 @@
 // How clients reach the nodes: with one call that they may abandon, or through the client library.
 
 import { Client } from '../../../src/client/client.ts';
-import { must } from '../../../src/kernel/assert.ts';
-import type { ErrorCode } from '../../../src/kernel/errors.ts';
-import { between, fork, type Random } from '../../../src/kernel/random.ts';
-import type { KvService } from '../../../src/node/kv/kv-service.ts';
-import type { CallContext } from '../../../src/node/routing/call-context.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import type { ErrorCode } from '../../../src/lib/kernel/errors.ts';
+import { between, fork, type Random } from '../../../src/lib/kernel/random.ts';
+import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
+import type { KvService } from '../../../src/node/features/kv/kv-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { DRIFT_PPM_MAX } from '../faults/fault-plan.ts';
 import type { ActorContext } from '../simulation.ts';

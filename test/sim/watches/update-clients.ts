@@ -1,7 +1,7 @@
 // The clients that keep the lifetime of a key across a put, or change it with a touch.
 
-import { sleep } from '../../../src/kernel/clock.ts';
-import { between, chance } from '../../../src/kernel/random.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { between, chance } from '../../../src/lib/kernel/random.ts';
 import { drawKeys, drawTerm, grant, type LifetimeClient, revoke } from './lifetime-clients.ts';
 import { pick } from './node-calls.ts';
 

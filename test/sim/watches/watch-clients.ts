@@ -1,11 +1,11 @@
 // Runs the clients of watches, TTLs, leases and locks, and checks what must follow after healing:
 // keys expire, watches catch up, and the watched shards hibernate.
 
-import { describeBytes, EMPTY, view } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { fork } from '../../../src/kernel/random.ts';
-import { decodeValue } from '../../../src/node/kv/state/record.ts';
-import { isDataKey, userKeyOf } from '../../../src/node/storage/keys.ts';
+import { describeBytes, EMPTY, view } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { fork } from '../../../src/lib/kernel/random.ts';
+import { isDataKey, userKeyOf } from '../../../src/node/core/storage/keys.ts';
+import { decodeValue } from '../../../src/node/features/kv/state/record.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { probeLeases, probeTtls } from './expiry-probe.ts';

@@ -1,7 +1,7 @@
 // The choices of a run with watches, TTLs and leases.
 
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { NodeConfig } from '../../../src/node/node-config.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
 import { keyNamed } from '../clients/simulated-client.ts';
 
 export interface WatchSettings {

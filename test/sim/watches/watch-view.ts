@@ -1,7 +1,7 @@
 // Checks the events of one watch: each change of its range once, in order per key, from its start.
 
-import { type KeyRange, rangeContains, utf8, view } from '../../../src/kernel/bytes.ts';
-import type { WatchEvent } from '../../../src/kernel/kv/watch-types.ts';
+import type { WatchEvent } from '../../../src/lib/api/kv/watch-types.ts';
+import { type KeyRange, rangeContains, utf8, view } from '../../../src/lib/kernel/bytes.ts';
 import { violated } from '../invariants/violation.ts';
 import { type Change, describe, type KnownChanges } from './known-changes.ts';
 

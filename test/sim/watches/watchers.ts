@@ -1,10 +1,10 @@
 // The clients that watch. One kind polls the nodes directly, and the other uses the client library.
 
 import type { Client } from '../../../src/client/client.ts';
-import { EMPTY, type KeyRange, keyAfter, prefixEnd, utf8 } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { between, chance } from '../../../src/kernel/random.ts';
+import { EMPTY, type KeyRange, keyAfter, prefixEnd, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { between, chance } from '../../../src/lib/kernel/random.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';

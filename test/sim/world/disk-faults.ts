@@ -2,7 +2,7 @@
 // global time, or fail its next write. The error texts are those of the operating system, which
 // LevelDB passes on without an error number.
 
-import { chance, type Random } from '../../../src/kernel/random.ts';
+import { chance, type Random } from '../../../src/lib/kernel/random.ts';
 
 export const DISK_BYTES = 2 ** 30;
 

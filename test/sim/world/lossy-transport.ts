@@ -2,13 +2,13 @@
 // their order and lose nothing unless they break, but Raft must tolerate more, because the
 // `Transport` interface allows lost, late and duplicated messages.
 
-import { EMPTY, type KeyRange } from '../../../src/kernel/bytes.ts';
-import { type Clock, sleep } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import { decodeShardCommand } from '../../../src/node/kv/state/shard-command.ts';
-import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
+import { EMPTY, type KeyRange } from '../../../src/lib/kernel/bytes.ts';
+import { type Clock, sleep } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { Envelope, Transport } from '../../../src/node/core/transport/transport.ts';
+import { decodeShardCommand } from '../../../src/node/features/kv/state/shard-command.ts';
 
 export interface Lossiness {
   readonly lostPerMille: number;

@@ -1,15 +1,15 @@
 // One machine: a persistent disk and a succession of processes. A crash kills the process at any
 // point, and a start builds a new node from the contents of the disk.
 
-import type { PolicyService } from '../../../src/auth/policy-service.ts';
-import type { Metrics } from '../../../src/kernel/observer.ts';
-import { between, fork, type Random } from '../../../src/kernel/random.ts';
-import type { AdminService } from '../../../src/node/admin/admin-service.ts';
-import type { KvService } from '../../../src/node/kv/kv-service.ts';
-import type { Engine, WriteOperation } from '../../../src/node/storage/engine.ts';
-import type { MemoryNetwork } from '../../../src/node/transport/testing/memory-wire.ts';
-import type { Envelope } from '../../../src/node/transport/transport.ts';
-import type { Wire } from '../../../src/node/transport/wire-port.ts';
+import type { PolicyService } from '../../../src/lib/auth/policy-service.ts';
+import type { Metrics } from '../../../src/lib/kernel/observer.ts';
+import { between, fork, type Random } from '../../../src/lib/kernel/random.ts';
+import type { Engine, WriteOperation } from '../../../src/node/core/storage/engine.ts';
+import type { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
+import type { Envelope } from '../../../src/node/core/transport/transport.ts';
+import type { Wire } from '../../../src/node/core/transport/wire-port.ts';
+import type { KvService } from '../../../src/node/features/kv/kv-service.ts';
+import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 import { type DiskSpace, tellsOfDisk } from './disk-faults.ts';
 import type { Lossiness } from './lossy-transport.ts';
 import { processWire } from './process-wire.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SeededRandom } from '../../../src/kernel/random.ts';
-import type { Message } from '../../../src/node/raft/messages.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import type { Message } from '../../../src/node/core/raft/messages.ts';
 import { envelope, shardMeta } from '../../store/hand-made.ts';
 import { Lookout } from './network-monitor.ts';
 

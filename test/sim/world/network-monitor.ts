@@ -1,9 +1,9 @@
 // Infers from network traffic which machine leads each group, sends a snapshot or has just split a
 // shard, so that faults can target it. The monitor is passive and does not affect the run.
 
-import { PROPHET_SHARD, type ShardId, type Term } from '../../../src/kernel/ids.ts';
-import type { Random } from '../../../src/kernel/random.ts';
-import type { Envelope } from '../../../src/node/transport/transport.ts';
+import { PROPHET_SHARD, type ShardId, type Term } from '../../../src/lib/kernel/ids.ts';
+import type { Random } from '../../../src/lib/kernel/random.ts';
+import type { Envelope } from '../../../src/node/core/transport/transport.ts';
 import type { Role, Sight } from '../faults/faults.ts';
 
 interface Leader {

@@ -2,8 +2,8 @@
 // paused process keeps its connections, as it would with a real kernel, and receives everything
 // when it resumes.
 
-import type { Acceptor, Wire } from '../../../src/node/transport/wire-port.ts';
-import type { LinkEvents } from '../../../src/wire/streams/link.ts';
+import type { LinkEvents } from '../../../src/lib/wire/streams/link.ts';
+import type { Acceptor, Wire } from '../../../src/node/core/transport/wire-port.ts';
 import type { SimulatedClock } from './simulated-clock.ts';
 
 export function processWire(wire: Wire, clock: SimulatedClock): Wire {

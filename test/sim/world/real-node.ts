@@ -1,20 +1,20 @@
-// The real node on simulated interfaces: `build` from src/node/node.ts, with the production
+// The real node on simulated interfaces: `build` from src/node/wiring/node.ts, with the production
 // transport over a simulated wire. No part of the node itself is replaced.
 
-import type { PolicyService } from '../../../src/auth/policy-service.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
+import type { PolicyService } from '../../../src/lib/auth/policy-service.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
 import {
   FIRST_CLUSTER_VERSION,
   SUPPORTED_CLUSTER_VERSION,
-} from '../../../src/kernel/cluster/cluster-version.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { chance, fork, type Random } from '../../../src/kernel/random.ts';
-import type { AdminService } from '../../../src/node/admin/admin-service.ts';
-import type { KvService } from '../../../src/node/kv/kv-service.ts';
-import { build, type Node } from '../../../src/node/node.ts';
-import type { NodeConfig } from '../../../src/node/node-config.ts';
+} from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { chance, fork, type Random } from '../../../src/lib/kernel/random.ts';
+import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
+import type { KvService } from '../../../src/node/features/kv/kv-service.ts';
+import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
-import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
+import { build, type Node } from '../../../src/node/wiring/node.ts';
+import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
 import type { Deployment } from './deployment.ts';
 import { lossyTransport } from './lossy-transport.ts';
 import type { MakeNode, NodePorts, SimulatedNode } from './machine.ts';

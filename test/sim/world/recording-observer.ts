@@ -8,7 +8,7 @@ import {
   type Metrics,
   NOOP_OBSERVER,
   type Observer,
-} from '../../../src/kernel/observer.ts';
+} from '../../../src/lib/kernel/observer.ts';
 
 export interface RecordingOptions {
   readonly record: (line: string) => void;

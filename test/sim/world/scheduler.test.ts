@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { SeededRandom } from '../../../src/kernel/random.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { Scheduler } from './scheduler.ts';
 import { SimulatedClock } from './simulated-clock.ts';
 

@@ -5,8 +5,8 @@
 // same event-loop tick. One event per callback and many callbacks per tick is the cheapest way to
 // run every event to completion.
 
-import { assert } from '../../../src/kernel/assert.ts';
-import type { Timer } from '../../../src/kernel/clock.ts';
+import { assert } from '../../../src/lib/kernel/assert.ts';
+import type { Timer } from '../../../src/lib/kernel/clock.ts';
 import { EventHeap, type ScheduledEvent } from './event-heap.ts';
 import { Trace } from './trace.ts';
 

@@ -1,11 +1,11 @@
 // Blob files on a simulated disk. A crash during an append may leave any prefix of it, possibly as
 // garbage. A crash during a deletion may leave the file in place.
 
-import { assert } from '../../../src/kernel/assert.ts';
-import { EMPTY } from '../../../src/kernel/bytes.ts';
-import { chance } from '../../../src/kernel/random.ts';
-import type { BlobFiles, Extent } from '../../../src/node/storage/blob-engine/blob-files.ts';
-import type { NumberedFile } from '../../../src/node/storage/files.ts';
+import { assert } from '../../../src/lib/kernel/assert.ts';
+import { EMPTY } from '../../../src/lib/kernel/bytes.ts';
+import { chance } from '../../../src/lib/kernel/random.ts';
+import type { BlobFiles, Extent } from '../../../src/node/core/storage/blob-engine/blob-files.ts';
+import type { NumberedFile } from '../../../src/node/core/storage/files.ts';
 import type { FileContents, SimulatedFilesOptions } from './simulated-files.ts';
 
 type Options = Omit<SimulatedFilesOptions, 'onRecord'>;

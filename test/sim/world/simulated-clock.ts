@@ -3,8 +3,8 @@
 // Messages and disk completions also go through the clock, so a dead process receives nothing and a
 // paused one receives everything late.
 
-import { assert } from '../../../src/kernel/assert.ts';
-import type { Clock, Timer } from '../../../src/kernel/clock.ts';
+import { assert } from '../../../src/lib/kernel/assert.ts';
+import type { Clock, Timer } from '../../../src/lib/kernel/clock.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** An arbitrary day, the same in every run. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { utf8, view } from '../../../src/kernel/bytes.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { SeededRandom } from '../../../src/kernel/random.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
+import { utf8, view } from '../../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
 import { tellsOfDisk } from './disk-faults.ts';
 import { Scheduler } from './scheduler.ts';
 import { SimulatedClock } from './simulated-clock.ts';

@@ -5,18 +5,18 @@
 // Besides the engine's own data, the disk maintains after every write the state that a restart
 // would recover. The checkers read that state.
 
-import { assert, must } from '../../../src/kernel/assert.ts';
-import { EMPTY, equalBytes, toHex } from '../../../src/kernel/bytes.ts';
-import { between, chance, fork, type Random } from '../../../src/kernel/random.ts';
-import { BlobEngine } from '../../../src/node/storage/blob-engine/blob-engine.ts';
-import { decodePointer } from '../../../src/node/storage/blob-engine/blob-records.ts';
-import type { Engine, EngineEntry, WriteOperation } from '../../../src/node/storage/engine.ts';
-import { writeCounterKey } from '../../../src/node/storage/keys.ts';
-import { readPosition } from '../../../src/node/storage/logged-engine/log-position.ts';
-import { LoggedEngine } from '../../../src/node/storage/logged-engine/logged-engine.ts';
-import { readPages } from '../../../src/node/storage/read-pages.ts';
-import { SortedMap } from '../../../src/node/storage/sorted-map.ts';
-import { MemoryEngine, MemoryState } from '../../../src/node/storage/testing/memory-engine.ts';
+import { assert, must } from '../../../src/lib/kernel/assert.ts';
+import { EMPTY, equalBytes, toHex } from '../../../src/lib/kernel/bytes.ts';
+import { between, chance, fork, type Random } from '../../../src/lib/kernel/random.ts';
+import { BlobEngine } from '../../../src/node/core/storage/blob-engine/blob-engine.ts';
+import { decodePointer } from '../../../src/node/core/storage/blob-engine/blob-records.ts';
+import type { Engine, EngineEntry, WriteOperation } from '../../../src/node/core/storage/engine.ts';
+import { writeCounterKey } from '../../../src/node/core/storage/keys.ts';
+import { readPosition } from '../../../src/node/core/storage/logged-engine/log-position.ts';
+import { LoggedEngine } from '../../../src/node/core/storage/logged-engine/logged-engine.ts';
+import { readPages } from '../../../src/node/core/storage/read-pages.ts';
+import { SortedMap } from '../../../src/node/core/storage/sorted-map.ts';
+import { MemoryEngine, MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { kindOfRecord, type RecordKind } from '../faults/record-kinds.ts';
 import { type DiskSpace, DiskTroubles } from './disk-faults.ts';
 import { bytesAt, bytesIn, SimulatedBlobFiles } from './simulated-blob-files.ts';

@@ -1,10 +1,13 @@
 // WAL files on a simulated disk. Writes take time, and a crash during a write may persist only some
 // of its sectors.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { chance, type Random } from '../../../src/kernel/random.ts';
-import type { LogFile, LogFiles } from '../../../src/node/storage/segment-log/log-files.ts';
-import { decodeHeader, recordAt } from '../../../src/node/storage/segment-log/segment-codec.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { LogFile, LogFiles } from '../../../src/node/core/storage/segment-log/log-files.ts';
+import {
+  decodeHeader,
+  recordAt,
+} from '../../../src/node/core/storage/segment-log/segment-codec.ts';
 
 /** The contents of each file. */
 export type FileContents = Map<number, Buffer>;

@@ -2,8 +2,8 @@
 // It is unaware of streams: the memory wire consults it and behaves like TCP. A cut is one-way, so
 // a partition is a cut in both directions.
 
-import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { Delivery } from '../../../src/node/transport/testing/memory-pipe.ts';
+import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { Delivery } from '../../../src/node/core/transport/testing/memory-pipe.ts';
 
 export interface NetworkQuality {
   readonly latencyMicrosMin: number;

@@ -1,12 +1,12 @@
 // A node as its callers see it.
 
-import type { PolicyService } from '../../../src/auth/policy-service.ts';
-import type { RestoreService } from '../../../src/backup/api/restore-service.ts';
-import type { SnapshotService } from '../../../src/backup/api/snapshot-service.ts';
-import type { Clock } from '../../../src/kernel/clock.ts';
-import type { AdminService } from '../../../src/node/admin/admin-service.ts';
-import type { InstalledEtcd } from '../../../src/node/etcd/install-etcd.ts';
-import type { KvService } from '../../../src/node/kv/kv-service.ts';
+import type { PolicyService } from '../../../src/lib/auth/policy-service.ts';
+import type { RestoreService } from '../../../src/lib/backup/api/restore-service.ts';
+import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import type { Clock } from '../../../src/lib/kernel/clock.ts';
+import type { InstalledEtcd } from '../../../src/node/features/etcd/install-etcd.ts';
+import type { KvService } from '../../../src/node/features/kv/kv-service.ts';
+import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 
 export interface Target {
   readonly name: string;

@@ -2,13 +2,13 @@
 // The simulator's own tests use it, because a checker that accepts everything would pass all other
 // tests.
 
-import { must } from '../../../src/kernel/assert.ts';
-import { utf8, view } from '../../../src/kernel/bytes.ts';
-import { sleep } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import type { GetResult, Precondition, WriteResult } from '../../../src/kernel/kv/kv-types.ts';
-import { chance } from '../../../src/kernel/random.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
+import type { GetResult, Precondition, WriteResult } from '../../../src/lib/api/kv/kv-types.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { utf8, view } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { chance } from '../../../src/lib/kernel/random.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
 import type { NodePorts, SimulatedNode } from './machine.ts';
 import type { KeyService } from './targets.ts';
 

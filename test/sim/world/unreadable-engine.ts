@@ -1,8 +1,8 @@
 // Wraps an engine to inject read failures. LevelDB throws the operating system's error in that
 // case, and this wrapper translates it like the real engine does.
 
-import type { Engine } from '../../../src/node/storage/engine.ts';
-import { readFailure } from '../../../src/node/storage/engine-errors.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
+import { readFailure } from '../../../src/node/core/storage/engine-errors.ts';
 
 /** `failure` is called for each read, and returns an error if the read should fail. */
 export function unreadableEngine(inner: Engine, failure: () => Error | undefined): Engine {

@@ -1,6 +1,6 @@
 // Reports every Raft message and snapshot that a node sends, before any network fault affects it.
 
-import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
+import type { Envelope, Transport } from '../../../src/node/core/transport/transport.ts';
 
 export function watchedTransport(
   inner: Transport,

@@ -3,15 +3,15 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { must } from '../../../src/kernel/assert.ts';
-import { every } from '../../../src/kernel/clock.ts';
-import { MatrixError } from '../../../src/kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../../src/kernel/observer.ts';
-import { SeededRandom } from '../../../src/kernel/random.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
-import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
-import type { Envelope } from '../../../src/node/transport/transport.ts';
-import { NOOP_EVENTS } from '../../../src/wire/streams/link.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { every } from '../../../src/lib/kernel/clock.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { NOOP_EVENTS } from '../../../src/lib/wire/streams/link.ts';
+import type { Engine } from '../../../src/node/core/storage/engine.ts';
+import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
+import type { Envelope } from '../../../src/node/core/transport/transport.ts';
 import { CALM_NETWORK, NOTHING_LOST, type RunPlan } from '../faults/fault-plan.ts';
 import type { Fault } from '../faults/faults.ts';
 import { type Lossiness, lossyTransport } from './lossy-transport.ts';

@@ -1,12 +1,12 @@
 // The world of a run: the machines, the network between them, and their faults until healing.
 
-import type { Entry } from '../../../src/backup/api/entries.ts';
 import type { Dial } from '../../../src/client/ports.ts';
-import type { Labels } from '../../../src/kernel/observer.ts';
-import { between, fork, type Random } from '../../../src/kernel/random.ts';
-import type { Engine, WriteOperation } from '../../../src/node/storage/engine.ts';
-import { MemoryNetwork } from '../../../src/node/transport/testing/memory-wire.ts';
-import type { Wire } from '../../../src/node/transport/wire-port.ts';
+import type { Entry } from '../../../src/lib/backup/api/entries.ts';
+import type { Labels } from '../../../src/lib/kernel/observer.ts';
+import { between, fork, type Random } from '../../../src/lib/kernel/random.ts';
+import type { Engine, WriteOperation } from '../../../src/node/core/storage/engine.ts';
+import { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
+import type { Wire } from '../../../src/node/core/transport/wire-port.ts';
 import { Program, programOn } from '../clients/program.ts';
 import {
   type DiskHarm,

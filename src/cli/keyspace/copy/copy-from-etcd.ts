@@ -1,8 +1,7 @@
 // Copies an etcd into a new keyspace, which stays closed until it is complete. Its source names the
 // etcd's cluster and revision, so a second run continues with the same content.
 
-import { MatrixError } from '../../../kernel/errors.ts';
-import { batchesOf } from '../../../kernel/keyspace/batches.ts';
+import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import {
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
@@ -11,11 +10,16 @@ import {
   type KeyspaceSettings,
   type KeyspaceStatus,
   QUOTA_BYTES_MAX,
-} from '../../../kernel/keyspace/keyspace-service.ts';
-import { describeKey } from '../../../kernel/kv/batches.ts';
-import { aboveLostRevisions } from '../../../kernel/kv/version-floor.ts';
-import { formatSize } from '../../../kernel/quantity.ts';
-import { INDEX_ENTRY_BYTES, indexBytesMax, KEY_BYTES_MAX } from '../../../node/etcd/etcd-limits.ts';
+} from '../../../lib/api/keyspace/keyspace-service.ts';
+import { describeKey } from '../../../lib/api/kv/batches.ts';
+import { aboveLostRevisions } from '../../../lib/api/kv/version-floor.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { formatSize } from '../../../lib/kernel/quantity.ts';
+import {
+  INDEX_ENTRY_BYTES,
+  indexBytesMax,
+  KEY_BYTES_MAX,
+} from '../../../node/features/etcd/etcd-limits.ts';
 import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
 import { type CopyResult, hasChanged, sizeOf, Tally } from './copy.ts';

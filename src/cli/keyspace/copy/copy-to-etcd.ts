@@ -1,11 +1,11 @@
 // Copies a keyspace into an empty etcd, in key order. An interrupted copy therefore leaves the
 // first keys of the keyspace, which a second run recognizes without a marker.
 
-import { compareBytes, equalBytes } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { batchesOf } from '../../../kernel/keyspace/batches.ts';
-import type { KeyspaceCursor, KeyspaceKey } from '../../../kernel/keyspace/keyspace-service.ts';
-import { describeKey } from '../../../kernel/kv/batches.ts';
+import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
+import type { KeyspaceCursor, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
+import { describeKey } from '../../../lib/api/kv/batches.ts';
+import { compareBytes, equalBytes } from '../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { type CopyResult, type CopySource, hasChanged, sizeOf, Tally } from './copy.ts';
 import type { Copy } from './copy-from-etcd.ts';
 import { type EtcdClient, hasCode } from './etcd-client.ts';

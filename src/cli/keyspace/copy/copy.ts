@@ -1,6 +1,6 @@
 // What both directions of a copy share: its source, its totals, and the check that it is current.
 
-import type { KeyspaceKey, KeyspaceLease } from '../../../kernel/keyspace/keyspace-service.ts';
+import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
 
 export interface Page {
   readonly revision: number;

@@ -1,10 +1,10 @@
 // The calls of etcd's gRPC API that a copy needs. Its errors name the etcd.
 
-import { SystemClock } from '../../../kernel/clock.ts';
-import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
-import type { KeyspaceKey, KeyspaceLease } from '../../../kernel/keyspace/keyspace-service.ts';
-import { Auth, KV, Lease } from '../../../wire/gen/etcd/rpc_pb.ts';
-import { UnaryChannel, type UnaryMethod } from '../../../wire/grpc/unary-channel.ts';
+import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import { Auth, KV, Lease } from '../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { UnaryChannel, type UnaryMethod } from '../../../lib/wire/grpc/unary-channel.ts';
 import { CliError } from '../../exit-codes.ts';
 import { RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
 import type { CopySource, Page } from './copy.ts';

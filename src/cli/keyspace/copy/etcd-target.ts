@@ -3,11 +3,11 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { SecureContext } from 'node:tls';
-import { messageOf } from '../../../kernel/error-text.ts';
-import { parseHostPort } from '../../../kernel/quantity.ts';
-import { readPem } from '../../../tls/directory.ts';
-import { certificatesIn, type KeyPair, keyPairProblem } from '../../../tls/pem.ts';
-import { trustOnly } from '../../../wire/tcp/server-trust.ts';
+import { messageOf } from '../../../lib/kernel/error-text.ts';
+import { parseHostPort } from '../../../lib/kernel/quantity.ts';
+import { readPem } from '../../../lib/tls/directory.ts';
+import { certificatesIn, type KeyPair, keyPairProblem } from '../../../lib/tls/pem.ts';
+import { trustOnly } from '../../../lib/wire/tcp/server-trust.ts';
 import { CliError } from '../../exit-codes.ts';
 import { textOf } from '../../file-text.ts';
 

@@ -2,8 +2,8 @@
 // administrators, and nothing depends on them, so they are neither replicated nor persisted. The
 // log outlives a term: readers merge the logs of all members (`admin/cluster-reports.ts`).
 
-import type { Clock } from '../../../kernel/clock.ts';
-import { NO_ID, type ShardId, type StoreId, type Term } from '../../../kernel/ids.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { NO_ID, type ShardId, type StoreId, type Term } from '../../../lib/kernel/ids.ts';
 
 export type EventType =
   | 'prophet-elected'

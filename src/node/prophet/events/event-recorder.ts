@@ -1,9 +1,9 @@
 // Turns what Prophet's leader observes and decides during one term into events.
 
-import { unreachable } from '../../../kernel/assert.ts';
-import { NO_ID, type ReplicaId, type ShardId, type StoreId } from '../../../kernel/ids.ts';
-import { formatDuration } from '../../../kernel/quantity.ts';
-import { replicaById, type ShardMeta } from '../../shard/model/shard-meta.ts';
+import { unreachable } from '../../../lib/kernel/assert.ts';
+import { NO_ID, type ReplicaId, type ShardId, type StoreId } from '../../../lib/kernel/ids.ts';
+import { formatDuration } from '../../../lib/kernel/quantity.ts';
+import { replicaById, type ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import type { OperatorListener } from '../operators/operators.ts';
 import { addedTo, type Plan } from '../operators/plan.ts';
 import type { ProphetConfig } from '../prophet-config.ts';

@@ -1,7 +1,7 @@
 // The interfaces that Prophet needs from its node to manage its own Raft group.
 
-import type { Member, MemberAddress } from '../../../kernel/cluster/membership.ts';
-import type { ReplicatedGroup } from '../../shard/model/state-machine.ts';
+import type { Member, MemberAddress } from '../../../lib/kernel/cluster/membership.ts';
+import type { ReplicatedGroup } from '../../core/shard/model/state-machine.ts';
 import type { MemberHealth, MemberStep } from '../protocol.ts';
 
 export interface MemberGroup extends ReplicatedGroup {

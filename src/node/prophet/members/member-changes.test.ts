@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
+import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
 import type { ChangeMemberRequest } from '../protocol.ts';
 import { changeMembers, type GroupView, nextSteps, withoutRemoved } from './member-changes.ts';
 

@@ -2,16 +2,16 @@
 // 0041). The functions are pure: the leader runs them and replicates the complete resulting
 // membership.
 
-import { EMPTY } from '../../../kernel/bytes.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import {
   isClaimed,
   MEMBERS_MAX,
   type Member,
   type MemberAddress,
   stayingMember,
-} from '../../../kernel/cluster/membership.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { ReplicaId } from '../../../kernel/ids.ts';
+} from '../../../lib/kernel/cluster/membership.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { ChangeMemberRequest, MemberHealth, MemberStep } from '../protocol.ts';
 
 export interface GroupView {

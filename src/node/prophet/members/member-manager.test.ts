@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../../kernel/bytes.ts';
+import { utf8 } from '../../../lib/kernel/bytes.ts';
 import { LATER, LOCAL, Setting } from '../testing/prophet-world.ts';
 
 test('a leaving member stays listed while the entry that adds it may still be applied', async (t) => {

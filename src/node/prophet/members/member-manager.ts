@@ -2,19 +2,19 @@
 // requests, binds new members to their data directories, and moves the Raft configuration towards
 // the membership one step at a time. All progress is replicated, so a later leader can continue.
 
-import { AssertionError } from '../../../kernel/assert.ts';
-import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
-import { MEMBERSHIP_VERSION } from '../../../kernel/cluster/cluster-version.ts';
+import { AssertionError } from '../../../lib/kernel/assert.ts';
+import { EMPTY, equalBytes } from '../../../lib/kernel/bytes.ts';
+import { MEMBERSHIP_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import {
   foundersOf,
   isClaimed,
   type Member,
   resolveMembers,
   stayingMember,
-} from '../../../kernel/cluster/membership.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { ReplicaId } from '../../../kernel/ids.ts';
-import type { Observer } from '../../../kernel/observer.ts';
+} from '../../../lib/kernel/cluster/membership.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { ReplicaId } from '../../../lib/kernel/ids.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ChangeMemberRequest, MemberHealth, ProbeMemberRequest } from '../protocol.ts';
 import type { OtherMembers } from '../safety.ts';

@@ -2,9 +2,9 @@
 // leader. The replication factor changes only when all members agree, so that an election cannot
 // drop replicas. The leader's own value of the other options applies.
 
-import { type Clock, sleep } from '../../../kernel/clock.ts';
-import { isClaimed, resolveMembers } from '../../../kernel/cluster/membership.ts';
-import type { Observer } from '../../../kernel/observer.ts';
+import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
+import { isClaimed, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { ProphetConfig } from '../prophet-config.ts';
 import type { ProphetMachine } from '../state/prophet-machine.ts';
 import type { ClusterOptions, LocalMember } from './local-member.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../../kernel/bytes.ts';
+import { utf8 } from '../../../lib/kernel/bytes.ts';
 import { LATER, LOCAL, Setting } from '../testing/prophet-world.ts';
 
 /** Three members, of which `n1` leads, and one store. A release of 0 does not respond. */

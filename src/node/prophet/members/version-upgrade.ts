@@ -5,10 +5,10 @@
 // 2. Every member stores the version in its data directory, which an older release then rejects.
 // 3. The group commits the version. No member can misread that command, or any that follows.
 
-import type { Clock } from '../../../kernel/clock.ts';
-import { isClaimed, type Member, resolveMembers } from '../../../kernel/cluster/membership.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { StoreId } from '../../../kernel/ids.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { isClaimed, type Member, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { Command } from '../state/commands.ts';
 import type { ProphetMachine } from '../state/prophet-machine.ts';

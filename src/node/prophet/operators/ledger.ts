@@ -2,8 +2,8 @@
 // TiKV's PD). Each new plan is added immediately, so the next plan of the same round accounts for
 // it. Otherwise every shard in a round would choose the same least loaded store.
 
-import type { StoreId } from '../../../kernel/ids.ts';
-import { replicaById } from '../../shard/model/shard-meta.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
+import { replicaById } from '../../core/shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import type { LoadHistory } from './load-history.ts';

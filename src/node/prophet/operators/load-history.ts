@@ -1,7 +1,7 @@
 // Each store's share of the total load in the last scheduling rounds. Stores measure at different
 // times, so any change of the total looks like an imbalance for a while.
 
-import type { StoreId } from '../../../kernel/ids.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
 import type { ProphetConfig } from '../prophet-config.ts';
 
 /** How far a store's share has been below and above its current one. */

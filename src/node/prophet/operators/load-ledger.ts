@@ -1,8 +1,8 @@
 // Projects the cost of the requests that each store serves, after the running operators.
 
-import { costOf, LOAD_REPORTS_MAX, NO_LOAD } from '../../../kernel/cluster/shard-load.ts';
-import type { StoreId } from '../../../kernel/ids.ts';
-import { replicaById } from '../../shard/model/shard-meta.ts';
+import { costOf, LOAD_REPORTS_MAX, NO_LOAD } from '../../../lib/kernel/cluster/shard-load.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
+import { replicaById } from '../../core/shard/model/shard-meta.ts';
 import { type ClusterInfo, type ShardInfo, shardsOf } from '../view/cluster-info.ts';
 import { isHot } from '../view/shard-conditions.ts';
 import type { LoadHistory } from './load-history.ts';

@@ -2,9 +2,9 @@
 // step, a reason to wait, completion or cancellation. The functions are pure: `operators.ts` holds
 // the state.
 
-import type { ReplicaId } from '../../../kernel/ids.ts';
-import type { Epoch, ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
-import { isNewerEpoch, replicaById, sameEpoch } from '../../shard/model/shard-meta.ts';
+import type { ReplicaId } from '../../../lib/kernel/ids.ts';
+import type { Epoch, ReplicaDescriptor } from '../../core/shard/model/shard-meta.ts';
+import { isNewerEpoch, replicaById, sameEpoch } from '../../core/shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { Step } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';

@@ -3,10 +3,10 @@
 // and detects unfinished work in the shards themselves, such as an extra learner or a missing
 // voter. Losing the table therefore costs only time.
 
-import { assert } from '../../../kernel/assert.ts';
-import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
-import { NO_ID } from '../../../kernel/ids.ts';
-import type { Logger, Metrics, Observer } from '../../../kernel/observer.ts';
+import { assert } from '../../../lib/kernel/assert.ts';
+import type { ReplicaId, ShardId, StoreId } from '../../../lib/kernel/ids.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
+import type { Logger, Metrics, Observer } from '../../../lib/kernel/observer.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ShardStep } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';

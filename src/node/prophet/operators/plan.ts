@@ -1,8 +1,8 @@
 // A placement plan for one shard, and its steps. The step order is chosen for safety: a dead voter
 // is removed before its replacement is promoted, and a live voter after.
 
-import { unreachable } from '../../../kernel/assert.ts';
-import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
+import { unreachable } from '../../../lib/kernel/assert.ts';
+import type { ReplicaId, ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import type { Step } from '../protocol.ts';
 
 interface PlanBase {

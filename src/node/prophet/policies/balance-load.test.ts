@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LOAD_REPORTS_MAX } from '../../../kernel/cluster/shard-load.ts';
-import { between, SeededRandom } from '../../../kernel/random.ts';
+import { LOAD_REPORTS_MAX } from '../../../lib/kernel/cluster/shard-load.ts';
+import { between, SeededRandom } from '../../../lib/kernel/random.ts';
 import { LoadLedger } from '../operators/load-ledger.ts';
 import { type World, worldOf } from '../testing/scheduler-world.ts';
 

@@ -1,8 +1,8 @@
 // Balances the load of hot shards across stores (ADR 0061). A move takes only a part of the
 // difference between two stores, so it lowers the sum of squares, and a steady load comes to rest.
 
-import type { StoreId } from '../../../kernel/ids.ts';
-import { replicaOn } from '../../shard/model/shard-meta.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
+import { replicaOn } from '../../core/shard/model/shard-meta.ts';
 import { leadershipCost, replicaCost } from '../operators/load-ledger.ts';
 import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';

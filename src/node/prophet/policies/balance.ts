@@ -2,9 +2,9 @@
 // the source store has at least two more than the target. Each move then lowers the sum of squares,
 // so balancing converges and never oscillates. A hot shard moves only if that also evens the load.
 
-import type { ReadonlyIdSet } from '../../../collections/id-set.ts';
-import type { StoreId } from '../../../kernel/ids.ts';
-import { replicaOn } from '../../shard/model/shard-meta.ts';
+import type { ReadonlyIdSet } from '../../../lib/collections/id-set.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
+import { replicaOn } from '../../core/shard/model/shard-meta.ts';
 import { leadershipCost, replicaCost } from '../operators/load-ledger.ts';
 import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { between, chance, type Random, SeededRandom } from '../../../kernel/random.ts';
+import { between, chance, type Random, SeededRandom } from '../../../lib/kernel/random.ts';
 import { Ledger } from '../operators/ledger.ts';
 import { World } from '../testing/scheduler-world.ts';
 import { type StoreInfo, shardsOf } from '../view/cluster-info.ts';

@@ -3,9 +3,9 @@
 // and moves client traffic off the store. The replicas then move one by one to stores with free
 // space. If no store has any, the eviction stalls until an administrator intervenes.
 
-import { rejectsWrites } from '../../../kernel/cluster/disk-level.ts';
-import type { StoreId } from '../../../kernel/ids.ts';
-import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
+import { rejectsWrites } from '../../../lib/kernel/cluster/disk-level.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
+import { type ReplicaDescriptor, replicaOn } from '../../core/shard/model/shard-meta.ts';
 import { describeTooFew } from '../state/command-checks.ts';
 import {
   type ClusterInfo,

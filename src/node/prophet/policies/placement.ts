@@ -2,11 +2,15 @@
 // limits, and neither it nor its host holds the shard yet. Candidates are ranked by the fewest
 // replicas of the shard in the same zone, then on the same host, and then by the lowest load.
 
-import { must } from '../../../kernel/assert.ts';
-import { DEFAULT_DISK_THRESHOLDS, usedPercent } from '../../../kernel/cluster/disk-level.ts';
-import { NO_ID, type ReplicaId, type StoreId } from '../../../kernel/ids.ts';
-import { isKeyspaceShard } from '../../../kernel/keyspace/keyspace-name.ts';
-import { type ReplicaDescriptor, replicaById, replicaOn } from '../../shard/model/shard-meta.ts';
+import { isKeyspaceShard } from '../../../lib/api/keyspace/keyspace-name.ts';
+import { must } from '../../../lib/kernel/assert.ts';
+import { DEFAULT_DISK_THRESHOLDS, usedPercent } from '../../../lib/kernel/cluster/disk-level.ts';
+import { NO_ID, type ReplicaId, type StoreId } from '../../../lib/kernel/ids.ts';
+import {
+  type ReplicaDescriptor,
+  replicaById,
+  replicaOn,
+} from '../../core/shard/model/shard-meta.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';

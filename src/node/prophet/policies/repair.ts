@@ -2,8 +2,8 @@
 // checker in TiKV's PD). Each rule makes one small change and leaves the rest to other rules, so
 // any Prophet leader can resume a repair at any stage.
 
-import { NO_ID } from '../../../kernel/ids.ts';
-import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
+import { type ReplicaDescriptor, replicaOn } from '../../core/shard/model/shard-meta.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import {
   hasQuorum,

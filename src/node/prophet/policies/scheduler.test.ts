@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { keyAfter } from '../../../kernel/bytes.ts';
-import { keyspaceKey } from '../../../kernel/keyspace/keyspace-name.ts';
-import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import type { Random } from '../../../kernel/random.ts';
-import { SeededRandom } from '../../../kernel/random.ts';
+import { keyspaceKey } from '../../../lib/api/keyspace/keyspace-name.ts';
+import { keyAfter } from '../../../lib/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
+import type { Random } from '../../../lib/kernel/random.ts';
+import { SeededRandom } from '../../../lib/kernel/random.ts';
 import { Operators } from '../operators/operators.ts';
 import { LIMITS } from '../prophet-config.ts';
 import { CIRCUIT_BREAKER_MS, planned, World, worldOf } from '../testing/scheduler-world.ts';

@@ -2,7 +2,7 @@
 // a zone is worse than sharing a host, and a store without a label counts as its own failure
 // domain.
 
-import type { ReplicaId } from '../../../kernel/ids.ts';
+import type { ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 
 export type Place = Pick<StoreInfo, 'zone' | 'host'>;

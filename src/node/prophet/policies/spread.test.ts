@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { SeededRandom } from '../../../kernel/random.ts';
+import { SeededRandom } from '../../../lib/kernel/random.ts';
 import { planned, World } from '../testing/scheduler-world.ts';
 import { farApart } from './siblings.ts';
 

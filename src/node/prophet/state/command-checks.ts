@@ -1,13 +1,13 @@
 // Validates Prophet's commands. The checks run during apply and are pure, so every replica gets the
 // same result from the same state.
 
-import type { Policy } from '../../../auth/policy.ts';
-import { compareBytes, equalBytes, isEmptyRange } from '../../../kernel/bytes.ts';
-import type { ClusterFacts } from '../../../kernel/cluster/membership.ts';
-import type { ErrorCode } from '../../../kernel/errors.ts';
-import type { ShardId, StoreId } from '../../../kernel/ids.ts';
-import { NO_ID } from '../../../kernel/ids.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import type { Policy } from '../../../lib/auth/policy.ts';
+import { compareBytes, equalBytes, isEmptyRange } from '../../../lib/kernel/bytes.ts';
+import type { ClusterFacts } from '../../../lib/kernel/cluster/membership.ts';
+import type { ErrorCode } from '../../../lib/kernel/errors.ts';
+import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { Command } from './commands.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';

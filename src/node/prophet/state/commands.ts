@@ -1,14 +1,14 @@
 // The commands in Prophet's Raft log, and their results. The proposer never chooses new ids: the
 // state machine allocates them during apply, so two leaders cannot allocate the same id.
 
-import { unreachable } from '../../../kernel/assert.ts';
-import { ByteReader, ByteWriter, DecodeError, readList } from '../../../kernel/byte-codec.ts';
-import type { Membership } from '../../../kernel/cluster/membership.ts';
-import type { ErrorCode } from '../../../kernel/errors.ts';
-import { isErrorCode, MatrixError } from '../../../kernel/errors.ts';
-import type { ShardId, StoreId } from '../../../kernel/ids.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
+import { unreachable } from '../../../lib/kernel/assert.ts';
+import { ByteReader, ByteWriter, DecodeError, readList } from '../../../lib/kernel/byte-codec.ts';
+import type { Membership } from '../../../lib/kernel/cluster/membership.ts';
+import type { ErrorCode } from '../../../lib/kernel/errors.ts';
+import { isErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { decodeShardMeta, encodeShardMeta } from '../../core/shard/model/shard-meta-codec.ts';
 import type { ChangePolicyRequest, RecoveryDecision, RegisterStoreRequest } from '../protocol.ts';
 import { readChangeRequest, writeChangeRequest } from './policy-records.ts';
 import type { StoreLifecycle } from './records.ts';

@@ -1,9 +1,9 @@
 // Creates a cluster's first shards. They start with all their replicas, so even the first write is
 // fully replicated.
 
-import { EMPTY } from '../../../kernel/bytes.ts';
-import type { StoreId } from '../../../kernel/ids.ts';
-import type { Epoch, ShardMeta } from '../../shard/model/shard-meta.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
+import type { Epoch, ShardMeta } from '../../core/shard/model/shard-meta.ts';
 
 const FIRST_EPOCH: Epoch = { generation: 1, confVersion: 1 };
 

@@ -1,10 +1,15 @@
 // The stored form of the access policy: one record per role, user and token, and one for the
 // revision. The command that changes the policy uses the same encodings.
 
-import type { Permission, Role, TokenRecord, User } from '../../../auth/policy.ts';
-import type { PolicyChange } from '../../../auth/policy-service.ts';
-import { unreachable } from '../../../kernel/assert.ts';
-import { type ByteReader, ByteWriter, DecodeError, readList } from '../../../kernel/byte-codec.ts';
+import type { Permission, Role, TokenRecord, User } from '../../../lib/auth/policy.ts';
+import type { PolicyChange } from '../../../lib/auth/policy-service.ts';
+import { unreachable } from '../../../lib/kernel/assert.ts';
+import {
+  type ByteReader,
+  ByteWriter,
+  DecodeError,
+  readList,
+} from '../../../lib/kernel/byte-codec.ts';
 import type { ChangePolicyRequest } from '../protocol.ts';
 import { copyOf, namedKey, open, RECORD_KINDS, withChecksum } from './records.ts';
 

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY_POLICY, type Policy, tokenId } from '../../../auth/policy.ts';
-import type { PolicyChange } from '../../../auth/policy-service.ts';
-import { SAMPLE_CHANGES, SAMPLE_POLICY, sampleToken } from '../../../auth/testing/sample-policy.ts';
-import { utf8 } from '../../../kernel/bytes.ts';
-import { CorruptRecordError } from '../../storage/checksum.ts';
+import { EMPTY_POLICY, type Policy, tokenId } from '../../../lib/auth/policy.ts';
+import type { PolicyChange } from '../../../lib/auth/policy-service.ts';
+import {
+  SAMPLE_CHANGES,
+  SAMPLE_POLICY,
+  sampleToken,
+} from '../../../lib/auth/testing/sample-policy.ts';
+import { utf8 } from '../../../lib/kernel/bytes.ts';
+import { CorruptRecordError } from '../../core/storage/checksum.ts';
 import { CHANGE_ID_BYTES, type ChangePolicyRequest, CONFLICT } from '../protocol.ts';
 import { MapDisk } from '../testing/map-disk.ts';
 import { decodeResult, encodeCommand } from './commands.ts';

@@ -6,11 +6,11 @@
 //
 // Invariants: the policy in memory equals the records on disk; the revision never decreases.
 
-import { EMPTY_POLICY, type Policy } from '../../../auth/policy.ts';
-import { applyChange } from '../../../auth/policy-change.ts';
-import { equalBytes } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { ApplyBatch } from '../../shard/model/state-machine.ts';
+import { EMPTY_POLICY, type Policy } from '../../../lib/auth/policy.ts';
+import { applyChange } from '../../../lib/auth/policy-change.ts';
+import { equalBytes } from '../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { ApplyBatch } from '../../core/shard/model/state-machine.ts';
 import { CHANGE_ID_BYTES, type ChangePolicyRequest, CONFLICT } from '../protocol.ts';
 import type { CommandResult } from './commands.ts';
 import {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { SAMPLE_CHANGES } from '../../../auth/testing/sample-policy.ts';
-import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { Random } from '../../../kernel/random.ts';
-import { between, chance, SeededRandom } from '../../../kernel/random.ts';
-import { CorruptRecordError } from '../../storage/checksum.ts';
+import { SAMPLE_CHANGES } from '../../../lib/auth/testing/sample-policy.ts';
+import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Random } from '../../../lib/kernel/random.ts';
+import { between, chance, SeededRandom } from '../../../lib/kernel/random.ts';
+import { CorruptRecordError } from '../../core/storage/checksum.ts';
 import { MapDisk } from '../testing/map-disk.ts';
 import type { Command } from './commands.ts';
 import { decodeResult, encodeCommand } from './commands.ts';

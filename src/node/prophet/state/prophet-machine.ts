@@ -5,16 +5,20 @@
 // Invariants: every record in memory equals the record on disk; `nextId` never decreases and
 // exceeds every known id; a shard's epoch never decreases; a removed store stays removed.
 
-import { unreachable } from '../../../kernel/assert.ts';
-import { DecodeError } from '../../../kernel/byte-codec.ts';
-import { equalBytes, view } from '../../../kernel/bytes.ts';
-import { descendsFrom } from '../../../kernel/cluster/cluster-lineage.ts';
-import { FIRST_CLUSTER_VERSION } from '../../../kernel/cluster/cluster-version.ts';
-import { isClaimed, type Membership } from '../../../kernel/cluster/membership.ts';
-import type { EntryId, ShardId, StoreId } from '../../../kernel/ids.ts';
-import { isNewerEpoch, type ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { ApplyBatch, StateMachine, StateReader } from '../../shard/model/state-machine.ts';
-import { CorruptRecordError } from '../../storage/checksum.ts';
+import { unreachable } from '../../../lib/kernel/assert.ts';
+import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
+import { equalBytes, view } from '../../../lib/kernel/bytes.ts';
+import { descendsFrom } from '../../../lib/kernel/cluster/cluster-lineage.ts';
+import { FIRST_CLUSTER_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
+import { isClaimed, type Membership } from '../../../lib/kernel/cluster/membership.ts';
+import type { EntryId, ShardId, StoreId } from '../../../lib/kernel/ids.ts';
+import { isNewerEpoch, type ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import type {
+  ApplyBatch,
+  StateMachine,
+  StateReader,
+} from '../../core/shard/model/state-machine.ts';
+import { CorruptRecordError } from '../../core/storage/checksum.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { KnownStore } from '../protocol.ts';
 import {

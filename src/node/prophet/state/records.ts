@@ -2,13 +2,18 @@
 // per store, shard and member. Every record has a version and a checksum. Decoding a corrupt record
 // throws CorruptRecordError.
 
-import { type ByteReader, ByteWriter, DecodeError, readList } from '../../../kernel/byte-codec.ts';
-import type { KeyRange } from '../../../kernel/bytes.ts';
-import { concatBytes, utf8 } from '../../../kernel/bytes.ts';
-import type { Membership } from '../../../kernel/cluster/membership.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
-import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
+import {
+  type ByteReader,
+  ByteWriter,
+  DecodeError,
+  readList,
+} from '../../../lib/kernel/byte-codec.ts';
+import type { KeyRange } from '../../../lib/kernel/bytes.ts';
+import { concatBytes, utf8 } from '../../../lib/kernel/bytes.ts';
+import type { Membership } from '../../../lib/kernel/cluster/membership.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { decodeShardMeta, encodeShardMeta } from '../../core/shard/model/shard-meta-codec.ts';
+import { checksummedRecord, readRecord } from '../../core/storage/checksum.ts';
 import type { StoreDescriptor } from '../protocol.ts';
 
 /** `draining`: replicas are moving off the store. `removed`: the store is decommissioned. */

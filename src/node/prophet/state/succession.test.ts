@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { utf8 } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { replicaOn } from '../../shard/model/shard-meta.ts';
+import { utf8 } from '../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { replicaOn } from '../../core/shard/model/shard-meta.ts';
 import { LATER, refusedWith, reportOf, Setting, settled } from '../testing/prophet-world.ts';
 import { Registrations } from './succession.ts';
 

@@ -6,10 +6,10 @@
 // Prophet's leader runs these checks before it proposes a command, not during apply, because
 // members of different releases must reach the same state.
 
-import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
-import { continuesFrom, copiedStore } from '../../../kernel/cluster/incarnation.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { StoreId } from '../../../kernel/ids.ts';
+import { EMPTY, equalBytes } from '../../../lib/kernel/bytes.ts';
+import { continuesFrom, copiedStore } from '../../../lib/kernel/cluster/incarnation.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { StoreId } from '../../../lib/kernel/ids.ts';
 import type { RegisterStoreRequest } from '../protocol.ts';
 import type { ProphetState } from './command-checks.ts';
 import { checkRegistration } from './command-checks.ts';

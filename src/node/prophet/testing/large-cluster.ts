@@ -1,12 +1,12 @@
 // Test fixture: the real Prophet with many simulated stores. They send heartbeats as
 // `prophet-client/prophet-link.ts` does, and execute the steps in the responses.
 
-import { must } from '../../../kernel/assert.ts';
-import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
-import { SeededRandom } from '../../../kernel/random.ts';
-import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
-import { replicaById, sameEpoch } from '../../shard/model/shard-meta.ts';
+import { must } from '../../../lib/kernel/assert.ts';
+import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
+import type { ReplicaId, ShardId, StoreId } from '../../../lib/kernel/ids.ts';
+import { SeededRandom } from '../../../lib/kernel/random.ts';
+import type { ReplicaDescriptor, ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { replicaById, sameEpoch } from '../../core/shard/model/shard-meta.ts';
 import { DEFAULT_PROPHET_CONFIG, LIMITS } from '../prophet-config.ts';
 import type * as protocol from '../protocol.ts';
 import { encodeCommand } from '../state/commands.ts';

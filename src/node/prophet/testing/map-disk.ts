@@ -1,7 +1,7 @@
 // Test fixture: a disk in one map, which applies every write immediately.
 
-import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../../../kernel/bytes.ts';
-import type { ApplyBatch, StateReader } from '../../shard/model/state-machine.ts';
+import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../../../lib/kernel/bytes.ts';
+import type { ApplyBatch, StateReader } from '../../core/shard/model/state-machine.ts';
 
 export class MapDisk implements ApplyBatch, StateReader {
   readonly #entries = new Map<string, { key: Uint8Array; value: Uint8Array }>();

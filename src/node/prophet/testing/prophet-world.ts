@@ -2,12 +2,12 @@
 // stores.
 
 import assert from 'node:assert/strict';
-import { EMPTY, toMapKey, utf8 } from '../../../kernel/bytes.ts';
-import type { Clock, Timer } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import type { ApplyBatch, GroupStatus } from '../../shard/model/state-machine.ts';
+import { EMPTY, toMapKey, utf8 } from '../../../lib/kernel/bytes.ts';
+import type { Clock, Timer } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import type { ApplyBatch, GroupStatus } from '../../core/shard/model/state-machine.ts';
 import type { LocalMember, MemberGroup } from '../members/local-member.ts';
 import { Prophet } from '../prophet.ts';
 import type { ProphetConfig } from '../prophet-config.ts';

@@ -2,11 +2,11 @@
 // after every step that no shard has lost its quorum.
 
 import assert from 'node:assert/strict';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import type { ShardLoad } from '../../../kernel/cluster/shard-load.ts';
-import { NO_ID } from '../../../kernel/ids.ts';
-import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import type { ShardLoad } from '../../../lib/kernel/cluster/shard-load.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
+import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
+import type { ReplicaDescriptor, ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { LoadHistory } from '../operators/load-history.ts';
 import { loadShares } from '../operators/load-ledger.ts';
 import { Operators } from '../operators/operators.ts';

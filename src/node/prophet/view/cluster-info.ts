@@ -1,11 +1,11 @@
 // The cluster as the scheduler sees it: stores with their liveness, and shards with their leader
 // and replica health. It is plain data, so every decision can be tested with a table of inputs.
 
-import type { ReadonlyIdSet } from '../../../collections/id-set.ts';
-import { must } from '../../../kernel/assert.ts';
-import type { ShardLoad } from '../../../kernel/cluster/shard-load.ts';
-import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
-import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
+import type { ReadonlyIdSet } from '../../../lib/collections/id-set.ts';
+import { must } from '../../../lib/kernel/assert.ts';
+import type { ShardLoad } from '../../../lib/kernel/cluster/shard-load.ts';
+import type { ReplicaId, ShardId, StoreId } from '../../../lib/kernel/ids.ts';
+import type { ReplicaDescriptor, ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import type { ReplicaHealth } from '../protocol.ts';
 import type { StoreLifecycle } from '../state/records.ts';
 import type { Liveness, StoreStats } from './heartbeats.ts';

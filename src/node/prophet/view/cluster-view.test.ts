@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY_POLICY } from '../../../auth/policy.ts';
-import { must } from '../../../kernel/assert.ts';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import { SeededRandom } from '../../../kernel/random.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import { EMPTY_POLICY } from '../../../lib/auth/policy.ts';
+import { must } from '../../../lib/kernel/assert.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { SeededRandom } from '../../../lib/kernel/random.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import type { ShardReport } from '../protocol.ts';
 import { FIRST_CLUSTER, type StoreRecord } from '../state/records.ts';
 import { Setting } from '../testing/prophet-world.ts';

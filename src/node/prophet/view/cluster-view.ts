@@ -1,7 +1,7 @@
 // Derives the scheduler's view from the replicated state and the heartbeats. It re-evaluates only
 // the shards that have changed, and those of a store whose state has changed.
 
-import type { ShardId, StoreId } from '../../../kernel/ids.ts';
+import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import type { ProphetState } from '../state/command-checks.ts';
 import type { StoreRecord } from '../state/records.ts';
 import { successorOf } from '../state/succession.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import type { ShardReport, StoreHeartbeatRequest } from '../protocol.ts';
 import { Heartbeats } from './heartbeats.ts';
 

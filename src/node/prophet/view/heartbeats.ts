@@ -5,11 +5,11 @@
 // Invariant: a shard's recorded term and epoch never decrease, unless no live leader confirms them
 // (see `Contradictions`).
 
-import { IdSets } from '../../../collections/id-set.ts';
-import { type DiskLevel, rejectsWrites } from '../../../kernel/cluster/disk-level.ts';
-import type { ReplicaId, ShardId, StoreId, Term } from '../../../kernel/ids.ts';
-import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
-import { isNewerEpoch, replicaById, sameMeta } from '../../shard/model/shard-meta.ts';
+import { IdSets } from '../../../lib/collections/id-set.ts';
+import { type DiskLevel, rejectsWrites } from '../../../lib/kernel/cluster/disk-level.ts';
+import type { ReplicaId, ShardId, StoreId, Term } from '../../../lib/kernel/ids.ts';
+import type { ReplicaDescriptor, ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { isNewerEpoch, replicaById, sameMeta } from '../../core/shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ReplicaHealth, ShardReport, StoreHeartbeatRequest } from '../protocol.ts';
 import { checkShard } from '../state/command-checks.ts';

@@ -2,9 +2,9 @@
 // voters. The shard's leader repeats the check with newer information. This one keeps Prophet from
 // requesting unsafe steps at all.
 
-import { unreachable } from '../../../kernel/assert.ts';
-import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
-import { replicaById } from '../../shard/model/shard-meta.ts';
+import { unreachable } from '../../../lib/kernel/assert.ts';
+import type { ReplicaDescriptor } from '../../core/shard/model/shard-meta.ts';
+import { replicaById } from '../../core/shard/model/shard-meta.ts';
 import type { Step } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo } from './cluster-info.ts';
 

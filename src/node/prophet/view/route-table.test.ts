@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, toHex, utf8, view } from '../../../kernel/bytes.ts';
-import { SeededRandom } from '../../../kernel/random.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import { EMPTY, toHex, utf8, view } from '../../../lib/kernel/bytes.ts';
+import { SeededRandom } from '../../../lib/kernel/random.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { RouteTable } from './route-table.ts';
 
 function shard(id: number, range: string, generation: number): ShardMeta {

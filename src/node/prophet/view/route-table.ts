@@ -5,11 +5,11 @@
 //
 // Invariant: pieces are in key order and never overlap.
 
-import { RangeList } from '../../../collections/range-list.ts';
-import type { KeyRange } from '../../../kernel/bytes.ts';
-import { compareBytes, EMPTY, endsAfter, isEmptyRange } from '../../../kernel/bytes.ts';
-import type { ShardMeta } from '../../shard/model/shard-meta.ts';
-import { isNewerEpoch, supersedes } from '../../shard/model/shard-meta.ts';
+import { RangeList } from '../../../lib/collections/range-list.ts';
+import type { KeyRange } from '../../../lib/kernel/bytes.ts';
+import { compareBytes, EMPTY, endsAfter, isEmptyRange } from '../../../lib/kernel/bytes.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { isNewerEpoch, supersedes } from '../../core/shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 
 export class RouteTable {

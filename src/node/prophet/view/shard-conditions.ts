@@ -1,8 +1,8 @@
 // The conditions under which a shard needs attention. A policy has no plan for a shard outside its
 // condition, so it never has to visit the others.
 
-import { rejectsWrites } from '../../../kernel/cluster/disk-level.ts';
-import { costOf } from '../../../kernel/cluster/shard-load.ts';
+import { rejectsWrites } from '../../../lib/kernel/cluster/disk-level.ts';
+import { costOf } from '../../../lib/kernel/cluster/shard-load.ts';
 import type { ClusterInfo, ShardCondition, ShardInfo, StoreInfo } from './cluster-info.ts';
 import { isDead, isFullyReplicated } from './quorum.ts';
 

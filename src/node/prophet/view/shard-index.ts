@@ -1,7 +1,7 @@
 // Indexes the shards by store and by condition. An update costs the same in a cluster of any size.
 
-import { IdSets, type ReadonlyIdSet } from '../../../collections/id-set.ts';
-import type { ShardId, StoreId } from '../../../kernel/ids.ts';
+import { IdSets, type ReadonlyIdSet } from '../../../lib/collections/id-set.ts';
+import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import type { ClusterInfo, ShardCondition, ShardInfo, Shards } from './cluster-info.ts';
 import { SHARD_CONDITIONS } from './shard-conditions.ts';
 

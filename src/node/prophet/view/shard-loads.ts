@@ -1,7 +1,7 @@
 // The last reported load of each shard. It outlives a leader change, because the new leader needs
 // a few seconds to measure it, and the shard must not look cold meanwhile.
 
-import type { ShardId } from '../../../kernel/ids.ts';
+import type { ShardId } from '../../../lib/kernel/ids.ts';
 import type { LoadReport } from '../protocol.ts';
 
 /** Two windows of a store's measurement, and a heartbeat. */

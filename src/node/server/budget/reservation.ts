@@ -2,9 +2,9 @@
 // reserves what recent results on its connection needed. A larger result that does not fit is
 // dropped, and the read runs again once that much memory is reserved. Only reads are repeated.
 
-import type { ReadBudget, WaitLimit } from '../../../kernel/budget.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import type { ReadBudget, WaitLimit } from '../../../lib/kernel/budget.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Share, Waiter } from './response-pool.ts';
 
 /** Assumed for concurrent reads of a connection that has had no result yet. */

@@ -2,13 +2,13 @@
 
 import type { Http2Session } from 'node:http2';
 import type { ServerListener } from '@grpc/grpc-js';
-import type { AccessControl, ClientConnection } from '../../../auth/access-control.ts';
-import type { Credential } from '../../../auth/credential.ts';
-import type { Requirement } from '../../../auth/policy.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { toServiceError } from '../../../wire/grpc/grpc.ts';
-import type { NewCall } from '../../../wire/grpc/grpc-host.ts';
-import { filterRequestBytes } from '../../../wire/grpc/server-internals.ts';
+import type { AccessControl, ClientConnection } from '../../../lib/auth/access-control.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import type { Requirement } from '../../../lib/auth/policy.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { toServiceError } from '../../../lib/wire/grpc/grpc.ts';
+import type { NewCall } from '../../../lib/wire/grpc/grpc-host.ts';
+import { filterRequestBytes } from '../../../lib/wire/grpc/server-internals.ts';
 
 export interface CallRule {
   readonly requirement: Requirement;

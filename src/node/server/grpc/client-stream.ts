@@ -2,31 +2,31 @@
 // service as they arrive. Responses return in any order, batched into one message per event-loop
 // tick. A client may name the session of a write, so that it can retry the write on another node.
 
-import type { AccessControl, ClientConnection } from '../../../auth/access-control.ts';
-import type { Credential } from '../../../auth/credential.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { Place } from '../../../kernel/kv/kv-types.ts';
-import type { Observer } from '../../../kernel/observer.ts';
+import type { Place } from '../../../lib/api/kv/kv-types.ts';
+import type { AccessControl, ClientConnection } from '../../../lib/auth/access-control.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
 import {
   ListLeasesResponse,
   type ScanItemInit,
   ShowLeaseResponse,
   ShowLockResponse,
-} from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
+} from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
   OperateResponseInit,
   Operation,
   OperationAnswerInit,
-} from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
-import { toErrorMessage } from '../../../wire/protobuf/error-codec.ts';
-import { fromSession } from '../../../wire/protobuf/kv-codec.ts';
-import type { OperationSlice, ReadOperation } from '../../../wire/protobuf/operation-slices.ts';
-import { toWatchResponse } from '../../../wire/protobuf/watch-codec.ts';
-import type { ClientLink, LinkEvents } from '../../../wire/streams/link.ts';
-import { ResponseQueue } from '../../../wire/streams/response-queue.ts';
-import type { KvContext } from '../../kv/kv-service.ts';
-import type { PlaceService } from '../../routing/router.ts';
+} from '../../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { toErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
+import { fromSession } from '../../../lib/wire/protobuf/kv-codec.ts';
+import type { OperationSlice, ReadOperation } from '../../../lib/wire/protobuf/operation-slices.ts';
+import { toWatchResponse } from '../../../lib/wire/protobuf/watch-codec.ts';
+import type { ClientLink, LinkEvents } from '../../../lib/wire/streams/link.ts';
+import { ResponseQueue } from '../../../lib/wire/streams/response-queue.ts';
+import type { PlaceService } from '../../core/routing/router.ts';
+import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Admission, Ticket } from '../admission.ts';
 import { authorizedPlaces } from '../authorized-kv.ts';
 import { toFailure } from '../failure.ts';

@@ -7,12 +7,12 @@ import { type TestContext, test } from 'node:test';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { until } from '../../../../test/process/until.ts';
-import { utf8 } from '../../../kernel/bytes.ts';
-import { SystemClock } from '../../../kernel/clock.ts';
-import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
-import { Operations } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
-import { toServiceError } from '../../../wire/grpc/grpc.ts';
-import { ERROR_TRAILER } from '../../../wire/protobuf/status.ts';
+import { utf8 } from '../../../lib/kernel/bytes.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import { Operations } from '../../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { toServiceError } from '../../../lib/wire/grpc/grpc.ts';
+import { ERROR_TRAILER } from '../../../lib/wire/protobuf/status.ts';
 import { type MemoryNode, startMemoryNode } from '../testing/memory-node.ts';
 
 const OPERATE = '/matrixkv.v1.Operations/Operate';

@@ -1,17 +1,17 @@
 // Maps the messages of `matrixkv.v1.KV` to calls of the KvService. It applies the same limits as
 // the HTTP API, and throws synchronously if a request exceeds them. It does not depend on grpc-js.
 
-import { onlyResult } from '../../../kernel/kv/batches.ts';
-import { onlyIncrement } from '../../../kernel/kv/counters.ts';
+import { onlyResult } from '../../../lib/api/kv/batches.ts';
+import { onlyIncrement } from '../../../lib/api/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
   CountResult,
   IncrementResult,
   WriteResult,
-} from '../../../kernel/kv/kv-types.ts';
-import { formatLeaseId, parseLeaseId } from '../../../kernel/kv/lease-id.ts';
-import type { WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
+} from '../../../lib/api/kv/kv-types.ts';
+import { formatLeaseId, parseLeaseId } from '../../../lib/api/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import type {
   BatchRequest,
   CountRequest,
@@ -29,7 +29,7 @@ import type {
   ScanRequest,
   ScanResponseInit,
   TouchRequest,
-} from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
+} from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import {
   fromBatchWrite,
   fromIncrementRequest,
@@ -38,8 +38,8 @@ import {
   fromWriteRequest,
   toGetResponse,
   toScanResponse,
-} from '../../../wire/protobuf/kv-codec.ts';
-import type { KvContext, KvService } from '../../kv/kv-service.ts';
+} from '../../../lib/wire/protobuf/kv-codec.ts';
+import type { KvContext, KvService } from '../../features/kv/kv-service.ts';
 import { type AuthorizedKvOptions, authorizedKv } from '../authorized-kv.ts';
 import { Inspection } from '../inspection.ts';
 import {

@@ -14,14 +14,14 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { service as healthService } from 'grpc-health-check';
-import type { Clock } from '../../../kernel/clock.ts';
-import { SystemClock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toServiceDefinition } from '../../../wire/grpc/grpc.ts';
-import { decodeError } from '../../../wire/protobuf/error-codec.ts';
-import { ERROR_TRAILER } from '../../../wire/protobuf/status.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
+import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { toServiceDefinition } from '../../../lib/wire/grpc/grpc.ts';
+import { decodeError } from '../../../lib/wire/protobuf/error-codec.ts';
+import { ERROR_TRAILER } from '../../../lib/wire/protobuf/status.ts';
 import type { ServerLimits } from '../limits.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { startGrpcListener } from '../testing/grpc-listener.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OperateRequest } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
+import { OperateRequest } from '../../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import { ManualClock } from '../testing/memory-services.ts';
 import { OperationFeed } from './operation-feed.ts';
 

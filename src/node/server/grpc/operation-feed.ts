@@ -2,14 +2,14 @@
 // between them. The link is paused while frames wait here, so the client feels the backpressure
 // and only the few frames that were already on their way are queued.
 
-import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import {
   decodeOperationSlice,
   type OperationSlice,
   SLICE_COST,
-} from '../../../wire/protobuf/operation-slices.ts';
-import type { Link } from '../../../wire/streams/link.ts';
+} from '../../../lib/wire/protobuf/operation-slices.ts';
+import type { Link } from '../../../lib/wire/streams/link.ts';
 
 export interface OperationFeedOptions {
   readonly clock: Clock;

@@ -2,11 +2,11 @@
 // message is buffered, and bytes count against the budget as they arrive and as they are
 // decompressed.
 
-import { DecodeError } from '../../../kernel/byte-codec.ts';
-import type { MatrixError } from '../../../kernel/errors.ts';
-import { compressionOf, decompress } from '../../../wire/grpc/decompress.ts';
-import type { Status } from '../../../wire/protobuf/status.ts';
-import { HEAD_BYTES, MESSAGE_BYTES_MAX } from '../../../wire/streams/frame-reader.ts';
+import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
+import type { MatrixError } from '../../../lib/kernel/errors.ts';
+import { compressionOf, decompress } from '../../../lib/wire/grpc/decompress.ts';
+import type { Status } from '../../../lib/wire/protobuf/status.ts';
+import { HEAD_BYTES, MESSAGE_BYTES_MAX } from '../../../lib/wire/streams/frame-reader.ts';
 import type { Ticket } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 import { Pieces } from '../pieces.ts';

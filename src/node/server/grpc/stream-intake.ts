@@ -1,8 +1,8 @@
 // Counts a large message against the budget while it arrives on a client stream, and rejects the
 // operations that were discarded without being buffered.
 
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { DiscardedField, HeldMemory, Intake } from '../../../wire/streams/link.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { DiscardedField, HeldMemory, Intake } from '../../../lib/wire/streams/link.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 

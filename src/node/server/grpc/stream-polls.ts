@@ -1,12 +1,12 @@
 // The watch polls of one client stream. They wait far longer than other operations, so they take
 // watcher slots, end with the stream, and are not counted as requests.
 
-import type { Credential } from '../../../auth/credential.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
-import type { PollRequest } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
-import { fromWatchRequest } from '../../../wire/protobuf/watch-codec.ts';
-import type { KvContext } from '../../kv/kv-service.ts';
+import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { PollRequest } from '../../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import { fromWatchRequest } from '../../../lib/wire/protobuf/watch-codec.ts';
+import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
 import { DISCONNECTED, type WatchPoller } from '../watch-poller.ts';
 

@@ -3,10 +3,10 @@
 
 import type { ServerHttp2Stream } from 'node:http2';
 import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
-import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
-import type { NewCall } from '../../../wire/grpc/grpc-host.ts';
-import { filterRequestBytes } from '../../../wire/grpc/server-internals.ts';
-import type { Status } from '../../../wire/protobuf/status.ts';
+import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import type { NewCall } from '../../../lib/wire/grpc/grpc-host.ts';
+import { filterRequestBytes } from '../../../lib/wire/grpc/server-internals.ts';
+import type { Status } from '../../../lib/wire/protobuf/status.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { RequestMeter } from '../request-metrics.ts';
 import { type MessageLimit, ProtocolError, RequestMessage } from './request-message.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import { SystemClock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
+import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { Admission } from '../admission.ts';
 import { Reservation } from '../budget/reservation.ts';
 import { DEFAULT_SERVER_LIMITS as limits } from '../limits.ts';

@@ -1,12 +1,12 @@
 // Runs one unary gRPC call: bounds its deadline, and converts any thrown value into an error
 // response.
 
-import type { Credential } from '../../../auth/credential.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { Observer } from '../../../kernel/observer.ts';
-import type { Method } from '../../../wire/protobuf/service.ts';
-import type { KvContext } from '../../kv/kv-service.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
+import type { Method } from '../../../lib/wire/protobuf/service.ts';
+import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Client, credentials, status } from '@grpc/grpc-js';
-import { utf8 } from '../../../kernel/bytes.ts';
-import { WATCH_TOKEN_LENGTH_MAX } from '../../../kernel/kv/kv-limits.ts';
+import { WATCH_TOKEN_LENGTH_MAX } from '../../../lib/api/kv/kv-limits.ts';
+import { utf8 } from '../../../lib/kernel/bytes.ts';
 import type { ServerLimits } from '../limits.ts';
 import { startMemoryNode } from '../testing/memory-node.ts';
 import { eventually, openGrpcWatch } from '../testing/watch-clients.ts';

@@ -2,11 +2,11 @@
 
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import type { ServerWritableStream } from '@grpc/grpc-js';
-import type { Credential } from '../../../auth/credential.ts';
-import type { MatrixError } from '../../../kernel/errors.ts';
-import { WatchRequest, WatchResponse } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toServiceError } from '../../../wire/grpc/grpc.ts';
-import { fromWatchRequest, toWatchResponse } from '../../../wire/protobuf/watch-codec.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import type { MatrixError } from '../../../lib/kernel/errors.ts';
+import { WatchRequest, WatchResponse } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { toServiceError } from '../../../lib/wire/grpc/grpc.ts';
+import { fromWatchRequest, toWatchResponse } from '../../../lib/wire/protobuf/watch-codec.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { toFailure } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';

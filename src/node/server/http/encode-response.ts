@@ -1,7 +1,7 @@
 // Encodes a response as HTTP/1.1, exactly as Node's server would.
 
 import { STATUS_CODES } from 'node:http';
-import { EMPTY } from '../../../kernel/bytes.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import type { RouteResponse } from '../routes/route.ts';
 
 /**

@@ -4,9 +4,9 @@
 // is denied or exceeds the memory budget. The rules for those cases therefore exist in one place.
 
 import type { Socket } from 'node:net';
-import type { Credential } from '../../../auth/credential.ts';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { type Clock, every, type Timer } from '../../../lib/kernel/clock.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';

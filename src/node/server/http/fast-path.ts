@@ -4,7 +4,7 @@
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Clock, every, formatHttpDate, type Timer } from '../../../kernel/clock.ts';
+import { type Clock, every, formatHttpDate, type Timer } from '../../../lib/kernel/clock.ts';
 import type { Account } from '../admission.ts';
 import type { Route } from '../routes/route.ts';
 import type { RouteMatcher } from '../routes/route-matcher.ts';

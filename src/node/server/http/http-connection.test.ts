@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { after, test } from 'node:test';
-import { SystemClock } from '../../../kernel/clock.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
 import {
   type MemoryNode,
   type MemoryNodeOptions,

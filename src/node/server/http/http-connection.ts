@@ -11,9 +11,9 @@
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { must } from '../../../kernel/assert.ts';
-import type { Clock, Timer } from '../../../kernel/clock.ts';
-import { every } from '../../../kernel/clock.ts';
+import { must } from '../../../lib/kernel/assert.ts';
+import type { Clock, Timer } from '../../../lib/kernel/clock.ts';
+import { every } from '../../../lib/kernel/clock.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
 import { type ClosesIdle, IDLE_MS } from './idle-connections.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import { AssertionError } from '../../../kernel/assert.ts';
-import { SystemClock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { Observer } from '../../../kernel/observer.ts';
-import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
+import { AssertionError } from '../../../lib/kernel/assert.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { EMPTY_KEYSPACES } from '../testing/empty-keyspaces.ts';
 import { EMPTY_RESTORE } from '../testing/empty-restore.ts';

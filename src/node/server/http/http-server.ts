@@ -12,10 +12,10 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createListener, type Server as Listener } from 'node:net';
-import type { AccessControl } from '../../../auth/access-control.ts';
-import { messageOf, systemCodeOf } from '../../../kernel/error-text.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { HostPort } from '../../../kernel/quantity.ts';
+import type { AccessControl } from '../../../lib/auth/access-control.ts';
+import { messageOf, systemCodeOf } from '../../../lib/kernel/error-text.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { HostPort } from '../../../lib/kernel/quantity.ts';
 import { Admission } from '../admission.ts';
 import { authorizedKv } from '../authorized-kv.ts';
 import { waitAtMost } from '../failure.ts';

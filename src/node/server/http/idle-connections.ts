@@ -1,6 +1,6 @@
 // Evicts idle connections when a connection limit is reached.
 
-import type { Clock } from '../../../kernel/clock.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
 
 /** A connection that is idle for this long may be evicted. Its client can reconnect. */
 export const IDLE_MS = 5_000;

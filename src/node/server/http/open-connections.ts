@@ -4,8 +4,8 @@
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
-import type { Clock } from '../../../kernel/clock.ts';
-import type { Observer } from '../../../kernel/observer.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
 
 export interface OpenConnectionsOptions {
   /** The file descriptor limit of the process, or Infinity if it has none. */

@@ -2,7 +2,7 @@
 // unknown length nor one that was only announced locks out other requests (lesson 18).
 
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Ticket } from '../admission.ts';
 import { Pieces } from '../pieces.ts';
 

@@ -4,10 +4,10 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Credential } from '../../../auth/credential.ts';
-import { must } from '../../../kernel/assert.ts';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import { invalid, MatrixError } from '../../../kernel/errors.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import { must } from '../../../lib/kernel/assert.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Account, Admission, Ticket } from '../admission.ts';
 import { errorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';

@@ -2,7 +2,7 @@
 // most streams end only with an error.
 
 import type { ServerResponse } from 'node:http';
-import type { Clock } from '../../../kernel/clock.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { RouteResponse } from '../routes/route.ts';
 import { DISCONNECTED } from '../watch-poller.ts';

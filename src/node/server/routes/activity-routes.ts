@@ -1,15 +1,15 @@
 // What the cluster is doing: Prophet's recent events, and the request totals of all nodes.
 
-import { formatTime } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { NO_ID } from '../../../kernel/ids.ts';
-import type { AdminService } from '../../admin/admin-service.ts';
+import { formatTime } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
 import {
   BEFORE_ALL_EVENTS,
   type ClusterEvent,
   EVENTS_MAX,
   type EventPosition,
 } from '../../prophet/events/event-log.ts';
+import type { AdminService } from '../admin/admin-service.ts';
 import { REQUEST_SECONDS } from '../request-metrics.ts';
 import { GET, jsonResponse, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 

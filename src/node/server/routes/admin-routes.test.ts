@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, keyAfter, utf8 } from '../../../kernel/bytes.ts';
-import type { JsonObject } from '../../../kernel/json-reader.ts';
-import { keyspaceKey } from '../../../kernel/keyspace/keyspace-name.ts';
-import { NATIVE_END } from '../../../kernel/kv/native-range.ts';
+import { keyspaceKey } from '../../../lib/api/keyspace/keyspace-name.ts';
+import { NATIVE_END } from '../../../lib/api/kv/native-range.ts';
+import { EMPTY, keyAfter, utf8 } from '../../../lib/kernel/bytes.ts';
+import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
 import { startTestServer } from '../testing/memory-services.ts';
 
 const post = (body?: string): RequestInit => ({ method: 'POST', body: body ?? null });

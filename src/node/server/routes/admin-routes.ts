@@ -1,10 +1,10 @@
 // The admin API, for people and the Kubernetes operator: the status of the cluster, its stores and
 // shards, draining a store, splitting a shard, and transferring leadership.
 
-import { MatrixError } from '../../../kernel/errors.ts';
-import { NO_ID } from '../../../kernel/ids.ts';
-import { describeKey } from '../../../kernel/kv/batches.ts';
-import type { AdminService, ShardView } from '../../admin/admin-service.ts';
+import { describeKey } from '../../../lib/api/kv/batches.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
+import type { AdminService, ShardView } from '../admin/admin-service.ts';
 import { checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson } from './input/byte-text.ts';
 import { checkAdminBody } from './input/ignored-restrictions.ts';

@@ -1,9 +1,9 @@
 // `/v1/batch`: several writes and checks, applied atomically. `batch-json.ts` reads the body.
 
-import { MatrixError } from '../../../kernel/errors.ts';
-import { describeRejection } from '../../../kernel/kv/batches.ts';
-import type { BatchResult } from '../../../kernel/kv/kv-types.ts';
-import type { KvService } from '../../kv/kv-service.ts';
+import { describeRejection } from '../../../lib/api/kv/batches.ts';
+import type { BatchResult } from '../../../lib/api/kv/kv-types.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
 import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
 import { errorResponse } from './http-errors.ts';
 import { batchResultToJson, parseBatch } from './input/batch-json.ts';

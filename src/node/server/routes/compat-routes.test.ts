@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { queryObjects } from 'node:v8';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { startTestServer } from '../testing/memory-services.ts';
 
 const post = (body: BodyInit): RequestInit => ({ method: 'POST', body });

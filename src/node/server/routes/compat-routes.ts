@@ -2,13 +2,13 @@
 // three ways: a malformed body writes nothing, `found` distinguishes a missing key from an empty
 // value, and a failure has an error status instead of 200.
 
-import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { JsonObject } from '../../../kernel/json-reader.ts';
-import { describeVersion, type WriteResult } from '../../../kernel/kv/kv-types.ts';
-import { rejectIgnoredRestrictions } from '../../../kernel/kv/restrictions.ts';
-import type { AdminService, ShardView } from '../../admin/admin-service.ts';
-import type { KvService } from '../../kv/kv-service.ts';
+import { describeVersion, type WriteResult } from '../../../lib/api/kv/kv-types.ts';
+import { rejectIgnoredRestrictions } from '../../../lib/api/kv/restrictions.ts';
+import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
+import type { AdminService, ShardView } from '../admin/admin-service.ts';
 import {
   checkKey,
   checkValue,

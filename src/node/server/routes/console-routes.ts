@@ -6,8 +6,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { reasonOf } from '../../../kernel/error-text.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { reasonOf } from '../../../lib/kernel/error-text.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import {
   emptyResponse,
   type Headers,

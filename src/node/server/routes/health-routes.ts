@@ -2,8 +2,8 @@
 // metrics for Prometheus. These routes are served from memory and bypass the memory budget, because
 // Kubernetes would kill an overloaded node that failed its probes.
 
-import { formatTime } from '../../../kernel/clock.ts';
-import type { AdminService, Health, TlsHealth } from '../../admin/admin-service.ts';
+import { formatTime } from '../../../lib/kernel/clock.ts';
+import type { AdminService, Health, TlsHealth } from '../admin/admin-service.ts';
 import {
   jsonResponse,
   PROBE,

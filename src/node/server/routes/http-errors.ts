@@ -1,8 +1,8 @@
 // Builds error responses. Every error is JSON of the form `{error, code, retry, outcome}`: a
 // readable message, a stable code, retry advice, and whether a write may have been applied.
 
-import type { ErrorCode, Outcome } from '../../../kernel/errors.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
+import type { ErrorCode, Outcome } from '../../../lib/kernel/errors.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { RouteResponse } from './route.ts';
 import { emptyResponse, jsonResponse } from './route.ts';
 

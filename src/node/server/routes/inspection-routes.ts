@@ -1,9 +1,9 @@
 // The routes that list leases, and show a lease or a lock. Bytes are encoded as in `byte-text.ts`.
 
-import { EMPTY } from '../../../kernel/bytes.ts';
-import { invalid } from '../../../kernel/errors.ts';
-import type { LeaseStatus } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import type { KvService } from '../../kv/kv-service.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
+import type { LeaseStatus } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
 import { Inspection } from '../inspection.ts';
 import { checkScanLimit, SCAN_LIMIT_DEFAULT } from '../limits.ts';
 import { bytesToJson, type Encoding, encodingIn } from './input/byte-text.ts';

@@ -1,21 +1,21 @@
 // `/v1/keyspaces` administers the keyspaces of the etcd API, and carries their backups and copies.
 
-import { DecodeError } from '../../../kernel/byte-codec.ts';
-import { invalid, MatrixError } from '../../../kernel/errors.ts';
-import { isObject, type JsonObject } from '../../../kernel/json-reader.ts';
 import {
   CONTENT_BYTES_MAX,
   decodeKeyspaceContent,
   encodeKeyspaceLeases,
   encodeKeyspacePage,
-} from '../../../kernel/keyspace/keyspace-codec.ts';
+} from '../../../lib/api/keyspace/keyspace-codec.ts';
 import type {
   KeyspaceContent,
   KeyspaceCursor,
   KeyspaceImport,
   KeyspaceService,
   KeyspaceSettings,
-} from '../../../kernel/keyspace/keyspace-service.ts';
+} from '../../../lib/api/keyspace/keyspace-service.ts';
+import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
+import { isObject, type JsonObject } from '../../../lib/kernel/json-reader.ts';
 import { checkBound } from '../limits.ts';
 import { allowFields, parseJsonObject, stringField } from './input/json-body.ts';
 import {

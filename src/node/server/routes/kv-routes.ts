@@ -1,14 +1,14 @@
 // `/v1/kv/{key}`: reads, writes and deletes one key. The body is the raw value, whatever its
 // content type. The key is the rest of the path as percent-encoded bytes, and may contain slashes.
 
-import { MatrixError } from '../../../kernel/errors.ts';
 import {
   describeVersion,
   type Lifetime,
   type RemainingLifetime,
-} from '../../../kernel/kv/kv-types.ts';
-import { parseLeaseId } from '../../../kernel/kv/lease-id.ts';
-import type { KvService } from '../../kv/kv-service.ts';
+} from '../../../lib/api/kv/kv-types.ts';
+import { parseLeaseId } from '../../../lib/api/kv/lease-id.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
 import type { ServerLimits } from '../limits.ts';
 import { checkKey, checkLifetime, checkValue } from '../limits.ts';
 import { errorResponse } from './http-errors.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KEY_BYTES_MAX, LEASE_TTL_MS_MAX, TTL_MS_MAX } from '../../../kernel/kv/kv-limits.ts';
+import { KEY_BYTES_MAX, LEASE_TTL_MS_MAX, TTL_MS_MAX } from '../../../lib/api/kv/kv-limits.ts';
 import { startTestServer, type TestServer } from '../testing/memory-services.ts';
 
 function post({ fetch }: TestServer, path: string, body?: object): Promise<Response> {

@@ -1,7 +1,7 @@
 // `/v1/leases`: grants, renews and revokes leases. The name is encoded as in `byte-text.ts`.
 
-import { formatLeaseId, type LeaseId, parseLeaseId } from '../../../kernel/kv/lease-id.ts';
-import type { KvService, Lease } from '../../kv/kv-service.ts';
+import { formatLeaseId, type LeaseId, parseLeaseId } from '../../../lib/api/kv/lease-id.ts';
+import type { KvService, Lease } from '../../features/kv/kv-service.ts';
 import { checkGrant, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson } from './input/byte-text.ts';
 import { allowFields, idField, parseJsonObject } from './input/json-body.ts';

@@ -1,10 +1,10 @@
 // Requests that change Prophet's membership (ADR 0041). They respond with 202 once Prophet has
 // committed the request; `GET /v1/cluster` shows the progress.
 
-import { NODE_NAME, readHostPort } from '../../../kernel/cluster/node-names.ts';
-import { invalid } from '../../../kernel/errors.ts';
-import { formatHostPort } from '../../../kernel/quantity.ts';
-import type { AdminService } from '../../admin/admin-service.ts';
+import { NODE_NAME, readHostPort } from '../../../lib/kernel/cluster/node-names.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
+import { formatHostPort } from '../../../lib/kernel/quantity.ts';
+import type { AdminService } from '../admin/admin-service.ts';
 import { allowFields, flagField, parseJsonObject, stringField } from './input/json-body.ts';
 import {
   DELETE,

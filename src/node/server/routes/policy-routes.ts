@@ -1,15 +1,15 @@
 // Requests that list and change roles, users and API tokens. They also work without `--auth`, so
 // that an administrator can prepare the policy before the nodes enforce it.
 
-import { tokenId } from '../../../auth/policy.ts';
-import { applyChange, requireUser } from '../../../auth/policy-change.ts';
-import { checkChange, checkName } from '../../../auth/policy-limits.ts';
-import type { PolicyChange, PolicyService } from '../../../auth/policy-service.ts';
-import { deletionOf, hasOwnRole, revocationOf } from '../../../auth/user-changes.ts';
-import { must } from '../../../kernel/assert.ts';
-import { formatTime } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { JsonObject } from '../../../kernel/json-reader.ts';
+import { tokenId } from '../../../lib/auth/policy.ts';
+import { applyChange, requireUser } from '../../../lib/auth/policy-change.ts';
+import { checkChange, checkName } from '../../../lib/auth/policy-limits.ts';
+import type { PolicyChange, PolicyService } from '../../../lib/auth/policy-service.ts';
+import { deletionOf, hasOwnRole, revocationOf } from '../../../lib/auth/user-changes.ts';
+import { must } from '../../../lib/kernel/assert.ts';
+import { formatTime } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
 import {
   parsePermissions,
   parseRevocation,

@@ -1,11 +1,11 @@
 // `/v1/restore`: the calls through which `mkv restore` fills a new cluster. All are idempotent.
 
-import type { Policy } from '../../../auth/policy.ts';
-import { POLICY_LIMITS } from '../../../auth/policy-limits.ts';
-import { readPolicyJson } from '../../../backup/api/policy-json.ts';
-import { type RestoreService, SPLIT_KEYS_MAX } from '../../../backup/api/restore-service.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { numberIn } from '../../../kernel/json-reader.ts';
+import type { Policy } from '../../../lib/auth/policy.ts';
+import { POLICY_LIMITS } from '../../../lib/auth/policy-limits.ts';
+import { readPolicyJson } from '../../../lib/backup/api/policy-json.ts';
+import { type RestoreService, SPLIT_KEYS_MAX } from '../../../lib/backup/api/restore-service.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { numberIn } from '../../../lib/kernel/json-reader.ts';
 import { ENTRY_BYTES_CEILING, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson, bytesToJson } from './input/byte-text.ts';
 import { allowFields, flagField, objectsField, parseJsonObject } from './input/json-body.ts';

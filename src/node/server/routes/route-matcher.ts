@@ -1,6 +1,6 @@
 // Finds the route of a request in the route table, for the fast path and for Node's HTTP server.
 
-import { MatrixError } from '../../../kernel/errors.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { optionsResponse, unknownPathResponse, wrongMethodResponse } from './http-errors.ts';
 import { KEY_PATH, KV_PREFIX } from './kv-routes.ts';
 import type { Route, RouteResponse } from './route.ts';

@@ -2,12 +2,12 @@
 // deadline, calls the handler, records metrics and the audit line, and converts any failure into an
 // error response.
 
-import type { AccessControl, ClientConnection } from '../../../auth/access-control.ts';
-import type { ClientSocket } from '../../../auth/caller.ts';
-import type { Credential } from '../../../auth/credential.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { invalid, MatrixError } from '../../../kernel/errors.ts';
-import type { Observer, Series } from '../../../kernel/observer.ts';
+import type { AccessControl, ClientConnection } from '../../../lib/auth/access-control.ts';
+import type { ClientSocket } from '../../../lib/auth/caller.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Observer, Series } from '../../../lib/kernel/observer.ts';
 import type { Ticket } from '../admission.ts';
 import { NOT_YET } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';

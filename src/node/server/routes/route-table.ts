@@ -1,15 +1,15 @@
 // The route table: all routes of the HTTP API in one list.
 
 import { readFile } from 'node:fs/promises';
-import type { PolicyService } from '../../../auth/policy-service.ts';
-import type { RestoreService } from '../../../backup/api/restore-service.ts';
-import type { SnapshotService } from '../../../backup/api/snapshot-service.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { KeyspaceService } from '../../../kernel/keyspace/keyspace-service.ts';
-import type { Observer } from '../../../kernel/observer.ts';
-import type { AdminService } from '../../admin/admin-service.ts';
-import type { KvService } from '../../kv/kv-service.ts';
+import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
+import type { PolicyService } from '../../../lib/auth/policy-service.ts';
+import type { RestoreService } from '../../../lib/backup/api/restore-service.ts';
+import type { SnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
+import type { AdminService } from '../admin/admin-service.ts';
 import type { ServerLimits } from '../limits.ts';
 import { activityRoutes } from './activity-routes.ts';
 import { adminRoutes } from './admin-routes.ts';

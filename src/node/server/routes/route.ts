@@ -1,11 +1,11 @@
 // The types between the HTTP server and the handlers: route, request and response. A handler is a
 // function from request to response, and never reads or writes a socket.
 
-import type { ClientSocket } from '../../../auth/caller.ts';
-import type { Credential } from '../../../auth/credential.ts';
-import type { Requirement } from '../../../auth/policy.ts';
-import type { ErrorCode, MatrixError } from '../../../kernel/errors.ts';
-import type { KvContext } from '../../kv/kv-service.ts';
+import type { ClientSocket } from '../../../lib/auth/caller.ts';
+import type { Credential } from '../../../lib/auth/credential.ts';
+import type { Requirement } from '../../../lib/auth/policy.ts';
+import type { ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { KvOperation } from '../operations.ts';
 import type { Query } from './input/query.ts';

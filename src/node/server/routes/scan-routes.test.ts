@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SystemClock } from '../../../kernel/clock.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
 import type { TestServer } from '../testing/memory-services.ts';
 import { startTestServer } from '../testing/memory-services.ts';
 

@@ -2,14 +2,20 @@
 // counts its keys, and `/v1/range?...` deletes them. The range that the service receives is the
 // intersection of `prefix`, `start`, `end` and the continuation token.
 
-import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
-import type { KeyRange } from '../../../kernel/bytes.ts';
-import { EMPTY, intersectRanges, isEmptyRange, prefixEnd, view } from '../../../kernel/bytes.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { invalid, type MatrixError } from '../../../kernel/errors.ts';
-import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv/kv-types.ts';
-import { RangeDeletion } from '../../../kernel/kv/range-deletion.ts';
-import type { KvContext, KvService } from '../../kv/kv-service.ts';
+import type { CountResult, ScanItem, ScanResult } from '../../../lib/api/kv/kv-types.ts';
+import { RangeDeletion } from '../../../lib/api/kv/range-deletion.ts';
+import { ByteReader, ByteWriter, DecodeError } from '../../../lib/kernel/byte-codec.ts';
+import type { KeyRange } from '../../../lib/kernel/bytes.ts';
+import {
+  EMPTY,
+  intersectRanges,
+  isEmptyRange,
+  prefixEnd,
+  view,
+} from '../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { invalid, type MatrixError } from '../../../lib/kernel/errors.ts';
+import type { KvContext, KvService } from '../../features/kv/kv-service.ts';
 import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '../limits.ts';
 import type { Encoding } from './input/byte-text.ts';
 import { bytesToJson, encodingIn } from './input/byte-text.ts';

@@ -1,9 +1,13 @@
 // How the lists of shards present their bounds. Those above the native keys have kilobytes and mean
 // nothing to a user, so a list names the keyspace instead (ADR 0060).
 
-import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
-import { isKeyspaceName, keyspaceKey, keyspaceOf } from '../../../kernel/keyspace/keyspace-name.ts';
-import { isReserved, NATIVE_END, nativeRange } from '../../../kernel/kv/native-range.ts';
+import {
+  isKeyspaceName,
+  keyspaceKey,
+  keyspaceOf,
+} from '../../../lib/api/keyspace/keyspace-name.ts';
+import { isReserved, NATIVE_END, nativeRange } from '../../../lib/api/kv/native-range.ts';
+import { type KeyRange, keyAfter } from '../../../lib/kernel/bytes.ts';
 import { checkBound } from '../limits.ts';
 import { bytesToJson } from './input/byte-text.ts';
 import { decodeScanToken, encodeScanToken } from './scan-routes.ts';

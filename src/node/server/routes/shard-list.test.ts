@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
+import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
 import { MemoryAdmin } from '../testing/memory-services.ts';
 import { allShardsResponse } from './shard-list.ts';
 

@@ -1,9 +1,9 @@
 // Responds with a list of shards. A list of all shards is fetched and serialized page by page,
 // because serializing 100,000 at once would block the event loop for most of a second.
 
-import { compareBytes, EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import type { AdminService, ShardQuery, ShardView } from '../../admin/admin-service.ts';
-import type { KvContext } from '../../kv/kv-service.ts';
+import { compareBytes, EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
+import type { KvContext } from '../../features/kv/kv-service.ts';
+import type { AdminService, ShardQuery, ShardView } from '../admin/admin-service.ts';
 import { jsonResponse, type RouteResponse } from './route.ts';
 
 export const SHARDS_PER_PAGE_MAX = 1000;

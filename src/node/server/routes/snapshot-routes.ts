@@ -1,23 +1,23 @@
 // `/v1/snapshots` takes and reads the snapshots of the whole cluster from which `mkv backup` works.
 
-import { readWithinBudget } from '../../../backup/api/page-budget.ts';
+import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
+import { readWithinBudget } from '../../../lib/backup/api/page-budget.ts';
 import {
   ACCEPT_KEYSPACES_HEADER,
   checkClientReads,
   DONE_SHARDS_MAX,
   encodePage,
   snapshotToJson,
-} from '../../../backup/api/snapshot-codec.ts';
+} from '../../../lib/backup/api/snapshot-codec.ts';
 import {
   PAUSE_MS_MAX,
   type SnapshotRequest,
   type SnapshotService,
-} from '../../../backup/api/snapshot-service.ts';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import { invalid, MatrixError } from '../../../kernel/errors.ts';
-import type { ShardId } from '../../../kernel/ids.ts';
-import type { JsonObject } from '../../../kernel/json-reader.ts';
-import type { KeyspaceService } from '../../../kernel/keyspace/keyspace-service.ts';
+} from '../../../lib/backup/api/snapshot-service.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
+import type { ShardId } from '../../../lib/kernel/ids.ts';
+import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
 import { checkBound } from '../limits.ts';
 import { allowFields, flagField, idField, parseJsonObject } from './input/json-body.ts';
 import { parseInteger } from './input/query.ts';

@@ -1,9 +1,9 @@
 // `/v1/increment` and `/v1/touch`: writes of one key that send no value. Each is a batch of one.
 
-import { MatrixError } from '../../../kernel/errors.ts';
-import { onlyResult } from '../../../kernel/kv/batches.ts';
-import { onlyIncrement } from '../../../kernel/kv/counters.ts';
-import type { KvService } from '../../kv/kv-service.ts';
+import { onlyResult } from '../../../lib/api/kv/batches.ts';
+import { onlyIncrement } from '../../../lib/api/kv/counters.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
 import { checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { parseIncrement, parseTouch } from './input/batch-json.ts';
 import { parseJsonObject } from './input/json-body.ts';

@@ -1,6 +1,7 @@
 // `/v1/watch`: streams the changes of a key, a prefix or a range, as lines of JSON or as
 // server-sent events. POST takes the parameters of GET as JSON, for tokens too long for a URL.
 
+import type { WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import {
   EMPTY,
   intersectRanges,
@@ -8,12 +9,11 @@ import {
   keyAfter,
   prefixEnd,
   utf8,
-} from '../../../kernel/bytes.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { WatchResult } from '../../../kernel/kv/watch-types.ts';
-import type { Observer } from '../../../kernel/observer.ts';
-import type { KvService } from '../../kv/kv-service.ts';
+} from '../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
 import { checkBound, checkKey, checkWatch, WATCH_BODY_BYTES_MAX } from '../limits.ts';
 import { WatchPoller } from '../watch-poller.ts';
 import { WatchStream, type WatchStreamPorts } from '../watch-stream.ts';

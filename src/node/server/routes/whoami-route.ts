@@ -1,6 +1,6 @@
 // `/v1/auth/whoami`: tells a client who this node takes it for, and what it may do.
 
-import { formatTime } from '../../../kernel/clock.ts';
+import { formatTime } from '../../../lib/kernel/clock.ts';
 import { permissionToJson } from './input/policy-json.ts';
 import { jsonResponse, PROBE, type Route } from './route.ts';
 

@@ -1,8 +1,8 @@
 // The cluster that `MemoryAdmin` reports.
 
-import { EMPTY } from '../../../kernel/bytes.ts';
-import type { ClusterView, ShardView, StoreView } from '../../admin/admin-service.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import type { ClusterEvent } from '../../prophet/events/event-log.ts';
+import type { ClusterView, ShardView, StoreView } from '../admin/admin-service.ts';
 
 export const SHARD: ShardView = {
   id: 2,

@@ -4,7 +4,7 @@ import {
   DEFAULT_KEYSPACE_SETTINGS,
   type KeyspaceService,
   type KeyspaceStatus,
-} from '../../../kernel/keyspace/keyspace-service.ts';
+} from '../../../lib/api/keyspace/keyspace-service.ts';
 
 const accept = async (): Promise<void> => {};
 

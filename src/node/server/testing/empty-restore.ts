@@ -1,6 +1,6 @@
 // The restore service of an empty cluster that accepts every call, for tests of the HTTP layer.
 
-import type { RestoreService } from '../../../backup/api/restore-service.ts';
+import type { RestoreService } from '../../../lib/backup/api/restore-service.ts';
 
 const accept = async (): Promise<void> => {};
 

@@ -2,8 +2,8 @@
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
-import { GrpcHost } from '../../../wire/grpc/grpc-host.ts';
-import { STREAM_OPTIONS } from '../../../wire/grpc/grpc-streams.ts';
+import { GrpcHost } from '../../../lib/wire/grpc/grpc-host.ts';
+import { STREAM_OPTIONS } from '../../../lib/wire/grpc/grpc-streams.ts';
 
 export interface GrpcListener {
   readonly host: GrpcHost;

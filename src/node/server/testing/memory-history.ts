@@ -1,10 +1,10 @@
 // The changes of a `MemoryKv`, and the polls that wait for them. A token is a count of changes.
 
-import { rangeContains } from '../../../kernel/bytes.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import type { WatchEvent, WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
-import type { KvContext } from '../../kv/kv-service.ts';
+import type { WatchEvent, WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
+import { rangeContains } from '../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { KvContext } from '../../features/kv/kv-service.ts';
 
 const RESULT_BYTES = 2 ** 20;
 

@@ -1,23 +1,23 @@
 // The client-facing side of a node for tests: all protocols on one real port, backed by keys in
 // memory instead of a cluster.
 
-import type { AccessControl } from '../../../auth/access-control.ts';
-import type { SnapshotService } from '../../../backup/api/snapshot-service.ts';
-import { EMPTY } from '../../../kernel/bytes.ts';
-import type { Clock } from '../../../kernel/clock.ts';
-import { SystemClock } from '../../../kernel/clock.ts';
-import type { KeyspaceService } from '../../../kernel/keyspace/keyspace-service.ts';
-import { type Metrics, NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../wire/streams/link.ts';
+import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
+import type { AccessControl } from '../../../lib/auth/access-control.ts';
+import type { SnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { type Metrics, NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../lib/wire/streams/link.ts';
 import {
   ANONYMOUS_LIMITS,
   AnonymousConnections,
   type AnonymousLimits,
-} from '../../../wire/tcp/anonymous-connections.ts';
-import type { ProtocolDetector } from '../../../wire/tcp/first-bytes.ts';
-import type { KvService } from '../../kv/kv-service.ts';
-import type { PeerSecurity } from '../../transport/peer-security.ts';
-import { TcpWire } from '../../transport/tcp-wire.ts';
+} from '../../../lib/wire/tcp/anonymous-connections.ts';
+import type { ProtocolDetector } from '../../../lib/wire/tcp/first-bytes.ts';
+import type { PeerSecurity } from '../../core/transport/peer-security.ts';
+import { TcpWire } from '../../core/transport/tcp-wire.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
 import { Admission } from '../admission.ts';
 import { ClientStream } from '../grpc/client-stream.ts';
 import { GrpcKv } from '../grpc/grpc-kv.ts';

@@ -1,8 +1,8 @@
 // A policy in memory, for tests of the APIs. It applies changes by the same rules as Prophet, and
 // is also the source that a server checks requests against.
 
-import { EMPTY_POLICY, type Policy } from '../../../auth/policy.ts';
-import { applyChange } from '../../../auth/policy-change.ts';
+import { EMPTY_POLICY, type Policy } from '../../../lib/auth/policy.ts';
+import { applyChange } from '../../../lib/auth/policy-change.ts';
 import type {
   AuthStatus,
   ChangeResult,
@@ -10,11 +10,11 @@ import type {
   PolicyChange,
   PolicyService,
   TokenRequest,
-} from '../../../auth/policy-service.ts';
-import type { PolicySource } from '../../../auth/policy-source.ts';
-import { createTokenSecret, hashToken } from '../../../auth/token-secret.ts';
-import { type Clock, SystemClock } from '../../../kernel/clock.ts';
-import { SystemRandom } from '../../../kernel/random.ts';
+} from '../../../lib/auth/policy-service.ts';
+import type { PolicySource } from '../../../lib/auth/policy-source.ts';
+import { createTokenSecret, hashToken } from '../../../lib/auth/token-secret.ts';
+import { type Clock, SystemClock } from '../../../lib/kernel/clock.ts';
+import { SystemRandom } from '../../../lib/kernel/random.ts';
 
 export class MemoryPolicy implements PolicyService, PolicySource {
   policy: Policy = EMPTY_POLICY;

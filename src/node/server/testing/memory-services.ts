@@ -2,18 +2,8 @@
 // manual clock, and a real HTTP server on a free port.
 
 import { after } from 'node:test';
-import {
-  compareBytes,
-  EMPTY,
-  type KeyRange,
-  prefixEnd,
-  rangeContains,
-  toMapKey,
-} from '../../../kernel/bytes.ts';
-import { type Clock, SystemClock, type Timer } from '../../../kernel/clock.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
-import { isUpdate, leaseOf, onlyResult } from '../../../kernel/kv/batches.ts';
-import { checkIncrements } from '../../../kernel/kv/counters.ts';
+import { isUpdate, leaseOf, onlyResult } from '../../../lib/api/kv/batches.ts';
+import { checkIncrements } from '../../../lib/api/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -25,10 +15,33 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../../../kernel/kv/kv-types.ts';
-import { formatLeaseId, isSameLease, type LeaseId } from '../../../kernel/kv/lease-id.ts';
-import type { WatchRequest, WatchResult } from '../../../kernel/kv/watch-types.ts';
-import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
+} from '../../../lib/api/kv/kv-types.ts';
+import { formatLeaseId, isSameLease, type LeaseId } from '../../../lib/api/kv/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
+import {
+  compareBytes,
+  EMPTY,
+  type KeyRange,
+  prefixEnd,
+  rangeContains,
+  toMapKey,
+} from '../../../lib/kernel/bytes.ts';
+import { type Clock, SystemClock, type Timer } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
+import type {
+  DeleteRequest,
+  GrantRequest,
+  KvContext,
+  KvService,
+  Lease,
+  LeaseKeys,
+  LeasePage,
+  ListLeasesRequest,
+  PutRequest,
+} from '../../features/kv/kv-service.ts';
+import { type Evaluated, evaluateUpdate } from '../../features/kv/state/updates/updates.ts';
+import { type EventQuery, selectEvents } from '../../prophet/events/event-log.ts';
 import type {
   AdminService,
   ClusterStats,
@@ -40,20 +53,7 @@ import type {
   ShardQuery,
   ShardView,
   StoreView,
-} from '../../admin/admin-service.ts';
-import type {
-  DeleteRequest,
-  GrantRequest,
-  KvContext,
-  KvService,
-  Lease,
-  LeaseKeys,
-  LeasePage,
-  ListLeasesRequest,
-  PutRequest,
-} from '../../kv/kv-service.ts';
-import { type Evaluated, evaluateUpdate } from '../../kv/state/updates/updates.ts';
-import { type EventQuery, selectEvents } from '../../prophet/events/event-log.ts';
+} from '../admin/admin-service.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import type { Route } from '../routes/route.ts';

@@ -1,13 +1,13 @@
 // A `SnapshotService` for tests of the servers: a cluster with one shard and one key.
 
-import { EMPTY_POLICY } from '../../../auth/policy.ts';
-import { encodeEntries } from '../../../backup/api/entries.ts';
+import { EMPTY_POLICY } from '../../../lib/auth/policy.ts';
+import { encodeEntries } from '../../../lib/backup/api/entries.ts';
 import type {
   ClusterSnapshot,
   SnapshotPage,
   SnapshotService,
-} from '../../../backup/api/snapshot-service.ts';
-import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
+} from '../../../lib/backup/api/snapshot-service.ts';
+import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
 
 export class MemorySnapshots implements SnapshotService {
   async create(): Promise<ClusterSnapshot> {

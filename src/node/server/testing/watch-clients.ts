@@ -8,8 +8,8 @@ import {
   KV,
   type WatchRequestInit,
   type WatchResponse,
-} from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toMethodDefinition } from '../../../wire/grpc/grpc.ts';
+} from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import { toMethodDefinition } from '../../../lib/wire/grpc/grpc.ts';
 
 /** A result, or the error that ends the stream. */
 export interface WatchLine {

@@ -3,10 +3,8 @@
 // "present" or the version that the key must have. A put may have `ttlMs`, `lease` or `keepTtl`.
 // Bytes are encoded as in `byte-text.ts`.
 
-import { invalid, MatrixError } from '../../../../kernel/errors.ts';
-import type { JsonObject } from '../../../../kernel/json-reader.ts';
-import { BATCH_WRITES_MAX } from '../../../../kernel/kv/batches.ts';
-import { COUNTER_RULE, parseCounter } from '../../../../kernel/kv/counters.ts';
+import { BATCH_WRITES_MAX } from '../../../../lib/api/kv/batches.ts';
+import { COUNTER_RULE, parseCounter } from '../../../../lib/api/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -14,8 +12,10 @@ import type {
   KeyTouch,
   Lifetime,
   Precondition,
-} from '../../../../kernel/kv/kv-types.ts';
-import { parseLeaseId } from '../../../../kernel/kv/lease-id.ts';
+} from '../../../../lib/api/kv/kv-types.ts';
+import { parseLeaseId } from '../../../../lib/api/kv/lease-id.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { JsonObject } from '../../../../lib/kernel/json-reader.ts';
 import { checkLifetime } from '../../limits.ts';
 import { bytesFromJson } from './byte-text.ts';
 import {

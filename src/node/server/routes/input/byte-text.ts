@@ -2,9 +2,9 @@
 // base64, and the object gets `"encoding":"base64"`. Requests are decoded in the same way.
 
 import { isUtf8 } from 'node:buffer';
-import { utf8, view } from '../../../../kernel/bytes.ts';
-import { invalid } from '../../../../kernel/errors.ts';
-import type { JsonObject } from '../../../../kernel/json-reader.ts';
+import { utf8, view } from '../../../../lib/kernel/bytes.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
+import type { JsonObject } from '../../../../lib/kernel/json-reader.ts';
 import { stringField } from './json-body.ts';
 import type { Query } from './query.ts';
 

@@ -2,13 +2,13 @@
 // ignore. Most routes accept only the parameters and fields that they know, so this is for headers,
 // and for the routes that have always accepted anything.
 
-import { view } from '../../../../kernel/bytes.ts';
-import { invalid, type MatrixError } from '../../../../kernel/errors.ts';
 import {
   conditionAdvice,
   rejectIgnoredRestrictions,
   type WriteCall,
-} from '../../../../kernel/kv/restrictions.ts';
+} from '../../../../lib/api/kv/restrictions.ts';
+import { view } from '../../../../lib/kernel/bytes.ts';
+import { invalid, type MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Headers, Route } from '../route.ts';
 import { parseJsonObject } from './json-body.ts';
 

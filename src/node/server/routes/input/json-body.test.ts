@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MatrixError } from '../../../../kernel/errors.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { startTestServer } from '../../testing/memory-services.ts';
 import { parseJsonObject } from './json-body.ts';
 

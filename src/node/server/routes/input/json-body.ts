@@ -2,10 +2,10 @@
 // has any effect. The original MatrixKV wrote the key "" when it could not parse a body.
 
 import { isUtf8 } from 'node:buffer';
-import { view } from '../../../../kernel/bytes.ts';
-import { messageOf } from '../../../../kernel/error-text.ts';
-import { invalid, MatrixError } from '../../../../kernel/errors.ts';
-import { isObject, type JsonObject } from '../../../../kernel/json-reader.ts';
+import { view } from '../../../../lib/kernel/bytes.ts';
+import { messageOf } from '../../../../lib/kernel/error-text.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { isObject, type JsonObject } from '../../../../lib/kernel/json-reader.ts';
 import { type JsonLimits, limitJson } from './json-limits.ts';
 
 const BYTE_ORDER_MARK = '\uFEFF';

@@ -2,7 +2,7 @@
 // 100 bytes of heap, and JSON.parse cannot be interrupted, so one pass counts the elements first.
 // The pass only follows strings and brackets: JSON.parse still validates the syntax.
 
-import { MatrixError } from '../../../../kernel/errors.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
 
 export interface JsonLimits {
   /**

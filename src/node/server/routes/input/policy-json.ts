@@ -1,11 +1,11 @@
 // The JSON form of permissions and tokens, and the request bodies that change the policy.
 
-import { type Permission, type TokenRecord, tokenId } from '../../../../auth/policy.ts';
-import type { TokenRequest } from '../../../../auth/policy-service.ts';
-import type { UserGrants } from '../../../../auth/user-changes.ts';
-import { formatTime } from '../../../../kernel/clock.ts';
-import { invalid } from '../../../../kernel/errors.ts';
-import type { JsonObject } from '../../../../kernel/json-reader.ts';
+import { type Permission, type TokenRecord, tokenId } from '../../../../lib/auth/policy.ts';
+import type { TokenRequest } from '../../../../lib/auth/policy-service.ts';
+import type { UserGrants } from '../../../../lib/auth/user-changes.ts';
+import { formatTime } from '../../../../lib/kernel/clock.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
+import type { JsonObject } from '../../../../lib/kernel/json-reader.ts';
 import { bytesFromJson, bytesToJson } from './byte-text.ts';
 import {
   allowFields,

@@ -2,8 +2,8 @@
 // HTTP: `If-Match: "17"` overwrites only that version, `If-Match: *` requires that the key exists,
 // and `If-None-Match: *` requires that it does not (RFC 9110, 13.1).
 
-import { invalid } from '../../../../kernel/errors.ts';
-import type { Precondition } from '../../../../kernel/kv/kv-types.ts';
+import type { Precondition } from '../../../../lib/api/kv/kv-types.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
 import type { Headers } from '../route.ts';
 import { headerOf } from '../route.ts';
 

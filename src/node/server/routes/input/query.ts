@@ -3,9 +3,9 @@
 // `prefix` would otherwise scan all keys.
 
 import { isUtf8 } from 'node:buffer';
-import { view } from '../../../../kernel/bytes.ts';
-import { invalid } from '../../../../kernel/errors.ts';
-import { parseDuration } from '../../../../kernel/quantity.ts';
+import { view } from '../../../../lib/kernel/bytes.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
+import { parseDuration } from '../../../../lib/kernel/quantity.ts';
 
 const BROKEN_ESCAPE = /%(?![0-9A-Fa-f]{2})/;
 const PERCENT = 0x25;

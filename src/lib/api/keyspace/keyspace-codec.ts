@@ -1,0 +1,131 @@
+// The bodies of the requests and responses under /v1/keyspaces. Lists follow their length, so that
+// a truncated body is never mistaken for a shorter one.
+
+import { ByteReader, ByteWriter, readList } from '../../kernel/byte-codec.ts';
+import { view } from '../../kernel/bytes.ts';
+import { type JsonObject, numberIn, stringIn } from '../../kernel/json-reader.ts';
+import {
+  KEYSPACE_LOAD_BYTES_MAX,
+  KEYSPACE_LOAD_ITEMS_MAX,
+  type KeyspaceContent,
+  type KeyspaceKey,
+  type KeyspaceLease,
+  type KeyspacePage,
+  type KeyspaceStatus,
+} from './keyspace-service.ts';
+
+const COUNT_BYTES = 4;
+const LEASE_BYTES = 16;
+/** Two lengths and four numbers. */
+const KEY_OVERHEAD_BYTES = 40;
+const PAGE_HEADER_BYTES = 9;
+
+export const CONTENT_BYTES_MAX =
+  2 * COUNT_BYTES + KEYSPACE_LOAD_BYTES_MAX + KEYSPACE_LOAD_ITEMS_MAX * KEY_OVERHEAD_BYTES;
+
+/** Throws an Error that names the invalid field. */
+export function readKeyspaceStatus(json: JsonObject): KeyspaceStatus {
+  const phase = stringIn(json, 'phase');
+  if (phase !== 'loading' && phase !== 'open' && phase !== 'deleting')
+    throw new Error(`"phase" is ${JSON.stringify(phase)}`);
+  return {
+    name: stringIn(json, 'name'),
+    phase,
+    source: stringIn(json, 'source'),
+    quotaBytes: numberIn(json, 'quotaBytes'),
+    retentionMs: numberIn(json, 'retentionMs'),
+    revision: numberIn(json, 'revision'),
+    compactedRevision: numberIn(json, 'compactedRevision'),
+    sizeBytes: numberIn(json, 'sizeBytes'),
+    liveBytes: numberIn(json, 'liveBytes'),
+    keys: numberIn(json, 'keys'),
+    leases: numberIn(json, 'leases'),
+    shardId: numberIn(json, 'shardId'),
+  };
+}
+
+export function encodeKeyspacePage({ revision, isLast, keys }: KeyspacePage): Uint8Array {
+  const writer = new ByteWriter(PAGE_HEADER_BYTES + sizeOfKeys(keys));
+  return writeKeys(writer.u64(revision).bool(isLast), keys).finish();
+}
+
+/** The keys and values are views of `bytes`. Throws DecodeError, like the other decoders. */
+export function decodeKeyspacePage(bytes: Uint8Array): KeyspacePage {
+  const reader = new ByteReader(bytes);
+  const page = { revision: reader.u64(), isLast: reader.bool(), keys: readList(reader, readKey) };
+  reader.end();
+  return page;
+}
+
+export function encodeKeyspaceLeases(leases: readonly KeyspaceLease[]): Uint8Array {
+  return writeLeases(new ByteWriter(sizeOfLeases(leases)), leases).finish();
+}
+
+export function decodeKeyspaceLeases(bytes: Uint8Array): readonly KeyspaceLease[] {
+  const reader = new ByteReader(bytes);
+  const leases = readList(reader, readLease);
+  reader.end();
+  return leases;
+}
+
+export function encodeKeyspaceContent({ leases, keys }: KeyspaceContent): Uint8Array {
+  const writer = new ByteWriter(sizeOfLeases(leases) + sizeOfKeys(keys));
+  return writeKeys(writeLeases(writer, leases), keys).finish();
+}
+
+/** Rejects more items than one load may have, before it decodes them. */
+export function decodeKeyspaceContent(bytes: Uint8Array): KeyspaceContent {
+  const reader = new ByteReader(bytes);
+  const leases = readList(reader, readLease, KEYSPACE_LOAD_ITEMS_MAX);
+  const keys = readList(reader, readKey, KEYSPACE_LOAD_ITEMS_MAX - leases.length);
+  reader.end();
+  return { leases, keys };
+}
+
+function sizeOfLeases(leases: readonly KeyspaceLease[]): number {
+  return COUNT_BYTES + leases.length * LEASE_BYTES;
+}
+
+function sizeOfKeys(keys: readonly KeyspaceKey[]): number {
+  const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  return COUNT_BYTES + keys.length * KEY_OVERHEAD_BYTES + bytes;
+}
+
+function writeLeases(writer: ByteWriter, leases: readonly KeyspaceLease[]): ByteWriter {
+  writer.u32(leases.length);
+  for (const { id, ttlSeconds } of leases) writeLeaseId(writer, id).u64(ttlSeconds);
+  return writer;
+}
+
+function writeKeys(writer: ByteWriter, keys: readonly KeyspaceKey[]): ByteWriter {
+  writer.u32(keys.length);
+  for (const { key, value, createRevision, modRevision, version, lease } of keys) {
+    writer.bytes(key).bytes(value).u64(createRevision).u64(modRevision).u64(version);
+    writeLeaseId(writer, lease);
+  }
+  return writer;
+}
+
+/** A client may choose any signed 64-bit id. */
+export function writeLeaseId(writer: ByteWriter, id: bigint): ByteWriter {
+  return writer.u32(Number(BigInt.asUintN(32, id >> 32n))).u32(Number(BigInt.asUintN(32, id)));
+}
+
+export function readLeaseId(reader: ByteReader): bigint {
+  return view(reader.raw(8)).readBigInt64BE();
+}
+
+function readLease(reader: ByteReader): KeyspaceLease {
+  return { id: readLeaseId(reader), ttlSeconds: reader.u64() };
+}
+
+function readKey(reader: ByteReader): KeyspaceKey {
+  return {
+    key: reader.bytes(),
+    value: reader.bytes(),
+    createRevision: reader.u64(),
+    modRevision: reader.u64(),
+    version: reader.u64(),
+    lease: readLeaseId(reader),
+  };
+}

@@ -1,0 +1,121 @@
+// The administration of keyspaces, independent of HTTP. Failures are MatrixErrors.
+
+import type { WaitLimit } from '../../kernel/budget.ts';
+
+export interface KeyspaceSettings {
+  /** The limit on the keys and values of all stored revisions. */
+  readonly quotaBytes: number;
+  /** Older revisions are compacted. 0 disables automatic compaction. */
+  readonly retentionMs: number;
+}
+
+export const DEFAULT_KEYSPACE_SETTINGS: KeyspaceSettings = {
+  quotaBytes: 2 * 1024 ** 3,
+  retentionMs: 3_600_000,
+};
+export const QUOTA_BYTES_MIN = 64 * 1024;
+export const QUOTA_BYTES_MAX = 8 * 1024 ** 3;
+
+export interface KeyspaceStatus extends KeyspaceSettings {
+  readonly name: string;
+  /** Only an open keyspace serves clients. */
+  readonly phase: 'loading' | 'open' | 'deleting';
+  /** See `KeyspaceImport`. Empty if the keyspace was created empty. */
+  readonly source: string;
+  readonly revision: number;
+  readonly compactedRevision: number;
+  /** What counts against the quota, and the part of it that no compaction frees. */
+  readonly sizeBytes: number;
+  readonly liveBytes: number;
+  readonly keys: number;
+  readonly leases: number;
+  readonly shardId: number;
+}
+
+export interface KeyspaceImport {
+  /** Identifies the content, such as a backup, so that only the same import can resume. */
+  readonly source: string;
+  /** The revision of the content. The keyspace starts above it, so its clients list again. */
+  readonly revision: number;
+}
+
+export interface KeyspaceKey {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  /** 0 without a lease. */
+  readonly lease: bigint;
+}
+
+export interface KeyspaceLease {
+  readonly id: bigint;
+  readonly ttlSeconds: number;
+}
+
+export interface KeyspaceContent {
+  readonly leases: readonly KeyspaceLease[];
+  readonly keys: readonly KeyspaceKey[];
+}
+
+export interface KeyspacePage {
+  readonly revision: number;
+  /** In key order. */
+  readonly keys: readonly KeyspaceKey[];
+  readonly isLast: boolean;
+}
+
+/** Where the previous page ended. */
+export interface KeyspaceCursor {
+  readonly revision: number;
+  readonly lastKey: Uint8Array;
+}
+
+/** The limits of one `load`. The size covers keys and values, and fits a page of `read`. */
+export const KEYSPACE_LOAD_BYTES_MAX = 3 * 1024 * 1024;
+export const KEYSPACE_LOAD_ITEMS_MAX = 2000;
+
+export interface KeyspaceService {
+  /** In the order of their names. It needs a quorum of each. */
+  list(limit: WaitLimit): Promise<readonly KeyspaceStatus[]>;
+  /** Fails with NOT_FOUND, like the other calls on a keyspace that does not exist. */
+  status(name: string, limit: WaitLimit): Promise<KeyspaceStatus>;
+  /**
+   * Fails with PRECONDITION_FAILED if the keyspace exists, unless it has the source of `from`. With
+   * `from`, it stays closed until `open`.
+   */
+  create(
+    request: Partial<KeyspaceSettings> & { readonly name: string; readonly from?: KeyspaceImport },
+    limit: WaitLimit,
+  ): Promise<KeyspaceStatus>;
+  configure(
+    request: Partial<KeyspaceSettings> & { readonly name: string },
+    limit: WaitLimit,
+  ): Promise<KeyspaceStatus>;
+  /** Closes the keyspace. The deletion of its data may continue after the call. */
+  delete(name: string, limit: WaitLimit): Promise<void>;
+  /**
+   * Reads all keys at one revision, which is the newest without a cursor. The leader keeps that
+   * revision for a minute after each page. Fails with HISTORY_GONE if it is lost nevertheless.
+   */
+  read(
+    request: { readonly name: string; readonly after?: KeyspaceCursor | undefined },
+    limit: WaitLimit,
+  ): Promise<KeyspacePage>;
+  /** The current leases. Call it after the first page, so that it lacks only ended ones. */
+  leases(name: string, limit: WaitLimit): Promise<readonly KeyspaceLease[]>;
+  /**
+   * Idempotent, and exempt from the quota. A key whose lease was not loaded before or with it is
+   * skipped, because that lease has ended.
+   */
+  load(
+    request: KeyspaceContent & { readonly name: string; readonly source: string },
+    limit: WaitLimit,
+  ): Promise<void>;
+  /** Starts the TTLs of the leases, and admits clients. Idempotent. */
+  open(
+    request: { readonly name: string; readonly source: string },
+    limit: WaitLimit,
+  ): Promise<void>;
+}

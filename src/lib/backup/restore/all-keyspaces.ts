@@ -1,0 +1,75 @@
+// The part of a complete restore that concerns keyspaces.
+
+import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
+import { must } from '../../kernel/assert.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { Advance, BackupContext } from '../context.ts';
+import { type Manifest, usesKeyspaces } from '../format/manifest.ts';
+import { listKeyspaces } from '../tasks/list-keyspaces.ts';
+import { forEachConcurrently } from '../tasks/task-group.ts';
+import {
+  conflictOf,
+  createKeyspace,
+  type Import,
+  type ImportContext,
+  loadKeyspace,
+  openKeyspace,
+  requireKeyspaceSupport,
+  sourceOf,
+} from './keyspace-import.ts';
+
+/** Each holds one chunk in memory. */
+const TASKS_MAX = 4;
+
+interface Job extends BackupContext {
+  readonly keyspaces?: KeyspaceService | undefined;
+  readonly manifest: Manifest;
+}
+
+/** Fails with PRECONDITION_FAILED unless the cluster can take the backup. */
+export async function checkKeyspaces(
+  job: Job,
+  { isResumed }: { readonly isResumed: boolean },
+): Promise<void> {
+  if (usesKeyspaces(job.manifest)) await requireKeyspaceSupport(contextOf(job));
+  const imports = importsOf(job);
+  if (isResumed && imports.length === 0) return;
+  for (const existing of await listKeyspaces(job)) {
+    const own = imports.find(({ name }) => name === existing.name);
+    const conflict = own && conflictOf(own, existing);
+    if (conflict !== undefined) throw new MatrixError('PRECONDITION_FAILED', conflict);
+    // The state of a restore covers only the native keys, so it calls such a cluster empty.
+    if (isResumed || existing.keys === 0 || existing.phase === 'deleting') continue;
+    if (imports.some((one) => sourceOf(one) === existing.source)) continue;
+    const text = `The cluster has already been written to: keyspace ${existing.name} has keys. Restore into a new cluster, or copy data into this one with --prefix or --keyspace`;
+    throw new MatrixError('PRECONDITION_FAILED', text);
+  }
+}
+
+/** One at a time, because each splits the same shard. */
+export async function createKeyspaces(job: Job): Promise<void> {
+  for (const one of importsOf(job)) await createKeyspace(contextOf(job), one);
+}
+
+/** Returns the number of chunks that it loaded. */
+export async function loadKeyspaces(job: Job, advance: Advance): Promise<number> {
+  let loadedChunks = 0;
+  const tasks = { items: importsOf(job), tasksMax: TASKS_MAX, signal: job.signal };
+  await forEachConcurrently(tasks, async (one, signal) => {
+    const count = await loadKeyspace({ ...contextOf(job), signal, advance }, one);
+    loadedChunks += count;
+  });
+  return loadedChunks;
+}
+
+export async function openKeyspaces(job: Job): Promise<void> {
+  for (const one of importsOf(job)) await openKeyspace(contextOf(job), one);
+}
+
+function importsOf({ manifest: { summary, keyspaces } }: Job): readonly Import[] {
+  return keyspaces.map((keyspace) => ({ backup: summary, keyspace, name: keyspace.name }));
+}
+
+function contextOf(job: Job): ImportContext {
+  return { ...job, keyspaces: must(job.keyspaces, 'This backup needs a KeyspaceService') };
+}

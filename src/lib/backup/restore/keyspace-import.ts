@@ -1,0 +1,159 @@
+// The steps that bring one keyspace of a backup into a cluster. Each may be repeated. The chunks
+// are loaded in order, so the numbers of leases and keys show where an interrupted restore resumes.
+
+import { batchesOf } from '../../api/keyspace/batches.ts';
+import { DEFAULT_KEYSPACE } from '../../api/keyspace/keyspace-name.ts';
+import {
+  KEYSPACE_LOAD_BYTES_MAX,
+  KEYSPACE_LOAD_ITEMS_MAX,
+  type KeyspaceContent,
+  type KeyspaceService,
+  type KeyspaceStatus,
+} from '../../api/keyspace/keyspace-service.ts';
+import { aboveLostRevisions, revisionFloorAt, versionFloorAt } from '../../api/kv/version-floor.ts';
+import { DecodeError } from '../../kernel/byte-codec.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { corruptObject } from '../backup-error.ts';
+import type { Advance, BackupContext } from '../context.ts';
+import type { Chunk } from '../format/chunk.ts';
+import { decodeKeyspaceKeys, decodeKeyspaceLeases } from '../format/keyspace-entries.ts';
+import { type BackupSummary, entriesOf } from '../format/manifest.ts';
+import type { BackupKeyspace } from '../format/manifest-body.ts';
+import { chunkObject } from '../format/object-names.ts';
+import { readChunk } from '../location/chunks.ts';
+import { callWithRetries } from '../tasks/retried-call.ts';
+
+export interface ImportContext extends BackupContext {
+  readonly keyspaces: KeyspaceService;
+}
+
+export interface Import {
+  readonly backup: BackupSummary;
+  readonly keyspace: BackupKeyspace;
+  /** Its name in the cluster. */
+  readonly name: string;
+}
+
+/** Asks for any keyspace, because that call waits briefly for the cluster version. */
+export async function requireKeyspaceSupport(context: ImportContext): Promise<void> {
+  await callWithRetries(context, {
+    action: 'restore a backup with keyspaces',
+    call: (call) => context.keyspaces.status(DEFAULT_KEYSPACE, call),
+  }).catch((error: unknown) => {
+    if (!(error instanceof MatrixError)) throw error;
+    if (error.code === 'NOT_FOUND') return;
+    throw error.code === 'UNSUPPORTED' ? new MatrixError('PRECONDITION_FAILED', error.text) : error;
+  });
+}
+
+export function sourceOf({ backup, keyspace }: Omit<Import, 'name'>): string {
+  return `keyspace ${keyspace.name} of backup ${backup.name} (${backup.backupId.slice(0, 16)})`;
+}
+
+/** Why the keyspace of the same name is in the way, or undefined if this import created it. */
+export function conflictOf(job: Import, existing: KeyspaceStatus): string | undefined {
+  const { name, phase, source } = existing;
+  if (phase === 'deleting') return `Keyspace ${name} is still being deleted: try again shortly`;
+  if (source === sourceOf(job)) return undefined;
+  const origin = source === '' ? '' : `, from ${source}`;
+  return `The cluster already has a keyspace ${name}${origin}. Delete it with \`mkv keyspace delete ${name}\`, or restore beside it with --keyspace ${job.keyspace.name} --as NEW`;
+}
+
+/** The keyspace rejects clients until `openKeyspace`. */
+export function createKeyspace(context: ImportContext, job: Import): Promise<KeyspaceStatus> {
+  const { name, keyspace, backup } = job;
+  const { quotaBytes, retentionMs } = keyspace;
+  const now = context.clock.wallNow();
+  // With a wrong clock, the floor of the backup's time is still far above any lost revision.
+  const isPlausible = now >= backup.takenAt && Number.isSafeInteger(versionFloorAt(now));
+  const floor = revisionFloorAt(isPlausible ? now : backup.takenAt);
+  const revision = aboveLostRevisions({ revision: keyspace.revision, floor });
+  const from = { source: sourceOf(job), revision };
+  return callWithRetries(context, {
+    action: `create keyspace ${name}`,
+    call: (call) => context.keyspaces.create({ name, quotaBytes, retentionMs, from }, call),
+  });
+}
+
+/** Loads what is missing, and checks the counts. Returns the number of chunks that it loaded. */
+export async function loadKeyspace(
+  context: ImportContext & { readonly advance: Advance },
+  job: Import,
+): Promise<number> {
+  const { chunks, leaseChunks } = job.keyspace;
+  const before = await statusOf(context, job);
+  let loadedChunks = 0;
+  for (const [part, list] of [
+    ['leases', leaseChunks],
+    ['keys', chunks],
+  ] as const) {
+    let count = 0;
+    for (const chunk of list) {
+      count += chunk.keys;
+      if (before.phase !== 'open' && count > before[part]) {
+        await load(context, { job, content: await readContent(context, { chunk, part }) });
+        loadedChunks += 1;
+      }
+      context.advance({ sizeBytes: chunk.sizeBytes, keys: part === 'keys' ? chunk.keys : 0 });
+    }
+  }
+  const { phase, keys, leases } = await statusOf(context, job);
+  const expected = { keys: entriesOf(chunks), leases: entriesOf(leaseChunks) };
+  // Clients may have changed an open keyspace.
+  if (phase === 'open' || (keys === expected.keys && leases === expected.leases)) {
+    return loadedChunks;
+  }
+  const text = `Keyspace ${job.name} has ${keys} keys and ${leases} leases, but the backup has ${expected.keys} and ${expected.leases}. It stays closed to clients: delete it with \`mkv keyspace delete ${job.name}\``;
+  throw new MatrixError('INTERNAL', text);
+}
+
+export function openKeyspace(context: ImportContext, job: Import): Promise<void> {
+  return callWithRetries(context, {
+    action: `open keyspace ${job.name}`,
+    call: (call) => context.keyspaces.open({ name: job.name, source: sourceOf(job) }, call),
+  });
+}
+
+function statusOf(context: ImportContext, { name }: Import): Promise<KeyspaceStatus> {
+  return callWithRetries(context, {
+    action: `count the keys of keyspace ${name}`,
+    call: (call) => context.keyspaces.status(name, call),
+  });
+}
+
+async function readContent(
+  context: BackupContext,
+  { chunk, part }: { readonly chunk: Chunk; readonly part: keyof KeyspaceContent },
+): Promise<KeyspaceContent> {
+  const { content } = await readChunk(context, chunk);
+  try {
+    return part === 'keys'
+      ? { leases: [], keys: decodeKeyspaceKeys(content) }
+      : { leases: decodeKeyspaceLeases(content), keys: [] };
+  } catch (error) {
+    throw error instanceof DecodeError
+      ? corruptObject(chunkObject(chunk.id), error.message)
+      : error;
+  }
+}
+
+async function load(
+  context: ImportContext,
+  { job, content }: { readonly job: Import; readonly content: KeyspaceContent },
+): Promise<void> {
+  const send = (batch: KeyspaceContent): Promise<void> =>
+    callWithRetries(context, {
+      action: `load keyspace ${job.name}`,
+      call: (call) =>
+        context.keyspaces.load({ name: job.name, source: sourceOf(job), ...batch }, call),
+    });
+  const limits = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: KEYSPACE_LOAD_BYTES_MAX };
+  for (const leases of batchesOf(content.leases, limits, () => 0)) await send({ leases, keys: [] });
+  for (const keys of batchesOf(
+    content.keys,
+    limits,
+    ({ key, value }) => key.length + value.length,
+  )) {
+    await send({ leases: [], keys });
+  }
+}

@@ -1,0 +1,60 @@
+// The memory budget as the modules below the servers see it. `node/server/admission.ts` implements
+// it (ADR 0037).
+
+import type { GetResult, ScanResult } from '../api/kv/kv-types.ts';
+
+/** Memory overhead of a scan item, in addition to its key and value. */
+const ITEM_BYTES = 64;
+
+export interface WaitLimit {
+  /** Absolute, on the node's clock. */
+  readonly deadline: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The memory for the result of one read, whose size is unknown until it has been read. */
+export interface ReadBudget {
+  /**
+   * Calls `read` when its result is likely to fit, and again after `check` or `claim` has thrown.
+   * Rejects with OVERLOADED if no memory becomes available in time.
+   */
+  run<Result>(read: () => Promise<Result>, limit: WaitLimit): Promise<Result>;
+  /** Throws if the result is unlikely to fit, which saves reading it. */
+  check(): void;
+  /** Counts a result, or one more part of it. Throws if it does not fit: the caller drops it. */
+  claim(bytes: number): void;
+  /** No result is expected soon: releases what is reserved and not claimed, for other reads. */
+  unreserve(): void;
+}
+
+/** Counts the responses of one connection until they have left its socket. */
+export interface ResponseCounter {
+  queued(bytes: number): void;
+  sent(bytes: number): void;
+}
+
+/** One admitted request. */
+export interface Admitted {
+  readonly reads: ReadBudget | undefined;
+  release(): void;
+}
+
+/** The part of the budget that one connection uses. */
+export interface ConnectionBudget extends ResponseCounter {
+  /** Admits a request of this size, or throws OVERLOADED. */
+  enter(bytes: number): Admitted;
+  /** The connection is closed: its unsent responses no longer count. */
+  close(): void;
+}
+
+export function claimValue(result: GetResult, budget: ReadBudget | undefined): GetResult {
+  budget?.claim(result.found ? result.value.length : 0);
+  return result;
+}
+
+export function claimPage(page: ScanResult, budget: ReadBudget | undefined): ScanResult {
+  budget?.claim(
+    page.items.reduce((sum, { key, value }) => sum + ITEM_BYTES + key.length + value.length, 0),
+  );
+  return page;
+}

@@ -1,0 +1,1309 @@
+// Generated from proto/matrixkv/v1/keyspace.proto by `npm run gen`: do not edit.
+
+import { EMPTY } from '../../../../kernel/bytes.ts';
+import {
+  type MessageCodec,
+  type UnknownEnum,
+  messageCodec,
+} from '../../../protobuf/message-codec.ts';
+import type { MessageReader } from '../../../protobuf/message-reader.ts';
+import type { MessageWriter } from '../../../protobuf/message-writer.ts';
+import type { ProtoFile } from '../../../protobuf/service.ts';
+import {
+  type Event,
+  type EventInit,
+  type KeyValue,
+  type KeyValueInit,
+  MVCC_PROTO,
+  readEvent,
+  readKeyValue,
+  writeEvent,
+  writeKeyValue,
+} from '../../etcd/mvcc_pb.ts';
+import {
+  type LeaseTimeToLiveRequest,
+  type LeaseTimeToLiveRequestInit,
+  type LeaseTimeToLiveResponse,
+  type LeaseTimeToLiveResponseInit,
+  RPC_PROTO,
+  type RangeRequest,
+  type RangeRequestInit,
+  type ResponseHeader,
+  type ResponseHeaderInit,
+  type WatchCreateRequest,
+  type WatchCreateRequestInit,
+  readLeaseTimeToLiveRequest,
+  readLeaseTimeToLiveResponse,
+  readRangeRequest,
+  readResponseHeader,
+  readWatchCreateRequest,
+  writeLeaseTimeToLiveRequest,
+  writeLeaseTimeToLiveResponse,
+  writeRangeRequest,
+  writeResponseHeader,
+  writeWatchCreateRequest,
+} from '../../etcd/rpc_pb.ts';
+import {
+  SHARD_PROTO,
+  type Session,
+  type SessionInit,
+  readSession,
+  writeSession,
+} from './shard_pb.ts';
+
+export const KeyspacePhase = {
+  /** The shard holds no keyspace. */
+  UNSPECIFIED: 0,
+  LOADING: 1,
+  OPEN: 2,
+  DELETING: 3,
+} as const;
+export type KeyspacePhase = (typeof KeyspacePhase)[keyof typeof KeyspacePhase] | UnknownEnum;
+
+/** A call to the leader of the shard that holds the keyspace's key. */
+export interface KeyspaceRequest {
+  name: string;
+  call:
+    | { case: 'command'; value: KeyspaceCommand }
+    /** A TxnRequest that does not write. */
+    | { case: 'evaluate'; value: Uint8Array }
+    | { case: 'range'; value: KeyspaceRange }
+    | { case: 'history'; value: KeyspaceHistory }
+    | { case: 'lease'; value: LeaseTimeToLiveRequest }
+    | { case: 'leases'; value: boolean }
+    /** Describes the shard, even if it belongs to another keyspace. */
+    | { case: 'describe'; value: boolean }
+    /** Gives the keyspace a shard of its own. */
+    | { case: 'split'; value: boolean }
+    | { case: undefined; value?: undefined };
+}
+
+export interface KeyspaceRequestInit {
+  readonly name?: string | undefined;
+  readonly call?:
+    | { readonly case: 'command'; readonly value: KeyspaceCommandInit }
+    | { readonly case: 'evaluate'; readonly value: Uint8Array }
+    | { readonly case: 'range'; readonly value: KeyspaceRangeInit }
+    | { readonly case: 'history'; readonly value: KeyspaceHistoryInit }
+    | { readonly case: 'lease'; readonly value: LeaseTimeToLiveRequestInit }
+    | { readonly case: 'leases'; readonly value: boolean }
+    | { readonly case: 'describe'; readonly value: boolean }
+    | { readonly case: 'split'; readonly value: boolean }
+    | { readonly case: undefined; readonly value?: undefined }
+    | undefined;
+}
+
+export const KeyspaceRequest: MessageCodec<KeyspaceRequestInit, KeyspaceRequest> = messageCodec(
+  'matrixkv.v1.KeyspaceRequest',
+  { write: writeKeyspaceRequest, read: readKeyspaceRequest },
+);
+
+export function writeKeyspaceRequest(writer: MessageWriter, message: KeyspaceRequestInit): void {
+  switch (message.call?.case) {
+    case 'command':
+      writer.message(2, message.call.value, writeKeyspaceCommand);
+      break;
+    case 'evaluate':
+      writer.presentBytes(3, message.call.value);
+      break;
+    case 'range':
+      writer.message(4, message.call.value, writeKeyspaceRange);
+      break;
+    case 'history':
+      writer.message(5, message.call.value, writeKeyspaceHistory);
+      break;
+    case 'lease':
+      writer.message(6, message.call.value, writeLeaseTimeToLiveRequest);
+      break;
+    case 'leases':
+      writer.presentBool(7, message.call.value);
+      break;
+    case 'describe':
+      writer.presentBool(8, message.call.value);
+      break;
+    case 'split':
+      writer.presentBool(9, message.call.value);
+      break;
+  }
+  writer.string(1, message.name);
+}
+
+export function readKeyspaceRequest(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceRequest = { name: '', call: { case: undefined } },
+): KeyspaceRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.call = {
+          case: 'command',
+          value: readKeyspaceCommand(
+            reader,
+            reader.end(),
+            message.call.case === 'command' ? message.call.value : undefined,
+          ),
+        };
+        break;
+      case 3:
+        message.call = { case: 'evaluate', value: reader.bytes() };
+        break;
+      case 4:
+        message.call = {
+          case: 'range',
+          value: readKeyspaceRange(
+            reader,
+            reader.end(),
+            message.call.case === 'range' ? message.call.value : undefined,
+          ),
+        };
+        break;
+      case 5:
+        message.call = {
+          case: 'history',
+          value: readKeyspaceHistory(
+            reader,
+            reader.end(),
+            message.call.case === 'history' ? message.call.value : undefined,
+          ),
+        };
+        break;
+      case 6:
+        message.call = {
+          case: 'lease',
+          value: readLeaseTimeToLiveRequest(
+            reader,
+            reader.end(),
+            message.call.case === 'lease' ? message.call.value : undefined,
+          ),
+        };
+        break;
+      case 7:
+        message.call = { case: 'leases', value: reader.bool() };
+        break;
+      case 8:
+        message.call = { case: 'describe', value: reader.bool() };
+        break;
+      case 9:
+        message.call = { case: 'split', value: reader.bool() };
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceResponse {
+  header: ResponseHeader | undefined;
+  /** The memory that the result takes, if it can be large. */
+  sizeBytes: number;
+  result: /** A key of the table in src/node/features/etcd/etcd-error.ts. */
+    | { case: 'failure'; value: string }
+    | { case: 'outcome'; value: KeyspaceOutcome }
+    | { case: 'range'; value: KeyspaceRangePage }
+    | { case: 'history'; value: KeyspaceHistoryPage }
+    | { case: 'lease'; value: LeaseTimeToLiveResponse }
+    | { case: 'leases'; value: KeyspaceLeases }
+    | { case: 'description'; value: KeyspaceDescription }
+    | { case: undefined; value?: undefined };
+}
+
+export interface KeyspaceResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+  readonly sizeBytes?: number | undefined;
+  readonly result?:
+    | { readonly case: 'failure'; readonly value: string }
+    | { readonly case: 'outcome'; readonly value: KeyspaceOutcomeInit }
+    | { readonly case: 'range'; readonly value: KeyspaceRangePageInit }
+    | { readonly case: 'history'; readonly value: KeyspaceHistoryPageInit }
+    | { readonly case: 'lease'; readonly value: LeaseTimeToLiveResponseInit }
+    | { readonly case: 'leases'; readonly value: KeyspaceLeasesInit }
+    | { readonly case: 'description'; readonly value: KeyspaceDescriptionInit }
+    | { readonly case: undefined; readonly value?: undefined }
+    | undefined;
+}
+
+export const KeyspaceResponse: MessageCodec<KeyspaceResponseInit, KeyspaceResponse> = messageCodec(
+  'matrixkv.v1.KeyspaceResponse',
+  { write: writeKeyspaceResponse, read: readKeyspaceResponse },
+);
+
+export function writeKeyspaceResponse(writer: MessageWriter, message: KeyspaceResponseInit): void {
+  switch (message.result?.case) {
+    case 'failure':
+      writer.presentString(3, message.result.value);
+      break;
+    case 'outcome':
+      writer.message(4, message.result.value, writeKeyspaceOutcome);
+      break;
+    case 'range':
+      writer.message(5, message.result.value, writeKeyspaceRangePage);
+      break;
+    case 'history':
+      writer.message(6, message.result.value, writeKeyspaceHistoryPage);
+      break;
+    case 'lease':
+      writer.message(7, message.result.value, writeLeaseTimeToLiveResponse);
+      break;
+    case 'leases':
+      writer.message(8, message.result.value, writeKeyspaceLeases);
+      break;
+    case 'description':
+      writer.message(9, message.result.value, writeKeyspaceDescription);
+      break;
+  }
+  writer.uint64(2, message.sizeBytes);
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readKeyspaceResponse(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceResponse = { header: undefined, sizeBytes: 0, result: { case: undefined } },
+): KeyspaceResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      case 2:
+        message.sizeBytes = reader.uint64();
+        break;
+      case 3:
+        message.result = { case: 'failure', value: reader.string() };
+        break;
+      case 4:
+        message.result = {
+          case: 'outcome',
+          value: readKeyspaceOutcome(
+            reader,
+            reader.end(),
+            message.result.case === 'outcome' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 5:
+        message.result = {
+          case: 'range',
+          value: readKeyspaceRangePage(
+            reader,
+            reader.end(),
+            message.result.case === 'range' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 6:
+        message.result = {
+          case: 'history',
+          value: readKeyspaceHistoryPage(
+            reader,
+            reader.end(),
+            message.result.case === 'history' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 7:
+        message.result = {
+          case: 'lease',
+          value: readLeaseTimeToLiveResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'lease' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 8:
+        message.result = {
+          case: 'leases',
+          value: readKeyspaceLeases(
+            reader,
+            reader.end(),
+            message.result.case === 'leases' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 9:
+        message.result = {
+          case: 'description',
+          value: readKeyspaceDescription(
+            reader,
+            reader.end(),
+            message.result.case === 'description' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** The changes of one revision are numbered by their step. A position is just before this change. */
+export interface KeyspacePosition {
+  revision: number;
+  step: number;
+}
+
+export interface KeyspacePositionInit {
+  readonly revision?: number | undefined;
+  readonly step?: number | undefined;
+}
+
+export const KeyspacePosition: MessageCodec<KeyspacePositionInit, KeyspacePosition> = messageCodec(
+  'matrixkv.v1.KeyspacePosition',
+  { write: writeKeyspacePosition, read: readKeyspacePosition },
+);
+
+export function writeKeyspacePosition(writer: MessageWriter, message: KeyspacePositionInit): void {
+  writer.uint64(2, message.step);
+  writer.uint64(1, message.revision);
+}
+
+export function readKeyspacePosition(
+  reader: MessageReader,
+  end: number,
+  message: KeyspacePosition = { revision: 0, step: 0 },
+): KeyspacePosition {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.revision = reader.uint64();
+        break;
+      case 2:
+        message.step = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceRange {
+  request: RangeRequest | undefined;
+  /** Replaces the revision of the request, and may be below the compacted one. */
+  position: KeyspacePosition | undefined;
+  /** The number of keys on earlier pages, and the last of them. */
+  offset: number;
+  lastKey: Uint8Array;
+}
+
+export interface KeyspaceRangeInit {
+  readonly request?: RangeRequestInit | undefined;
+  readonly position?: KeyspacePositionInit | undefined;
+  readonly offset?: number | undefined;
+  readonly lastKey?: Uint8Array | undefined;
+}
+
+export const KeyspaceRange: MessageCodec<KeyspaceRangeInit, KeyspaceRange> = messageCodec(
+  'matrixkv.v1.KeyspaceRange',
+  { write: writeKeyspaceRange, read: readKeyspaceRange },
+);
+
+export function writeKeyspaceRange(writer: MessageWriter, message: KeyspaceRangeInit): void {
+  writer.bytes(4, message.lastKey);
+  writer.uint64(3, message.offset);
+  writer.message(2, message.position, writeKeyspacePosition);
+  writer.message(1, message.request, writeRangeRequest);
+}
+
+export function readKeyspaceRange(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceRange = { request: undefined, position: undefined, offset: 0, lastKey: EMPTY },
+): KeyspaceRange {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.request = readRangeRequest(reader, reader.end(), message.request);
+        break;
+      case 2:
+        message.position = readKeyspacePosition(reader, reader.end(), message.position);
+        break;
+      case 3:
+        message.offset = reader.uint64();
+        break;
+      case 4:
+        message.lastKey = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceRangePage {
+  kvs: KeyValue[];
+  isLast: boolean;
+  /** The fields below describe the whole result, and are set on its first page. */
+  count: number;
+  more: boolean;
+  totalBytes: number;
+}
+
+export interface KeyspaceRangePageInit {
+  readonly kvs?: readonly KeyValueInit[] | undefined;
+  readonly isLast?: boolean | undefined;
+  readonly count?: number | undefined;
+  readonly more?: boolean | undefined;
+  readonly totalBytes?: number | undefined;
+}
+
+export const KeyspaceRangePage: MessageCodec<KeyspaceRangePageInit, KeyspaceRangePage> =
+  messageCodec('matrixkv.v1.KeyspaceRangePage', {
+    write: writeKeyspaceRangePage,
+    read: readKeyspaceRangePage,
+  });
+
+export function writeKeyspaceRangePage(
+  writer: MessageWriter,
+  message: KeyspaceRangePageInit,
+): void {
+  writer.uint64(5, message.totalBytes);
+  writer.bool(4, message.more);
+  writer.uint64(3, message.count);
+  writer.bool(2, message.isLast);
+  writer.messages(1, message.kvs, writeKeyValue);
+}
+
+export function readKeyspaceRangePage(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceRangePage = { kvs: [], isLast: false, count: 0, more: false, totalBytes: 0 },
+): KeyspaceRangePage {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.kvs.push(readKeyValue(reader, reader.end()));
+        break;
+      case 2:
+        message.isLast = reader.bool();
+        break;
+      case 3:
+        message.count = reader.uint64();
+        break;
+      case 4:
+        message.more = reader.bool();
+        break;
+      case 5:
+        message.totalBytes = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceHistory {
+  from: KeyspacePosition | undefined;
+  /** The last revision to read. With 0, the call waits briefly for a change. */
+  lastRevision: number;
+  watch: WatchCreateRequest | undefined;
+}
+
+export interface KeyspaceHistoryInit {
+  readonly from?: KeyspacePositionInit | undefined;
+  readonly lastRevision?: number | undefined;
+  readonly watch?: WatchCreateRequestInit | undefined;
+}
+
+export const KeyspaceHistory: MessageCodec<KeyspaceHistoryInit, KeyspaceHistory> = messageCodec(
+  'matrixkv.v1.KeyspaceHistory',
+  { write: writeKeyspaceHistory, read: readKeyspaceHistory },
+);
+
+export function writeKeyspaceHistory(writer: MessageWriter, message: KeyspaceHistoryInit): void {
+  writer.message(3, message.watch, writeWatchCreateRequest);
+  writer.uint64(2, message.lastRevision);
+  writer.message(1, message.from, writeKeyspacePosition);
+}
+
+export function readKeyspaceHistory(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceHistory = { from: undefined, lastRevision: 0, watch: undefined },
+): KeyspaceHistory {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.from = readKeyspacePosition(reader, reader.end(), message.from);
+        break;
+      case 2:
+        message.lastRevision = reader.uint64();
+        break;
+      case 3:
+        message.watch = readWatchCreateRequest(reader, reader.end(), message.watch);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceHistoryPage {
+  events: Event[];
+  next: KeyspacePosition | undefined;
+  /** Set instead of the others if the history no longer reaches back that far. */
+  compacted: number;
+}
+
+export interface KeyspaceHistoryPageInit {
+  readonly events?: readonly EventInit[] | undefined;
+  readonly next?: KeyspacePositionInit | undefined;
+  readonly compacted?: number | undefined;
+}
+
+export const KeyspaceHistoryPage: MessageCodec<KeyspaceHistoryPageInit, KeyspaceHistoryPage> =
+  messageCodec('matrixkv.v1.KeyspaceHistoryPage', {
+    write: writeKeyspaceHistoryPage,
+    read: readKeyspaceHistoryPage,
+  });
+
+export function writeKeyspaceHistoryPage(
+  writer: MessageWriter,
+  message: KeyspaceHistoryPageInit,
+): void {
+  writer.uint64(3, message.compacted);
+  writer.message(2, message.next, writeKeyspacePosition);
+  writer.messages(1, message.events, writeEvent);
+}
+
+export function readKeyspaceHistoryPage(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceHistoryPage = { events: [], next: undefined, compacted: 0 },
+): KeyspaceHistoryPage {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.events.push(readEvent(reader, reader.end()));
+        break;
+      case 2:
+        message.next = readKeyspacePosition(reader, reader.end(), message.next);
+        break;
+      case 3:
+        message.compacted = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceLeases {
+  leases: KeyspaceLease[];
+}
+
+export interface KeyspaceLeasesInit {
+  readonly leases?: readonly KeyspaceLeaseInit[] | undefined;
+}
+
+export const KeyspaceLeases: MessageCodec<KeyspaceLeasesInit, KeyspaceLeases> = messageCodec(
+  'matrixkv.v1.KeyspaceLeases',
+  { write: writeKeyspaceLeases, read: readKeyspaceLeases },
+);
+
+export function writeKeyspaceLeases(writer: MessageWriter, message: KeyspaceLeasesInit): void {
+  writer.messages(1, message.leases, writeKeyspaceLease);
+}
+
+export function readKeyspaceLeases(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceLeases = { leases: [] },
+): KeyspaceLeases {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.leases.push(readKeyspaceLease(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** The name is empty for a shard of native keys. */
+export interface KeyspaceDescription {
+  name: string;
+  state: KeyspaceState | undefined;
+  sizeBytes: number;
+  liveBytes: number;
+  keys: number;
+  leases: number;
+  shardId: number;
+  leaderStoreId: number;
+  appliedIndex: number;
+}
+
+export interface KeyspaceDescriptionInit {
+  readonly name?: string | undefined;
+  readonly state?: KeyspaceStateInit | undefined;
+  readonly sizeBytes?: number | undefined;
+  readonly liveBytes?: number | undefined;
+  readonly keys?: number | undefined;
+  readonly leases?: number | undefined;
+  readonly shardId?: number | undefined;
+  readonly leaderStoreId?: number | undefined;
+  readonly appliedIndex?: number | undefined;
+}
+
+export const KeyspaceDescription: MessageCodec<KeyspaceDescriptionInit, KeyspaceDescription> =
+  messageCodec('matrixkv.v1.KeyspaceDescription', {
+    write: writeKeyspaceDescription,
+    read: readKeyspaceDescription,
+  });
+
+export function writeKeyspaceDescription(
+  writer: MessageWriter,
+  message: KeyspaceDescriptionInit,
+): void {
+  writer.uint64(9, message.appliedIndex);
+  writer.uint64(8, message.leaderStoreId);
+  writer.uint64(7, message.shardId);
+  writer.uint64(6, message.leases);
+  writer.uint64(5, message.keys);
+  writer.uint64(4, message.liveBytes);
+  writer.uint64(3, message.sizeBytes);
+  writer.message(2, message.state, writeKeyspaceState);
+  writer.string(1, message.name);
+}
+
+export function readKeyspaceDescription(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceDescription = {
+    name: '',
+    state: undefined,
+    sizeBytes: 0,
+    liveBytes: 0,
+    keys: 0,
+    leases: 0,
+    shardId: 0,
+    leaderStoreId: 0,
+    appliedIndex: 0,
+  },
+): KeyspaceDescription {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.state = readKeyspaceState(reader, reader.end(), message.state);
+        break;
+      case 3:
+        message.sizeBytes = reader.uint64();
+        break;
+      case 4:
+        message.liveBytes = reader.uint64();
+        break;
+      case 5:
+        message.keys = reader.uint64();
+        break;
+      case 6:
+        message.leases = reader.uint64();
+        break;
+      case 7:
+        message.shardId = reader.uint64();
+        break;
+      case 8:
+        message.leaderStoreId = reader.uint64();
+        break;
+      case 9:
+        message.appliedIndex = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** A log entry holds the byte 2, followed by this message. */
+export interface KeyspaceCommand {
+  /** Absent in the leader's own commands, which may be repeated. */ session: Session | undefined;
+  /** The shard's clock, for a command that sets or tests a deadline. */
+  timestamp: number | undefined;
+  action: /** A TxnRequest. */
+    | { case: 'txn'; value: Uint8Array }
+    | { case: 'compact'; value: number }
+    | { case: 'grant'; value: KeyspaceLease }
+    | { case: 'renew'; value: bigint }
+    | { case: 'revoke'; value: bigint }
+    /** Revokes those of the leases that are overdue. */
+    | { case: 'expire'; value: KeyspaceLeases }
+    /** Deletes some of the history below this revision. */
+    | { case: 'trim'; value: number }
+    /** Sets the id, the source, the settings and the lowest revision. */
+    | { case: 'create'; value: KeyspaceState }
+    | { case: 'configure'; value: KeyspaceSettings }
+    | { case: 'load'; value: KeyspaceLoad }
+    /** Opens the keyspace that was loaded from this source. */
+    | { case: 'open'; value: string }
+    | { case: 'delete'; value: boolean }
+    /** Deletes these leases and some keys of a deleted keyspace. */
+    | { case: 'purge'; value: KeyspaceLeases }
+    | { case: undefined; value?: undefined };
+}
+
+export interface KeyspaceCommandInit {
+  readonly session?: SessionInit | undefined;
+  readonly timestamp?: number | undefined;
+  readonly action?:
+    | { readonly case: 'txn'; readonly value: Uint8Array }
+    | { readonly case: 'compact'; readonly value: number }
+    | { readonly case: 'grant'; readonly value: KeyspaceLeaseInit }
+    | { readonly case: 'renew'; readonly value: bigint }
+    | { readonly case: 'revoke'; readonly value: bigint }
+    | { readonly case: 'expire'; readonly value: KeyspaceLeasesInit }
+    | { readonly case: 'trim'; readonly value: number }
+    | { readonly case: 'create'; readonly value: KeyspaceStateInit }
+    | { readonly case: 'configure'; readonly value: KeyspaceSettingsInit }
+    | { readonly case: 'load'; readonly value: KeyspaceLoadInit }
+    | { readonly case: 'open'; readonly value: string }
+    | { readonly case: 'delete'; readonly value: boolean }
+    | { readonly case: 'purge'; readonly value: KeyspaceLeasesInit }
+    | { readonly case: undefined; readonly value?: undefined }
+    | undefined;
+}
+
+export const KeyspaceCommand: MessageCodec<KeyspaceCommandInit, KeyspaceCommand> = messageCodec(
+  'matrixkv.v1.KeyspaceCommand',
+  { write: writeKeyspaceCommand, read: readKeyspaceCommand },
+);
+
+export function writeKeyspaceCommand(writer: MessageWriter, message: KeyspaceCommandInit): void {
+  switch (message.action?.case) {
+    case 'txn':
+      writer.presentBytes(3, message.action.value);
+      break;
+    case 'compact':
+      writer.presentInt64(4, message.action.value);
+      break;
+    case 'grant':
+      writer.message(5, message.action.value, writeKeyspaceLease);
+      break;
+    case 'renew':
+      writer.presentBigInt64(6, message.action.value);
+      break;
+    case 'revoke':
+      writer.presentBigInt64(7, message.action.value);
+      break;
+    case 'expire':
+      writer.message(8, message.action.value, writeKeyspaceLeases);
+      break;
+    case 'trim':
+      writer.presentUint64(9, message.action.value);
+      break;
+    case 'create':
+      writer.message(10, message.action.value, writeKeyspaceState);
+      break;
+    case 'configure':
+      writer.message(11, message.action.value, writeKeyspaceSettings);
+      break;
+    case 'load':
+      writer.message(12, message.action.value, writeKeyspaceLoad);
+      break;
+    case 'open':
+      writer.presentString(13, message.action.value);
+      break;
+    case 'delete':
+      writer.presentBool(14, message.action.value);
+      break;
+    case 'purge':
+      writer.message(15, message.action.value, writeKeyspaceLeases);
+      break;
+  }
+  if (message.timestamp !== undefined) writer.presentUint64(2, message.timestamp);
+  writer.message(1, message.session, writeSession);
+}
+
+export function readKeyspaceCommand(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceCommand = {
+    session: undefined,
+    timestamp: undefined,
+    action: { case: undefined },
+  },
+): KeyspaceCommand {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.session = readSession(reader, reader.end(), message.session);
+        break;
+      case 2:
+        message.timestamp = reader.uint64();
+        break;
+      case 3:
+        message.action = { case: 'txn', value: reader.bytes() };
+        break;
+      case 4:
+        message.action = { case: 'compact', value: reader.int64() };
+        break;
+      case 5:
+        message.action = {
+          case: 'grant',
+          value: readKeyspaceLease(
+            reader,
+            reader.end(),
+            message.action.case === 'grant' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      case 6:
+        message.action = { case: 'renew', value: reader.bigInt64() };
+        break;
+      case 7:
+        message.action = { case: 'revoke', value: reader.bigInt64() };
+        break;
+      case 8:
+        message.action = {
+          case: 'expire',
+          value: readKeyspaceLeases(
+            reader,
+            reader.end(),
+            message.action.case === 'expire' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      case 9:
+        message.action = { case: 'trim', value: reader.uint64() };
+        break;
+      case 10:
+        message.action = {
+          case: 'create',
+          value: readKeyspaceState(
+            reader,
+            reader.end(),
+            message.action.case === 'create' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      case 11:
+        message.action = {
+          case: 'configure',
+          value: readKeyspaceSettings(
+            reader,
+            reader.end(),
+            message.action.case === 'configure' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      case 12:
+        message.action = {
+          case: 'load',
+          value: readKeyspaceLoad(
+            reader,
+            reader.end(),
+            message.action.case === 'load' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      case 13:
+        message.action = { case: 'open', value: reader.string() };
+        break;
+      case 14:
+        message.action = { case: 'delete', value: reader.bool() };
+        break;
+      case 15:
+        message.action = {
+          case: 'purge',
+          value: readKeyspaceLeases(
+            reader,
+            reader.end(),
+            message.action.case === 'purge' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** The result of a command. A session stores it, so it holds no keys or values. */
+export interface KeyspaceOutcome {
+  failure: string;
+  /** Before the command. */
+  revision: number;
+  /** Whether the comparisons held, for the transaction and each nested one that ran. */
+  branches: boolean[];
+  /** For each operation that ran, the number of changes up to and including it. */
+  changes: number[];
+  ttlSeconds: number;
+}
+
+export interface KeyspaceOutcomeInit {
+  readonly failure?: string | undefined;
+  readonly revision?: number | undefined;
+  readonly branches?: readonly boolean[] | undefined;
+  readonly changes?: readonly number[] | undefined;
+  readonly ttlSeconds?: number | undefined;
+}
+
+export const KeyspaceOutcome: MessageCodec<KeyspaceOutcomeInit, KeyspaceOutcome> = messageCodec(
+  'matrixkv.v1.KeyspaceOutcome',
+  { write: writeKeyspaceOutcome, read: readKeyspaceOutcome },
+);
+
+export function writeKeyspaceOutcome(writer: MessageWriter, message: KeyspaceOutcomeInit): void {
+  writer.uint64(5, message.ttlSeconds);
+  writer.uint64s(4, message.changes);
+  writer.bools(3, message.branches);
+  writer.uint64(2, message.revision);
+  writer.string(1, message.failure);
+}
+
+export function readKeyspaceOutcome(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceOutcome = { failure: '', revision: 0, branches: [], changes: [], ttlSeconds: 0 },
+): KeyspaceOutcome {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.failure = reader.string();
+        break;
+      case 2:
+        message.revision = reader.uint64();
+        break;
+      case 3:
+        reader.bools(message.branches);
+        break;
+      case 4:
+        reader.uint64s(message.changes);
+        break;
+      case 5:
+        message.ttlSeconds = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceSettings {
+  quotaBytes: number | undefined;
+  /** 0 disables automatic compaction. */
+  retentionMs: number | undefined;
+}
+
+export interface KeyspaceSettingsInit {
+  readonly quotaBytes?: number | undefined;
+  readonly retentionMs?: number | undefined;
+}
+
+export const KeyspaceSettings: MessageCodec<KeyspaceSettingsInit, KeyspaceSettings> = messageCodec(
+  'matrixkv.v1.KeyspaceSettings',
+  { write: writeKeyspaceSettings, read: readKeyspaceSettings },
+);
+
+export function writeKeyspaceSettings(writer: MessageWriter, message: KeyspaceSettingsInit): void {
+  if (message.retentionMs !== undefined) writer.presentUint64(2, message.retentionMs);
+  if (message.quotaBytes !== undefined) writer.presentUint64(1, message.quotaBytes);
+}
+
+export function readKeyspaceSettings(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceSettings = { quotaBytes: undefined, retentionMs: undefined },
+): KeyspaceSettings {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.quotaBytes = reader.uint64();
+        break;
+      case 2:
+        message.retentionMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceLoad {
+  source: string;
+  leases: KeyspaceLease[];
+  kvs: KeyValue[];
+}
+
+export interface KeyspaceLoadInit {
+  readonly source?: string | undefined;
+  readonly leases?: readonly KeyspaceLeaseInit[] | undefined;
+  readonly kvs?: readonly KeyValueInit[] | undefined;
+}
+
+export const KeyspaceLoad: MessageCodec<KeyspaceLoadInit, KeyspaceLoad> = messageCodec(
+  'matrixkv.v1.KeyspaceLoad',
+  { write: writeKeyspaceLoad, read: readKeyspaceLoad },
+);
+
+export function writeKeyspaceLoad(writer: MessageWriter, message: KeyspaceLoadInit): void {
+  writer.messages(3, message.kvs, writeKeyValue);
+  writer.messages(2, message.leases, writeKeyspaceLease);
+  writer.string(1, message.source);
+}
+
+export function readKeyspaceLoad(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceLoad = { source: '', leases: [], kvs: [] },
+): KeyspaceLoad {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.source = reader.string();
+        break;
+      case 2:
+        message.leases.push(readKeyspaceLease(reader, reader.end()));
+        break;
+      case 3:
+        message.kvs.push(readKeyValue(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** The messages below are also stored as records. */
+export interface KeyspaceState {
+  phase: KeyspacePhase;
+  /** The `cluster_id` in the headers of responses. */
+  id: bigint;
+  /** What the keyspace was restored or copied from. Empty if it was created empty. */
+  source: string;
+  quotaBytes: number;
+  retentionMs: number;
+  revision: number;
+  /** Clients cannot read below this revision. */
+  compacted: number;
+  /** The history below this revision is deleted. */
+  trimmed: number;
+  /** The number of keys that were loaded, which gives each its step. */
+  loaded: number;
+  /** The time on the shard's clock at which the TTLs of the loaded leases started. */
+  openedAt: number;
+  sessionFloor: Uint8Array;
+}
+
+export interface KeyspaceStateInit {
+  readonly phase?: KeyspacePhase | undefined;
+  readonly id?: bigint | undefined;
+  readonly source?: string | undefined;
+  readonly quotaBytes?: number | undefined;
+  readonly retentionMs?: number | undefined;
+  readonly revision?: number | undefined;
+  readonly compacted?: number | undefined;
+  readonly trimmed?: number | undefined;
+  readonly loaded?: number | undefined;
+  readonly openedAt?: number | undefined;
+  readonly sessionFloor?: Uint8Array | undefined;
+}
+
+export const KeyspaceState: MessageCodec<KeyspaceStateInit, KeyspaceState> = messageCodec(
+  'matrixkv.v1.KeyspaceState',
+  { write: writeKeyspaceState, read: readKeyspaceState },
+);
+
+export function writeKeyspaceState(writer: MessageWriter, message: KeyspaceStateInit): void {
+  writer.bytes(11, message.sessionFloor);
+  writer.uint64(10, message.openedAt);
+  writer.uint64(9, message.loaded);
+  writer.uint64(8, message.trimmed);
+  writer.uint64(7, message.compacted);
+  writer.uint64(6, message.revision);
+  writer.uint64(5, message.retentionMs);
+  writer.uint64(4, message.quotaBytes);
+  writer.string(3, message.source);
+  writer.bigUint64(2, message.id);
+  writer.uint32(1, message.phase);
+}
+
+export function readKeyspaceState(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceState = {
+    phase: 0,
+    id: 0n,
+    source: '',
+    quotaBytes: 0,
+    retentionMs: 0,
+    revision: 0,
+    compacted: 0,
+    trimmed: 0,
+    loaded: 0,
+    openedAt: 0,
+    sessionFloor: EMPTY,
+  },
+): KeyspaceState {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.phase = reader.uint32() as KeyspacePhase;
+        break;
+      case 2:
+        message.id = reader.bigUint64();
+        break;
+      case 3:
+        message.source = reader.string();
+        break;
+      case 4:
+        message.quotaBytes = reader.uint64();
+        break;
+      case 5:
+        message.retentionMs = reader.uint64();
+        break;
+      case 6:
+        message.revision = reader.uint64();
+        break;
+      case 7:
+        message.compacted = reader.uint64();
+        break;
+      case 8:
+        message.trimmed = reader.uint64();
+        break;
+      case 9:
+        message.loaded = reader.uint64();
+        break;
+      case 10:
+        message.openedAt = reader.uint64();
+        break;
+      case 11:
+        message.sessionFloor = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** One change of a key, without its value. The version of a delete is 0. */
+export interface KeyspaceHead {
+  key: Uint8Array;
+  createRevision: number;
+  version: number;
+  lease: bigint;
+  valueBytes: number;
+}
+
+export interface KeyspaceHeadInit {
+  readonly key?: Uint8Array | undefined;
+  readonly createRevision?: number | undefined;
+  readonly version?: number | undefined;
+  readonly lease?: bigint | undefined;
+  readonly valueBytes?: number | undefined;
+}
+
+export const KeyspaceHead: MessageCodec<KeyspaceHeadInit, KeyspaceHead> = messageCodec(
+  'matrixkv.v1.KeyspaceHead',
+  { write: writeKeyspaceHead, read: readKeyspaceHead },
+);
+
+export function writeKeyspaceHead(writer: MessageWriter, message: KeyspaceHeadInit): void {
+  writer.uint64(5, message.valueBytes);
+  writer.bigInt64(4, message.lease);
+  writer.uint64(3, message.version);
+  writer.uint64(2, message.createRevision);
+  writer.bytes(1, message.key);
+}
+
+export function readKeyspaceHead(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceHead = { key: EMPTY, createRevision: 0, version: 0, lease: 0n, valueBytes: 0 },
+): KeyspaceHead {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.key = reader.bytes();
+        break;
+      case 2:
+        message.createRevision = reader.uint64();
+        break;
+      case 3:
+        message.version = reader.uint64();
+        break;
+      case 4:
+        message.lease = reader.bigInt64();
+        break;
+      case 5:
+        message.valueBytes = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceLease {
+  id: bigint;
+  ttlSeconds: number;
+  /** On the shard's clock. */
+  deadline: number;
+}
+
+export interface KeyspaceLeaseInit {
+  readonly id?: bigint | undefined;
+  readonly ttlSeconds?: number | undefined;
+  readonly deadline?: number | undefined;
+}
+
+export const KeyspaceLease: MessageCodec<KeyspaceLeaseInit, KeyspaceLease> = messageCodec(
+  'matrixkv.v1.KeyspaceLease',
+  { write: writeKeyspaceLease, read: readKeyspaceLease },
+);
+
+export function writeKeyspaceLease(writer: MessageWriter, message: KeyspaceLeaseInit): void {
+  writer.uint64(3, message.deadline);
+  writer.uint64(2, message.ttlSeconds);
+  writer.bigInt64(1, message.id);
+}
+
+export function readKeyspaceLease(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceLease = { id: 0n, ttlSeconds: 0, deadline: 0 },
+): KeyspaceLease {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.id = reader.bigInt64();
+        break;
+      case 2:
+        message.ttlSeconds = reader.uint64();
+        break;
+      case 3:
+        message.deadline = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export const KEYSPACE_PROTO: ProtoFile = {
+  descriptor:
+    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIoEDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXRCBgoEY2FsbCL5AwoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbkIICgZyZXN1bHQiQgoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SEgoEc3RlcBgCIAEoBFIEc3RlcCKzAQoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5IpsBChFLZXlzcGFjZVJhbmdlUGFnZRIiCgNrdnMYASADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cxIXCgdpc19sYXN0GAIgASgIUgZpc0xhc3QSFAoFY291bnQYAyABKARSBWNvdW50EhIKBG1vcmUYBCABKAhSBG1vcmUSHwoLdG90YWxfYnl0ZXMYBSABKARSCnRvdGFsQnl0ZXMioQEKD0tleXNwYWNlSGlzdG9yeRIxCgRmcm9tGAEgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VQb3NpdGlvblIEZnJvbRIjCg1sYXN0X3JldmlzaW9uGAIgASgEUgxsYXN0UmV2aXNpb24SNgoFd2F0Y2gYAyABKAsyIC5ldGNkc2VydmVycGIuV2F0Y2hDcmVhdGVSZXF1ZXN0UgV3YXRjaCKNAQoTS2V5c3BhY2VIaXN0b3J5UGFnZRIlCgZldmVudHMYASADKAsyDS5tdmNjcGIuRXZlbnRSBmV2ZW50cxIxCgRuZXh0GAIgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VQb3NpdGlvblIEbmV4dBIcCgljb21wYWN0ZWQYAyABKARSCWNvbXBhY3RlZCJECg5LZXlzcGFjZUxlYXNlcxIyCgZsZWFzZXMYASADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMirQIKE0tleXNwYWNlRGVzY3JpcHRpb24SEgoEbmFtZRgBIAEoCVIEbmFtZRIwCgVzdGF0ZRgCIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3RhdGVSBXN0YXRlEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxIdCgpsaXZlX2J5dGVzGAQgASgEUglsaXZlQnl0ZXMSEgoEa2V5cxgFIAEoBFIEa2V5cxIWCgZsZWFzZXMYBiABKARSBmxlYXNlcxIZCghzaGFyZF9pZBgHIAEoBFIHc2hhcmRJZBImCg9sZWFkZXJfc3RvcmVfaWQYCCABKARSDWxlYWRlclN0b3JlSWQSIwoNYXBwbGllZF9pbmRleBgJIAEoBFIMYXBwbGllZEluZGV4IvIECg9LZXlzcGFjZUNvbW1hbmQSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SIQoJdGltZXN0YW1wGAIgASgESAFSCXRpbWVzdGFtcIgBARISCgN0eG4YAyABKAxIAFIDdHhuEhoKB2NvbXBhY3QYBCABKANIAFIHY29tcGFjdBIyCgVncmFudBgFIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VIAFIFZ3JhbnQSGgoFcmVuZXcYBiABKANCAjABSABSBXJlbmV3EhwKBnJldm9rZRgHIAEoA0ICMAFIAFIGcmV2b2tlEjUKBmV4cGlyZRgIIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBmV4cGlyZRIUCgR0cmltGAkgASgESABSBHRyaW0SNAoGY3JlYXRlGAogASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZUgAUgZjcmVhdGUSPQoJY29uZmlndXJlGAsgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VTZXR0aW5nc0gAUgljb25maWd1cmUSLwoEbG9hZBgMIAEoCzIZLm1hdHJpeGt2LnYxLktleXNwYWNlTG9hZEgAUgRsb2FkEhQKBG9wZW4YDSABKAlIAFIEb3BlbhIYCgZkZWxldGUYDiABKAhIAFIGZGVsZXRlEjMKBXB1cmdlGA8gASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIFcHVyZ2VCCAoGYWN0aW9uQgwKCl90aW1lc3RhbXAingEKD0tleXNwYWNlT3V0Y29tZRIYCgdmYWlsdXJlGAEgASgJUgdmYWlsdXJlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhIaCghicmFuY2hlcxgDIAMoCFIIYnJhbmNoZXMSGAoHY2hhbmdlcxgEIAMoBFIHY2hhbmdlcxIfCgt0dGxfc2Vjb25kcxgFIAEoBFIKdHRsU2Vjb25kcyKBAQoQS2V5c3BhY2VTZXR0aW5ncxIkCgtxdW90YV9ieXRlcxgBIAEoBEgAUgpxdW90YUJ5dGVziAEBEiYKDHJldGVudGlvbl9tcxgCIAEoBEgBUgtyZXRlbnRpb25Nc4gBAUIOCgxfcXVvdGFfYnl0ZXNCDwoNX3JldGVudGlvbl9tcyJ+CgxLZXlzcGFjZUxvYWQSFgoGc291cmNlGAEgASgJUgZzb3VyY2USMgoGbGVhc2VzGAIgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZVIGbGVhc2VzEiIKA2t2cxgDIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZVIDa3ZzIt8CCg1LZXlzcGFjZVN0YXRlEjAKBXBoYXNlGAEgASgOMhoubWF0cml4a3YudjEuS2V5c3BhY2VQaGFzZVIFcGhhc2USEgoCaWQYAiABKARCAjABUgJpZBIWCgZzb3VyY2UYAyABKAlSBnNvdXJjZRIfCgtxdW90YV9ieXRlcxgEIAEoBFIKcXVvdGFCeXRlcxIhCgxyZXRlbnRpb25fbXMYBSABKARSC3JldGVudGlvbk1zEhoKCHJldmlzaW9uGAYgASgEUghyZXZpc2lvbhIcCgljb21wYWN0ZWQYByABKARSCWNvbXBhY3RlZBIYCgd0cmltbWVkGAggASgEUgd0cmltbWVkEhYKBmxvYWRlZBgJIAEoBFIGbG9hZGVkEhsKCW9wZW5lZF9hdBgKIAEoBFIIb3BlbmVkQXQSIwoNc2Vzc2lvbl9mbG9vchgLIAEoDFIMc2Vzc2lvbkZsb29yIp4BCgxLZXlzcGFjZUhlYWQSEAoDa2V5GAEgASgMUgNrZXkSJwoPY3JlYXRlX3JldmlzaW9uGAIgASgEUg5jcmVhdGVSZXZpc2lvbhIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhgKBWxlYXNlGAQgASgDQgIwAVIFbGVhc2USHwoLdmFsdWVfYnl0ZXMYBSABKARSCnZhbHVlQnl0ZXMiYAoNS2V5c3BhY2VMZWFzZRISCgJpZBgBIAEoA0ICMAFSAmlkEh8KC3R0bF9zZWNvbmRzGAIgASgEUgp0dGxTZWNvbmRzEhoKCGRlYWRsaW5lGAMgASgEUghkZWFkbGluZSqBAQoNS2V5c3BhY2VQaGFzZRIeChpLRVlTUEFDRV9QSEFTRV9VTlNQRUNJRklFRBAAEhoKFktFWVNQQUNFX1BIQVNFX0xPQURJTkcQARIXChNLRVlTUEFDRV9QSEFTRV9PUEVOEAISGwoXS0VZU1BBQ0VfUEhBU0VfREVMRVRJTkcQA0IYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
+  imports: [MVCC_PROTO, RPC_PROTO, SHARD_PROTO],
+};

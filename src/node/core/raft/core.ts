@@ -1,0 +1,239 @@
+// The state that all roles of a replica share: id, term, vote, configuration, log, election timer
+// and outbox. A role mutates this state, and returns a Transition to change to another role.
+
+import { assert } from '../../../lib/kernel/assert.ts';
+import type { LogIndex, ReplicaId, Term } from '../../../lib/kernel/ids.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
+import { between, type Random } from '../../../lib/kernel/random.ts';
+import type { Log } from './log.ts';
+import type { ConfState, Entry, HardState, SentMessage } from './messages.ts';
+import { Outbox } from './outbox.ts';
+
+export interface RaftLimits {
+  /** Maximum size of the entries in one append. A single larger entry is still sent. */
+  readonly messageBytesMax: number;
+  /** Maximum number of unacknowledged, non-empty appends per follower. */
+  readonly inflightMessagesMax: number;
+  readonly inflightBytesMax: number;
+  /** Maximum size of a leader's uncommitted entries. Further proposals are rejected as busy. */
+  readonly uncommittedBytesMax: number;
+  /** Maximum size of the committed entries in one Ready. A single larger entry still passes. */
+  readonly applyBytesMax: number;
+}
+
+export interface RaftOptions {
+  readonly id: ReplicaId;
+  readonly random: Random;
+  /** Election timeouts are randomized within [electionTicks, 2 * electionTicks). */
+  readonly electionTicks: number;
+  readonly heartbeatTicks: number;
+  /** Idle ticks after which the group may hibernate. Omit it to disable hibernation. */
+  readonly quietTicks?: number;
+  /**
+   * Piggybacks a new commit index on the next append, or sends it on the next tick, instead of
+   * broadcasting it immediately. This saves each follower a message and a write
+   * (`skip_bcast_commit` in TiKV's raft-rs).
+   */
+  readonly skipsCommitBroadcast?: boolean;
+  /**
+   * Sends a read round only to the quorum that confirmed the previous round first ("thrifty" in
+   * Paxos terms). If that quorum does not respond, the next tick sends the round to all members.
+   */
+  readonly hasThriftyReads?: boolean;
+  readonly limits: RaftLimits;
+}
+
+/** The role that a step leads to. `Core` handles term changes separately. */
+export type Transition =
+  | { readonly to: 'follower'; readonly leader: ReplicaId }
+  | { readonly to: 'pre-candidate' }
+  | { readonly to: 'candidate'; readonly isTransfer: boolean }
+  | { readonly to: 'leader' };
+
+/** Invariants: the term never decreases, and the replica votes at most once per term. */
+export class Core {
+  readonly id: ReplicaId;
+  readonly options: RaftOptions;
+  readonly log: Log;
+  readonly timer: ElectionTimer;
+  readonly outbox = new Outbox();
+  /** The latest read round number. It is kept here so that it keeps growing across terms. */
+  readSequence = 0;
+  /** True while an accepted snapshot is being written to disk. */
+  isInstalling = false;
+  #conf: ConfState;
+  #peers: readonly ReplicaId[];
+  #term: Term;
+  #vote: ReplicaId;
+  /** The last hard state known to be durable. */
+  #durable: HardState;
+
+  constructor(options: RaftOptions, state: { hardState: HardState; conf: ConfState; log: Log }) {
+    this.id = options.id;
+    this.options = options;
+    this.log = state.log;
+    this.timer = new ElectionTimer(options);
+    this.#conf = state.conf;
+    this.#peers = peersOf(options.id, state.conf);
+    this.#term = state.hardState.term;
+    this.#vote = state.hardState.vote;
+    this.#durable = state.hardState;
+  }
+
+  get term(): Term {
+    return this.#term;
+  }
+
+  get vote(): ReplicaId {
+    return this.#vote;
+  }
+
+  get conf(): ConfState {
+    return this.#conf;
+  }
+
+  get hardState(): HardState {
+    return { term: this.#term, vote: this.#vote, commit: this.log.commit };
+  }
+
+  /**
+   * False for a replica that has no configuration. No log entry records a group's initial members,
+   * so such a replica needs a snapshot even if the leader's log has never been compacted.
+   */
+  get isInitialised(): boolean {
+    return this.#conf.voters.length > 0;
+  }
+
+  isVoter(id: ReplicaId): boolean {
+    return this.#conf.voters.includes(id);
+  }
+
+  /** A candidate counts its own vote only once the vote is durable. */
+  hasDurableVoteForSelf(): boolean {
+    return this.#durable.term === this.#term && this.#durable.vote === this.id;
+  }
+
+  /** Whether this replica is eligible to start an election. */
+  canCampaign(): boolean {
+    if (!this.isVoter(this.id)) return false;
+    // Campaigning with an unapplied configuration change would use a stale quorum (etcd#7625).
+    if (this.log.hasUnappliedConf()) return false;
+    return !this.isInstalling && !this.outbox.hasSnapshot;
+  }
+
+  /** Advances to a higher term and clears the vote. */
+  enterTerm(term: Term): void {
+    assert(term > this.#term, () => `Term ${term} is not newer than ${this.#term}`);
+    this.#term = term;
+    this.#vote = NO_ID;
+  }
+
+  voteFor(id: ReplicaId): void {
+    assert(
+      this.#vote === NO_ID || this.#vote === id,
+      () => `Cannot vote for ${id} in term ${this.#term}: already voted for ${this.#vote}`,
+    );
+    this.#vote = id;
+  }
+
+  changeMembers(conf: ConfState): void {
+    this.#conf = conf;
+    this.#peers = peersOf(this.id, conf);
+  }
+
+  saved(hardState: HardState): void {
+    this.#durable = hardState;
+  }
+
+  send(message: SentMessage): void {
+    this.outbox.send(message);
+  }
+
+  /** The common message fields, with the current term. */
+  header(to: ReplicaId): { from: ReplicaId; to: ReplicaId; term: Term } {
+    return { from: this.id, to, term: this.#term };
+  }
+
+  /** All other members, sorted by id so that runs are deterministic. */
+  peers(): readonly ReplicaId[] {
+    return this.#peers;
+  }
+
+  /** Builds entries of the current term that follow the last log entry, without appending them. */
+  entriesAtEnd(kind: Entry['kind'], data: readonly Uint8Array[]): Entry[] {
+    const first: LogIndex = this.log.last.index + 1;
+    return data.map((bytes, offset) => ({
+      term: this.#term,
+      index: first + offset,
+      kind,
+      data: bytes,
+    }));
+  }
+}
+
+function peersOf(id: ReplicaId, { voters, learners }: ConfState): readonly ReplicaId[] {
+  return [...voters, ...learners].filter((peer) => peer !== id).sort((a, b) => a - b);
+}
+
+/**
+ * The election timeout and the leader lease. The timeout is randomized for each attempt to break
+ * repeated split votes (Raft 5.2). The lease lasts one minimum election timeout from the last
+ * message of the leader. While it holds, the replica supports no other candidate (thesis 4.2.3).
+ */
+class ElectionTimer {
+  readonly #options: RaftOptions;
+  #timeout = 0;
+  #remaining = 0;
+  #lease = 0;
+
+  constructor(options: RaftOptions) {
+    this.#options = options;
+    this.reset();
+  }
+
+  /** True if the leader made contact within the minimum election timeout. */
+  get isLeased(): boolean {
+    return this.#lease > 0;
+  }
+
+  /** On a role change: picks a new random timeout and drops the lease. */
+  reset(): void {
+    const ticks = this.#options.electionTicks;
+    this.#timeout = between(this.#options.random, ticks, 2 * ticks - 1);
+    this.#remaining = this.#timeout;
+    this.#lease = 0;
+  }
+
+  /** Restarts the current timeout, for example after granting a vote. */
+  restart(): void {
+    this.#remaining = this.#timeout;
+  }
+
+  leaderContacted(): void {
+    this.restart();
+    this.#lease = this.#options.electionTicks;
+  }
+
+  /** The leader is known to be down: drops the lease and times out after a short random delay. */
+  lostLeader(): void {
+    this.#lease = 0;
+    const soon = between(this.#options.random, 1, 2 * this.#options.heartbeatTicks);
+    this.#remaining = Math.min(this.#remaining, soon);
+  }
+
+  /**
+   * Accounts for ticks that were not delivered. Leaves at least one tick of the timeout, so that it
+   * expires in `tick`.
+   */
+  skip(ticks: number): void {
+    this.#lease = Math.max(this.#lease - ticks, 0);
+    this.#remaining = Math.max(this.#remaining - ticks, 1);
+  }
+
+  /** Returns true when the timeout has expired. */
+  tick(): boolean {
+    this.#lease = Math.max(this.#lease - 1, 0);
+    this.#remaining = Math.max(this.#remaining - 1, 0);
+    return this.#remaining === 0;
+  }
+}

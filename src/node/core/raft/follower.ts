@@ -1,0 +1,163 @@
+// The follower role: appends the leader's entries and starts an election when the leader times out.
+// Learners and replicas that are not members yet are followers that never campaign.
+
+import type { ReplicaId } from '../../../lib/kernel/ids.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
+import type { Core, Transition } from './core.ts';
+import type {
+  AppendRequest,
+  HeartbeatRequest,
+  Message,
+  SnapshotMeta,
+  SnapshotRequest,
+} from './messages.ts';
+
+export class Follower {
+  readonly role = 'follower';
+  readonly #core: Core;
+  #leader: ReplicaId;
+  #isHibernating = false;
+
+  constructor(core: Core, leader: ReplicaId) {
+    this.#core = core;
+    this.#leader = leader;
+  }
+
+  get leader(): ReplicaId {
+    return this.#leader;
+  }
+
+  /** True after the leader offered hibernation and this replica had applied the entire log. */
+  get isHibernating(): boolean {
+    return this.#isHibernating;
+  }
+
+  wake(missedTicks: number): void {
+    this.#isHibernating = false;
+    this.#core.timer.skip(missedTicks);
+  }
+
+  step(message: Message): Transition | undefined {
+    switch (message.type) {
+      case 'append':
+        this.#acceptLeader(message.from);
+        this.#append(message);
+        return undefined;
+      case 'heartbeat':
+        this.#acceptLeader(message.from);
+        this.#heartbeat(message);
+        return undefined;
+      case 'snapshot':
+        this.#acceptLeader(message.from);
+        this.#restore(message);
+        this.#acknowledge(message.from, this.#core.log.commit);
+        return undefined;
+      case 'timeout-now':
+        return this.#core.canCampaign() ? { to: 'candidate', isTransfer: true } : undefined;
+      default:
+        // A late response to a request that this replica sent in an earlier role.
+        return undefined;
+    }
+  }
+
+  tick(): Transition | undefined {
+    if (!this.#core.timer.tick()) return undefined;
+    if (this.#core.canCampaign()) return { to: 'pre-candidate' };
+    // A replica that cannot campaign still forgets its leader: a learner may have been removed.
+    this.#leader = NO_ID;
+    this.#core.timer.restart();
+    return undefined;
+  }
+
+  leaderLost(): void {
+    this.#isHibernating = false;
+    this.#leader = NO_ID;
+    this.#core.timer.lostLeader();
+  }
+
+  /**
+   * Restores a snapshot whose sender lost leadership during the transfer. The snapshot's state is
+   * committed regardless, and the acknowledgement saves the current leader from sending it again
+   * (lesson 20).
+   */
+  restoreLate(message: SnapshotRequest): void {
+    this.#restore(message);
+    if (this.#leader !== NO_ID) this.#acknowledge(this.#leader, this.#core.log.commit);
+  }
+
+  #acceptLeader(leader: ReplicaId): void {
+    this.#leader = leader;
+    this.#core.timer.leaderContacted();
+  }
+
+  #append(message: AppendRequest): void {
+    const { log } = this.#core;
+    const { previous, entries } = message;
+    if (previous.index < log.commit) {
+      // Committed entries always match the leader's, so it can continue from the commit index.
+      this.#acknowledge(message.from, log.commit);
+      return;
+    }
+    if (!this.#core.isInitialised || !log.holds(previous)) {
+      const hint = log.findConflictByTerm(previous);
+      const header = this.#core.header(message.from);
+      this.#core.send({ ...header, type: 'append-response', index: previous.index, hint });
+      return;
+    }
+    // Drop an append that violates the protocol, without storing it or responding.
+    if (!isWellFormed(message) || !log.accept(entries)) return;
+    const last = previous.index + entries.length;
+    log.commitTo(Math.min(message.commit, last));
+    this.#acknowledge(message.from, last);
+  }
+
+  #heartbeat(message: HeartbeatRequest): void {
+    const { log } = this.#core;
+    // A correct leader never sends a commit index above what this follower has acknowledged.
+    if (message.commit <= log.last.index) log.commitTo(message.commit);
+    const isCaughtUp = log.applied === log.last.index && log.applied === message.commit;
+    this.#isHibernating = isCaughtUp && message.maySleep === true;
+    this.#core.send({
+      ...this.#core.header(message.from),
+      type: 'heartbeat-response',
+      readSequence: message.readSequence,
+      ...(this.#isHibernating && { isAsleep: true }),
+    });
+  }
+
+  #restore(message: SnapshotRequest): void {
+    const { log } = this.#core;
+    const { snapshot } = message;
+    if (this.#isUseful(snapshot, message.term)) {
+      log.reset(snapshot.last);
+      this.#core.changeMembers(snapshot.conf);
+      this.#core.outbox.install(snapshot);
+    }
+  }
+
+  #isUseful(snapshot: SnapshotMeta, term: number): boolean {
+    const { log, id } = this.#core;
+    if (snapshot.last.index <= log.commit || snapshot.last.term > term) return false;
+    if (log.holds(snapshot.last)) {
+      // The log already contains the snapshot's last entry, so only the commit index advances.
+      log.commitTo(snapshot.last.index);
+      return false;
+    }
+    // A snapshot from before this replica was added would drop it from its own configuration.
+    return snapshot.conf.voters.includes(id) || snapshot.conf.learners.includes(id);
+  }
+
+  #acknowledge(to: ReplicaId, index: number): void {
+    this.#core.send({ ...this.#core.header(to), type: 'append-response', index });
+  }
+}
+
+/** True if the entries are contiguous and their terms neither decrease nor exceed the sender's. */
+function isWellFormed(message: AppendRequest): boolean {
+  let { term, index } = message.previous;
+  for (const entry of message.entries) {
+    if (entry.index !== index + 1 || entry.term < term) return false;
+    ({ term, index } = entry);
+  }
+  return term <= message.term;
+}

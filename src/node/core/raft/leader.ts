@@ -1,0 +1,306 @@
+// The leader role: appends proposals, advances the commit index, confirms reads, and steps down
+// when it loses contact with a quorum (CheckQuorum, thesis 6.2).
+
+import { must } from '../../../lib/kernel/assert.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import type { EntryId, LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
+import { NO_ID } from '../../../lib/kernel/ids.ts';
+import type { Core, Transition } from './core.ts';
+import { sizeOf } from './log.ts';
+import type { Entry, HeartbeatResponse, Message } from './messages.ts';
+import { Reads } from './reads.ts';
+import { Replication } from './replication.ts';
+
+const STEP_DOWN: Transition = { to: 'follower', leader: NO_ID };
+
+/**
+ * Invariants:
+ * - Only entries of the leader's own term are committed by counting replicas (Raft 5.4.2).
+ * - The log contains at most one unapplied configuration change.
+ */
+export class Leader {
+  readonly role = 'leader';
+  readonly leader: ReplicaId;
+  readonly replication: Replication;
+  readonly #core: Core;
+  readonly #reads: Reads;
+  readonly #hibernation: Hibernation;
+  /** The log may contain an unapplied configuration change up to this index. */
+  #pendingConf: LogIndex;
+  /** Commits of entries up to this index are broadcast immediately. */
+  #eagerCommit: LogIndex;
+  #uncommittedBytes: number;
+  #isHeartbeatDue = false;
+  #heartbeatTicks = 0;
+  /** True if the last read round was sent only to a quorum instead of all members. */
+  #isRoundThrifty = false;
+  /** Ticks since the last quorum check. */
+  #checkTicks = 0;
+  /** The target of a leader transfer, or NO_ID. Proposals are rejected during a transfer. */
+  #transferee: ReplicaId = NO_ID;
+  #transferTicks = 0;
+
+  constructor(core: Core) {
+    this.#core = core;
+    this.leader = core.id;
+    this.replication = new Replication(core);
+    this.#reads = new Reads(core.readSequence);
+    this.#hibernation = new Hibernation(core.options.quietTicks ?? Number.POSITIVE_INFINITY);
+    const { log } = core;
+    // Conservatively assume that the inherited log has a configuration change instead of scanning.
+    this.#pendingConf = log.last.index;
+    this.#eagerCommit = log.last.index + 1;
+    this.replication.broadcastCommit(log.commit);
+    this.#uncommittedBytes = log.bytesBetween(log.commit, log.last.index);
+    // Entries of earlier terms can commit only together with an entry of this term (Raft 8).
+    this.#append(core.entriesAtEnd('empty', [EMPTY]));
+  }
+
+  get transferee(): ReplicaId {
+    return this.#transferee;
+  }
+
+  get hasPendingConf(): boolean {
+    return this.#pendingConf > this.#core.log.applied;
+  }
+
+  get isReadReady(): boolean {
+    return this.#core.log.term(this.#core.log.commit) === this.#core.term;
+  }
+
+  /** True if the group is idle and every follower hibernates, so that none expects a heartbeat. */
+  get isHibernating(): boolean {
+    return this.#isQuiet && this.#hibernation.areAllHibernating(this.#core.peers());
+  }
+
+  get #isQuiet(): boolean {
+    return this.#hibernation.isQuiet(() => this.#activity());
+  }
+
+  /** A counter that grows with every entry and read round. Undefined while work is in progress. */
+  #activity(): number | undefined {
+    const { log } = this.#core;
+    const isSettled =
+      log.applied === log.last.index &&
+      this.#reads.isIdle &&
+      this.#transferee === NO_ID &&
+      this.replication.isComplete;
+    return isSettled ? log.last.index + this.#reads.sequence : undefined;
+  }
+
+  wake(): void {
+    this.#hibernation.reset();
+  }
+
+  broadcastHeartbeat(): void {
+    this.#hibernation.clearResponses();
+    this.#heartbeatTicks = 0;
+    this.#isHeartbeatDue = true;
+  }
+
+  /** Returns the id of the first new entry, or undefined if the leader is busy. */
+  propose(kind: 'normal' | 'conf', data: readonly Uint8Array[]): EntryId | undefined {
+    if (this.#transferee !== NO_ID) return undefined;
+    if (kind === 'conf' && this.hasPendingConf) return undefined;
+    const entries = this.#core.entriesAtEnd(kind, data);
+    const bytes = this.#uncommittedBytes + sizeOf(entries);
+    const isFull = bytes > this.#core.options.limits.uncommittedBytesMax;
+    // Accept an oversized proposal when nothing is uncommitted. Otherwise it could never succeed.
+    if (isFull && this.#uncommittedBytes > 0) return undefined;
+    this.#append(entries);
+    const first = must(entries[0], 'A proposal must have at least one entry');
+    if (kind === 'conf') {
+      this.#pendingConf = first.index;
+      this.broadcastCommitOf(first.index);
+    }
+    return { term: first.term, index: first.index };
+  }
+
+  /** Broadcasts the commit index as soon as this entry commits. */
+  broadcastCommitOf(index: LogIndex): void {
+    this.#eagerCommit = Math.max(this.#eagerCommit, index);
+  }
+
+  /** Returns the number of the read round, or undefined if reads cannot be served yet. */
+  readIndex(): number | undefined {
+    return this.isReadReady ? this.#reads.join() : undefined;
+  }
+
+  transferTo(to: ReplicaId): boolean {
+    if (to === this.#core.id || !this.#core.isVoter(to)) return false;
+    if (to === this.#transferee) return true;
+    this.#transferee = to;
+    this.#transferTicks = 0;
+    this.#sendTimeoutNow();
+    return true;
+  }
+
+  step(message: Message): Transition | undefined {
+    switch (message.type) {
+      case 'append-response':
+        this.replication.handleAppendResponse(message);
+        this.#advanceCommit();
+        if (message.from === this.#transferee) this.#sendTimeoutNow();
+        return undefined;
+      case 'heartbeat-response':
+        if (this.replication.follower(message.from) === undefined) return undefined;
+        this.replication.handleHeartbeatResponse(message.from);
+        this.#reads.recordAck(message.from, message.readSequence);
+        this.#confirmReads();
+        this.#noteHibernation(message);
+        return undefined;
+      default:
+        return undefined;
+    }
+  }
+
+  tick(): Transition | undefined {
+    const { electionTicks, heartbeatTicks } = this.#core.options;
+    this.replication.broadcastCommit(this.#core.log.commit);
+    this.#hibernation.tick(this.#activity());
+    this.#heartbeatTicks += 1;
+    const isReadLate = this.#isRoundThrifty && !this.#reads.isIdle;
+    if (this.#heartbeatTicks >= heartbeatTicks || isReadLate) {
+      this.#heartbeatTicks = 0;
+      this.#isHeartbeatDue = true;
+    }
+    this.#transferTicks += 1;
+    if (this.#transferTicks >= electionTicks) this.#transferee = NO_ID;
+    this.#checkTicks += 1;
+    if (this.#checkTicks < electionTicks) return undefined;
+    this.#checkTicks = 0;
+    this.#hibernation.clearResponses();
+    return this.replication.checkQuorum() ? undefined : STEP_DOWN;
+  }
+
+  hasWork(): boolean {
+    return this.#isHeartbeatDue || this.#reads.isOpen || this.replication.hasWork();
+  }
+
+  /** Moves all due messages into the outbox. */
+  flush(): void {
+    if (this.#isHeartbeatDue || this.#reads.isOpen) this.#sendHeartbeats();
+    this.replication.flush();
+  }
+
+  #sendHeartbeats(): void {
+    const isThrifty = this.#core.options.hasThriftyReads === true && !this.#isHeartbeatDue;
+    const to = isThrifty ? this.#reads.quorum : undefined;
+    this.#isHeartbeatDue = false;
+    // Any heartbeat to all members restarts the heartbeat interval, even one sent for a read.
+    if (to === undefined) this.#heartbeatTicks = 0;
+    this.#isRoundThrifty = to !== undefined;
+    this.#reads.begin(this.#core.log.commit);
+    const maySleep = this.#isQuiet;
+    const readSequence = this.#reads.newest;
+    this.replication.sendHeartbeats({ readSequence, ...(maySleep && { maySleep }) }, to);
+    // A sole voter is its own quorum.
+    this.#confirmReads();
+  }
+
+  persisted(): void {
+    this.#advanceCommit();
+  }
+
+  confChanged(): Transition | undefined {
+    // The change is already committed, so a leader that it removes can step down (thesis 4.2.2).
+    if (!this.#core.isVoter(this.#core.id)) return STEP_DOWN;
+    this.replication.syncMembers();
+    this.#reads.keepOnly(new Set(this.#core.peers()));
+    if (!this.#core.isVoter(this.#transferee)) this.#transferee = NO_ID;
+    this.#advanceCommit();
+    this.#confirmReads();
+    return undefined;
+  }
+
+  /** Called when this replica stops being the leader. */
+  resign(): void {
+    this.#core.outbox.dropReads(this.#reads.drop());
+    this.#core.readSequence = this.#reads.sequence;
+  }
+
+  #noteHibernation({ from, isAsleep = false }: HeartbeatResponse): void {
+    const wasHibernating = this.isHibernating;
+    this.#hibernation.recordResponse(from, isAsleep);
+    if (wasHibernating || !this.isHibernating) return;
+    // However long the group hibernates, followers get a full election timeout after it wakes.
+    this.#checkTicks = 0;
+    this.replication.markAllActive();
+  }
+
+  #append(entries: readonly Entry[]): void {
+    this.#core.log.append(entries);
+    this.#uncommittedBytes += sizeOf(entries);
+  }
+
+  #advanceCommit(): void {
+    const { log, term } = this.#core;
+    const stored = this.replication.storedByMajority();
+    const before = log.commit;
+    if (stored <= before || log.term(stored) !== term) return;
+    log.commitTo(stored);
+    // While the urgent entry is uncommitted, broadcast every commit that leads up to it.
+    const isEager = before < this.#eagerCommit || this.#core.options.skipsCommitBroadcast !== true;
+    if (isEager) this.replication.broadcastCommit(stored);
+    this.#uncommittedBytes -= log.bytesBetween(before, stored);
+  }
+
+  #confirmReads(): void {
+    const { conf, id, outbox } = this.#core;
+    outbox.confirmReads(this.#reads.takeConfirmed(conf.voters, id));
+  }
+
+  /** Tells the transferee to campaign, once its log has caught up. */
+  #sendTimeoutNow(): void {
+    const match = this.replication.follower(this.#transferee)?.match;
+    if (match !== this.#core.log.last.index) return;
+    this.#core.send({ ...this.#core.header(this.#transferee), type: 'timeout-now' });
+  }
+}
+
+/**
+ * Decides when a leader's group may hibernate (ADR 0018): the group has been idle long enough, and
+ * every other member has recently reported that it hibernates. Raft only reports this state. The
+ * caller is responsible for suspending ticks.
+ */
+class Hibernation {
+  readonly #ticksMin: number;
+  #ticks = 0;
+  /** The activity counter at the last tick, or undefined if work was in progress. */
+  #activity: number | undefined;
+  readonly #hibernating = new Set<ReplicaId>();
+
+  constructor(ticksMin: number) {
+    this.#ticksMin = ticksMin;
+  }
+
+  /** True if the activity counter has not changed for the required number of ticks. */
+  isQuiet(activity: () => number | undefined): boolean {
+    return this.#ticks >= this.#ticksMin && this.#activity === activity();
+  }
+
+  tick(activity: number | undefined): void {
+    if (activity === undefined || activity !== this.#activity) this.reset();
+    else this.#ticks += 1;
+    this.#activity = activity;
+  }
+
+  reset(): void {
+    this.#ticks = 0;
+    this.#hibernating.clear();
+  }
+
+  recordResponse(id: ReplicaId, isHibernating: boolean): void {
+    if (isHibernating) this.#hibernating.add(id);
+    else this.#hibernating.delete(id);
+  }
+
+  /** Starts a new period, in which every member must confirm hibernation again. */
+  clearResponses(): void {
+    this.#hibernating.clear();
+  }
+
+  areAllHibernating(ids: readonly ReplicaId[]): boolean {
+    return ids.every((id) => this.#hibernating.has(id));
+  }
+}

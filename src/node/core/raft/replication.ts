@@ -1,0 +1,174 @@
+// Log replication on the leader: decides what to send to each follower and processes the responses.
+// Appends are not sent immediately. `flush` runs once per Ready and sends each follower what it
+// lacks, so that many proposals share one message.
+
+import { must } from '../../../lib/kernel/assert.ts';
+import type { LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
+import type { Core } from './core.ts';
+import type { AppendResponse, Entry } from './messages.ts';
+import type { ProgressStatus } from './progress.ts';
+import { Progress } from './progress.ts';
+import { reachedByMajority } from './quorum.ts';
+
+/** Invariant: there is a Progress for each member of the group except the leader itself. */
+export class Replication {
+  readonly #core: Core;
+  readonly #followers = new Map<ReplicaId, Progress>();
+  /** The commit index that followers must learn, even if that takes an empty append. */
+  #commitToSend: LogIndex = 0;
+
+  constructor(core: Core) {
+    this.#core = core;
+    this.syncMembers();
+  }
+
+  /** Starts tracking added members and stops tracking removed ones. */
+  syncMembers(): void {
+    const peers = this.#core.peers();
+    for (const id of this.#followers.keys()) if (!peers.includes(id)) this.#followers.delete(id);
+    for (const id of peers) {
+      if (this.#followers.has(id)) continue;
+      const progress = new Progress(this.#core.log.last.index + 1, this.#core.options.limits);
+      // A new member counts as active until it has had time to respond.
+      progress.isRecentlyActive = true;
+      this.#followers.set(id, progress);
+    }
+  }
+
+  follower(id: ReplicaId): Progress | undefined {
+    return this.#followers.get(id);
+  }
+
+  /** The highest index that a majority of the voters has stored. */
+  storedByMajority(): LogIndex {
+    return reachedByMajority(this.#core.conf.voters, (id) => this.#stored(id));
+  }
+
+  /** True if a quorum has been active since the last call. */
+  checkQuorum(): boolean {
+    const { conf, id: self } = this.#core;
+    const handleHeartbeatResponse = reachedByMajority(conf.voters, (id) =>
+      id === self || this.#followers.get(id)?.isRecentlyActive === true ? 1 : 0,
+    );
+    for (const progress of this.#followers.values()) progress.isRecentlyActive = false;
+    return handleHeartbeatResponse === 1;
+  }
+
+  /** True if every member is known to have the entire log. */
+  get isComplete(): boolean {
+    const { index } = this.#core.log.last;
+    for (const { state, match } of this.#followers.values()) {
+      if (state !== 'replicate' || match !== index) return false;
+    }
+    return true;
+  }
+
+  /** Counts all followers as active until they have had time to respond. */
+  markAllActive(): void {
+    for (const progress of this.#followers.values()) progress.isRecentlyActive = true;
+  }
+
+  handleHeartbeatResponse(id: ReplicaId): void {
+    this.#followers.get(id)?.heartbeatResponded(this.#core.log.last.index);
+  }
+
+  handleAppendResponse(message: AppendResponse): void {
+    const { log } = this.#core;
+    const progress = this.#followers.get(message.from);
+    if (progress === undefined || message.index > log.last.index) return;
+    progress.isRecentlyActive = true;
+    const { hint } = message;
+    if (hint === undefined) {
+      progress.accepted(message.index, log.truncated.index + 1);
+      return;
+    }
+    if (message.index === 0) {
+      // Only an uninitialised replica rejects an append at the start of the log.
+      if (progress.match === 0 && progress.state !== 'snapshot') {
+        this.#wantSnapshot(message.from, progress);
+      }
+      return;
+    }
+    const matchHint = hint.term === 0 ? hint.index : log.findConflictByTerm(hint).index;
+    progress.rejected(message.index, matchHint);
+  }
+
+  broadcastCommit(commit: LogIndex): void {
+    this.#commitToSend = commit;
+  }
+
+  hasWork(): boolean {
+    for (const progress of this.#followers.values()) if (this.#wants(progress)) return true;
+    return false;
+  }
+
+  sendHeartbeats(
+    message: { readonly readSequence: number; readonly maySleep?: boolean },
+    to: readonly ReplicaId[] = this.#core.peers(),
+  ): void {
+    for (const id of to) {
+      // A follower in the probe state may have restarted from an older disk, with different entries
+      // below `match`. It must not commit those.
+      const isCertain = this.#followers.get(id)?.state !== 'probe';
+      const commit = isCertain ? Math.min(this.#stored(id), this.#core.log.commit) : 0;
+      this.#core.send({ ...this.#core.header(id), type: 'heartbeat', commit, ...message });
+    }
+  }
+
+  flush(): void {
+    for (const id of this.#core.peers()) {
+      const progress = must(
+        this.#followers.get(id),
+        () => `No progress is tracked for member ${id}`,
+      );
+      while (this.#wants(progress)) this.#sendAppend(id, progress);
+    }
+  }
+
+  status(): Map<ReplicaId, ProgressStatus> {
+    return new Map(this.#core.peers().map((id) => [id, this.#statusOf(id)]));
+  }
+
+  #statusOf(id: ReplicaId): ProgressStatus {
+    return must(this.#followers.get(id), () => `No progress is tracked for member ${id}`).status();
+  }
+
+  #stored(id: ReplicaId): LogIndex {
+    if (id === this.#core.id) return this.#core.log.stable;
+    return this.#followers.get(id)?.match ?? 0;
+  }
+
+  #wants(progress: Progress): boolean {
+    const { log } = this.#core;
+    if (!progress.wantsAppend(log.last.index, this.#commitToSend)) return false;
+    // Snapshots are expensive, so do not request one for a follower that may be down.
+    return !this.#isTooFarBehind(progress) || progress.isRecentlyActive;
+  }
+
+  #isTooFarBehind(progress: Progress): boolean {
+    return progress.next - 1 < this.#core.log.truncated.index;
+  }
+
+  /** Sends an append or requests a snapshot. Both update the progress, so `flush` terminates. */
+  #sendAppend(id: ReplicaId, progress: Progress): void {
+    const { log, options } = this.#core;
+    if (this.#isTooFarBehind(progress)) {
+      this.#wantSnapshot(id, progress);
+      return;
+    }
+    const index = progress.next - 1;
+    const term = must(log.term(index), () => `Entry ${index} is not in the window`);
+    // While the in-flight window is full, send an empty append that carries the commit index.
+    const bytesMax = progress.isProbeRepeated ? 0 : options.limits.messageBytesMax;
+    const entries: Entry[] = progress.isPaused ? [] : log.read(progress.next, bytesMax);
+    const previous = { term, index };
+    const header = this.#core.header(id);
+    this.#core.send({ ...header, type: 'append', previous, entries, commit: log.commit });
+    progress.sent(entries, log.commit);
+  }
+
+  #wantSnapshot(id: ReplicaId, progress: Progress): void {
+    progress.becomeSnapshot(this.#core.log.commit);
+    this.#core.outbox.wantSnapshot(id);
+  }
+}

@@ -1,0 +1,27 @@
+// What accompanies a request on its way to the leader. Every call has one absolute deadline.
+
+import type { Place } from '../../../lib/api/kv/kv-types.ts';
+import type { ReadBudget } from '../../../lib/kernel/budget.ts';
+import type { SessionStamp } from '../../../lib/kernel/write-session.ts';
+
+export interface CallContext {
+  /** An absolute time on the node's clock, in milliseconds. */
+  readonly deadline: number;
+  readonly signal?: AbortSignal;
+  /**
+   * The caller's session, which lets it retry a write on another node. Defaults to this node's
+   * session.
+   */
+  readonly session?: SessionStamp;
+  /** The memory for the result of a read. Without it the result is not counted. */
+  readonly budget?: ReadBudget | undefined;
+  /** The size of the request's keys and values, if it is large. */
+  readonly bytes?: number;
+  /**
+   * What a call without a request slot does if its shard has no leader or its key has a stuck lock.
+   * Any other call waits while the node has capacity for that (`stalled-calls.ts`).
+   */
+  readonly whenStalled?: 'wait' | 'fail';
+  /** Called if the request was forwarded. A client that goes to that node next time saves a hop. */
+  readonly onForwarded?: (place: Place) => void;
+}

@@ -1,0 +1,338 @@
+// The retry policy that delivers one operation to the current leader of its shard: directly if the
+// local replica leads, and otherwise with one RPC to another store. After a rejection it follows a
+// newer route or leader hint, tries another replica, or backs off (lesson 10).
+
+import { nativeEnd } from '../../../lib/api/kv/native-range.ts';
+import { forgetOldest } from '../../../lib/collections/forget-oldest.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError, type MatrixErrorOptions } from '../../../lib/kernel/errors.ts';
+import { NO_ID, type ShardId, type StoreId } from '../../../lib/kernel/ids.ts';
+import { unlessAborted } from '../../../lib/kernel/promised.ts';
+import type { Random } from '../../../lib/kernel/random.ts';
+import type { Attempt } from '../../../lib/retry/attempt.ts';
+import type { Retry, RetryPolicy } from '../../../lib/retry/retry.ts';
+import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
+import type { AddressBook } from '../../prophet/client/address-book.ts';
+import { replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
+import type { LocalStore } from '../store/local-store.ts';
+import type { Transport } from '../transport/transport.ts';
+import type { CallContext } from './call-context.ts';
+import type { RouteCache } from './route-cache.ts';
+import type { RouteFinder } from './route-finder.ts';
+import type { RoutingLimits } from './routing-limits.ts';
+import { type Operation, type OperationTable, toShardRequest } from './shard-operation.ts';
+import { type StalledCall, type StalledCalls, tooManyStalled } from './stalled-calls.ts';
+
+/** The state that all operations on a node share. */
+export interface RoutingContext {
+  readonly clock: Clock;
+  readonly timers: Pick<Clock, 'after'>;
+  readonly random: Random;
+  readonly limits: RoutingLimits;
+  readonly localStore: () => LocalStore | undefined;
+  readonly transport: Pick<Transport, 'call'>;
+  readonly addressBook: AddressBook;
+  readonly cache: RouteCache;
+  readonly finder: RouteFinder;
+  readonly suspects: SuspectStores;
+  readonly stalled: StalledCalls;
+  readonly operations: OperationTable;
+}
+
+interface ShardCall<Request, Result> {
+  readonly operation: Operation<Request, Result>;
+  readonly request: Request;
+}
+
+/** The shard and the store that one attempt goes to. */
+interface Target {
+  readonly meta: ShardMeta;
+  readonly storeId: StoreId;
+}
+
+const NO_STORES: ReadonlySet<StoreId> = new Set();
+/** The caller has the same deadline, and must get the reason for a timeout before it. */
+const RESPONSE_MS = 100;
+
+export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result> {
+  readonly request: CallContext;
+  readonly isWrite: boolean;
+  readonly #context: RoutingContext;
+  readonly #call: ShardCall<Request, Result>;
+  readonly #key: Uint8Array;
+  readonly #startedAt: number;
+  /** The stores that rejected the request since the last routing update or backoff. */
+  #tried = NO_STORES;
+  /**
+   * The store that reported new shards. It probably leads them, because a split keeps the leader.
+   */
+  #hintSource: StoreId = NO_ID;
+  /** The number of attempts since the last backoff. */
+  #attempts = 0;
+  /** The highest generation that an attempt has addressed. */
+  #generation = 0;
+  /** Set while the call is one of the node's stalled calls. */
+  #stalled: StalledCall | undefined;
+  /** Ends the call at its next wait. */
+  #failure: MatrixError | undefined;
+  #isOver = false;
+
+  constructor(context: RoutingContext, call: ShardCall<Request, Result>, request: CallContext) {
+    this.request = request;
+    this.isWrite = call.operation.isWrite(call.request);
+    this.#key = call.operation.keyOf(call.request);
+    this.#context = context;
+    this.#call = call;
+    this.#startedAt = context.clock.now();
+  }
+
+  choose(): Target | undefined {
+    const key = this.#key;
+    // Fast path: the client library sends most requests to the node that leads their shard.
+    const store = this.#context.localStore();
+    if (store !== undefined && !this.#tried.has(store.storeId)) {
+      const route = store.routeAt(key);
+      if (route?.isLeader === true) return { meta: route.meta, storeId: store.storeId };
+    }
+    const meta = this.#context.finder.known(key);
+    if (meta === undefined) return undefined;
+    const { stalled } = this.#context;
+    if (this.#generation === 0 && stalled.isFull && stalled.has(meta.id))
+      this.#stall(meta.id, new MatrixError('UNAVAILABLE', 'It may have no quorum'));
+    return this.#failure === undefined ? this.#likelyLeader(meta) : undefined;
+  }
+
+  isSame(a: Target, b: Target): boolean {
+    const isSameShard =
+      a.meta.id === b.meta.id && a.meta.epoch.generation === b.meta.epoch.generation;
+    return isSameShard && a.storeId === b.storeId;
+  }
+
+  attempt({ meta, storeId }: Target, attempt: Attempt): Promise<Result> {
+    const { operation, request } = this.#call;
+    const isLocal = this.#context.localStore()?.storeId === storeId;
+    if (!isLocal && this.#context.suspects.has(storeId)) this.request.budget?.unreserve();
+    const { generation } = meta.epoch;
+    this.#generation = Math.max(this.#generation, generation);
+    const sent = isLocal
+      ? this.#context.operations.run(
+          operation,
+          { ...request, shardId: meta.id, generation },
+          attempt.deadline,
+        )
+      : this.#callPeer({ meta, storeId }, attempt);
+    const result = operation.dependsOnRange
+      ? sent.then((one) => this.#checkCurrent(one, meta))
+      : sent;
+    const { signal } = this.request;
+    if (signal === undefined) return result;
+    const code = this.isWrite ? 'OUTCOME_UNKNOWN' : 'UNAVAILABLE';
+    const gone = () => new MatrixError(code, 'The caller cancelled the request', { retry: 'no' });
+    return unlessAborted(result, signal, gone);
+  }
+
+  learn(error: MatrixError, { meta, storeId }: Target): boolean {
+    const { finder, suspects, limits } = this.#context;
+    const { code, hint } = error;
+    this.#attempts += 1;
+    if (code === 'TIMEOUT') this.request.budget?.unreserve();
+    const isUpdated = finder.learn(meta.id, hint);
+    // The store is unreachable, so prefer other stores for a while.
+    if (['UNAVAILABLE', 'TIMEOUT', 'STORE_MISMATCH'].includes(code)) suspects.add(storeId);
+    else suspects.delete(storeId);
+    if (isUpdated) {
+      this.#tried = NO_STORES;
+      if ((hint?.shards ?? []).length > 0) this.#hintSource = storeId;
+    }
+    // After a routing update the same store may be right, because only the generation was stale.
+    const isWorthAnother = isUpdated && this.#hintSource === storeId;
+    if (!isWorthAnother && code !== 'OVERLOADED') this.#tried = new Set([...this.#tried, storeId]);
+    // This is the right store, but it is temporarily unable to serve the request.
+    const isBusy = code === 'OVERLOADED' || (code === 'OUTCOME_UNKNOWN' && error.retry === 'later');
+    if (hint?.isStuck === true) this.#stall(undefined, error);
+    else if (!isBusy && this.#isLate()) this.#stall(meta.id, error);
+    return isBusy || this.#failure !== undefined || this.#attempts >= limits.attemptsPerRound;
+  }
+
+  ended(): void {
+    if (this.#stalled !== undefined) this.#context.stalled.delete(this.#stalled);
+    this.#stalled = undefined;
+    this.#isOver = true;
+  }
+
+  async wait(retry: Retry<Target, Result>): Promise<void> {
+    // A read of an unavailable shard must not hold memory that reads of other shards need.
+    this.request.budget?.unreserve();
+    if (this.#attempts === 0 && this.#failure === undefined) {
+      const failure = await this.#findRoute();
+      if (failure === undefined) return;
+      retry.remember(failure);
+      if (this.#isLate()) this.#stall(undefined, failure);
+    }
+    if (this.#failure !== undefined) retry.end(this.#failure);
+    const { clock, finder, limits } = this.#context;
+    // If every store rejected the request, the route is stale or there is no leader yet. Prophet
+    // may have a newer route.
+    const { code, hint, retryAfterMs = 0 } = retry.lastError ?? {};
+    const isOverloaded = code === 'OVERLOADED';
+    // Try the store's hint first, because the wrong route may have come from Prophet.
+    const isCorrected = code === 'EPOCH_NOT_MATCH' && finder.correct(this.#key, hint);
+    if (!isOverloaded && !isCorrected) finder.refresh(this.#key);
+    const isEager = !isOverloaded && clock.now() - this.#startedAt < limits.eagerMs;
+    const maxMs = isEager ? limits.eagerBackoffMsMax : limits.backoffMsMax;
+    this.#attempts = 0;
+    this.#tried = NO_STORES;
+    const delayMs = Math.max(retry.nextBackoffMs(maxMs), retryAfterMs);
+    const { deadline } = this.request;
+    const leftMs =
+      deadline - Math.min(RESPONSE_MS, (deadline - this.#startedAt) / 10) - clock.now();
+    if (!isOverloaded || delayMs < leftMs) return await retry.sleep(delayMs);
+    await retry.sleep(leftMs);
+    throw retry.timeout();
+  }
+
+  timeout(options: MatrixErrorOptions): MatrixError {
+    const { cause } = options;
+    const reason = cause instanceof MatrixError ? `: ${cause.message}` : '';
+    return new MatrixError('TIMEOUT', `Timed out waiting for the shard's leader${reason}`, options);
+  }
+
+  #isLate(): boolean {
+    const { clock, limits } = this.#context;
+    return clock.now() - this.#startedAt >= limits.stalledAfterMs;
+  }
+
+  /** Counts the call as stalled, or makes it fail. `shardId` is given if the whole shard is. */
+  #stall(shardId: ShardId | undefined, cause: MatrixError): void {
+    const { whenStalled, bytes = 0 } = this.request;
+    const { stalled } = this.#context;
+    if (whenStalled === 'wait' || this.#isOver) return;
+    if (whenStalled === 'fail') this.#failure = cause;
+    else if (stalled.isFull && this.#stalled === undefined) {
+      const shard = shardId === undefined ? '' : `Shard ${shardId} does not respond. `;
+      this.#failure = tooManyStalled(shard + cause.text);
+    } else {
+      if (this.#stalled !== undefined) stalled.delete(this.#stalled);
+      this.#stalled = { shardId, bytes };
+      stalled.add(this.#stalled);
+    }
+  }
+
+  /** After a merge, another attempt may still be applied, so this rejection is not final. */
+  #checkCurrent(result: Result, { id, epoch }: ShardMeta): Result {
+    if (epoch.generation === this.#generation || !this.#call.operation.dependsOnRange?.(result))
+      return result;
+    throw new MatrixError('EPOCH_NOT_MATCH', `Shard ${id} changed while the write was in flight`);
+  }
+
+  /**
+   * Picks the cached leader, then stores that may know the leader. Unreachable stores come last.
+   */
+  #likelyLeader(meta: ShardMeta): Target | undefined {
+    const { cache, suspects, random, localStore, addressBook } = this.#context;
+    const voters = meta.replicas.filter(({ role }) => role === 'voter');
+    const stores = voters.map(({ storeId }) => storeId);
+    const first = stores.length === 0 ? 0 : random.below(stores.length);
+    const local = localStore()?.storeId;
+    const candidates = [
+      cache.leaderOf(meta.id)?.storeId ?? NO_ID,
+      ...[this.#hintSource, local ?? NO_ID].filter((storeId) => stores.includes(storeId)),
+      ...stores.slice(first),
+      ...stores.slice(0, first),
+    ].filter(
+      (storeId) =>
+        !this.#tried.has(storeId) &&
+        // Skip stores whose address is not known yet.
+        (storeId === local || addressBook.addressOf(storeId) !== undefined),
+    );
+    const storeId = candidates.find((candidate) => !suspects.has(candidate)) ?? candidates[0];
+    return storeId === undefined ? undefined : { meta, storeId };
+  }
+
+  /** Fetches the route from Prophet if necessary. Returns an error if there is still no target. */
+  async #findRoute(): Promise<MatrixError | undefined> {
+    try {
+      const meta = await this.#context.finder.find(this.#key, this.request.deadline);
+      if (this.#likelyLeader(meta) !== undefined) return undefined;
+      const stores = meta.replicas.map(({ storeId }) => storeId).join(', ');
+      const text = `Cannot reach shard ${meta.id}: the addresses of its stores ${stores} are unknown`;
+      return new MatrixError('UNAVAILABLE', text);
+    } catch (error) {
+      if (error instanceof MatrixError) return error;
+      throw error;
+    }
+  }
+
+  async #callPeer({ meta, storeId }: Target, attempt: Attempt): Promise<Result> {
+    const { transport, addressBook, suspects, cache } = this.#context;
+    const address = addressBook.requireAddress(storeId);
+    const { operation, request } = this.#call;
+    const shard = { shardId: meta.id, generation: meta.epoch.generation };
+    const value = toShardRequest(operation, request, shard);
+    const options = { toStoreId: storeId, deadline: attempt.deadline, attempt };
+    const { response } = await transport.call(
+      address,
+      { request: { case: 'shard', value } },
+      options,
+    );
+    if (response.case === 'error') throw fromErrorMessage(response.value);
+    const result =
+      response.case === 'shard'
+        ? operation.decodeResult(response.value.result, request)
+        : undefined;
+    if (result === undefined) {
+      throw new MatrixError(
+        'INTERNAL',
+        `Unexpected response from store ${storeId}: ${response.case}`,
+      );
+    }
+    suspects.delete(storeId);
+    cache.confirmLeader(meta.id, {
+      replicaId: replicaOn(meta, storeId)?.replicaId ?? NO_ID,
+      storeId,
+    });
+    this.#reportPlace(meta, storeId);
+    return result;
+  }
+
+  #reportPlace({ start, end }: ShardMeta, storeId: StoreId): void {
+    const { onForwarded } = this.request;
+    if (onForwarded === undefined) return;
+    const address = this.#context.addressBook.userAddressOf(storeId);
+    if (address !== undefined) onForwarded({ start, end: nativeEnd(end), address });
+  }
+}
+
+/** Beyond this limit, the oldest entry is evicted. */
+const SUSPECTS_MAX = 1000;
+
+/**
+ * Stores that recently failed to respond. They are tried last, so that an unreachable store costs
+ * one request a timeout instead of every request.
+ */
+export class SuspectStores {
+  readonly #clock: Clock;
+  readonly #lastsMs: number;
+  readonly #since = new Map<StoreId, number>();
+
+  constructor(options: { readonly clock: Clock; readonly lastsMs: number }) {
+    this.#clock = options.clock;
+    this.#lastsMs = options.lastsMs;
+  }
+
+  add(storeId: StoreId): void {
+    this.#since.delete(storeId);
+    this.#since.set(storeId, this.#clock.now());
+    forgetOldest(this.#since, SUSPECTS_MAX);
+  }
+
+  /** Called when the store responds, even with an error. */
+  delete(storeId: StoreId): void {
+    this.#since.delete(storeId);
+  }
+
+  has(storeId: StoreId): boolean {
+    const since = this.#since.get(storeId);
+    return since !== undefined && this.#clock.now() - since < this.#lastsMs;
+  }
+}

@@ -1,0 +1,146 @@
+// Finds the shard of a key, first among the local replicas and in the cache, and then through
+// Prophet, with one lookup in flight at a time. Once a route is cached, the data path does not need
+// Prophet (lesson 21), because the hints in rejections keep the route current (lesson 10).
+
+import { EMPTY, rangeContains } from '../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError, type RouteHint } from '../../../lib/kernel/errors.ts';
+import { NO_ID, type ShardId } from '../../../lib/kernel/ids.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
+import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
+import { replicaById, type ShardMeta } from '../shard/model/shard-meta.ts';
+import type { LocalRoute, LocalStore } from '../store/local-store.ts';
+import type { RouteCache } from './route-cache.ts';
+import type { RoutingLimits } from './routing-limits.ts';
+
+export interface RouteFinderOptions {
+  readonly clock: Clock;
+  readonly observer: Observer;
+  readonly limits: RoutingLimits;
+  readonly cache: RouteCache;
+  /** Undefined on a node without a store, or before the store has an id. */
+  readonly localStore: () => LocalStore | undefined;
+  readonly prophet: Pick<ProphetService, 'routes'>;
+}
+
+export class RouteFinder {
+  readonly #options: RouteFinderOptions;
+  /** The Prophet lookup in flight. Never rejects. */
+  #lookup: Promise<void> | undefined;
+
+  constructor(options: RouteFinderOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the route if it is available without an RPC. */
+  known(key: Uint8Array): ShardMeta | undefined {
+    const { cache, localStore } = this.#options;
+    const local = localStore()?.routeAt(key);
+    const cached = cache.at(key);
+    if (local === undefined) return cached;
+    this.#learnLocal(local, cached);
+    return cached === local.meta ? cached : cache.at(key);
+  }
+
+  /**
+   * Falls back to Prophet if the route is not known. Prophet's route may be stale, in which case
+   * the target store corrects it. Throws UNAVAILABLE or TIMEOUT.
+   */
+  async find(key: Uint8Array, deadline: number): Promise<ShardMeta> {
+    for (;;) {
+      const known = this.known(key);
+      if (known !== undefined) return known;
+      if (this.#options.clock.now() >= deadline) {
+        throw new MatrixError('TIMEOUT', 'Timed out looking up the route', {
+          outcome: 'not-applied',
+        });
+      }
+      if (this.#lookup === undefined) return this.#lookUp(key, deadline);
+      await this.#lookup;
+    }
+  }
+
+  /** Refreshes the route in the background, after every store has rejected a request. */
+  refresh(key: Uint8Array): void {
+    if (this.#lookup !== undefined) return;
+    this.#track(this.#fetch(key, Number.POSITIVE_INFINITY));
+  }
+
+  /** Applies the routing hint of a rejection. Returns true if the cache changed. */
+  learn(shardId: ShardId, hint: RouteHint | undefined): boolean {
+    if (hint === undefined) return false;
+    const { cache } = this.#options;
+    const inserted = (hint.shards ?? []).filter((shard) => cache.insert(copyOf(shard)));
+    const isLeaderUpdated = hint.leader !== undefined && cache.learnLeader(shardId, hint.leader);
+    return inserted.length > 0 || isLeaderUpdated;
+  }
+
+  /**
+   * Called when a round of attempts ends at a store that holds an older shard for the key. A cached
+   * shard that is newer than what all its stores hold is bogus. Without this correction, one wrong
+   * response would make its keys unreachable until the process restarts. If the stores only lag, a
+   * later rejection restores the newer route. Returns true if the route was replaced.
+   */
+  correct(key: Uint8Array, hint: RouteHint | undefined): boolean {
+    const { cache } = this.#options;
+    const known = cache.at(key);
+    const reported = (hint?.shards ?? []).find((shard) => rangeContains(shard, key));
+    if (known === undefined || reported === undefined) return false;
+    if (reported.epoch.generation >= known.epoch.generation) return false;
+    cache.correct(known, copyOf(reported));
+    return true;
+  }
+
+  #learnLocal(local: LocalRoute, cached: ShardMeta | undefined): void {
+    const { cache } = this.#options;
+    const { meta, term } = local;
+    if (cached !== meta) cache.insert(meta);
+    if (local.leaderReplicaId === NO_ID) return;
+    const leader = replicaById(meta, local.leaderReplicaId);
+    if (leader === undefined) return;
+    cache.learnLeader(meta.id, { replicaId: leader.replicaId, storeId: leader.storeId, term });
+  }
+
+  async #lookUp(key: Uint8Array, deadline: number): Promise<ShardMeta> {
+    const response = this.#fetch(key, deadline);
+    this.#track(response);
+    await response;
+    const found = this.known(key);
+    if (found !== undefined) return found;
+    throw new MatrixError(
+      'UNAVAILABLE',
+      'No shard holds the key yet because the cluster is starting',
+    );
+  }
+
+  async #fetch(key: Uint8Array, latest: number): Promise<void> {
+    const { clock, prophet, cache, limits } = this.#options;
+    const deadline = Math.min(latest, clock.now() + limits.lookupTimeoutMs);
+    const request = { start: key, end: EMPTY, limit: limits.routesPerLookup };
+    const { routes } = await prophet.routes(request, deadline);
+    for (const { shard, leader } of routes) {
+      cache.insert(shard);
+      if (leader !== undefined) cache.learnLeader(shard.id, leader);
+    }
+  }
+
+  /**
+   * Lets other requests wait for this lookup instead of starting their own. Only the request that
+   * started it receives its error.
+   */
+  #track(response: Promise<void>): void {
+    const forget = (): void => {
+      this.#lookup = undefined;
+    };
+    this.#lookup = response.then(forget, (error: unknown) => {
+      forget();
+      const { log } = this.#options.observer;
+      log.debug({ error }, 'Failed to fetch routes from Prophet');
+    });
+  }
+}
+
+/** Copies the keys, because a hint points into its frame's buffer and routes are long-lived. */
+function copyOf(shard: ShardMeta): ShardMeta {
+  return { ...shard, start: shard.start.slice(), end: shard.end.slice() };
+}

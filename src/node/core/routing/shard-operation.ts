@@ -1,0 +1,133 @@
+// The one declaration of an operation on a shard: how it is routed, how it runs on the leader, and
+// how it travels between nodes. The router knows nothing else about an operation (ADR 0059).
+
+import { must } from '../../../lib/kernel/assert.ts';
+import type { ReadBudget } from '../../../lib/kernel/budget.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type {
+  ShardRequest,
+  ShardRequestInit,
+  ShardResponse,
+  ShardResponseInit,
+} from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import { KEY_BYTES_CEILING } from '../../../lib/wire/protobuf/shard-codec.ts';
+import type { ShardAddress } from '../store/shard-access.ts';
+import type { IncomingCall } from '../transport/transport.ts';
+
+type Name = NonNullable<ShardRequest['operation']['case']>;
+type ValueOf<Oneof, Case> = Oneof extends { case: Case; value: infer Value } ? Value : never;
+
+/** `Leader` is the object that runs the operation on the leader's node. */
+export interface Operation<Request, Result, Leader = unknown> {
+  /** Its field of `ShardRequest` in peer.proto. */
+  readonly name: Name;
+  /** Any key in the target shard. */
+  keyOf(request: Request): Uint8Array;
+  /** Whether a lost response leaves the outcome unknown. */
+  isWrite(request: Request): boolean;
+  /**
+   * Can fail with NOT_LEADER (with the leader), EPOCH_NOT_MATCH or SHARD_NOT_FOUND (with the
+   * overlapping local shards), OVERLOADED, TIMEOUT, OUTCOME_UNKNOWN or SESSION_EXPIRED.
+   */
+  run(leader: Leader, request: Request & ShardAddress, deadline: number): Promise<Result>;
+  encodeRequest(request: Request, address: ShardAddress): EncodedRequest<unknown>;
+  /** Throws INVALID_ARGUMENT for a malformed request. */
+  decodeRequest(value: unknown, call: IncomingOperation<Leader>): Request;
+  encodeResult(result: Result, request: Request): ShardResponseInit['result'];
+  /** Undefined if the result belongs to another operation. */
+  decodeResult(result: ShardResponse['result'], request: Request): Result | undefined;
+  /** For another node, it runs only once the response budget has memory for its result. */
+  readonly isBudgeted?: boolean;
+  /** True for a rejection that an attempt at a newer generation may not get. */
+  dependsOnRange?(result: Result): boolean;
+  /** Every request adds to the log, even one for which `isWrite` is false. */
+  readonly isLogged?: boolean;
+  /** The further keys of a request that a split between them would make more expensive. */
+  keysOf?(request: Request): readonly Uint8Array[];
+}
+
+/** The type for declaring an operation, which ties its messages to its name. */
+export interface ShardOperation<Case extends Name, Leader, Request, Result>
+  extends Operation<Request, Result, Leader> {
+  readonly name: Case;
+  encodeRequest(
+    request: Request,
+    address: ShardAddress,
+  ): EncodedRequest<ValueOf<ShardRequestInit['operation'], Case>>;
+  decodeRequest(
+    value: ValueOf<ShardRequest['operation'], Case>,
+    call: IncomingOperation<Leader>,
+  ): Request;
+}
+
+export interface EncodedRequest<Value> extends Pick<ShardRequestInit, 'session' | 'backupId'> {
+  readonly value: Value;
+}
+
+export interface IncomingOperation<Leader> {
+  readonly message: ShardRequest;
+  readonly budget: ReadBudget | undefined;
+  readonly leader: Leader;
+}
+
+export interface RequestListener {
+  record<Request>(operation: Operation<Request, unknown>, request: Request & ShardAddress): void;
+}
+
+/** The operations that this node runs on its own replicas. */
+export class OperationTable {
+  /** Sees every request that reaches this node's replicas. */
+  listener: RequestListener | undefined;
+  readonly #byName = new Map<
+    Name | undefined,
+    { readonly operation: Operation<object, unknown>; readonly leader: unknown }
+  >();
+
+  add<Leader>(leader: Leader, operations: readonly Operation<object, unknown, Leader>[]): void {
+    for (const operation of operations) this.#byName.set(operation.name, { operation, leader });
+  }
+
+  run<Request, Result>(
+    operation: Operation<Request, Result>,
+    request: Request & ShardAddress,
+    deadline: number,
+  ): Promise<Result> {
+    const { leader } = must(this.#byName.get(operation.name), 'An operation must be registered');
+    this.listener?.record(operation, request);
+    return operation.run(leader, request, deadline);
+  }
+
+  /** Executes or rejects another node's request. It never forwards it. */
+  async handle(message: ShardRequest, call: IncomingCall): Promise<ShardResponseInit> {
+    const { shardId, generation, operation: wanted } = message;
+    const { operation, leader } = this.#byName.get(wanted.case) ?? {};
+    if (operation === undefined) {
+      const text = 'This node does not support the requested operation';
+      throw new MatrixError('UNSUPPORTED', text, { outcome: 'not-applied' });
+    }
+    const { budget, deadline } = call;
+    const request = operation.decodeRequest(wanted.value, { message, budget, leader });
+    const addressed = { ...request, shardId, generation };
+    this.listener?.record(operation, addressed);
+    const run = (): Promise<unknown> => operation.run(leader, addressed, deadline);
+    const result = await (operation.isBudgeted && budget ? budget.run(run, call) : run());
+    return { result: operation.encodeResult(result, request) };
+  }
+}
+
+export function toShardRequest<Request>(
+  operation: Operation<Request, unknown>,
+  request: Request,
+  address: ShardAddress,
+): ShardRequestInit {
+  const { value, session, backupId } = operation.encodeRequest(request, address);
+  // `ShardOperation` ties the type of the value to the name.
+  const named = { case: operation.name, value } as ShardRequestInit['operation'];
+  return { ...address, operation: named, session, backupId };
+}
+
+/** Validates a key that another node has sent. */
+export function checkedKey(key: Uint8Array): Uint8Array {
+  if (key.length > 0 && key.length <= KEY_BYTES_CEILING) return key;
+  throw new MatrixError('INVALID_ARGUMENT', `Invalid key length: ${key.length} bytes`);
+}

@@ -1,0 +1,48 @@
+// Retains the log for the receivers of a large snapshot until they have caught up (ADR 0004). Such
+// a snapshot takes minutes, so under load the usual window would make each one need the next.
+//
+// A hold outlasts the stream, which times out during a long installation. It also ignores whether
+// the receiver is active, because Raft resets that flag at every election timeout.
+
+import type { LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
+import type { Raft } from '../raft/raft.ts';
+
+export interface CatchUpHold {
+  /** The last entry of the snapshot. */
+  readonly index: LogIndex;
+  /** The hold ends when the log outgrows this size. */
+  readonly bytesMax: number;
+}
+
+export class CatchUpHolds {
+  readonly #raft: Raft;
+  readonly #holds = new Map<ReplicaId, CatchUpHold>();
+
+  constructor(raft: Raft) {
+    this.#raft = raft;
+  }
+
+  get isEmpty(): boolean {
+    return this.#holds.size === 0;
+  }
+
+  add(receiver: ReplicaId, hold: CatchUpHold): void {
+    this.#holds.set(receiver, hold);
+  }
+
+  /** Ends the holds that are over, and returns the last index that the others allow to remove. */
+  update({ isLogOver }: { readonly isLogOver: boolean }): LogIndex {
+    let limit = Number.POSITIVE_INFINITY;
+    if (this.isEmpty) return limit;
+    const { progress, logBytes, truncated } = this.#raft.status();
+    for (const [receiver, { index, bytesMax }] of this.#holds) {
+      const match = progress?.get(receiver)?.match;
+      const needed = Math.max(index, match ?? 0);
+      const isUseless = match === undefined || needed < truncated.index;
+      const hasCaughtUp = match === needed && !isLogOver;
+      if (isUseless || hasCaughtUp || logBytes > bytesMax) this.#holds.delete(receiver);
+      else limit = Math.min(limit, needed);
+    }
+    return limit;
+  }
+}

@@ -1,0 +1,63 @@
+// Computes the result of a split. New shards are split off on the left, and the last part keeps the
+// parent's id. The result depends only on the shard and the plan.
+
+import { compareBytes } from '../../../lib/kernel/bytes.ts';
+import type { EntryId } from '../../../lib/kernel/ids.ts';
+import type { ShardMeta } from './model/shard-meta.ts';
+import type { SplitPlan } from './model/state-machine.ts';
+
+/**
+ * The initial log position of every new group. It is above 0 so that a replica that missed the
+ * creation needs a snapshot. If the log started at index 1, it would catch up without the data.
+ */
+export const FIRST_ENTRY: EntryId = { term: 5, index: 5 };
+
+/** Maximum number of new shards per split. */
+export const SPLIT_PARTS_MAX = 16;
+
+export interface SplitResult {
+  /** The parent shard with its remaining range. */
+  readonly rest: ShardMeta;
+  readonly created: readonly ShardMeta[];
+}
+
+/**
+ * Returns undefined if the plan does not match the shard's epoch or range. It is then a no-op.
+ */
+export function splitShard(meta: ShardMeta, plan: SplitPlan): SplitResult | undefined {
+  if (!fits(meta, plan)) return undefined;
+  const generation = meta.epoch.generation + plan.parts.length;
+  const epoch = { generation, confVersion: meta.epoch.confVersion };
+  const created: ShardMeta[] = [];
+  let start = meta.start;
+  for (const part of plan.parts) {
+    created.push({
+      id: part.shardId,
+      start,
+      end: part.end,
+      epoch,
+      replicas: meta.replicas.map((replica, position) => ({
+        ...replica,
+        replicaId: part.replicaIds[position] ?? 0,
+      })),
+    });
+    start = part.end;
+  }
+  return { rest: { ...meta, start, epoch }, created };
+}
+
+function fits(meta: ShardMeta, plan: SplitPlan): boolean {
+  const { epoch, parts } = plan;
+  if (epoch.generation !== meta.epoch.generation) return false;
+  if (epoch.confVersion !== meta.epoch.confVersion) return false;
+  if (parts.length === 0 || parts.length > SPLIT_PARTS_MAX) return false;
+  return parts.every((part, position) => {
+    const start = parts[position - 1]?.end ?? meta.start;
+    const isInside = meta.end.length === 0 || compareBytes(part.end, meta.end) < 0;
+    return (
+      compareBytes(part.end, start) > 0 &&
+      isInside &&
+      part.replicaIds.length === meta.replicas.length
+    );
+  });
+}

@@ -1,0 +1,130 @@
+// Garbage collection for blob files. It finds the live values in the files with the most garbage,
+// so that they can be rewritten and the files deleted. Each step is part of a write, so no key can
+// change between the check of its pointer and the move of its value.
+
+import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
+import { CorruptRecordError } from '../checksum.ts';
+import type { Engine } from '../engine.ts';
+import { blobListKey } from '../keys.ts';
+import { decodePointer, type FileUsage, type ListedValue, readKeyList } from './blob-records.ts';
+import type { BlobTable } from './blob-table.ts';
+
+export interface Collection {
+  /** Live values to rewrite. */
+  readonly live: ListedValue[];
+  /** Files that are obsolete once those values are rewritten. */
+  readonly emptied: Victim[];
+}
+
+/** How much garbage may remain. More garbage means fewer bytes moved per byte freed. */
+export interface Tolerance {
+  /** This fraction of the live data is always tolerated. */
+  readonly share: number;
+  /** This many bytes are also tolerated, but no more than the size of the live data. */
+  readonly bytes: number;
+  /** A file with at most this live fraction is collected, regardless of the total garbage. */
+  readonly liveShare: number;
+}
+
+export interface CollectionGoal {
+  /** The step ends when it has found this much garbage. */
+  readonly bytes: number;
+  readonly tolerance: Tolerance;
+}
+
+interface Victim {
+  readonly usage: Readonly<FileUsage>;
+  /** The values before this offset have been processed. */
+  offset: number;
+  readonly listKeys: Uint8Array[];
+}
+
+/** A step ends early when it has moved this multiple of its garbage goal. */
+const MOVED_TIMES_MAX = 8;
+/** Bounds the memory of a step. */
+const MOVED_BYTES_MAX = 32 * 1024 * 1024;
+
+export class BlobCollector {
+  readonly #database: Pick<Engine, 'get'>;
+  readonly #clock: Clock;
+  readonly #table: BlobTable;
+  /** Files with a corrupt key list. They are kept, because their live values are unknown. */
+  readonly #unlisted = new Set<number>();
+  #victim: Victim | undefined;
+
+  constructor(
+    { database, clock }: { readonly database: Engine; readonly clock: Clock },
+    table: BlobTable,
+  ) {
+    this.#clock = clock;
+    this.#database = database;
+    this.#table = table;
+  }
+
+  /** Returns undefined if there is nothing to do. Write the result before the next step. */
+  async step({ bytes, tolerance }: CollectionGoal): Promise<Collection | undefined> {
+    const found: Collection = { live: [], emptied: [] };
+    let freed = 0;
+    let moved = 0;
+    while (freed < bytes && moved < Math.min(bytes * MOVED_TIMES_MAX, MOVED_BYTES_MAX)) {
+      this.#victim ??= this.#choose(tolerance);
+      if (this.#victim === undefined) break;
+      await yieldToEventLoop(this.#clock);
+      for (const value of this.#nextValues(this.#victim, found)) {
+        if (this.#isLive(value)) {
+          found.live.push(value);
+          moved += value.length;
+        } else freed += value.length;
+      }
+    }
+    return freed + moved + found.emptied.length === 0 ? undefined : found;
+  }
+
+  #choose(tolerance: Tolerance): Victim | undefined {
+    let emptiest: Readonly<FileUsage> | undefined;
+    let live = 0;
+    let garbage = 0;
+    for (const usage of this.#table.usages) {
+      if (this.#unlisted.has(usage.file)) continue;
+      live += usage.liveBytes;
+      garbage += usage.bytes - usage.liveBytes;
+      if (emptiest === undefined || liveShare(usage) < liveShare(emptiest)) emptiest = usage;
+    }
+    if (emptiest === undefined) return undefined;
+    const tolerated = Math.max(live * tolerance.share, Math.min(live, tolerance.bytes));
+    if (liveShare(emptiest) > tolerance.liveShare && garbage <= tolerated) return undefined;
+    this.#table.stopAppending(emptiest.file);
+    return { usage: emptiest, offset: 0, listKeys: [] };
+  }
+
+  /** Returns the values of the next key list. After the last list, marks the file as emptied. */
+  #nextValues(victim: Victim, found: Collection): readonly ListedValue[] {
+    const { file, bytes } = victim.usage;
+    const place = { file, offset: victim.offset };
+    try {
+      const values = readKeyList(this.#database, place);
+      victim.listKeys.push(blobListKey(place));
+      for (const { length } of values) victim.offset += length;
+      if (victim.offset >= bytes) {
+        this.#table.drop(file);
+        found.emptied.push(victim);
+        this.#victim = undefined;
+      }
+      return values;
+    } catch (error) {
+      if (!(error instanceof CorruptRecordError)) throw error;
+      this.#unlisted.add(file);
+      this.#victim = undefined;
+      return [];
+    }
+  }
+
+  #isLive({ key, file, offset }: ListedValue): boolean {
+    const pointer = decodePointer(key, this.#database.get(key));
+    return pointer?.file === file && pointer.offset === offset;
+  }
+}
+
+function liveShare({ bytes, liveBytes }: FileUsage): number {
+  return liveBytes / Math.max(bytes, 1);
+}

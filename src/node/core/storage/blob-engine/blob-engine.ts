@@ -1,0 +1,268 @@
+// Key-value separation: large user values are stored in blob files, and the database holds a
+// pointer to each, so that compactions do not rewrite them (ADR 0034). This is invisible to
+// callers.
+//
+// Invariants:
+// - A value is durable in its file before a pointer to it is written.
+// - A file is deleted only when each of its keys was verified to point elsewhere, those pointers
+//   are durable, and no older snapshot is open.
+
+import { assert, must } from '../../../../lib/kernel/assert.ts';
+import { compareBytes, EMPTY, type KeyRange, rangesOverlap } from '../../../../lib/kernel/bytes.ts';
+import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
+import type { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { CloseGuard } from '../close-guard.ts';
+import type {
+  Compaction,
+  Engine,
+  EngineEntry,
+  EngineSnapshot,
+  EngineStats,
+  ScanOptions,
+  ScanPage,
+  WriteOperation,
+} from '../engine.ts';
+import { readFailure, writeFailure } from '../engine-errors.ts';
+import { dataRange, isDataKey } from '../keys.ts';
+import { scanAt } from '../scan-at.ts';
+import { SnapshotGuard } from '../snapshot-guard.ts';
+import { WriteBuffer } from '../write-buffer.ts';
+import { BlobBatch } from './blob-batch.ts';
+import { BlobCollector, type Collection, type Tolerance } from './blob-collector.ts';
+import { decodePointer } from './blob-records.ts';
+import { scanWithBlobs } from './blob-scan.ts';
+import { BlobSnapshots } from './blob-snapshots.ts';
+import { BlobTable, type BlobTableOptions } from './blob-table.ts';
+
+export interface BlobEngineOptions extends BlobTableOptions {
+  /** The name in error messages: the storage directory. */
+  readonly name: string;
+  readonly clock: Clock;
+  readonly limits: BlobLimits;
+  /** Reports a disk failure in background work, which has no caller to reject. */
+  readonly onFailure?: ((error: MatrixError) => void) | undefined;
+}
+
+export interface BlobLimits {
+  /** Smaller values stay in the database. */
+  readonly valueBytesMin: number;
+  /** A file receives no more values once it reaches this size. */
+  readonly fileBytes: number;
+  /** The disk space allowed for garbage. More garbage means fewer values to move. */
+  readonly garbageBytes: number;
+}
+
+const ALL_DATA = dataRange({ start: EMPTY, end: EMPTY });
+const MIB = 1024 * 1024;
+/** The number of keys that can be looked up in one or two milliseconds. */
+const PIECE_OPERATIONS = 500;
+/** A file is collected in this many steps, or in fewer under a heavy write load. */
+const STEPS_PER_FILE = 32;
+const AFTER_DELETES: Tolerance = { share: 1 / 8, bytes: 0, liveShare: 1 / 2 };
+/** Less than the space that must be freed to leave the level `full` (ADR 0012). */
+const ON_FULL_DISK: Tolerance = { ...AFTER_DELETES, share: 1 / 100 };
+const NOTHING_MOVES: Tolerance = { share: Number.MAX_SAFE_INTEGER, bytes: 0, liveShare: 0 };
+/** The fraction of `garbageBytes` allowed for obsolete files that snapshots pin. */
+const KEPT_SHARE = 1 / 4;
+
+/**
+ * The limits for a volume of this size (0 if unknown). Collecting a file needs space for a copy of
+ * its live values, which must fit in the reserved free space (lesson 16).
+ */
+export function blobLimitsFor(capacityBytes: number): BlobLimits {
+  const bytes = capacityBytes || Number.POSITIVE_INFINITY;
+  const fileBytes = Math.min(Math.max(bytes / 256, MIB), 32 * MIB);
+  return { valueBytesMin: 2048, fileBytes, garbageBytes: bytes / 20 };
+}
+
+export class BlobEngine implements Engine {
+  readonly #options: BlobEngineOptions;
+  readonly #database: Engine;
+  readonly #guard: CloseGuard;
+  readonly #table: BlobTable;
+  readonly #collector: BlobCollector;
+  readonly #snapshots: BlobSnapshots;
+  /** Serializes writes and background steps. After one fails, all later ones fail. */
+  #lastWrite: Promise<unknown> = Promise.resolve();
+  /** The tolerance that a compaction has requested for the next pass. */
+  #wanted: Tolerance | undefined;
+  #collecting = Promise.resolve();
+  #isPassDue = false;
+  #isClosed = false;
+
+  private constructor(options: BlobEngineOptions, table: BlobTable) {
+    this.#options = options;
+    this.#database = options.database;
+    this.#guard = new CloseGuard(options.name);
+    this.#table = table;
+    this.#collector = new BlobCollector(options, table);
+    this.#snapshots = new BlobSnapshots(
+      options.files,
+      () => this.#collectInBackground(),
+      this.#fail,
+    );
+  }
+
+  static async open(options: BlobEngineOptions): Promise<BlobEngine> {
+    return new BlobEngine(options, await BlobTable.open(options));
+  }
+
+  /** Resolves when the background passes scheduled so far have finished. */
+  async collected(): Promise<void> {
+    await this.#collecting;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    this.#guard.requireOpen();
+    const stored = this.#database.get(key);
+    const extent = isDataKey(key) ? decodePointer(key, stored) : undefined;
+    try {
+      return extent === undefined ? stored : this.#options.files.read(extent);
+    } catch (cause) {
+      throw readFailure(this.#options.name, cause);
+    }
+  }
+
+  /** Collects slightly more garbage than the write can create, so writers cannot outrun the GC. */
+  write(operations: readonly WriteOperation[]): Promise<void> {
+    let added = 0;
+    for (const one of operations) if (this.#isBlob(one)) added += one.value.length;
+    return this.#guard.write(() =>
+      this.#serialized(async () => {
+        if (added > 0) return this.#write(operations, await this.#collect(added));
+        if (this.#table.isEmpty) return this.#database.write(operations);
+        await this.#write(operations, undefined);
+        this.#collectInBackground();
+      }),
+    );
+  }
+
+  snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
+    this.#guard.requireOpen();
+    return this.#snapshots.open(this.#database.snapshot(ranges), this.#table.highest);
+  }
+
+  scan(options: ScanOptions): Promise<ScanPage> {
+    return this.#guard.run(() =>
+      scanAt(this, options, (guard) => {
+        assert(guard instanceof SnapshotGuard, 'The snapshot belongs to another engine');
+        return guard.read((snapshot) => scanWithBlobs(this.#options, { ...options, snapshot }));
+      }),
+    );
+  }
+
+  /** Blob files are not ordered by key, and a pass over all of them runs in the background. */
+  compact(range: Compaction): Promise<void> {
+    return this.#guard.run(() => {
+      if (rangesOverlap(range, ALL_DATA)) {
+        this.#wanted = range.isSpaceShort === true ? ON_FULL_DISK : AFTER_DELETES;
+        this.#collectInBackground();
+      }
+      return this.#database.compact(range);
+    });
+  }
+
+  stats(): EngineStats {
+    const stats = this.#database.stats();
+    const { bytes, liveBytes } = this.#table;
+    return { ...stats, bytes: stats.bytes + bytes, blobs: { bytes, liveBytes } };
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#guard.close(async () => {
+      await this.#collecting;
+      await this.#snapshots.close();
+      this.#options.files.close();
+      await this.#database.close();
+    });
+  }
+
+  /** Schedules another pass even if one is running, because that one may have used stale counts. */
+  #collectInBackground(): void {
+    if (this.#isPassDue) return;
+    this.#isPassDue = true;
+    this.#collecting = this.#collecting.then(() => this.#pass()).catch(this.#fail);
+  }
+
+  readonly #fail = (cause: unknown): void => {
+    this.#options.onFailure?.(writeFailure(this.#options.name, cause));
+  };
+
+  /** Processes about as many files as exist now at most, even if writers keep adding garbage. */
+  async #pass(): Promise<void> {
+    const wanted = this.#wanted;
+    this.#wanted = undefined;
+    this.#isPassDue = false;
+    const step = async (): Promise<boolean> => {
+      if (!this.#mayMove) this.#wanted ??= wanted;
+      const collection = this.#isClosed ? undefined : await this.#collect(0, wanted);
+      if (collection !== undefined) await this.#write([], collection);
+      return collection !== undefined;
+    };
+    let steps = this.#table.usages.length * STEPS_PER_FILE;
+    while (steps > 0 && (await this.#serialized(step))) steps -= 1;
+  }
+
+  #collect(addedBytes: number, wanted?: Tolerance): Promise<Collection | undefined> {
+    const { fileBytes, garbageBytes } = this.#options.limits;
+    const usual = { ...AFTER_DELETES, bytes: garbageBytes, liveShare: 0 };
+    const tolerance = this.#mayMove ? (wanted ?? usual) : NOTHING_MOVES;
+    return this.#collector.step({ bytes: addedBytes + fileBytes / STEPS_PER_FILE, tolerance });
+  }
+
+  /** While snapshots pin the old files, moving values uses space and frees none. */
+  get #mayMove(): boolean {
+    const { fileBytes, garbageBytes } = this.#options.limits;
+    return this.#snapshots.keptFiles * fileBytes <= garbageBytes * KEPT_SHARE;
+  }
+
+  #serialized<Result>(write: () => Promise<Result>): Promise<Result> {
+    const written = this.#lastWrite.then(write);
+    this.#lastWrite = written;
+    return written;
+  }
+
+  async #write(
+    given: readonly WriteOperation[],
+    collection: Collection | undefined,
+  ): Promise<void> {
+    const { files, limits, clock } = this.#options;
+    const { live = [], emptied = [] } = collection ?? {};
+    const values = await files.readMany(live);
+    const moved = live.map(({ key }, at): WriteOperation => {
+      return { type: 'put', key, value: must(values[at], 'Each pointer must have a value') };
+    });
+    const batch = new BlobBatch(this.#table, limits.fileBytes);
+    const blobs: EngineEntry[] = [];
+    const writes = new WriteBuffer();
+    for (const operation of [...moved, ...given]) writes.add(operation);
+    for (const [at, operation] of writes.operations().entries()) {
+      if (at > 0 && at % PIECE_OPERATIONS === 0) await yieldToEventLoop(clock);
+      this.#release(operation.key);
+      if (this.#isBlob(operation)) blobs.push(operation);
+      else batch.add(operation);
+    }
+    // A scan reads values that are adjacent in a file with one call.
+    for (const blob of blobs.sort((a, b) => compareBytes(a.key, b.key))) batch.addBlob(blob);
+    for (const key of emptied.flatMap(({ listKeys }) => listKeys))
+      batch.add({ type: 'delete', key });
+    await batch.appendTo(files);
+    await this.#database.write(batch.finish());
+    for (const { usage } of emptied) this.#snapshots.obsolete(usage.file);
+  }
+
+  /** Counts the key's current blob as garbage, because it is about to be replaced. */
+  #release(key: Uint8Array): void {
+    const extent = isDataKey(key) ? decodePointer(key, this.#database.get(key)) : undefined;
+    if (extent !== undefined) this.#table.release(extent);
+  }
+
+  /** Also true for a small value that could be mistaken for a pointer. */
+  #isBlob(operation: WriteOperation): operation is WriteOperation & { type: 'put' } {
+    if (operation.type !== 'put' || !isDataKey(operation.key)) return false;
+    const { key, value } = operation;
+    const isLarge = value.length >= this.#options.limits.valueBytesMin;
+    return isLarge || decodePointer(key, value) !== undefined;
+  }
+}

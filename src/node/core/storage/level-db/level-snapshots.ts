@@ -1,0 +1,148 @@
+// Snapshots that hold no LevelDB snapshot open (ADR 0036). Before a write changes a key that an
+// open snapshot covers, it saves the old value as a before-image. A scan of the snapshot merges
+// these images over the newest state.
+//
+// Invariants:
+// - A write commits only after every generation in use has an image of each key that it covers.
+// - Images in memory stay within the budget, apart from the image that exceeds it.
+
+import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { WriteOperation } from '../engine.ts';
+import { beforeImagesRange } from '../keys.ts';
+import { readPages } from '../read-pages.ts';
+import { type LevelDatabase, PIECE_OPERATIONS } from './level-database.ts';
+import { type LevelSnapshot, SnapshotGeneration } from './snapshot-generation.ts';
+
+export interface LevelSnapshotsOptions {
+  readonly database: LevelDatabase;
+  readonly observer: Observer;
+  /** The memory limit for the before-images of all snapshots. */
+  readonly memoryBytesMax: number;
+  /** False when the volume is so full that its space must be left to deletes. */
+  readonly maySpill: () => Promise<boolean>;
+}
+
+const PURGE_PAGE = { limit: 4096, bytesMax: 1024 * 1024, keysOnly: true };
+
+export class LevelSnapshots {
+  readonly #options: LevelSnapshotsOptions;
+  /** Generations in use that were opened before the latest write. No snapshot joins them. */
+  readonly #frozen = new Set<SnapshotGeneration>();
+  #generations = 0;
+  #current: SnapshotGeneration;
+  #purging = Promise.resolve();
+  #isClosed = false;
+
+  private constructor(options: LevelSnapshotsOptions) {
+    this.#options = options;
+    this.#current = this.#newGeneration(Promise.resolve());
+  }
+
+  /** Deletes the images that the previous process left behind. */
+  static async open(options: LevelSnapshotsOptions): Promise<LevelSnapshots> {
+    const snapshots = new LevelSnapshots(options);
+    await snapshots.#purge(beforeImagesRange());
+    return snapshots;
+  }
+
+  open(ranges: readonly KeyRange[]): LevelSnapshot {
+    return this.#current.open(ranges);
+  }
+
+  /** Writes to the database without changing what open snapshots see. One call at a time. */
+  async write(operations: readonly WriteOperation[]): Promise<void> {
+    for (const generation of this.#frozen) await this.#capture(generation, operations);
+    // Snapshots opened from here on include this write, and their scans wait for it.
+    const previous = this.#current;
+    const written = Promise.withResolvers<void>();
+    this.#current = this.#newGeneration(written.promise);
+    if (previous.isInUse) this.#frozen.add(previous);
+    try {
+      // Short scans finish while the batch is built, so they usually need no images.
+      await this.#options.database.write(operations, () => this.#capture(previous, operations));
+    } finally {
+      written.resolve();
+    }
+  }
+
+  /** Leaves the remaining images to the next start. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#purging;
+  }
+
+  #newGeneration(ready: Promise<void>): SnapshotGeneration {
+    this.#generations += 1;
+    return new SnapshotGeneration({
+      database: this.#options.database,
+      number: this.#generations,
+      ready,
+      onUnused: (generation) => this.#release(generation),
+    });
+  }
+
+  async #capture(
+    generation: SnapshotGeneration,
+    operations: readonly WriteOperation[],
+  ): Promise<void> {
+    if (!generation.isInUse) return;
+    const { database, memoryBytesMax } = this.#options;
+    const ranges = generation.ranges();
+    for (const [at, { key }] of operations.entries()) {
+      if (at > 0 && at % PIECE_OPERATIONS === 0) await database.yieldToEventLoop();
+      if (!generation.isInUse) return;
+      if (ranges.at(key) === undefined) continue;
+      generation.images.capture(key);
+      if (this.#memoryBytes() > memoryBytesMax) await this.#freeMemory();
+    }
+  }
+
+  #memoryBytes(): number {
+    let bytes = 0;
+    for (const { images } of this.#frozen) bytes += images.memoryBytes;
+    return bytes;
+  }
+
+  /** Spills the generation that holds the most memory, or expires it on a full volume. */
+  async #freeMemory(): Promise<void> {
+    const { maySpill, observer, memoryBytesMax } = this.#options;
+    const hasSpace = await maySpill();
+    const [largest] = [...this.#frozen].sort((a, b) => b.images.memoryBytes - a.images.memoryBytes);
+    // A snapshot may have closed in the meantime.
+    if (largest === undefined || this.#memoryBytes() <= memoryBytesMax) return;
+    if (hasSpace) {
+      const spilling = largest.images.spill();
+      // A purge that overtook this write would leave its images behind.
+      this.#purging = Promise.allSettled([this.#purging, spilling]).then(() => {});
+      await spilling;
+    } else {
+      observer.log.warn({}, 'A storage snapshot expired because the volume is almost full');
+      largest.expire();
+      this.#release(largest);
+    }
+  }
+
+  #release(generation: SnapshotGeneration): void {
+    if (!this.#frozen.delete(generation)) return;
+    generation.images.releaseMemory();
+    const range = generation.images.spilledRange;
+    if (range === undefined) return;
+    this.#purging = this.#purging
+      .then(() => this.#purge(range))
+      // The next startup deletes them. If a write failed, the next write fails too.
+      .catch((error) => this.#options.observer.log.warn({ error }, 'Cannot delete before-images'));
+  }
+
+  async #purge(range: KeyRange): Promise<void> {
+    if (this.#isClosed) return;
+    const { database } = this.#options;
+    let hasDeleted = false;
+    for await (const page of readPages(database, { ...range, ...PURGE_PAGE })) {
+      await database.write(page.map(({ key }) => ({ type: 'delete', key })));
+      if (this.#isClosed) return;
+      hasDeleted = true;
+    }
+    if (hasDeleted) await database.compact(range);
+  }
+}

@@ -1,0 +1,47 @@
+// Adds backups and restores to a node. `src/lib/backup` has the side that runs in `mkv`.
+
+import type { RestoreService } from '../../../lib/backup/api/restore-service.ts';
+import type { SnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
+import type { Router } from '../../core/routing/router.ts';
+import type { Store } from '../../core/store/store.ts';
+import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
+import type { KvLeader } from '../kv/kv-leader.ts';
+import {
+  RestoreCoordinator,
+  type RestoreCoordinatorOptions,
+} from './restore/restore-coordinator.ts';
+import { RESTORE } from './restore/restore-operation.ts';
+import { RestoreRequests } from './restore/restore-requests.ts';
+import {
+  SnapshotCoordinator,
+  type SnapshotCoordinatorOptions,
+} from './snapshot/snapshot-coordinator.ts';
+import { StoreParticipant } from './snapshot/store-participant.ts';
+
+export interface BackupOptions
+  extends RestoreCoordinatorOptions,
+    Omit<SnapshotCoordinatorOptions, 'participant' | 'prophet'> {
+  readonly store: Store;
+  readonly router: Router;
+  readonly prophet: ProphetService;
+  readonly kv: KvLeader;
+}
+
+export interface InstalledBackup {
+  readonly participant: StoreParticipant;
+  readonly snapshots: SnapshotService;
+  readonly restore: RestoreService;
+}
+
+export function installBackup(options: BackupOptions): InstalledBackup {
+  const { store, router, kv, random } = options;
+  const { shards, merges } = kv;
+  const participant = new StoreParticipant({ ...store.context, shards, merges, random });
+  store.addService(participant);
+  router.operations.add(new RestoreRequests(kv), [RESTORE]);
+  return {
+    participant,
+    snapshots: new SnapshotCoordinator({ ...options, participant }),
+    restore: new RestoreCoordinator(options),
+  };
+}

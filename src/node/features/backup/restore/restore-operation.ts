@@ -1,0 +1,57 @@
+// The shard operation that runs one step of a restore.
+
+import { DecodeError } from '../../../../lib/kernel/byte-codec.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type * as wire from '../../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import type { ShardOperation } from '../../../core/routing/shard-operation.ts';
+import type { ShardAddress } from '../../../core/store/shard-access.ts';
+import type {
+  RestoreCall,
+  RestoreOutcome,
+  RestoreRequests,
+  ShardRestore,
+} from './restore-requests.ts';
+
+type Restore = Omit<ShardRestore, keyof ShardAddress>;
+
+export const RESTORE: ShardOperation<'restore', RestoreRequests, Restore, RestoreOutcome> = {
+  name: 'restore',
+  keyOf: ({ key }) => key,
+  isWrite: ({ call }) => call.action !== 'inspect',
+  run: (restores, request, deadline) => restores.execute(request, deadline).catch(rethrowAsInvalid),
+  encodeRequest: ({ key, call }) => ({ value: { key, ...call } }),
+  decodeRequest: (request) => ({ key: request.key, call: readCall(request) }),
+  encodeResult: ({ state, end }) => ({ case: 'restore', value: { ...state, end } }),
+  decodeResult: (result) => (result.case === 'restore' ? readOutcome(result.value) : undefined),
+};
+
+function rethrowAsInvalid(error: unknown): never {
+  if (!(error instanceof DecodeError)) throw error;
+  throw new MatrixError('INVALID_ARGUMENT', `Entries are malformed: ${error.message}`);
+}
+
+function readCall(request: wire.RestoreRequest): RestoreCall {
+  const { action, backupId, versionFloor, entries, keys } = request;
+  switch (action) {
+    case 'inspect':
+      return { action };
+    case 'begin':
+      return { action, backupId, versionFloor };
+    case 'split':
+      return { action, backupId, keys };
+    case 'load':
+      return { action, backupId, entries };
+    case 'finish':
+      return { action, backupId, end: request.end };
+    case 'abort':
+      return { action, backupId };
+    default:
+      throw new MatrixError('UNSUPPORTED', `Unknown restore action ${action.slice(0, 64)}`);
+  }
+}
+
+function readOutcome({ phase, backupId, end }: wire.RestoreResponse): RestoreOutcome | undefined {
+  if (phase === 'unwritten' || phase === 'written') return { state: { phase }, end };
+  const isKnown = phase === 'begun' || phase === 'loading' || phase === 'finished';
+  return isKnown ? { state: { phase, backupId }, end } : undefined;
+}

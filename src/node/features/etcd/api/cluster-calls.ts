@@ -1,0 +1,113 @@
+// What etcd's Cluster, Maintenance and Auth services mean for a keyspace. A member is a store.
+
+import { DEFAULT_KEYSPACE } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import {
+  type AlarmRequest,
+  AlarmRequest_AlarmAction,
+  type AuthenticateRequest,
+  type AuthenticateResponseInit,
+  type MemberListResponseInit,
+  type ResponseHeader,
+  type StatusResponseInit,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { AddressBook } from '../../../prophet/client/address-book.ts';
+import type { KeyspaceRouter } from '../client/keyspace-router.ts';
+import type { UnaryEtcdCall } from '../etcd-call.ts';
+import { CODE, EtcdError, etcdError } from '../etcd-error.ts';
+
+export interface ClusterCallsOptions {
+  readonly router: KeyspaceRouter;
+  readonly addressBook: AddressBook;
+  readonly nodeName: string;
+}
+
+/** The release of etcd whose behavior a keyspace has. Kubernetes enables features by it. */
+export const ETCD_VERSION = { server: '3.7.4', cluster: '3.7.0' } as const;
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  Member: 'MatrixKV replaces replicas by itself; see `mkv stores --help`',
+  MoveLeader: 'Prophet places the leaders; see `mkv shards`',
+  Snapshot: 'use `mkv backup create`',
+  Hash: 'the nodes compare their replicas by themselves; see `mkv status`',
+  Downgrade: 'see the cluster version in `mkv status`',
+  Auth: 'start the nodes with --auth, and use `mkv user`',
+  User: 'use `mkv user`',
+  Role: 'use `mkv role`',
+  Alarm: 'limit writes with `mkv keyspace set --quota`',
+};
+
+/** The error for a method of etcd that a keyspace does not have, such as `MemberAdd`. */
+export function notImplemented(method: string): EtcdError {
+  const remedy = Object.entries(REMEDIES).find(([prefix]) => method.startsWith(prefix))?.[1];
+  const text = `MatrixKV does not implement ${method}: ${remedy ?? 'see `mkv --help`'}`;
+  return new EtcdError(CODE.unimplemented, text);
+}
+
+export class ClusterCalls {
+  readonly #options: ClusterCallsOptions;
+
+  constructor(options: ClusterCallsOptions) {
+    this.#options = options;
+  }
+
+  /** Clients dial these URLs, and only `default` is reachable at a node's own address. */
+  async memberList(call: UnaryEtcdCall): Promise<MemberListResponseInit> {
+    const { addressBook, nodeName } = this.#options;
+    const { header } = await this.header(call);
+    const scheme = call.origin.slice(0, call.origin.indexOf('://'));
+    const stores = addressBook.stores.filter(({ address }) => address !== '');
+    const members = stores.map(({ id, name, address, httpAddress }) => ({
+      ID: BigInt(id),
+      name,
+      peerURLs: [`${scheme}://${address}`],
+      clientURLs: [`${scheme}://${httpAddress}`],
+    }));
+    if (call.keyspace === DEFAULT_KEYSPACE && members.length > 0) return { header, members };
+    const urls = [call.origin];
+    const own = { ID: header.memberId, name: nodeName, peerURLs: urls, clientURLs: urls };
+    return { header, members: [own] };
+  }
+
+  async status(call: UnaryEtcdCall): Promise<StatusResponseInit> {
+    const { header, value } = await this.#options.router.status(call);
+    return {
+      header,
+      version: ETCD_VERSION.server,
+      storageVersion: ETCD_VERSION.cluster,
+      // `etcdctl` divides by the size, which is never 0 in etcd.
+      dbSize: Math.max(1, value.sizeBytes),
+      dbSizeInUse: Math.max(1, value.sizeBytes),
+      dbSizeQuota: value.state?.quotaBytes,
+      leader: BigInt(value.leaderStoreId),
+      raftIndex: value.appliedIndex,
+      raftAppliedIndex: value.appliedIndex,
+      raftTerm: header.raftTerm,
+      downgradeInfo: {},
+    };
+  }
+
+  /** A keyspace has no alarms: it accepts writes again as soon as it has space. */
+  async alarm({ action }: AlarmRequest, call: UnaryEtcdCall): Promise<object> {
+    if (action === AlarmRequest_AlarmAction.ACTIVATE) throw notImplemented('Alarm ACTIVATE');
+    return await this.header(call);
+  }
+
+  async header(call: UnaryEtcdCall): Promise<{ readonly header: ResponseHeader }> {
+    return { header: (await this.#options.router.status(call)).header };
+  }
+
+  /** The password is an API token, which identifies its user and serves as etcd's token too. */
+  async authenticate(
+    { password }: AuthenticateRequest,
+    { checkToken, rejectExposed }: UnaryEtcdCall,
+  ): Promise<AuthenticateResponseInit> {
+    rejectExposed?.(password);
+    if (checkToken === undefined) throw etcdError('authNotEnabled');
+    await checkToken(password).catch((error: unknown) => {
+      const isWrong = error instanceof MatrixError && error.code === 'UNAUTHENTICATED';
+      throw isWrong ? etcdError('authFailed') : error;
+    });
+    return { header: {}, token: password };
+  }
+}

@@ -1,0 +1,100 @@
+// etcd's KV service.
+
+import { must } from '../../../../lib/kernel/assert.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import {
+  type CompactionRequest,
+  type CompactionResponseInit,
+  type DeleteRangeRequest,
+  type DeleteRangeResponseInit,
+  type PutRequest,
+  type PutResponseInit,
+  type RangeRequest,
+  RangeRequest_SortOrder,
+  type RangeResponse,
+  type RangeStreamResponseInit,
+  type RequestOp,
+  type TxnRequest,
+  type TxnResponse,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { budgeted, type KeyspaceContext, type KeyspaceRouter } from '../client/keyspace-router.ts';
+import { RangeCollector, RangeCursor } from '../client/ranges.ts';
+import { runTransaction } from '../client/transactions.ts';
+import { type EtcdCall, type ResponseSink, runBudgeted } from '../etcd-call.ts';
+import { CODE, EtcdError } from '../etcd-error.ts';
+import { isFiltered, isInKeyOrder } from '../leader/range-page.ts';
+import { checkRange } from '../state/transaction.ts';
+
+export class KvCalls {
+  readonly #router: KeyspaceRouter;
+  readonly #clock: Clock;
+
+  constructor(router: KeyspaceRouter, clock: Clock) {
+    this.#router = router;
+    this.#clock = clock;
+  }
+
+  /** Linearizable, even if the request would accept a stale result. */
+  async range(request: RangeRequest, context: KeyspaceContext): Promise<RangeResponse> {
+    checkRange(request);
+    return await budgeted(context, () => new RangeCollector(this.#router, context).read(request));
+  }
+
+  /** Only the last response has the header, the count and `more`. */
+  async rangeStream(
+    request: RangeRequest,
+    sink: ResponseSink<RangeStreamResponseInit>,
+    call: EtcdCall,
+  ): Promise<void> {
+    checkRange(request);
+    if (request.sortOrder !== RangeRequest_SortOrder.NONE && !isInKeyOrder(request))
+      throw unsupported('custom sort orders');
+    if (isFiltered(request)) throw unsupported('revision filters');
+    const cursor = new RangeCursor(this.#router, request);
+    let summary: Omit<RangeResponse, 'kvs'> | undefined;
+    while (!cursor.isDone) {
+      await sink.ready();
+      await runBudgeted({ clock: this.#clock, call, sink }, async (context) => {
+        const { header, value } = await cursor.next(context);
+        summary ??= { header, count: value.count, more: value.more };
+        sink.send({ rangeResponse: { kvs: value.kvs, ...(value.isLast && summary) } });
+      });
+    }
+  }
+
+  put(value: PutRequest, context: KeyspaceContext): Promise<PutResponseInit> {
+    return this.#only({ case: 'requestPut', value }, context);
+  }
+
+  deleteRange(
+    value: DeleteRangeRequest,
+    context: KeyspaceContext,
+  ): Promise<DeleteRangeResponseInit> {
+    return this.#only({ case: 'requestDeleteRange', value }, context);
+  }
+
+  txn(request: TxnRequest, context: KeyspaceContext): Promise<TxnResponse> {
+    return runTransaction(this.#router, request, context);
+  }
+
+  async compact(
+    request: CompactionRequest,
+    context: KeyspaceContext,
+  ): Promise<CompactionResponseInit> {
+    const { header } = await this.#router.command(
+      { case: 'compact', value: request.revision },
+      context,
+    );
+    return { header };
+  }
+
+  async #only(request: RequestOp['request'], context: KeyspaceContext): Promise<object> {
+    const transaction = { compare: [], success: [{ request }], failure: [] };
+    const { header, responses } = await this.txn(transaction, context);
+    return { ...must(responses[0], 'An operation must have a response').response.value, header };
+  }
+}
+
+function unsupported(what: string): EtcdError {
+  return new EtcdError(CODE.unimplemented, `RangeStream does not support ${what}`);
+}

@@ -1,0 +1,155 @@
+// The methods of the etcd API, with their paths in the JSON gateway.
+
+import { Election } from '../../../../lib/wire/gen/etcd/election_pb.ts';
+import { Lock } from '../../../../lib/wire/gen/etcd/lock_pb.ts';
+import {
+  Auth,
+  Cluster,
+  KV,
+  Lease,
+  Maintenance,
+  Watch,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.ts';
+import type { Method, Service } from '../../../../lib/wire/protobuf/service.ts';
+import type { EtcdCall, EtcdMethod, ResponseSink, UnaryEtcdCall } from '../etcd-call.ts';
+import { WatchStream } from '../watch/watch-stream.ts';
+import { ClusterCalls, type ClusterCallsOptions } from './cluster-calls.ts';
+import { KvCalls } from './kv-calls.ts';
+import { LeaseCalls, type LeaseCallsOptions } from './lease-calls.ts';
+import { QueueCalls, type QueueCallsOptions } from './queue-calls.ts';
+
+export interface MethodsOptions
+  extends ClusterCallsOptions,
+    LeaseCallsOptions,
+    Pick<QueueCallsOptions, 'feeds'> {}
+
+export const ETCD_SERVICES: readonly Service[] = [
+  KV,
+  Watch,
+  Lease,
+  Cluster,
+  Maintenance,
+  Auth,
+  Lock,
+  Election,
+];
+
+type Typed<Request> = Method & { readonly request: MessageCodec<never, Request> };
+type Unary<Request> = (request: Request, call: UnaryEtcdCall) => Promise<object>;
+type Stream<Input> = (input: Input, sink: ResponseSink<object>, call: EtcdCall) => Promise<void>;
+
+export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
+  const kv = new KvCalls(options.router, options.clock);
+  const leases = new LeaseCalls(options);
+  const queues = new QueueCalls({ ...options, kv, leases });
+  const cluster = new ClusterCalls(options);
+  const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } = Lease.methods;
+  const { campaign, proclaim, leader, observe, resign } = Election.methods;
+  const { alarm, status, defragment } = Maintenance.methods;
+  const { authStatus, authenticate } = Auth.methods;
+  return [
+    read(KV.methods.range, ['kv/range'], kv.range.bind(kv)),
+    serverStream(KV.methods.rangeStream, [], kv.rangeStream.bind(kv)),
+    write(KV.methods.put, ['kv/put'], kv.put.bind(kv)),
+    write(KV.methods.deleteRange, ['kv/deleterange'], kv.deleteRange.bind(kv)),
+    write(KV.methods.txn, ['kv/txn'], kv.txn.bind(kv)),
+    write(KV.methods.compact, ['kv/compaction'], kv.compact.bind(kv)),
+
+    stream(Watch.methods.watch, ['watch'], (requests, sink, call) =>
+      new WatchStream({ ...options, call, sink }).run(requests),
+    ),
+
+    write(leaseGrant, ['lease/grant'], leases.grant.bind(leases)),
+    write(leaseRevoke, leasePaths('revoke'), leases.revoke.bind(leases)),
+    stream(leaseKeepAlive, ['lease/keepalive'], leases.keepAlive.bind(leases)),
+    read(leaseTimeToLive, leasePaths('timetolive'), leases.timeToLive.bind(leases)),
+    read(leaseLeases, leasePaths('leases'), (_, call) => leases.list(call)),
+
+    waiting(Lock.methods.lock, ['lock/lock'], queues.lock.bind(queues)),
+    write(Lock.methods.unlock, ['lock/unlock'], queues.unlock.bind(queues)),
+    waiting(campaign, ['election/campaign'], queues.campaign.bind(queues)),
+    write(proclaim, ['election/proclaim'], queues.proclaim.bind(queues)),
+    read(leader, ['election/leader'], queues.leader.bind(queues)),
+    serverStream(observe, ['election/observe'], queues.observe.bind(queues)),
+    write(resign, ['election/resign'], queues.resign.bind(queues)),
+
+    read(Cluster.methods.memberList, ['cluster/member/list'], (_, call) =>
+      cluster.memberList(call),
+    ),
+    read(alarm, ['maintenance/alarm'], cluster.alarm.bind(cluster)),
+    read(status, ['maintenance/status'], (_, call) => cluster.status(call)),
+    read(defragment, ['maintenance/defragment'], (_, call) => cluster.header(call)),
+
+    read(authStatus, ['auth/status'], async (_, call) => ({
+      ...(await cluster.header(call)),
+      enabled: call.checkToken !== undefined,
+    })),
+    {
+      ...read(authenticate, ['auth/authenticate'], cluster.authenticate.bind(cluster)),
+      isPublic: true,
+    },
+  ];
+}
+
+function read<Request>(
+  method: Typed<Request>,
+  paths: readonly string[],
+  run: Unary<Request>,
+): EtcdMethod {
+  return { ...describe(method, paths), kind: 'read', run };
+}
+
+function write<Request>(
+  method: Typed<Request>,
+  paths: readonly string[],
+  run: Unary<Request>,
+): EtcdMethod {
+  return { ...describe(method, paths), kind: 'write', run };
+}
+
+function stream<Request>(
+  method: Typed<Request>,
+  paths: readonly string[],
+  run: Stream<AsyncIterable<Request>>,
+): EtcdMethod {
+  return { ...describe(method, paths), kind: 'stream', run };
+}
+
+function serverStream<Request>(
+  method: Typed<Request>,
+  paths: readonly string[],
+  run: Stream<Request>,
+): EtcdMethod {
+  return stream(method, paths, async (requests, sink, call) => {
+    for await (const request of requests) {
+      // The client may have opened the call long before it sent the request.
+      call.authorize();
+      return await run(request, sink, call);
+    }
+  });
+}
+
+/** A unary call that waits for other clients. */
+function waiting<Request>(
+  method: Typed<Request>,
+  paths: readonly string[],
+  run: (request: Request, call: EtcdCall) => Promise<object>,
+): EtcdMethod {
+  return serverStream(method, paths, async (request, sink, call) =>
+    sink.send(await run(request, call)),
+  );
+}
+
+function describe(
+  method: Method,
+  paths: readonly string[],
+): Pick<EtcdMethod, 'service' | 'method' | 'paths'> {
+  const service = ETCD_SERVICES.find(({ methods }) => Object.values(methods).includes(method));
+  return { service: service?.typeName ?? '', method, paths: paths.map((path) => `/v3/${path}`) };
+}
+
+/** APISIX uses the older paths below `kv`. */
+function leasePaths(name: string): readonly string[] {
+  return [`lease/${name}`, `kv/lease/${name}`];
+}

@@ -1,0 +1,247 @@
+// Creates, changes, deletes, reads and loads keyspaces for administrators.
+
+import { checkKeyspaceName } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import {
+  DEFAULT_KEYSPACE_SETTINGS,
+  KEYSPACE_LOAD_BYTES_MAX,
+  KEYSPACE_LOAD_ITEMS_MAX,
+  type KeyspaceContent,
+  type KeyspaceLease,
+  type KeyspacePage,
+  type KeyspaceService,
+  type KeyspaceSettings,
+  type KeyspaceStatus,
+  QUOTA_BYTES_MAX,
+  QUOTA_BYTES_MIN,
+} from '../../../../lib/api/keyspace/keyspace-service.ts';
+import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
+import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
+import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
+import { type ErrorCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { formatSize } from '../../../../lib/kernel/quantity.ts';
+import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
+import {
+  type KeyspaceDescription,
+  KeyspacePhase,
+  KeyspaceState,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { VersionGate } from '../../kv/version-gate.ts';
+import { EtcdError, etcdError, type Failure } from '../etcd-error.ts';
+import { KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
+import type { Action } from '../state/commands.ts';
+import { after } from '../state/key-index.ts';
+import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
+import { rangeRequest } from './ranges.ts';
+
+export interface KeyspaceAdminOptions {
+  readonly clock: Clock;
+  /** Real randomness, because the ids of keyspaces must not repeat. */
+  readonly random: Random;
+  readonly router: KeyspaceRouter;
+  readonly gate: VersionGate;
+}
+
+type RequestOf<Method extends keyof KeyspaceService> = Parameters<KeyspaceService[Method]>[0];
+
+const PHASES: Readonly<Record<number, KeyspaceStatus['phase']>> = {
+  [KeyspacePhase.LOADING]: 'loading',
+  [KeyspacePhase.OPEN]: 'open',
+  [KeyspacePhase.DELETING]: 'deleting',
+};
+const CODES: Partial<Record<Failure, ErrorCode>> = {
+  keyspaceNotFound: 'NOT_FOUND',
+  compacted: 'HISTORY_GONE',
+  badCommand: 'INVALID_ARGUMENT',
+};
+const ZERO = Uint8Array.of(0);
+const RETENTION_MS_MIN = 1000;
+const DELETION_POLL_MS = 50;
+
+export class KeyspaceAdmin implements KeyspaceService {
+  readonly #options: KeyspaceAdminOptions;
+
+  constructor(options: KeyspaceAdminOptions) {
+    this.#options = options;
+  }
+
+  /** Each shard names its keyspace, so the walk needs no catalog, and skips nothing. */
+  async list(limit: WaitLimit): Promise<readonly KeyspaceStatus[]> {
+    const found: KeyspaceStatus[] = [];
+    try {
+      for (let keyspace = ''; ; ) {
+        const { value } = await this.#options.router.describe(contextOf(keyspace, limit));
+        if (value.name === '') return found;
+        const status = statusOf(value);
+        if (status !== undefined) found.push(status);
+        keyspace = `${value.name}\0`;
+      }
+    } catch (error) {
+      // A cluster with a store of an older release has no keyspaces.
+      if (error instanceof MatrixError && error.code === 'UNSUPPORTED') return [];
+      throw error;
+    }
+  }
+
+  status(name: string, limit: WaitLimit): Promise<KeyspaceStatus> {
+    return this.#run(name, limit, async (context) => {
+      const status = await this.#find(context);
+      if (status === undefined) throw etcdError('keyspaceNotFound', name);
+      return status;
+    });
+  }
+
+  async create(request: RequestOf<'create'>, limit: WaitLimit): Promise<KeyspaceStatus> {
+    const { router, random } = this.#options;
+    const { name, from: { source, revision } = { source: '', revision: 0 } } = request;
+    const { quotaBytes = DEFAULT_KEYSPACE_SETTINGS.quotaBytes } = checkSettings(request);
+    const { retentionMs = DEFAULT_KEYSPACE_SETTINGS.retentionMs } = request;
+    if (request.from !== undefined) checkSource(source);
+    if (!isWithin(revision, 0, START_MAX)) throw invalid('The revision is out of range');
+    const id = view(generateBytes(random, 8)).readBigUInt64BE();
+    const value = { ...KeyspaceState.decode(EMPTY), id, source, revision, quotaBytes, retentionMs };
+    await this.#run(name, limit, async (context) => {
+      await router.read({ case: 'split', value: true }, 'description', context);
+      await router.command({ case: 'create', value }, context);
+    });
+    return await this.#statusAfter('created', name, limit);
+  }
+
+  async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
+    const { quotaBytes, retentionMs } = checkSettings(request);
+    const value = { quotaBytes, retentionMs };
+    await this.#command(request.name, { case: 'configure', value }, limit);
+    return await this.#statusAfter('changed', request.name, limit);
+  }
+
+  /** It waits for half of the time, so that the name is usually free afterwards. */
+  async delete(name: string, limit: WaitLimit): Promise<void> {
+    const { clock } = this.#options;
+    await this.#command(name, { case: 'delete', value: true }, limit);
+    const untilMs = (clock.now() + limit.deadline) / 2;
+    while (clock.now() < untilMs) {
+      // The deletion is decided, so a failed look must not report the call as failed.
+      const status = await this.#find(contextOf(name, limit)).catch(() => undefined);
+      if (status?.phase !== 'deleting') return;
+      await sleep(clock, DELETION_POLL_MS, limit.signal);
+    }
+  }
+
+  read({ name, after: cursor }: RequestOf<'read'>, limit: WaitLimit): Promise<KeyspacePage> {
+    return this.#run(name, limit, async (context) => {
+      const query = {
+        request: rangeRequest({ key: ZERO, rangeEnd: ZERO }),
+        position: cursor && after(cursor.revision),
+        offset: cursor === undefined ? 0 : 1,
+        lastKey: cursor?.lastKey ?? EMPTY,
+      };
+      const call = { case: 'range', value: query } as const;
+      const { header, value } = await this.#options.router.read(call, 'range', context);
+      return {
+        revision: cursor?.revision ?? header.revision,
+        keys: value.kvs,
+        isLast: value.isLast,
+      };
+    });
+  }
+
+  leases(name: string, limit: WaitLimit): Promise<readonly KeyspaceLease[]> {
+    return this.#run(name, limit, async (context) => {
+      const call = { case: 'leases', value: true } as const;
+      const { value } = await this.#options.router.read(call, 'leases', context);
+      return value.leases.map(({ id, ttlSeconds }) => ({ id, ttlSeconds }));
+    });
+  }
+
+  async load({ name, source, ...content }: RequestOf<'load'>, limit: WaitLimit): Promise<void> {
+    checkContent(content);
+    const leases = content.leases.map((lease) => ({ ...lease, deadline: 0 }));
+    const value = { source: checkSource(source), leases, kvs: [...content.keys] };
+    await this.#command(name, { case: 'load', value }, limit);
+  }
+
+  async open({ name, source }: RequestOf<'open'>, limit: WaitLimit): Promise<void> {
+    await this.#command(name, { case: 'open', value: checkSource(source) }, limit);
+  }
+
+  /** The error of the read would say that nothing was applied. */
+  #statusAfter(
+    change: 'created' | 'changed',
+    name: string,
+    limit: WaitLimit,
+  ): Promise<KeyspaceStatus> {
+    return this.status(name, limit).catch((error: unknown) => {
+      const text = `Keyspace ${name} was ${change}, but its status is unknown: ${MatrixError.from(error).text}`;
+      throw new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
+    });
+  }
+
+  async #find(context: KeyspaceContext): Promise<KeyspaceStatus | undefined> {
+    const { value } = await this.#options.router.describe(context);
+    return value.name === context.keyspace ? statusOf(value) : undefined;
+  }
+
+  #command(name: string, action: Action, limit: WaitLimit): Promise<unknown> {
+    return this.#run(name, limit, (context) => this.#options.router.command(action, context));
+  }
+
+  async #run<Result>(
+    name: string,
+    limit: WaitLimit,
+    call: (context: KeyspaceContext) => Promise<Result>,
+  ): Promise<Result> {
+    const context = contextOf(checkKeyspaceName(name), limit);
+    try {
+      return await this.#options.gate.run('keyspace', context, () => call(context));
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      const code = (error.failure && CODES[error.failure]) ?? 'PRECONDITION_FAILED';
+      throw new MatrixError(code, error.message, { cause: error });
+    }
+  }
+}
+
+function contextOf(keyspace: string, { deadline, signal }: WaitLimit): KeyspaceContext {
+  return { keyspace, deadline, ...(signal && { signal }) };
+}
+
+/** Undefined for a shard without a keyspace. */
+function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStatus | undefined {
+  const phase = state && PHASES[state.phase];
+  if (state === undefined || phase === undefined) return undefined;
+  const { source, quotaBytes, retentionMs, revision, compacted: compactedRevision } = state;
+  const { name, sizeBytes, liveBytes, keys, leases, shardId } = shard;
+  const settings = { name, phase, source, quotaBytes, retentionMs };
+  return { ...settings, revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId };
+}
+
+function checkSettings(settings: Partial<KeyspaceSettings>): Partial<KeyspaceSettings> {
+  const { quotaBytes = QUOTA_BYTES_MIN, retentionMs = 0 } = settings;
+  if (!isWithin(quotaBytes, QUOTA_BYTES_MIN, QUOTA_BYTES_MAX)) {
+    const [min, max] = [QUOTA_BYTES_MIN, QUOTA_BYTES_MAX].map((bytes) => formatSize(bytes));
+    throw invalid(`The quota must be between ${min} and ${max}`);
+  }
+  if (retentionMs !== 0 && !isWithin(retentionMs, RETENTION_MS_MIN, Number.MAX_SAFE_INTEGER))
+    throw invalid('The retention must be at least 1s, or 0 to disable automatic compaction');
+  return settings;
+}
+
+function checkSource(source: string): string {
+  if (/^[ -~]{1,256}$/.test(source)) return source;
+  throw invalid('The source must have 1 to 256 printable ASCII characters');
+}
+
+function checkContent({ leases, keys }: KeyspaceContent): void {
+  const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  if (bytes > KEYSPACE_LOAD_BYTES_MAX || leases.length + keys.length > KEYSPACE_LOAD_ITEMS_MAX) {
+    const text = `A load can have at most ${KEYSPACE_LOAD_ITEMS_MAX} keys and leases, of ${formatSize(KEYSPACE_LOAD_BYTES_MAX)}`;
+    throw new MatrixError('TOO_LARGE', text);
+  }
+  if (!keys.every(({ key }) => isWithin(key.length, 1, KEY_BYTES_MAX)))
+    throw invalid(`A key must have 1 to ${KEY_BYTES_MAX} bytes`);
+  if (!leases.every(({ id, ttlSeconds }) => id !== 0n && isWithin(ttlSeconds, 1, TTL_SECONDS_MAX)))
+    throw invalid('A lease needs an id and a valid TTL');
+}
+
+function isWithin(value: number, min: number, max: number): boolean {
+  return Number.isInteger(value) && value >= min && value <= max;
+}

@@ -1,0 +1,98 @@
+// The interface between the etcd API and the servers that carry it, over gRPC or JSON.
+
+import type { ReadBudget } from '../../../lib/kernel/budget.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import type { Method } from '../../../lib/wire/protobuf/service.ts';
+import type { KeyspaceContext } from './client/keyspace-router.ts';
+
+export interface EtcdCall {
+  /** A valid name. */
+  readonly keyspace: string;
+  /** The URL by which the client has reached this node, such as `http://127.0.0.1:2379`. */
+  readonly origin: string;
+  /** The server aborts it when the client goes away or its deadline passes, and at shutdown. */
+  readonly signal: AbortSignal;
+  /** The client has sent `hasleader: true`, and prefers an error to a silent watch. */
+  readonly requiresLeader: boolean;
+  /** Throws a MatrixError unless the caller may use the keyspace now. It must be fast. */
+  authorize(): void;
+  /** Rejects with a MatrixError unless the token is valid. Undefined without `--auth`. */
+  readonly checkToken: ((token: string) => Promise<void>) | undefined;
+  /** Throws an EtcdError if this is an API token and the connection is not encrypted. */
+  readonly rejectExposed?: (token: string) => void;
+}
+
+export interface UnaryEtcdCall extends EtcdCall {
+  /** On the node's clock. */
+  readonly deadline: number;
+  readonly budget?: ReadBudget | undefined;
+}
+
+export interface ResponseSink<Response> {
+  /**
+   * Undefined if the client and the memory budget can take more responses. Otherwise it resolves
+   * when they can, or when the call is aborted.
+   */
+  ready(): Promise<void> | undefined;
+  /** The response must not change afterwards. It does nothing once the call has ended. */
+  send(response: Response): void;
+  /** Runs a step that reads and sends a response, and holds its memory until that is counted. */
+  withBudget?<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result>;
+}
+
+/** All of them fail with an EtcdError or a MatrixError, which `toEtcdError` translates. */
+export type EtcdMethod = {
+  /** Such as `etcdserverpb.KV`. */
+  readonly service: string;
+  readonly method: Method;
+  /** Its paths in the JSON gateway. */
+  readonly paths: readonly string[];
+  /** The server must call `authorize` before it reads a request, unless this is set. */
+  readonly isPublic?: boolean;
+} & (
+  | {
+      /** `write`: a timeout leaves its outcome unknown. */
+      readonly kind: 'read' | 'write';
+      run(request: never, call: UnaryEtcdCall): Promise<object>;
+    }
+  | {
+      /** It may last indefinitely, like a watch. gRPC may still declare it as unary. */
+      readonly kind: 'stream';
+      run(
+        requests: AsyncIterable<never>,
+        sink: ResponseSink<object>,
+        call: EtcdCall,
+      ): Promise<void>;
+    }
+);
+
+const STEP_MS = 10_000;
+/** Long, because the client sets the pace at which the other streams of its connection finish. */
+const MEMORY_WAIT_MS = 3_600_000;
+
+/** The context of one step of a stream. */
+export function stepOf({ keyspace, signal }: EtcdCall, clock: Clock): KeyspaceContext {
+  return { keyspace, signal, deadline: clock.now() + STEP_MS };
+}
+
+interface Stream {
+  readonly clock: Clock;
+  readonly call: EtcdCall;
+  readonly sink: Pick<ResponseSink<never>, 'withBudget'>;
+}
+
+/**
+ * For a step that sends its own copy of keys, of which thousands of streams may read one each. It
+ * runs again if its keys do not fit. Each attempt checks the permission, and has its own deadline.
+ */
+export function runBudgeted<Result>(
+  { clock, call, sink }: Stream,
+  step: (context: KeyspaceContext) => Promise<Result>,
+): Promise<Result> {
+  const attempt = (budget: ReadBudget | undefined): Promise<Result> => {
+    call.authorize();
+    return step({ ...stepOf(call, clock), budget });
+  };
+  const limit = { deadline: clock.now() + MEMORY_WAIT_MS, signal: call.signal };
+  return sink.withBudget?.((one) => one.run(() => attempt(one), limit)) ?? attempt(undefined);
+}

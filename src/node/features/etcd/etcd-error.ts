@@ -1,0 +1,130 @@
+// The errors of the etcd API. Clients compare etcd's texts exactly.
+
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+
+/** The status codes of gRPC. */
+export const CODE = {
+  cancelled: 1,
+  unknown: 2,
+  invalidArgument: 3,
+  notFound: 5,
+  permissionDenied: 7,
+  resourceExhausted: 8,
+  failedPrecondition: 9,
+  outOfRange: 11,
+  unimplemented: 12,
+  internal: 13,
+  unavailable: 14,
+  unauthenticated: 16,
+} as const;
+
+/** Sessions store the keys of this table, so they never change. */
+const FAILURES = {
+  emptyKey: [CODE.invalidArgument, 'etcdserver: key is not provided'],
+  keyNotFound: [CODE.invalidArgument, 'etcdserver: key not found'],
+  valueProvided: [CODE.invalidArgument, 'etcdserver: value is provided'],
+  leaseProvided: [CODE.invalidArgument, 'etcdserver: lease is provided'],
+  tooManyOperations: [CODE.invalidArgument, 'etcdserver: too many operations in txn request'],
+  duplicateKey: [CODE.invalidArgument, 'etcdserver: duplicate key given in txn request'],
+  invalidSort: [CODE.invalidArgument, 'etcdserver: invalid sort option'],
+  requestTooLarge: [CODE.invalidArgument, 'etcdserver: request is too large'],
+  compacted: [CODE.outOfRange, 'etcdserver: mvcc: required revision has been compacted'],
+  futureRevision: [CODE.outOfRange, 'etcdserver: mvcc: required revision is a future revision'],
+  noSpace: [CODE.resourceExhausted, 'etcdserver: mvcc: database space exceeded'],
+  tooManyRequests: [CODE.resourceExhausted, 'etcdserver: too many requests'],
+  leaseNotFound: [CODE.notFound, 'etcdserver: requested lease not found'],
+  leaseExists: [CODE.failedPrecondition, 'etcdserver: lease already exists'],
+  ttlTooLarge: [CODE.outOfRange, 'etcdserver: too large lease TTL'],
+  authFailed: [
+    CODE.invalidArgument,
+    'etcdserver: authentication failed, invalid user ID or password',
+  ],
+  authNotEnabled: [CODE.failedPrecondition, 'etcdserver: authentication is not enabled'],
+  invalidToken: [CODE.unauthenticated, 'etcdserver: invalid auth token'],
+  permissionDenied: [CODE.permissionDenied, 'etcdserver: permission denied'],
+  noLeader: [CODE.unavailable, 'etcdserver: no leader'],
+  timeout: [CODE.unavailable, 'etcdserver: request timed out'],
+  stopped: [CODE.unavailable, 'etcdserver: server stopped'],
+  sessionExpired: [CODE.unknown, 'mutex: session is expired'],
+  notElected: [CODE.unknown, 'election: not leader'],
+  noneElected: [CODE.unknown, 'election: no leader'],
+  leaderMissing: [CODE.unknown, '"leader" field must be provided'],
+  // etcd has no counterpart of these.
+  badCommand: [CODE.invalidArgument, 'The keyspace has rejected a malformed request'],
+  tooManyKeys: [
+    CODE.resourceExhausted,
+    'A request can compare, delete or sort at most 100,000 keys: use smaller ranges',
+  ],
+  leaseFull: [CODE.resourceExhausted, 'A lease can have at most 100,000 keys: use more leases'],
+  responseTooLarge: [
+    CODE.resourceExhausted,
+    'The response would be too large: set a limit, or use a smaller range',
+  ],
+  keyspaceNotFound: [
+    CODE.notFound,
+    'Keyspace {name} does not exist: see `mkv keyspace list` and `mkv keyspace create`',
+  ],
+  keyspaceExists: [CODE.failedPrecondition, 'Keyspace {name} exists already'],
+  keyspaceLoading: [
+    CODE.failedPrecondition,
+    'Keyspace {name} is closed until its restore or copy has finished',
+  ],
+  keyspaceNotLoading: [CODE.failedPrecondition, 'Keyspace {name} is not loading from this source'],
+  keyspaceDeleting: [CODE.failedPrecondition, 'Keyspace {name} is being deleted'],
+} as const;
+
+export type Failure = keyof typeof FAILURES;
+
+export class EtcdError extends Error {
+  override readonly name = 'EtcdError';
+  /** A status code of gRPC. */
+  readonly code: number;
+  readonly failure: Failure | undefined;
+
+  constructor(code: number, text: string, failure?: Failure) {
+    super(text);
+    this.code = code;
+    this.failure = failure;
+  }
+}
+
+export function etcdError(failure: Failure, keyspace = ''): EtcdError {
+  const [code, text] = FAILURES[failure];
+  return new EtcdError(code, text.replaceAll('{name}', keyspace), failure);
+}
+
+/** For a failure that another node has reported, which may run a newer release. */
+export function reportedError(failure: string, keyspace: string): EtcdError {
+  // The check narrows the string to a key of the table.
+  if (Object.hasOwn(FAILURES, failure)) return etcdError(failure as Failure, keyspace);
+  return new EtcdError(CODE.unknown, `The keyspace has rejected the request: ${failure}`);
+}
+
+export function failureOf(error: unknown): Failure | undefined {
+  return error instanceof EtcdError ? error.failure : undefined;
+}
+
+/** What a client gets. `no leader` and `too many requests` promise that nothing was applied. */
+export function toEtcdError(error: EtcdError | MatrixError): EtcdError {
+  if (!(error instanceof MatrixError)) return error;
+  if (error.code === 'INTERNAL') return new EtcdError(CODE.internal, error.text);
+  if (error.outcome === 'unknown') return etcdError('timeout');
+  switch (error.code) {
+    case 'INVALID_ARGUMENT':
+      return new EtcdError(CODE.invalidArgument, error.text);
+    case 'UNSUPPORTED':
+      return new EtcdError(CODE.unimplemented, error.text);
+    case 'TOO_LARGE':
+      return etcdError('requestTooLarge');
+    case 'OVERLOADED':
+      return etcdError('tooManyRequests');
+    case 'DISK_FULL':
+      return etcdError('noSpace');
+    case 'UNAUTHENTICATED':
+      return etcdError('invalidToken');
+    case 'PERMISSION_DENIED':
+      return etcdError('permissionDenied');
+    default:
+      return etcdError('noLeader');
+  }
+}

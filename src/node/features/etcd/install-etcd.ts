@@ -1,0 +1,96 @@
+// Adds the etcd API to a node: keyspaces on the store, their operations on the router, and the
+// methods that the servers offer (ADR 0060).
+
+import { DEFAULT_KEYSPACE } from '../../../lib/api/keyspace/keyspace-name.ts';
+import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Random } from '../../../lib/kernel/random.ts';
+import type { Router } from '../../core/routing/router.ts';
+import type { ShardKind } from '../../core/shard/model/state-machine.ts';
+import type { Store } from '../../core/store/store.ts';
+import type { AddressBook } from '../../prophet/client/address-book.ts';
+import { type CommittedVersion, VersionGate } from '../kv/version-gate.ts';
+import { etcdMethods } from './api/methods.ts';
+import { KeyspaceAdmin } from './client/keyspace-admin.ts';
+import { KeyspaceRouter } from './client/keyspace-router.ts';
+import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
+import { KeyspaceLeader } from './leader/keyspace-leader.ts';
+import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
+import type { KeyspaceMachine } from './state/keyspace-machine.ts';
+import { Feeds } from './watch/feeds.ts';
+
+export interface EtcdOptions {
+  readonly clock: Clock;
+  /** Real randomness, for ids. */
+  readonly random: Random;
+  readonly store: Store;
+  readonly router: Router;
+  readonly kind: ShardKind<KeyspaceMachine>;
+  readonly addressBook: AddressBook;
+  readonly nodeName: string;
+  readonly clusterVersion: () => number;
+  readonly committedVersion: CommittedVersion;
+  /** The first call to the keyspace `default` creates it. */
+  readonly createsDefault: boolean;
+}
+
+export interface InstalledEtcd {
+  readonly methods: readonly EtcdMethod[];
+  readonly keyspaces: KeyspaceService;
+  publishGauges(): void;
+  /** Ends all watches. */
+  close(): void;
+}
+
+export function installEtcd(options: EtcdOptions): InstalledEtcd {
+  const { clock, random, store, kind } = options;
+  const leader = new KeyspaceLeader({ ...store.context, kind, disk: store.admission });
+  store.addService(leader);
+  options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
+
+  // A node without a store still needs an id that is not 0.
+  const router = new KeyspaceRouter(options.router, () => BigInt(store.storeId) || 1n << 62n);
+  const gate = new VersionGate(clock, options.clusterVersion, options.committedVersion);
+  const keyspaces = new KeyspaceAdmin({ clock, random, router, gate });
+  const feeds = new Feeds({ clock, router });
+  const methods = etcdMethods({ ...options, router, feeds });
+  return {
+    methods: options.createsDefault ? creatingDefault(methods, { clock, keyspaces }) : methods,
+    keyspaces,
+    publishGauges: () => leader.publishGauges(),
+    close: () => feeds.close(),
+  };
+}
+
+/** A process does it once, so a deleted `default` stays deleted until the nodes restart. */
+function creatingDefault(
+  methods: readonly EtcdMethod[],
+  { clock, keyspaces }: { readonly clock: Clock; readonly keyspaces: KeyspaceService },
+): readonly EtcdMethod[] {
+  let creation: Promise<unknown> | undefined;
+  const prepare = async (call: EtcdCall): Promise<void> => {
+    if (call.keyspace !== DEFAULT_KEYSPACE) return;
+    // Without the call's signal, because other calls wait for it too.
+    const { deadline } = stepOf(call, clock);
+    creation ??= keyspaces.create({ name: DEFAULT_KEYSPACE }, { deadline }).catch((error) => {
+      if (error instanceof MatrixError && error.code === 'PRECONDITION_FAILED') return;
+      creation = undefined;
+      throw error;
+    });
+    await creation;
+  };
+  return methods.map((one): EtcdMethod => {
+    if (one.isPublic === true) return one;
+    return one.kind === 'stream'
+      ? {
+          ...one,
+          run: (requests, sink, call) => prepare(call).then(() => one.run(requests, sink, call)),
+        }
+      : {
+          ...one,
+          run: (request: never, call: UnaryEtcdCall) =>
+            prepare(call).then(() => one.run(request, call)),
+        };
+  });
+}

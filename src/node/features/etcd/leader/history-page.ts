@@ -1,0 +1,59 @@
+// Reads the events after a position. A page ends inside a revision only if that one alone fills it.
+
+import {
+  type Event,
+  Event_EventType,
+  type KeyValue,
+} from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
+import type { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { PAGE_BYTES, PAGE_KEYS } from '../etcd-limits.ts';
+import { filterOf, sizeOfEvent } from '../events.ts';
+import { after, type Head, liveOrNone, type Position } from '../state/key-index.ts';
+import { toKeyValue } from '../state/revisions.ts';
+import type { Source } from './range-page.ts';
+
+export interface HistoryQuery {
+  readonly from: Position;
+  readonly lastRevision: number;
+  /** Without it, the page has all events, with their previous values. */
+  readonly watch: WatchCreateRequest | undefined;
+}
+
+/** Including those of other keys. */
+const VISITED_CHANGES_MAX = 50_000;
+
+export function readHistoryPage(
+  { from, lastRevision, watch }: HistoryQuery,
+  { revisions, flushed }: Source,
+): KeyspaceHistoryPage {
+  const isWanted = watch && filterOf(watch);
+  const read = (head: Head): KeyValue => toKeyValue(head, revisions.valueOf(head, flushed));
+  const events: Event[] = [];
+  let [bytes, visited, earlierEvents] = [0, 0, 0];
+  for (const head of revisions.changesFrom(from)) {
+    const { key, revision, step } = head;
+    if (revision > lastRevision) break;
+    if (step === 0) earlierEvents = events.length;
+    if (bytes >= PAGE_BYTES || events.length >= PAGE_KEYS || visited >= VISITED_CHANGES_MAX) {
+      if (revision === from.revision) return { events, next: { revision, step }, compacted: 0 };
+      return { events: events.slice(0, earlierEvents), next: { revision, step: 0 }, compacted: 0 };
+    }
+    visited += 1;
+    const type = head.version === 0 ? Event_EventType.DELETE : Event_EventType.PUT;
+    if (isWanted?.(key, type) === false) continue;
+    const previous = watch?.prevKv === false ? undefined : replacedBy(head);
+    const event = { type, kv: read(head), prevKv: previous && read(previous) };
+    events.push(event);
+    bytes += sizeOfEvent(event);
+  }
+  return { events, next: after(lastRevision), compacted: 0 };
+}
+
+/** The key as it was before the revision, even if a transaction puts it and then deletes it. */
+function replacedBy({ revision, version, previous }: Head): Head | undefined {
+  if (version === 1) return undefined;
+  let head = previous;
+  while (head?.revision === revision) head = head.previous;
+  return liveOrNone(head);
+}

@@ -1,0 +1,136 @@
+// The commands that a keyspace's leader proposes by itself: it expires leases, compacts and trims
+// the history, and purges a deleted keyspace. The next step follows from the replicated state, so
+// a new leader continues the work.
+
+import { take } from '../../../../lib/collections/take.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { Replica } from '../../../core/shard/replica.ts';
+import { LEASE_GRACE_MS } from '../../kv/state/expiry/lease-grace.ts';
+import type { Action } from '../state/commands.ts';
+import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import type { Lease } from '../state/leases.ts';
+
+interface Mark {
+  readonly revision: number;
+  /** On the node's clock. */
+  readonly at: number;
+}
+
+const LEASES_PER_COMMAND = 1000;
+const EXPIRED_KEYS_PER_COMMAND = 2000;
+/** A restart of all replicas extends a lease by at most this much. */
+const TIMESTAMP_EVERY_MS = 60_000;
+/** After a compaction, responses and watches that are under way can still read the history. */
+const TRIM_DELAY_MS = 2000;
+/** How long a revision is kept for the next page of a range. */
+const HOLD_MS = 60_000;
+const MARKS_PER_RETENTION = 10;
+/** From this share of the quota on, a compaction is due if it can free the second share. */
+const SHARE = { crowded: 0.8, freed: 0.1 };
+
+/** One for each replica, because a follower must know the age of revisions when it is elected. */
+export class Housekeeping {
+  readonly #replica: Replica<KeyspaceMachine>;
+  readonly #clock: Clock;
+  /** The newest revision at some earlier times, oldest first. */
+  #marks: Mark[] = [];
+  /** The compaction that is trimmed next. */
+  #compaction: Mark | undefined;
+  /** For each revision that a reader needs, when it may be trimmed. */
+  readonly #holds = new Map<number, number>();
+
+  constructor(replica: Replica<KeyspaceMachine>, clock: Clock) {
+    this.#replica = replica;
+    this.#clock = clock;
+  }
+
+  /** True if work is due without another request. An idle history does not grow, so it can wait. */
+  get isBusy(): boolean {
+    const { state, leases } = this.#replica.machine;
+    if (!this.#replica.isLeader) return false;
+    if (state.phase !== KeyspacePhase.OPEN) return state.phase === KeyspacePhase.DELETING;
+    return leases.size > 0 || state.trimmed < state.compacted;
+  }
+
+  hold(revision: number): void {
+    this.#holds.set(revision, this.#clock.now() + HOLD_MS);
+  }
+
+  /** Called at each tick, and after each of its commands. */
+  next(): Action | undefined {
+    const { machine, hasAppliedOwnTerm } = this.#replica;
+    const now = this.#clock.now();
+    const expired = this.#expiredRevision(now);
+    for (const [revision, until] of this.#holds) if (until <= now) this.#holds.delete(revision);
+    if (!hasAppliedOwnTerm) return undefined;
+    if (machine.state.phase === KeyspacePhase.DELETING) {
+      const leases = take(machine.leases.all(), LEASES_PER_COMMAND);
+      return { case: 'purge', value: { leases } };
+    }
+    if (machine.state.phase !== KeyspacePhase.OPEN) return undefined;
+    return this.#expire() ?? this.#trim(now) ?? this.#compact(expired);
+  }
+
+  #expire(): Action | undefined {
+    const { machine, term } = this.#replica;
+    const { clock, leases, state } = machine;
+    const now = clock.leaderTime(term);
+    if (leases.size === 0) return undefined;
+    const since = clock.leaderSince(term);
+    // No client could renew its lease during the election. A later renewal has had its full TTL.
+    const mayExpire = ({ deadline, ttlSeconds }: Lease): boolean =>
+      now - since >= LEASE_GRACE_MS || deadline - ttlSeconds * 1000 >= since;
+    const overdue = firstBatch(leases.overdue(now, state.openedAt).filter(mayExpire));
+    const isDue = overdue.length > 0 || now - clock.timestamp >= TIMESTAMP_EVERY_MS;
+    return isDue ? { case: 'expire', value: { leases: overdue } } : undefined;
+  }
+
+  #trim(now: number): Action | undefined {
+    const { compacted, trimmed } = this.#replica.machine.state;
+    if (trimmed >= compacted) return undefined;
+    if (this.#compaction === undefined || this.#compaction.revision <= trimmed)
+      this.#compaction = { revision: compacted, at: now };
+    if (now - this.#compaction.at < TRIM_DELAY_MS) return undefined;
+    const revision = [...this.#holds.keys()].reduce(
+      (a, b) => Math.min(a, b),
+      this.#compaction.revision,
+    );
+    return revision > trimmed ? { case: 'trim', value: revision } : undefined;
+  }
+
+  #compact(expired: number): Action | undefined {
+    const { machine } = this.#replica;
+    const { state, revisions } = machine;
+    if (state.retentionMs === 0) return undefined;
+    const share = machine.shareOf(revisions.charged);
+    const isCrowded =
+      share >= SHARE.crowded && share - machine.shareOf(revisions.live) >= SHARE.freed;
+    const early = isCrowded && state.trimmed >= state.compacted ? revisions.middleRevision : 0;
+    const revision = Math.max(expired, early ?? 0);
+    return revision > state.compacted ? { case: 'compact', value: revision } : undefined;
+  }
+
+  /** Notes the current revision, and returns the newest one that is older than the retention. */
+  #expiredRevision(now: number): number {
+    const { revision, retentionMs } = this.#replica.machine.state;
+    const last = this.#marks.at(-1);
+    const isDue = last === undefined || now - last.at >= retentionMs / MARKS_PER_RETENTION;
+    if (retentionMs > 0 && isDue && revision !== last?.revision)
+      this.#marks.push({ revision, at: now });
+    const newest = this.#marks.findLastIndex(({ at }) => now - at >= retentionMs);
+    if (newest > 0) this.#marks = this.#marks.slice(newest);
+    return newest < 0 ? 0 : (this.#marks[0]?.revision ?? 0);
+  }
+}
+
+/** Every replica deletes their keys without yielding. */
+function firstBatch(leases: readonly Lease[]): Lease[] {
+  const batch: Lease[] = [];
+  let keys = 0;
+  for (const lease of leases) {
+    keys += lease.keys.size;
+    if (batch.push(lease) >= LEASES_PER_COMMAND || keys >= EXPIRED_KEYS_PER_COMMAND) break;
+  }
+  return batch;
+}

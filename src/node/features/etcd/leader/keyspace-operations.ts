@@ -1,0 +1,50 @@
+// The shard operations that carry the calls of a keyspace to its leader.
+
+import {
+  checkKeyspaceName,
+  KEYSPACE_NAME_LENGTH_MAX,
+  keyspaceKey,
+} from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { type KeyRange, keyAfter } from '../../../../lib/kernel/bytes.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
+import type { KeyspaceResponse } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { ShardOperation } from '../../../core/routing/shard-operation.ts';
+import type { KeyspaceCall, KeyspaceLeader } from './keyspace-leader.ts';
+
+type Name = 'keyspace' | 'keyspaceRead';
+
+export const KEYSPACE = operation('keyspace');
+/** For the calls with large results. It must not carry a write, because the budget repeats it. */
+export const KEYSPACE_READ = operation('keyspaceRead');
+
+export function addressOfKeyspace(name: string): KeyRange {
+  const start = keyspaceKey(name);
+  return { start, end: keyAfter(start) };
+}
+
+function operation(
+  name: Name,
+): ShardOperation<Name, KeyspaceLeader, KeyspaceCall, KeyspaceResponse> {
+  const isBudgeted = name === 'keyspaceRead';
+  return {
+    name,
+    isBudgeted,
+    keyOf: ({ range }) => range.start,
+    isWrite: ({ call }) => call.case === 'command',
+    run: (leader, request, deadline) => leader.run(request, deadline),
+    encodeRequest: ({ name, call }) => ({ value: { name, call } }),
+    decodeRequest: (request, { budget }) => {
+      // A listing describes the key after each name.
+      if (request.call.case !== 'describe') checkKeyspaceName(request.name);
+      else if (request.name.length > KEYSPACE_NAME_LENGTH_MAX + 1) throw invalid('Invalid name');
+      const range = addressOfKeyspace(request.name);
+      return { ...request, range, budget: isBudgeted ? budget : undefined };
+    },
+    encodeResult: (value) => ({ case: 'keyspace', value }),
+    decodeResult: (result, { budget }) => {
+      if (result.case !== 'keyspace') return undefined;
+      budget?.claim(result.value.sizeBytes);
+      return result.value;
+    },
+  };
+}

@@ -1,0 +1,187 @@
+// Adds etcd's services to the gRPC servers. Their guards serve the calls through the interceptor
+// interface of grpc-js, so that no call pays for the Node stream that a handler would get.
+
+import type { Http2Session } from 'node:http2';
+import type { MethodDefinition, ServerListener } from '@grpc/grpc-js';
+import type { Credential } from '../../../../lib/auth/credential.ts';
+import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
+import { view } from '../../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { Auth, Cluster, Maintenance } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { CallGuard, NewCall, ServiceHost } from '../../../../lib/wire/grpc/grpc-host.ts';
+import type { Account, Admission } from '../../../server/admission.ts';
+import { waitAtMost } from '../../../server/failure.ts';
+import { discardRequest, whenVerified } from '../../../server/grpc/call-authorizer.ts';
+import { OpenStreams } from '../../../server/grpc/open-streams.ts';
+import type { MessageLimit } from '../../../server/grpc/request-message.ts';
+import { UnaryRunner, type UnaryRunnerOptions } from '../../../server/grpc/unary-runner.ts';
+import type { KvOperation } from '../../../server/operations.ts';
+import type { RequestMetrics } from '../../../server/request-metrics.ts';
+import { notImplemented } from '../api/cluster-calls.ts';
+import type { EtcdMethod } from '../etcd-call.ts';
+import { EtcdError } from '../etcd-error.ts';
+import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import type { SinkQueue } from './grpc-sink.ts';
+import { requestCodeOf, statusOf } from './grpc-status.ts';
+import { serveStream } from './grpc-stream.ts';
+import { type Meter, serveUnary } from './grpc-unary.ts';
+import { CallOpener, type CallOpenerOptions, type OpenedCall, rejectExposed } from './open-call.ts';
+
+export interface EtcdServicesOptions extends CallOpenerOptions, UnaryRunnerOptions {
+  readonly methods: readonly EtcdMethod[];
+  readonly admission: Admission;
+  readonly requests: RequestMetrics;
+}
+
+/** What the guards of all methods share. */
+interface Services extends EtcdServicesOptions {
+  readonly opener: CallOpener;
+  readonly runner: UnaryRunner;
+  readonly streams: OpenStreams;
+  readonly sinkQueues: WeakMap<Account, SinkQueue>;
+  /** The connections whose limit on concurrent streams has been raised. */
+  readonly widened: WeakSet<Http2Session>;
+}
+
+const MISSING_METHODS: Readonly<Record<string, readonly string[]>> = {
+  [Cluster.typeName]: ['MemberAdd', 'MemberRemove', 'MemberUpdate', 'MemberPromote'],
+  [Maintenance.typeName]: ['Hash', 'HashKV', 'Snapshot', 'MoveLeader', 'Downgrade'],
+  [Auth.typeName]: [
+    'AuthEnable',
+    'AuthDisable',
+    'UserAdd',
+    'UserGet',
+    'UserList',
+    'UserDelete',
+    'UserChangePassword',
+    'UserGrantRole',
+    'UserRevokeRole',
+    'RoleAdd',
+    'RoleGet',
+    'RoleList',
+    'RoleDelete',
+    'RoleGrantPermission',
+    'RoleRevokePermission',
+  ],
+};
+
+/** The methods that count in the request metrics. */
+const OPERATIONS: Readonly<Record<string, KvOperation>> = {
+  Range: 'get',
+  Put: 'put',
+  DeleteRange: 'delete',
+  Txn: 'batch',
+  LeaseGrant: 'grant',
+  LeaseRevoke: 'revoke',
+};
+const UNMETERED: Meter = { rejected: () => {}, finished: () => {} };
+
+/** A token and a user name. */
+const PUBLIC_REQUEST_BYTES_MAX = TOKEN_LENGTH_MAX + 1024;
+
+/** `close` ends the streams, and waits up to `closeGraceMs` for the calls in flight. */
+export function addEtcdServices(
+  server: ServiceHost,
+  options: EtcdServicesOptions,
+): { close(): Promise<void> } {
+  const { clock, limits, admission } = options;
+  const runner = new UnaryRunner(options);
+  const streams = new OpenStreams(admission);
+  const opener = new CallOpener(options);
+  const services: Services = {
+    ...options,
+    opener,
+    runner,
+    streams,
+    sinkQueues: new WeakMap(),
+    widened: new WeakSet(),
+  };
+  const add = (path: string, guard: CallGuard): void =>
+    server.addService({ method: definitionOf(path) }, {}, guard);
+  for (const one of options.methods)
+    add(`/${one.service}/${one.method.name}`, guardOf(one, services));
+  for (const [service, names] of Object.entries(MISSING_METHODS)) {
+    for (const name of names)
+      add(`/${service}/${name}`, (call) => deny(call, notImplemented(name)));
+  }
+  return {
+    close: async () => {
+      admission.endWatchers();
+      const finished = Promise.all([runner.settled(), streams.drain()]);
+      await waitAtMost(finished, { clock, timeoutMs: limits.closeGraceMs });
+    },
+  };
+}
+
+/** The stream flags would only select a handler, and none is ever started. */
+function definitionOf(path: string): MethodDefinition<Uint8Array, Uint8Array> {
+  return {
+    path,
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: view,
+    requestDeserialize: (bytes) => bytes,
+    responseSerialize: view,
+    responseDeserialize: (bytes) => bytes,
+  };
+}
+
+function guardOf(method: EtcdMethod, services: Services): CallGuard {
+  const { opener, streams, requests } = services;
+  const operation = OPERATIONS[method.method.name];
+  const meter = operation === undefined ? UNMETERED : requests.of('grpc')[operation];
+  const limit = limitOf(method.isPublic ? PUBLIC_REQUEST_BYTES_MAX : REQUEST_BYTES_MAX);
+  const admit = (call: NewCall, opened: OpenedCall, credential: Credential): ServerListener => {
+    const own = streams.add(call.stream);
+    if (own === undefined) return discardRequest(call);
+    const isUser = !method.isPublic || credential.hasPermissions;
+    if (isUser) widen(call, services);
+    const account = isUser ? own : own.anonymous;
+    return method.kind === 'stream'
+      ? serveStream(call, { method, opened, account, limit, ports: services })
+      : serveUnary(call, { method, opened, account, limit, credential, meter, ports: services });
+  };
+  return (call) => {
+    const { headers } = call;
+    // A destroyed stream has no session, and a destroyed session has no socket.
+    const socket = call.stream.session?.socket;
+    if (socket === undefined) return discardRequest(call);
+    const credential = opener.credentialOf(socket, headers);
+    const decide = (): ServerListener => {
+      let opened: OpenedCall;
+      try {
+        opened = opener.open({ socket, headers, credential });
+        if (method.isPublic) rejectExposed(credential);
+        else opened.authorize();
+      } catch (error) {
+        if (!(error instanceof MatrixError || error instanceof EtcdError)) throw error;
+        meter.rejected(requestCodeOf(error));
+        return deny(call, error);
+      }
+      return admit(call, opened, credential);
+    };
+    return whenVerified(call, { credential, decide });
+  };
+}
+
+function limitOf(bytesMax: number): MessageLimit {
+  return {
+    bytesMax,
+    tooLarge: () => new MatrixError('TOO_LARGE', `Request has more than ${bytesMax} bytes`),
+  };
+}
+
+function deny(call: NewCall, error: EtcdError | MatrixError): ServerListener {
+  call.call.sendStatus(statusOf(error));
+  return discardRequest(call);
+}
+
+/**
+ * etcd does not limit the streams of a connection, and a client whose watches took them all would
+ * queue its other calls forever. The memory budget limits them instead.
+ */
+function widen({ stream: { session } }: NewCall, { widened, limits }: Services): void {
+  if (session === undefined || session.destroyed || widened.has(session)) return;
+  widened.add(session);
+  session.settings({ maxConcurrentStreams: limits.watchersMax + limits.requestsInFlightMax });
+}

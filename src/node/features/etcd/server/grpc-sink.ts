@@ -1,0 +1,164 @@
+// The `ResponseSink` of a gRPC stream. A stream waits while its own responses are unsent, and while
+// its connection has no share of the memory budget left.
+
+import { must } from '../../../../lib/kernel/assert.ts';
+import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.ts';
+import type { Account } from '../../../server/admission.ts';
+import { Reservation } from '../../../server/budget/reservation.ts';
+import type { Waiter } from '../../../server/budget/response-pool.ts';
+import type { ResponseSink } from '../etcd-call.ts';
+import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
+import type { ResponseWriter } from './grpc-writer.ts';
+
+export interface GrpcSinkOptions {
+  readonly codec: MessageCodec<unknown, unknown>;
+  readonly writer: ResponseWriter;
+  readonly account: Account;
+  readonly queue: SinkQueue;
+  readonly fail: (error: MatrixError) => void;
+}
+
+const UNSENT_BYTES_MAX = 64 * 1024;
+/** Streams that are all ready and then read at once may exceed the budget by this much. */
+const EXCESS_BYTES_MAX = 2 * RESPONSE_BYTES_MAX;
+
+export class GrpcSink implements ResponseSink<object> {
+  readonly #options: GrpcSinkOptions;
+  #ready: PromiseWithResolvers<void> | undefined;
+  /** The estimate for the next response. */
+  #lastBytes = 0;
+  /** Taken from the share for the next response, so that not all waiting streams wake at once. */
+  #reservedBytes: number | undefined;
+  #isClosed = false;
+  readonly #waiter: QueuedSink = {
+    bytes: () => this.#lastBytes,
+    grant: (bytes) => {
+      this.#reservedBytes = bytes;
+      this.#wake();
+    },
+  };
+
+  constructor(options: GrpcSinkOptions) {
+    this.#options = options;
+    options.writer.onProgress = () => this.#resume();
+  }
+
+  ready(): Promise<void> | undefined {
+    if (this.#isClosed) return undefined;
+    if (this.#ready !== undefined) return this.#ready.promise;
+    const hasMemory = this.#reservedBytes !== undefined || this.#hasMemory;
+    this.#unreserve();
+    if (hasMemory && !this.#isBehind) return undefined;
+    this.#ready = Promise.withResolvers();
+    const { promise } = this.#ready;
+    this.#resume();
+    return promise;
+  }
+
+  send(response: object): void {
+    if (this.#isClosed) return;
+    const { codec, writer, account, fail } = this.#options;
+    const { share } = account;
+    if (share.pool.bytes > share.pool.bytesMax + EXCESS_BYTES_MAX && !share.isGuaranteed(0)) {
+      fail(new MatrixError('OVERLOADED', 'This node is busy: too many responses are unsent'));
+      return;
+    }
+    this.#lastBytes = writer.write(codec, response);
+    this.#unreserve();
+  }
+
+  async withBudget<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result> {
+    // Streams that kept this while they wait for more would block each other.
+    this.#unreserve();
+    const budget = new Reservation(this.#options.account);
+    try {
+      return await step(budget);
+    } finally {
+      budget.release();
+    }
+  }
+
+  /** Idempotent. */
+  close(): void {
+    this.#isClosed = true;
+    this.#options.queue.remove(this.#waiter);
+    this.#unreserve();
+    this.#wake();
+  }
+
+  get #isBehind(): boolean {
+    return this.#options.writer.unsentBytes >= UNSENT_BYTES_MAX;
+  }
+
+  get #hasMemory(): boolean {
+    return this.#options.account.share.fits(this.#lastBytes);
+  }
+
+  #resume(): void {
+    if (this.#ready === undefined || this.#isBehind) return;
+    const { queue } = this.#options;
+    if (this.#hasMemory) {
+      queue.remove(this.#waiter);
+      this.#wake();
+    } else queue.add(this.#waiter);
+  }
+
+  #unreserve(): void {
+    const bytes = this.#reservedBytes;
+    this.#reservedBytes = undefined;
+    if (bytes !== undefined) this.#options.account.share.giveBack(bytes);
+  }
+
+  #wake(): void {
+    this.#ready?.resolve();
+    this.#ready = undefined;
+  }
+}
+
+type QueuedSink = Pick<Waiter, 'bytes' | 'grant'>;
+
+/**
+ * The streams of one connection that wait for memory. They count as one waiter, because thousands
+ * would leave no slots for the waiting reads of other clients.
+ */
+export class SinkQueue {
+  readonly #account: Account;
+  /** Oldest first. The share has `#waiter` only while this is not empty. */
+  readonly #sinks = new Set<QueuedSink>();
+  readonly #waiter: Waiter = {
+    bytes: () => this.#oldest.bytes(),
+    grant: (bytes) => {
+      const sink = this.#oldest;
+      this.#sinks.delete(sink);
+      sink.grant(bytes);
+      // A microtask avoids a recursion through all the streams that fit.
+      queueMicrotask(() => this.#wait());
+    },
+    cancel: () => this.#account.share.stopWaiting(this.#waiter),
+  };
+
+  constructor(account: Account) {
+    this.#account = account;
+  }
+
+  add(sink: QueuedSink): void {
+    this.#sinks.add(sink);
+    if (this.#sinks.size === 1) this.#wait();
+  }
+
+  remove(sink: QueuedSink): void {
+    if (this.#sinks.delete(sink) && this.#sinks.size === 0) this.#waiter.cancel();
+  }
+
+  get #oldest(): QueuedSink {
+    return must(this.#sinks.values().next().value, 'No stream waits for memory');
+  }
+
+  #wait(): void {
+    // The waiter must not be queued twice.
+    this.#waiter.cancel();
+    if (this.#sinks.size > 0) this.#account.waitForStreams(this.#waiter);
+  }
+}

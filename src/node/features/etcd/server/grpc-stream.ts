@@ -1,0 +1,128 @@
+// Serves an authorized gRPC call of a `stream` method. It holds a watcher slot for as long as it
+// runs, and grpc-js enforces its deadline.
+
+import { setMaxListeners } from 'node:events';
+import { constants, type ServerHttp2Stream } from 'node:http2';
+import type { ServerListener } from '@grpc/grpc-js';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { NewCall } from '../../../../lib/wire/grpc/grpc-host.ts';
+import type { Method } from '../../../../lib/wire/protobuf/service.ts';
+import type { Status } from '../../../../lib/wire/protobuf/status.ts';
+import type { Account, Ticket } from '../../../server/admission.ts';
+import { toFailure } from '../../../server/failure.ts';
+import { type MessageLimit, ProtocolError } from '../../../server/grpc/request-message.ts';
+import { DISCONNECTED } from '../../../server/watch-poller.ts';
+import { LAST_READ_MS } from '../../../server/watch-stream.ts';
+import type { EtcdMethod } from '../etcd-call.ts';
+import { EtcdError, etcdError } from '../etcd-error.ts';
+import { RequestReader } from './grpc-requests.ts';
+import { GrpcSink, SinkQueue } from './grpc-sink.ts';
+import { NO_REQUEST, OK, statusOf } from './grpc-status.ts';
+import { ResponseWriter } from './grpc-writer.ts';
+import type { OpenedCall } from './open-call.ts';
+
+export interface StreamOptions {
+  readonly method: Extract<EtcdMethod, { kind: 'stream' }>;
+  readonly opened: OpenedCall;
+  readonly account: Account;
+  readonly limit: MessageLimit;
+  readonly ports: {
+    readonly clock: Clock;
+    readonly observer: Observer;
+    readonly sinkQueues: WeakMap<Account, SinkQueue>;
+  };
+}
+
+export function serveStream(call: NewCall, options: StreamOptions): ServerListener {
+  const abort = new AbortController();
+  const writer = new ResponseWriter(call, options.account);
+  const cancel = (): void => {
+    writer.close();
+    abort.abort(DISCONNECTED);
+  };
+  // After a reset without an error, a paused stream does not close until it is read.
+  call.stream.on('aborted', cancel);
+  return {
+    onReceiveMetadata: () => void run(call, { ...options, abort, writer }),
+    onCancel: cancel,
+  };
+}
+
+/** Never rejects. */
+async function run(
+  call: NewCall,
+  options: StreamOptions & { readonly abort: AbortController; readonly writer: ResponseWriter },
+): Promise<void> {
+  const { method, opened, account, limit, ports, abort, writer } = options;
+  const { signal } = abort;
+  let hasEnded = false;
+  const end = (status: Status): void => {
+    if (hasEnded) return;
+    hasEnded = true;
+    writer.end(status);
+    reader.close();
+    sink.close();
+    if (status !== OK) resetLater(call.stream, ports.clock);
+    abort.abort(DISCONNECTED);
+  };
+  const fail = (error: unknown): void => {
+    if (error instanceof ProtocolError) end(error.status);
+    else if (error instanceof EtcdError) end(statusOf(error));
+    else end(statusOf(toFailure(error, { ...ports, route: `gRPC ${call.path}` })));
+  };
+  const queue = ports.sinkQueues.get(account) ?? new SinkQueue(account);
+  ports.sinkQueues.set(account, queue);
+  const reader = new RequestReader(call, { account, limit, fail });
+  const sink = new GrpcSink({ codec: method.method.response, writer, account, queue, fail });
+  // Each step that is in flight listens, such as the renewals of many leases.
+  setMaxListeners(0, signal);
+  // Only a shutdown aborts a call whose client can still read the status.
+  signal.addEventListener('abort', () => end(statusOf(etcdError('stopped'))));
+  let ticket: Ticket | undefined;
+  try {
+    signal.throwIfAborted();
+    ticket = account.enter(0);
+    becomeWatcher(ticket, abort);
+    await method.run(requestsOf(reader, method.method), sink, { ...opened, signal });
+    end(OK);
+  } catch (error) {
+    fail(error);
+  } finally {
+    ticket?.release();
+  }
+}
+
+function becomeWatcher(ticket: Ticket, abort: AbortController): void {
+  try {
+    ticket.becomeWatcher(abort);
+  } catch (error) {
+    const isStopping = error instanceof MatrixError && error.code === 'UNAVAILABLE';
+    throw isStopping ? etcdError('stopped') : error;
+  }
+}
+
+async function* requestsOf(reader: RequestReader, method: Method): AsyncIterable<never> {
+  let message = await reader.next();
+  if (message === undefined && !method.isRequestStream) {
+    throw new ProtocolError(NO_REQUEST.code, NO_REQUEST.details);
+  }
+  for (; message !== undefined; message = await reader.next()) {
+    // The method's own codec has decoded it.
+    yield method.request.decodeRequest(message) as never;
+  }
+}
+
+/**
+ * The status follows the last response, which a client that does not read never takes. The Go
+ * client resumes a watch after INTERNAL_ERROR, and would give up after CANCEL.
+ */
+function resetLater(stream: ServerHttp2Stream, clock: Clock): void {
+  if (stream.closed || stream.destroyed) return;
+  const timer = clock.after(LAST_READ_MS, () => {
+    stream.on('error', () => {}).close(constants.NGHTTP2_INTERNAL_ERROR);
+    stream.destroy();
+  });
+  stream.once('close', () => timer.cancel());
+}

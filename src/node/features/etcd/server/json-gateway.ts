@@ -1,0 +1,195 @@
+// etcd's JSON gateway, as routes of the HTTP server: the methods below `/v3`, `/version` and
+// `/health`.
+
+import { must } from '../../../../lib/kernel/assert.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import type { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { AdminService } from '../../../server/admin/admin-service.ts';
+import {
+  jsonResponse,
+  PROBE,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+  rawResponse,
+  streamResponse,
+} from '../../../server/routes/route.ts';
+import { ETCD_VERSION, notImplemented } from '../api/cluster-calls.ts';
+import type { EtcdMethod } from '../etcd-call.ts';
+import { CODE, EtcdError, toEtcdError } from '../etcd-error.ts';
+import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import { toJsonError } from './json-errors.ts';
+import { splitRequests } from './json-requests.ts';
+import { JsonStream } from './json-stream.ts';
+import type { JsonTranscoder } from './json-transcoder.ts';
+import type { CallOpener } from './open-call.ts';
+
+export interface GatewayOptions {
+  readonly clock: Clock;
+  readonly observer: Observer;
+  readonly methods: readonly EtcdMethod[];
+  readonly opener: CallOpener;
+  readonly admin: Pick<AdminService, 'health'>;
+}
+
+interface Gateway extends GatewayOptions {
+  loadTranscoder(): Promise<JsonTranscoder>;
+}
+
+/** Base64 adds a third to a request, and the rest is for names and white space. */
+const BODY_BYTES_MAX = 2 * REQUEST_BYTES_MAX;
+/** For the routes that need no credentials. */
+const PUBLIC_BODY_BYTES_MAX = 64 * 1024;
+/** etcd still serves the prefix of release 3.3. */
+const PREFIXES = ['/v3/', '/v3beta/'];
+const JSON_HEADERS = { 'content-type': 'application/json' };
+
+/** etcd's other methods, by path. */
+const NOT_IMPLEMENTED: Readonly<Record<string, string>> = {
+  '/v3/auth/disable': 'AuthDisable',
+  '/v3/auth/enable': 'AuthEnable',
+  '/v3/auth/role/add': 'RoleAdd',
+  '/v3/auth/role/delete': 'RoleDelete',
+  '/v3/auth/role/get': 'RoleGet',
+  '/v3/auth/role/grant': 'RoleGrantPermission',
+  '/v3/auth/role/list': 'RoleList',
+  '/v3/auth/role/revoke': 'RoleRevokePermission',
+  '/v3/auth/user/add': 'UserAdd',
+  '/v3/auth/user/changepw': 'UserChangePassword',
+  '/v3/auth/user/delete': 'UserDelete',
+  '/v3/auth/user/get': 'UserGet',
+  '/v3/auth/user/grant': 'UserGrantRole',
+  '/v3/auth/user/list': 'UserList',
+  '/v3/auth/user/revoke': 'UserRevokeRole',
+  '/v3/cluster/member/add': 'MemberAdd',
+  '/v3/cluster/member/promote': 'MemberPromote',
+  '/v3/cluster/member/remove': 'MemberRemove',
+  '/v3/cluster/member/update': 'MemberUpdate',
+  '/v3/maintenance/downgrade': 'Downgrade',
+  '/v3/maintenance/hash': 'Hash',
+  '/v3/maintenance/hashkv': 'HashKV',
+  '/v3/maintenance/snapshot': 'Snapshot',
+  '/v3/maintenance/transfer-leadership': 'MoveLeader',
+};
+
+export function gatewayRoutes(options: GatewayOptions): Route[] {
+  let transcoder: Promise<JsonTranscoder> | undefined;
+  const loadTranscoder = (): Promise<JsonTranscoder> => {
+    transcoder ??= import('./json-transcoder.ts').then((loaded) => new loaded.JsonTranscoder());
+    return transcoder;
+  };
+  const gateway = { ...options, loadTranscoder };
+  const calls = [
+    ...options.methods.flatMap((method) => methodRoutes(method, gateway)),
+    ...Object.entries(NOT_IMPLEMENTED).map(([path, name]) => missingRoute({ path, name })),
+  ].flatMap((route) =>
+    PREFIXES.map((prefix) => ({ ...route, path: route.path.replace('/v3/', prefix) })),
+  );
+  const credentialOf = options.opener.credentialOf.bind(options.opener);
+  return [...calls, ...probeRoutes(options)].map((route) => ({ ...route, credentialOf }));
+}
+
+function methodRoutes(etcdMethod: EtcdMethod, gateway: Gateway): Route[] {
+  const { service, method, paths, kind, isPublic = false } = etcdMethod;
+  return paths.map((path) => ({
+    method: 'POST',
+    path,
+    // The permission for the keyspace is checked before the body is decoded.
+    permission: isPublic ? 'none' : 'authenticated',
+    summary: `${service}/${method.name}`,
+    kind: kind === 'stream' ? 'watch' : kind,
+    bodyBytesMax: isPublic ? PUBLIC_BODY_BYTES_MAX : BODY_BYTES_MAX,
+    query: 'any',
+    errorResponse: (error, status) =>
+      errorResponse(translate(error, status), method.isResponseStream),
+    handle: (request) =>
+      serve(request, { ...gateway, etcdMethod }).catch((error: unknown) => {
+        if (!(error instanceof EtcdError)) throw error;
+        return errorResponse(error, method.isResponseStream);
+      }),
+  }));
+}
+
+async function serve(
+  { socket, headers, body, context }: RouteRequest,
+  options: Gateway & { readonly etcdMethod: EtcdMethod },
+): Promise<RouteResponse> {
+  const { clock, observer, opener, etcdMethod } = options;
+  const { method } = etcdMethod;
+  const credential = must(context.credential, 'A request has no credential');
+  const signal = must(context.signal, 'A request has no signal');
+  const call = { ...opener.open({ socket, headers, credential }), signal };
+  if (etcdMethod.isPublic !== true) call.authorize();
+  const transcoder = await options.loadTranscoder();
+  if (etcdMethod.kind === 'stream') {
+    const requests = method.isRequestStream ? splitRequests(body) : [onlyRequest(body)];
+    const stream = { clock, observer, transcoder, etcdMethod, call };
+    return streamResponse(
+      (sent) => new JsonStream({ ...stream, body: sent }).run(requests),
+      JSON_HEADERS,
+    );
+  }
+  // The method's own codec has decoded it.
+  const request = transcoder.decode(onlyRequest(body), method) as never;
+  const { deadline, budget } = context;
+  const response = await etcdMethod.run(request, { ...call, deadline, budget });
+  const [first = '', ...moreChunks] = await transcoder.encode(response, { method, clock, signal });
+  return { ...rawResponse(first, JSON_HEADERS), moreChunks };
+}
+
+/** Like etcd, it accepts an empty body and ignores what follows the first object. */
+function onlyRequest(body: Uint8Array): string {
+  const [json = '{}'] = splitRequests(body);
+  return json;
+}
+
+function missingRoute({ path, name }: { readonly path: string; readonly name: string }): Route {
+  return {
+    method: 'POST',
+    path,
+    permission: 'none',
+    summary: `${name} is not implemented`,
+    kind: 'read',
+    bodyBytesMax: PUBLIC_BODY_BYTES_MAX,
+    query: 'any',
+    errorResponse: (error, status) => errorResponse(translate(error, status), false),
+    handle: () => errorResponse(notImplemented(name), false),
+  };
+}
+
+/** They need no credentials, so they describe the node and tell nothing about a keyspace. */
+function probeRoutes({ admin }: GatewayOptions): Route[] {
+  const probe = { ...PROBE, permission: 'none', allowsAnyOrigin: true } as const;
+  const { server, cluster } = ETCD_VERSION;
+  return [
+    {
+      ...probe,
+      path: '/version',
+      summary: 'The release of etcd that a keyspace is compatible with',
+      handle: () => jsonResponse({ etcdserver: server, etcdcluster: cluster, storage: cluster }),
+    },
+    {
+      ...probe,
+      path: '/health',
+      summary: 'The readiness of the node, or with ?serializable=true its liveness',
+      handle: ({ query }) => {
+        const { isLive, isReady } = admin.health();
+        return (query.text('serializable') === 'true' ? isLive : isReady)
+          ? jsonResponse({ health: 'true', reason: '' })
+          : jsonResponse({ health: 'false', reason: 'The node is not ready: see /readyz' }, 503);
+      },
+    },
+  ];
+}
+
+/** The origin check rejects a request with 403. */
+function translate(error: MatrixError, status: number | undefined): EtcdError {
+  return status === 403 ? new EtcdError(CODE.permissionDenied, error.text) : toEtcdError(error);
+}
+
+function errorResponse(error: EtcdError, isStream: boolean): RouteResponse {
+  const { status, body } = toJsonError(error, isStream);
+  const challenge = status === 401 ? { 'www-authenticate': error.message } : {};
+  return { ...rawResponse(body, { ...JSON_HEADERS, ...challenge }), status };
+}

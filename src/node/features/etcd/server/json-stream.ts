@@ -1,0 +1,175 @@
+// Runs a method of the kind `stream` on an HTTP response. The status goes out with the first
+// response or error, so a lock that fails after a long wait still has the status of its error.
+
+import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
+import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
+import { Reservation } from '../../../server/budget/reservation.ts';
+import { toFailure } from '../../../server/failure.ts';
+import type { BodyStream } from '../../../server/routes/route.ts';
+import type { EtcdCall, EtcdMethod, ResponseSink } from '../etcd-call.ts';
+import { EtcdError, etcdError, toEtcdError } from '../etcd-error.ts';
+import { toJsonError } from './json-errors.ts';
+import type { JsonTranscoder } from './json-transcoder.ts';
+
+export interface JsonStreamOptions {
+  readonly clock: Clock;
+  readonly observer: Observer;
+  readonly transcoder: JsonTranscoder;
+  readonly etcdMethod: Extract<EtcdMethod, { kind: 'stream' }>;
+  readonly call: EtcdCall;
+  readonly body: BodyStream;
+}
+
+/** The sink is ready while the unsent responses are smaller. */
+const UNSENT_BYTES_MAX = 32 * 1024;
+/** A stream ends if the budget has no memory for a response in this time. */
+const MEMORY_WAIT_MS = 30_000;
+/** Some clients, such as etcd3gw, parse each HTTP chunk by itself. A larger copy takes too long. */
+const JOINED_BYTES_MAX = 8 * 1024 * 1024;
+/** The names and numbers of a message as JSON. */
+const MESSAGE_BYTES = 128;
+
+/** Responses are encoded and written one at a time, in order. */
+export class JsonStream implements ResponseSink<object> {
+  readonly #options: JsonStreamOptions;
+  /** Stops the method when the call is aborted, when a response fails, and at the end. */
+  readonly #abort = new AbortController();
+  /** Resolves when the last response has left the socket, or was dropped. */
+  #sent = Promise.resolve();
+  #unsentBytes = 0;
+  #hasWritten = false;
+  /** The step that sends the responses holds their memory. */
+  #isBudgeted = false;
+  #onSent: () => void = () => {};
+  /** Why a response could not be sent. */
+  #failure: unknown;
+
+  constructor(options: JsonStreamOptions) {
+    this.#options = options;
+  }
+
+  /** Takes the JSON of each request, and resolves with the end of the body. Never rejects. */
+  async run(requests: Iterable<string>): Promise<string> {
+    const { etcdMethod, call } = this.#options;
+    const stop = (): void => {
+      this.#abort.abort(call.signal.reason);
+      this.#onSent();
+    };
+    call.signal.addEventListener('abort', stop, { once: true });
+    let failure: unknown;
+    try {
+      const { signal } = this.#abort;
+      if (!call.signal.aborted)
+        await etcdMethod.run(this.#decode(requests), this, { ...call, signal });
+    } catch (error) {
+      failure = error;
+    }
+    await this.#sent;
+    stop();
+    failure = this.#failure ?? failure;
+    const error = failure === undefined ? undefined : this.#toEtcdError(failure);
+    if (this.#hasWritten && !etcdMethod.method.isResponseStream) return '';
+    // Only a shutdown aborts a call whose client still listens.
+    if (call.signal.aborted) return this.#endWith(etcdError('stopped'));
+    return error === undefined ? '' : this.#endWith(error);
+  }
+
+  ready(): Promise<void> | undefined {
+    return this.#unsentBytes < UNSENT_BYTES_MAX ? undefined : this.#sent;
+  }
+
+  send(response: object): void {
+    const bytes = jsonBytesOf(response);
+    this.#unsentBytes += bytes;
+    this.#sent = this.#sent.then(async () => {
+      try {
+        if (!this.#abort.signal.aborted) await this.#write(response, bytes);
+      } catch (error) {
+        this.#failure = error;
+        this.#abort.abort();
+      }
+      this.#unsentBytes -= bytes;
+    });
+  }
+
+  /** One step at a time. */
+  async withBudget<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result> {
+    const budget = new Reservation(this.#options.body.account);
+    this.#isBudgeted = true;
+    try {
+      const result = await step(budget);
+      await this.#sent;
+      return result;
+    } finally {
+      this.#isBudgeted = false;
+      budget.release();
+    }
+  }
+
+  async *#decode(requests: Iterable<string>): AsyncGenerator<never, void> {
+    const { clock, transcoder, etcdMethod } = this.#options;
+    for (const json of requests) {
+      if (this.#abort.signal.aborted) return;
+      // The method's own codec has decoded it.
+      yield transcoder.decode(json, etcdMethod.method) as never;
+      await yieldToEventLoop(clock);
+    }
+  }
+
+  /** Memory is reserved first, because every watcher makes its own copy of a shared event. */
+  async #write(response: object, bytes: number): Promise<void> {
+    const { clock, transcoder, etcdMethod, body } = this.#options;
+    const { signal } = this.#abort;
+    const budget = new Reservation(body.account);
+    const limit = { deadline: clock.now() + MEMORY_WAIT_MS, signal };
+    try {
+      if (!this.#isBudgeted) await budget.run(async () => budget.claim(bytes), limit);
+      const chunks = await transcoder.encode(response, {
+        method: etcdMethod.method,
+        clock,
+        signal,
+      });
+      if (signal.aborted) return;
+      const isJoined = chunks.length > 1 && bytes <= JOINED_BYTES_MAX;
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#onSent = resolve;
+      const pieces = isJoined ? [Buffer.concat(chunks)] : chunks;
+      for (const [at, piece] of pieces.entries()) this.#writePiece(piece, at === pieces.length - 1);
+      return promise;
+    } finally {
+      budget.release();
+    }
+  }
+
+  #writePiece(piece: Buffer, isLast: boolean): void {
+    const { body } = this.#options;
+    const { length } = piece;
+    this.#hasWritten = true;
+    body.account.queued(length);
+    body.write(piece, () => {
+      body.account.sent(length);
+      if (isLast) this.#onSent();
+    });
+  }
+
+  /** It also logs an unexpected error. */
+  #toEtcdError(error: unknown): EtcdError {
+    if (error instanceof EtcdError) return error;
+    const { clock, observer, etcdMethod } = this.#options;
+    return toEtcdError(toFailure(error, { clock, observer, route: etcdMethod.method.name }));
+  }
+
+  #endWith(error: EtcdError): string {
+    const { status, body } = toJsonError(error, this.#options.etcdMethod.method.isResponseStream);
+    this.#options.body.setStatus(status);
+    return body;
+  }
+}
+
+/** An estimate. */
+function jsonBytesOf(value: unknown): number {
+  if (value instanceof Uint8Array) return Math.ceil(value.length / 3) * 4;
+  if (typeof value !== 'object' || value === null) return 0;
+  return Object.values(value).reduce<number>((sum, one) => sum + jsonBytesOf(one), MESSAGE_BYTES);
+}

@@ -1,0 +1,150 @@
+// Converts etcd's messages from and to protobuf's JSON mapping, with the options of etcd's gateway.
+// The gateway loads this file at its first call, so other nodes do not pay for the library.
+
+import {
+  create,
+  createFileRegistry,
+  type DescField,
+  type DescMessage,
+  type FileRegistry,
+  fromBinary,
+  fromJsonString,
+  toBinary,
+  toJsonString,
+} from '@bufbuild/protobuf';
+import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
+import { must } from '../../../../lib/kernel/assert.ts';
+import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
+import { messageOf } from '../../../../lib/kernel/error-text.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { TxnResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { fileDescriptorsOf, type Method } from '../../../../lib/wire/protobuf/service.ts';
+import { abortReason } from '../../../server/watch-poller.ts';
+import { ETCD_SERVICES } from '../api/methods.ts';
+import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import { JSON_DEPTH_MAX } from './json-requests.ts';
+
+export interface EncodeOptions {
+  readonly method: Method;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** The generated codecs and the library give fields the same names. */
+type Fields = Readonly<Record<string, unknown>>;
+
+const READ_OPTIONS = { ignoreUnknownFields: true, recursionLimit: JSON_DEPTH_MAX };
+const WRITE_OPTIONS = { useProtoFieldName: true };
+/** The text of one turn. A single key and its value can exceed it. */
+const CHUNK_LENGTH = 128 * 1024;
+/** The library's message can quote any amount of the input. */
+const REASON_LENGTH_MAX = 256;
+
+export class JsonTranscoder {
+  readonly #registry: FileRegistry;
+
+  constructor() {
+    const file = fileDescriptorsOf(...ETCD_SERVICES.map((service) => service.file)).map((bytes) =>
+      fromBinary(FileDescriptorProtoSchema, bytes),
+    );
+    this.#registry = createFileRegistry(create(FileDescriptorSetSchema, { file }));
+  }
+
+  /** `json` comes from `splitRequests`. Throws INVALID_ARGUMENT or TOO_LARGE. */
+  decode(json: string, { request }: Method): unknown {
+    const schema = this.#schemaOf(request.typeName);
+    let bytes: Uint8Array;
+    try {
+      bytes = toBinary(schema, fromJsonString(schema, json, READ_OPTIONS));
+    } catch (cause) {
+      const text = `Invalid request: ${messageOf(cause).slice(0, REASON_LENGTH_MAX)}`;
+      throw new MatrixError('INVALID_ARGUMENT', text, { cause });
+    }
+    if (bytes.length > REQUEST_BYTES_MAX)
+      throw new MatrixError('TOO_LARGE', `Request has more than ${REQUEST_BYTES_MAX} bytes`);
+    return request.decodeRequest(bytes);
+  }
+
+  /** A response of a stream becomes a line. Other work runs between the chunks. */
+  async encode(response: object, { method, clock, signal }: EncodeOptions): Promise<Buffer[]> {
+    const [head, tail] = method.isResponseStream ? ['{"result":', '}\n'] : ['', ''];
+    const chunks: Buffer[] = [];
+    let text = head;
+    for (const part of partsOf(this.#schemaOf(method.response.typeName), response)) {
+      if (text.length >= CHUNK_LENGTH) {
+        chunks.push(Buffer.from(text));
+        text = '';
+        await yieldToEventLoop(clock);
+        if (signal.aborted) throw abortReason(signal);
+      }
+      text += part;
+    }
+    chunks.push(Buffer.from(text + tail));
+    return chunks;
+  }
+
+  #schemaOf(typeName: string): DescMessage {
+    return must(this.#registry.getMessage(typeName), 'A message of etcd has no descriptor');
+  }
+}
+
+/** The library cannot pause, so it gets the items of a list one at a time. */
+function* partsOf(schema: DescMessage, init: unknown): Generator<string, void> {
+  // The method has returned the `Init` of this schema, in which a nested transaction is encoded.
+  const message = (init instanceof Uint8Array ? TxnResponse.decode(init) : init) as Fields;
+  if (!hasLists(schema)) {
+    yield jsonOf(schema, message);
+    return;
+  }
+  let before = '{';
+  for (const field of schema.fields) {
+    const value = fieldOf(message, field);
+    if (value === undefined) continue;
+    if (Array.isArray(value)) {
+      if (value.length === 0) continue;
+      yield `${before}"${field.name}":[`;
+      yield* itemsOf(field, value);
+      yield ']';
+    } else if (field.message !== undefined) {
+      yield `${before}"${field.name}":`;
+      yield* partsOf(field.message, value);
+    } else {
+      const { localName } = field.oneof ?? field;
+      const pair = jsonOf(schema, { [localName]: message[localName] }).slice(1, -1);
+      if (pair === '') continue;
+      yield before + pair;
+    }
+    before = ',';
+  }
+  yield before === '{' ? '{}' : '}';
+}
+
+function* itemsOf(field: DescField, items: readonly unknown[]): Generator<string, void> {
+  for (const [at, item] of items.entries()) {
+    if (at > 0) yield ',';
+    if (field.message !== undefined) yield* partsOf(field.message, item);
+    else {
+      const json = jsonOf(field.parent, { [field.localName]: [item] });
+      yield json.slice(json.indexOf('[') + 1, json.lastIndexOf(']'));
+    }
+  }
+}
+
+function jsonOf(schema: DescMessage, message: Fields): string {
+  return toJsonString(schema, create(schema, message), WRITE_OPTIONS);
+}
+
+/** It ends, because each of etcd's recursive messages contains itself through a list. */
+function hasLists({ fields }: DescMessage): boolean {
+  return fields.some(
+    ({ fieldKind, message }) =>
+      fieldKind === 'list' || (message !== undefined && hasLists(message)),
+  );
+}
+
+function fieldOf(message: Fields, { oneof, localName }: DescField): unknown {
+  if (oneof === undefined) return message[localName];
+  // A oneof is an object with `case` and `value`.
+  const chosen = message[oneof.localName] as Fields | undefined;
+  return chosen?.['case'] === localName ? chosen['value'] : undefined;
+}

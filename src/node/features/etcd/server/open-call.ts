@@ -1,0 +1,119 @@
+// Builds an `EtcdCall` from the headers and the socket of a request, for gRPC and for JSON.
+
+import type { AccessControl, ClientConnection } from '../../../../lib/auth/access-control.ts';
+import type { ClientSocket } from '../../../../lib/auth/caller.ts';
+import type { Credential } from '../../../../lib/auth/credential.ts';
+import { authorizeKeyspace } from '../../../../lib/auth/keyspace-access.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { type Headers, headerOf } from '../../../server/routes/route.ts';
+import type { EtcdCall } from '../etcd-call.ts';
+import { CODE, EtcdError } from '../etcd-error.ts';
+import { KEYSPACE_HEADER, STRICT_HEADER, selectKeyspace } from './select-keyspace.ts';
+
+export interface CallOpenerOptions {
+  readonly access: AccessControl;
+  /** The keyspaces to which `--etcd-listen` has bound ports, by port. */
+  readonly boundKeyspaces?: ReadonlyMap<number, string> | undefined;
+}
+
+export interface EtcdSocket extends ClientSocket {
+  readonly localAddress?: string | undefined;
+  readonly localPort?: number | undefined;
+}
+
+export interface IncomingRequest {
+  readonly socket: EtcdSocket;
+  readonly headers: Headers;
+  /** From `credentialOf`. Its `verification` must have finished. */
+  readonly credential: Credential;
+}
+
+/** The server adds the signal, and for a unary call the deadline and the budget. */
+export type OpenedCall = Omit<EtcdCall, 'signal'>;
+
+interface Connection {
+  readonly client: ClientConnection;
+  readonly scheme: string;
+  readonly address: string;
+  readonly bound: string | undefined;
+  readonly checkToken: EtcdCall['checkToken'];
+  readonly rejectExposed: (token: string) => void;
+}
+
+const AUTHENTICATE = 'etcd Authenticate';
+/** Older Go clients send an authority such as `#initially=[a;b]`. */
+const AUTHORITY = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
+
+export class CallOpener {
+  readonly #options: CallOpenerOptions;
+  readonly #connections = new WeakMap<EtcdSocket, Connection>();
+
+  constructor(options: CallOpenerOptions) {
+    this.#options = options;
+  }
+
+  credentialOf(socket: EtcdSocket, headers: Headers): Credential {
+    return this.#connectionOf(socket).client.credentialOf(authorizationOf(headers));
+  }
+
+  /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
+  open({ socket, headers, credential }: IncomingRequest): OpenedCall {
+    const { scheme, address, bound, checkToken, rejectExposed } = this.#connectionOf(socket);
+    const host = headerOf(headers, ':authority') ?? headerOf(headers, 'host');
+    const [header, strict] = [headerOf(headers, KEYSPACE_HEADER), headerOf(headers, STRICT_HEADER)];
+    const keyspace = selectKeyspace({ bound, header, strict, host });
+    const hasLeader = headers['hasleader'] ?? headers['grpc-metadata-hasleader'];
+    return {
+      keyspace,
+      origin: `${scheme}://${host !== undefined && AUTHORITY.test(host) ? host : address}`,
+      requiresLeader: hasLeader === 'true',
+      authorize: () => authorizeKeyspace(credential, keyspace),
+      checkToken,
+      rejectExposed,
+    };
+  }
+
+  #connectionOf(socket: EtcdSocket): Connection {
+    let connection = this.#connections.get(socket);
+    if (connection === undefined) {
+      const { access, boundKeyspaces } = this.#options;
+      const { localAddress = '', localPort = 0 } = socket;
+      const client = access.connect(socket);
+      connection = {
+        client,
+        scheme: socket.encrypted === true ? 'https' : 'http',
+        address: `${localAddress.includes(':') ? `[${localAddress}]` : localAddress}:${localPort}`,
+        bound: boundKeyspaces?.get(localPort),
+        checkToken: access.isEnabled ? (token) => checkToken(client, token) : undefined,
+        rejectExposed: (token) => rejectExposed(client.credentialOf(`Bearer ${token}`)),
+      };
+      this.#connections.set(socket, connection);
+    }
+    return connection;
+  }
+}
+
+/** The request's token as an `authorization` header. etcd's clients send it without `Bearer`. */
+function authorizationOf(headers: Headers): string | undefined {
+  const token = headerOf(headers, 'token') || headerOf(headers, 'authorization');
+  if (token === undefined || token === '') return undefined;
+  return token.includes(' ') ? token : `Bearer ${token}`;
+}
+
+/**
+ * The only check of a public method. It keeps its own text, because the Go client would answer
+ * `invalid auth token` with another `Authenticate`, endlessly.
+ */
+export function rejectExposed(credential: Credential): void {
+  try {
+    credential.authorize('none', AUTHENTICATE);
+  } catch (error) {
+    throw error instanceof MatrixError ? new EtcdError(CODE.unauthenticated, error.text) : error;
+  }
+}
+
+async function checkToken(client: ClientConnection, token: string): Promise<void> {
+  const credential = client.credentialOf(`Bearer ${token}`);
+  await credential.verification;
+  credential.authenticate(AUTHENTICATE);
+}

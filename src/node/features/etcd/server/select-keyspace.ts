@@ -1,0 +1,40 @@
+// Finds the keyspace that an etcd call means. etcd's clients know nothing of keyspaces, so the
+// address that they dial can select one.
+
+import {
+  checkKeyspaceName,
+  DEFAULT_KEYSPACE,
+  isKeyspaceName,
+} from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
+
+export const KEYSPACE_HEADER = 'matrixkv-keyspace';
+/** With `true`, a port that is bound to another keyspace rejects the call. */
+export const STRICT_HEADER = 'matrixkv-keyspace-strict';
+
+export interface Selectors {
+  /** The keyspace to which `--etcd-listen` has bound the port. */
+  readonly bound: string | undefined;
+  /** The value of `KEYSPACE_HEADER`. */
+  readonly header: string | undefined;
+  /** The value of `STRICT_HEADER`. */
+  readonly strict: string | undefined;
+  /** The `Host` or `:authority` of the request. */
+  readonly host: string | undefined;
+}
+
+/** The first selector that is present decides. Throws INVALID_ARGUMENT. */
+export function selectKeyspace({ bound, header, strict, host = '' }: Selectors): string {
+  if (bound !== undefined) {
+    if (strict !== 'true' || header === bound) return bound;
+    throw invalid('This port is bound to another keyspace: use the client port of the node');
+  }
+  if (header !== undefined) return checkKeyspaceName(header);
+  const name = /^([^.:]+)-etcd(?:[.:]|$)/.exec(host.toLowerCase())?.[1];
+  return name !== undefined && isKeyspaceName(name) ? name : DEFAULT_KEYSPACE;
+}
+
+/** The headers of a call that must reach this keyspace or fail. */
+export function headersFor(keyspace: string): Readonly<Record<string, string>> {
+  return { [KEYSPACE_HEADER]: keyspace, [STRICT_HEADER]: 'true' };
+}

@@ -1,0 +1,67 @@
+// The commands of a keyspace in the log, and their results.
+
+import { concatBytes } from '../../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
+import {
+  KeyspaceCommand,
+  type KeyspaceCommandInit,
+  type KeyspaceOutcome,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
+
+export type Action = KeyspaceCommand['action'];
+
+/** The commands of the core and of native shards start with 1. */
+const MARK = Uint8Array.of(2);
+
+/** The results of a command that its session does not admit. They are not stored. */
+export const SESSION_FAILURES = {
+  expired: 'writeSessionExpired',
+  full: 'writeSessionFull',
+  stale: 'writeSessionStale',
+} as const;
+
+export function encodeKeyspaceCommand(command: KeyspaceCommandInit): Uint8Array {
+  return concatBytes(MARK, KeyspaceCommand.encode(command));
+}
+
+/** Undefined for any other command, and for malformed input. */
+export function decodeKeyspaceCommand(bytes: Uint8Array): KeyspaceCommand | undefined {
+  try {
+    const command = bytes[0] === MARK[0] ? KeyspaceCommand.decode(bytes.subarray(1)) : undefined;
+    return command && isWithinLimits(command) ? command : undefined;
+  } catch (error) {
+    if (error instanceof MatrixError) return undefined;
+    throw error;
+  }
+}
+
+export function needsTime({ case: type }: Action): boolean {
+  return type === 'grant' || type === 'renew' || type === 'expire' || type === 'open';
+}
+
+/** The revision after the first `operations` of the command, or after all of them. */
+export function revisionAfter(
+  { revision, changes }: KeyspaceOutcome,
+  operations = changes.length,
+): number {
+  return revision + Math.sign(changes[operations - 1] ?? 0);
+}
+
+/** Only a faulty peer exceeds them, and it must not crash every replica with an overflow. */
+function isWithinLimits({ session, timestamp = 0, action }: KeyspaceCommand): boolean {
+  if (session !== undefined && session.clientId.length !== CLIENT_ID_BYTES) return false;
+  if (timestamp > START_MAX) return false;
+  if (action.case === 'create') return action.value.revision <= START_MAX;
+  if (action.case === 'grant') return action.value.ttlSeconds <= TTL_SECONDS_MAX;
+  if (action.case !== 'load') return true;
+  const { leases, kvs } = action.value;
+  return (
+    leases.every(({ ttlSeconds }) => ttlSeconds <= TTL_SECONDS_MAX) &&
+    kvs.every(({ key, createRevision, modRevision, version }) => {
+      const isPositive = Math.min(key.length, createRevision, modRevision, version) > 0;
+      return isPositive && version <= START_MAX;
+    })
+  );
+}

@@ -1,0 +1,428 @@
+// The state machine of a keyspace: etcd's keys, revisions and leases.
+//
+//   vacant ─create─► open ─delete─► deleting ─purge─► vacant
+//     └─create─► loading ─open─► open
+//
+// A command is validated completely before it writes. Its result says only what it did, and the
+// caller reads the response from the history, also after a retry. The revision never decreases,
+// even if the keyspace is deleted and created again.
+
+import { tryDecode } from '../../../../lib/kernel/byte-codec.ts';
+import { EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { EntryId, ShardId, Term } from '../../../../lib/kernel/ids.ts';
+import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
+import { TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import {
+  type KeyspaceLease,
+  type KeyspaceLoad,
+  KeyspaceOutcome,
+  type KeyspaceOutcomeInit,
+  KeyspacePhase,
+  KeyspaceState,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type {
+  ApplyBatch,
+  Resizing,
+  StateMachine,
+  StateReader,
+} from '../../../core/shard/model/state-machine.ts';
+import { checksummedRecord, openRecord } from '../../../core/storage/checksum.ts';
+import { machineStateKey, sessionRange } from '../../../core/storage/keys.ts';
+import { decodeCommand, isSplit } from '../../kv/state/commands.ts';
+import { ShardClock } from '../../kv/state/expiry/shard-clock.ts';
+import { SessionTable } from '../../kv/state/sessions/sessions.ts';
+import { etcdError, failureOf } from '../etcd-error.ts';
+import { INDEX_ENTRY_BYTES, indexBytesMax, LEASES_MAX } from '../etcd-limits.ts';
+import {
+  type Action,
+  decodeKeyspaceCommand,
+  encodeKeyspaceCommand,
+  SESSION_FAILURES,
+} from './commands.ts';
+import { after, type Head, liveOrNone, rangeOf } from './key-index.ts';
+import { deadlineOf, type Lease, Leases } from './leases.ts';
+import { checkRevision, type KeyspaceView, planTransaction } from './plan-transaction.ts';
+import { Records } from './records.ts';
+import { type Change, Revisions, type Usage } from './revisions.ts';
+import { type KeyOperation, parseTransaction, type Transaction } from './transaction.ts';
+
+type Result = Omit<KeyspaceOutcomeInit, 'revision'>;
+
+const RECORD_VERSION = 1;
+const DONE: Result = {};
+const CATCH_UP_BYTES_MAX = 512 * 1024 * 1024;
+
+/** The keyspace is the last key of its shard, so every part that is split off is empty. */
+const RESIZING: Resizing = {
+  isFrozen: false,
+  handles: isSplit,
+  apply: (_id, bytes, shard) => {
+    const command = tryDecode(bytes, decodeCommand);
+    if (command?.type === 'split') shard.split(command, { splitOff() {}, shrinkTo() {} });
+    return EMPTY;
+  },
+  sharedRanges: () => [],
+};
+
+export class KeyspaceMachine implements StateMachine, KeyspaceView {
+  readonly resizing = RESIZING;
+  readonly clock: ShardClock;
+  /** Other components read these. Only applied entries change them. */
+  state = KeyspaceState.decode(EMPTY);
+  revisions: Revisions;
+  leases: Leases;
+  readonly #shardId: ShardId;
+  readonly #sessions: SessionTable;
+  #records: Records;
+  /** The number of changes in the revision that is being written. */
+  #step = 0;
+  #isDirty = false;
+  #hasChanged = false;
+
+  /** Only a leader's timestamps depend on `local`, and never the replicated state. */
+  constructor(shardId: ShardId, local: Pick<Clock, 'now'>) {
+    this.#shardId = shardId;
+    this.#sessions = new SessionTable(shardId);
+    this.#records = new Records(shardId);
+    this.clock = new ShardClock(local);
+    this.revisions = new Revisions(this.#records);
+    this.leases = new Leases(this.#records);
+  }
+
+  get counters(): { readonly sizeBytes: number; readonly keys: number } {
+    return { sizeBytes: this.revisions.stored.sizeBytes, keys: this.revisions.keys };
+  }
+
+  get unflushedBytes(): number {
+    return this.#records.unflushedBytes;
+  }
+
+  /** It suffices while a snapshot is sent four times as fast as clients write. */
+  get catchUpBytesMax(): number {
+    return Math.min(this.revisions.stored.sizeBytes / 4, CATCH_UP_BYTES_MAX);
+  }
+
+  get isBulkLoading(): boolean {
+    return this.state.phase === KeyspacePhase.LOADING;
+  }
+
+  get isOpen(): boolean {
+    return this.state.phase === KeyspacePhase.OPEN;
+  }
+
+  get sessionFloor(): Uint8Array {
+    return this.#sessions.floor;
+  }
+
+  /** The fraction of the quota, or of the memory that comes with it, that the usage takes. */
+  shareOf({ sizeBytes, indexBytes }: Usage): number {
+    const { quotaBytes } = this.state;
+    const memoryBytes = indexBytes + this.leases.size * INDEX_ENTRY_BYTES;
+    return Math.max(sizeBytes / quotaBytes, memoryBytes / indexBytesMax(quotaBytes));
+  }
+
+  /** Throws EtcdError unless the keyspace serves clients. */
+  requireOpen(): void {
+    if (this.state.phase === KeyspacePhase.LOADING) throw etcdError('keyspaceLoading');
+    if (this.state.phase !== KeyspacePhase.OPEN) throw etcdError('keyspaceNotFound');
+  }
+
+  async load(reader: StateReader): Promise<void> {
+    const key = machineStateKey(this.#shardId);
+    const record = reader.get(key);
+    const state = KeyspaceState.decode(record ? openRecord(key, record).payload : EMPTY);
+    const floor = record ? state.sessionFloor : new Uint8Array(CLIENT_ID_BYTES);
+    const records = new Records(this.#shardId);
+    const [revisions, leases] = [new Revisions(records), new Leases(records)];
+    // Assigned first, so that the old index is freed before the new one is built.
+    [this.#records, this.revisions, this.leases] = [records, revisions, leases];
+    this.state = { ...state, sessionFloor: EMPTY };
+    this.#isDirty = false;
+    this.clock.load(this.#shardId, reader);
+    this.#sessions.load(await reader.list(sessionRange(this.#shardId)), floor);
+    await leases.load(reader);
+    await revisions.load(reader, state.trimmed, (head) => leases.follow(head));
+  }
+
+  apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
+    const command = decodeKeyspaceCommand(bytes);
+    if (command === undefined) return KeyspaceOutcome.encode({ failure: 'badCommand' });
+    const { session, timestamp } = command;
+    const check = session && this.#sessions.check(session, batch);
+    if (check?.type === 'duplicate') return check.result;
+    if (check !== undefined && check.type !== 'new')
+      return KeyspaceOutcome.encode({ failure: SESSION_FAILURES[check.type] });
+    this.#isDirty = true;
+    if (timestamp !== undefined) this.clock.advance(timestamp);
+    const { revision } = this.state;
+    const result = KeyspaceOutcome.encode({ revision, ...this.#attempt(command.action, batch) });
+    if (session !== undefined) this.#sessions.record(session, result, batch);
+    return result;
+  }
+
+  flush(batch: ApplyBatch): void {
+    if (!this.#isDirty) return;
+    this.#sessions.flush(batch);
+    this.#records.flush(batch);
+    this.clock.writeTo(this.#shardId, batch);
+    const key = machineStateKey(this.#shardId);
+    const state = KeyspaceState.encode({ ...this.state, sessionFloor: this.#sessions.floor });
+    batch.put(key, checksummedRecord(RECORD_VERSION, key, state));
+    this.#isDirty = false;
+  }
+
+  hibernate(): void {
+    this.#sessions.unload();
+  }
+
+  /** One event if a watch has something to learn. */
+  takeEvents(): readonly 'changed'[] {
+    const hasChanged = this.#hasChanged;
+    this.#hasChanged = false;
+    return hasChanged ? ['changed'] : [];
+  }
+
+  takeDeletedBytes(): number {
+    const { deletedBytes } = this.revisions;
+    this.revisions.deletedBytes = 0;
+    return deletedBytes;
+  }
+
+  /** A timestamp, because a replica that loads the clock loses the time since the last one. */
+  leaderState(term: Term): Uint8Array | undefined {
+    if (this.leases.size === 0) return undefined;
+    const action = { case: 'expire', value: {} } as const;
+    return encodeKeyspaceCommand({ timestamp: this.clock.leaderTime(term), action });
+  }
+
+  /**
+   * Skips the revisions that lost writes may have used. A client that knows an earlier one then
+   * gets "compacted" and lists again (etcd#16028), even if its watch starts at the next one.
+   */
+  restartAbove({ revision, id }: Pick<KeyspaceState, 'revision' | 'id'>): void {
+    const { state } = this;
+    state.revision = Math.max(state.revision, revision) + 2;
+    state.compacted = state.revision;
+    // Loaded keys are not changes, and a restart must not take them for such.
+    if (this.isBulkLoading) state.trimmed = state.compacted;
+    state.id = id;
+    this.#isDirty = true;
+  }
+
+  #attempt(action: Action, batch: ApplyBatch): Result {
+    try {
+      return this.#execute(action, batch);
+    } catch (error) {
+      const failure = failureOf(error);
+      if (failure === undefined) throw error;
+      return { failure };
+    }
+  }
+
+  #execute(action: Action, batch: ApplyBatch): Result {
+    switch (action.case) {
+      case 'create':
+        return this.#create(action.value);
+      case 'load':
+        return this.#load(action.value);
+      case 'open':
+        return this.#open(action.value);
+      case 'delete':
+        return this.#close();
+      case 'purge':
+        return this.#purge(action.value.leases);
+    }
+    this.requireOpen();
+    const { state } = this;
+    switch (action.case) {
+      case 'txn':
+        return this.#transact(action.value, batch);
+      case 'compact':
+        if (action.value <= state.compacted) throw etcdError('compacted');
+        checkRevision(action.value, state);
+        state.compacted = action.value;
+        return DONE;
+      case 'trim': {
+        const wanted = Math.min(action.value, state.compacted);
+        if (wanted > state.trimmed) state.trimmed = this.revisions.trim(wanted);
+        return DONE;
+      }
+      case 'grant':
+        if (this.leases.get(action.value.id) !== undefined) throw etcdError('leaseExists');
+        if (this.leases.size >= LEASES_MAX) throw etcdError('noSpace');
+        this.#requireSpace({ sizeBytes: 0, indexBytes: INDEX_ENTRY_BYTES });
+        return this.#startLease(action.value);
+      case 'renew':
+        return this.#startLease(this.#requireLease(action.value));
+      case 'revoke':
+        return { changes: [this.#revoke(this.#requireLease(action.value))] };
+      case 'expire':
+        for (const { id } of action.value.leases) {
+          const lease = this.leases.get(id);
+          if (lease && this.clock.hasPassed(deadlineOf(lease, state.openedAt))) this.#revoke(lease);
+        }
+        return DONE;
+      case 'configure':
+        state.quotaBytes = action.value.quotaBytes ?? state.quotaBytes;
+        state.retentionMs = action.value.retentionMs ?? state.retentionMs;
+        return DONE;
+      default:
+        throw etcdError('badCommand');
+    }
+  }
+
+  // ---- keys and leases -------------------------------------------------------------------------
+
+  #transact(request: Uint8Array, batch: ApplyBatch): Result {
+    const transaction = decodeTransaction(request);
+    const { branches, operations, added } = planTransaction(transaction, this, batch);
+    if (added.sizeBytes > 0) this.#requireSpace(added);
+    const changes = operations.map((operation) => {
+      this.#write(operation, batch);
+      return this.#step;
+    });
+    this.#endRevision();
+    return { branches, changes };
+  }
+
+  #write({ case: type, value: request }: KeyOperation, batch: ApplyBatch): void {
+    const { state, revisions } = this;
+    const revision = state.revision + 1;
+    if (type === 'requestDeleteRange') {
+      const heads = [...revisions.index.keys(rangeOf(request), after(revision))];
+      for (const { key } of heads) this.#delete(key);
+    } else if (type === 'requestPut') {
+      const key = toMapKey(request.key);
+      const old = liveOrNone(revisions.index.latest(key));
+      const change = {
+        key,
+        createRevision: old?.createRevision ?? revision,
+        version: (old?.version ?? 0) + 1,
+        lease: request.ignoreLease ? (old?.lease ?? 0n) : request.lease,
+      };
+      this.#add(change, old && request.ignoreValue ? revisions.valueOf(old, batch) : request.value);
+    }
+  }
+
+  #delete(key: string): void {
+    this.#add({ key, createRevision: 0, version: 0, lease: 0n }, EMPTY);
+  }
+
+  #add(
+    change: Pick<Head, 'key' | 'createRevision' | 'version' | 'lease'>,
+    value: Uint8Array,
+  ): void {
+    const placed: Change = { ...change, revision: this.state.revision + 1, step: this.#step };
+    this.leases.follow(this.revisions.add(placed, value));
+    this.#step += 1;
+  }
+
+  /** The revision grows only if a key has changed. Returns the number of changes. */
+  #endRevision(): number {
+    const changes = this.#step;
+    this.#step = 0;
+    this.state.revision += Math.sign(changes);
+    this.#hasChanged ||= changes > 0;
+    return changes;
+  }
+
+  #requireSpace(added: Usage): void {
+    const { sizeBytes, indexBytes } = this.revisions.charged;
+    const total = {
+      sizeBytes: sizeBytes + added.sizeBytes,
+      indexBytes: indexBytes + added.indexBytes,
+    };
+    if (this.shareOf(total) > 1) throw etcdError('noSpace');
+  }
+
+  #requireLease(id: bigint): Lease {
+    const lease = this.leases.get(id);
+    if (lease === undefined) throw etcdError('leaseNotFound');
+    return lease;
+  }
+
+  #startLease(lease: KeyspaceLease): Result {
+    this.leases.start(lease, this.clock.timestamp);
+    return { ttlSeconds: lease.ttlSeconds };
+  }
+
+  #revoke({ id, keys }: Lease): number {
+    for (const key of [...keys].sort()) this.#delete(key);
+    this.leases.delete(id);
+    return this.#endRevision();
+  }
+
+  // ---- the keyspace itself ---------------------------------------------------------------------
+
+  #create({ id, source, quotaBytes, retentionMs, revision }: KeyspaceState): Result {
+    const old = this.state;
+    if (old.phase === KeyspacePhase.DELETING) throw etcdError('keyspaceDeleting');
+    if (old.phase !== KeyspacePhase.UNSPECIFIED) {
+      if (source === '' || source !== old.source) throw etcdError('keyspaceExists');
+      return DONE;
+    }
+    const phase = source === '' ? KeyspacePhase.OPEN : KeyspacePhase.LOADING;
+    this.state = { ...old, phase, id, source, quotaBytes, retentionMs };
+    if (old.revision === 0 && source === '') this.state.revision = 1;
+    else this.restartAbove({ revision, id });
+    this.state.trimmed = this.state.compacted;
+    return DONE;
+  }
+
+  #load({ source, leases, kvs }: KeyspaceLoad): Result {
+    const { state, revisions } = this;
+    if (!this.isBulkLoading || source !== state.source) throw etcdError('keyspaceNotLoading');
+    if (kvs.some(({ modRevision }) => modRevision >= state.revision)) throw etcdError('badCommand');
+    for (const lease of leases) this.leases.start(lease, 0);
+    for (const { modRevision, createRevision, version, lease, value, ...kv } of kvs) {
+      const key = toMapKey(kv.key);
+      const hasEnded = lease !== 0n && this.leases.get(lease) === undefined;
+      if (hasEnded || revisions.index.latest(key) !== undefined) continue;
+      const position = { revision: modRevision, step: state.loaded };
+      const change = { ...position, key, createRevision, version, lease };
+      this.leases.follow(revisions.add(change, value, { isLoaded: true }));
+      state.loaded += 1;
+    }
+    return DONE;
+  }
+
+  #open(source: string): Result {
+    const { state } = this;
+    const isOpen = state.phase === KeyspacePhase.OPEN;
+    if (source !== state.source || !(isOpen || this.isBulkLoading))
+      throw etcdError('keyspaceNotLoading');
+    if (!isOpen)
+      this.state = { ...state, phase: KeyspacePhase.OPEN, openedAt: this.clock.timestamp };
+    return DONE;
+  }
+
+  #close(): Result {
+    if (this.state.phase === KeyspacePhase.UNSPECIFIED) throw etcdError('keyspaceNotFound');
+    this.state.phase = KeyspacePhase.DELETING;
+    this.#hasChanged = true;
+    return DONE;
+  }
+
+  /** One step of the deletion. The leader names the leases, because replicas order them apart. */
+  #purge(leases: readonly KeyspaceLease[]): Result {
+    const { state, revisions } = this;
+    if (state.phase !== KeyspacePhase.DELETING) return DONE;
+    for (const { id } of leases) this.leases.delete(id);
+    if (state.trimmed <= state.revision) state.trimmed = revisions.trim(state.revision + 1);
+    else revisions.purge(state.revision);
+    if (revisions.stored.sizeBytes + this.leases.size === 0)
+      this.state = { ...KeyspaceState.decode(EMPTY), revision: state.revision };
+    return DONE;
+  }
+}
+
+/** Only this MatrixError is a result. That of a failed read would differ between replicas. */
+function decodeTransaction(request: Uint8Array): Transaction {
+  try {
+    return parseTransaction(TxnRequest.decode(request));
+  } catch (error) {
+    throw error instanceof MatrixError ? etcdError('badCommand') : error;
+  }
+}

@@ -1,0 +1,143 @@
+// A replica that restarts or installs a snapshot rebuilds its index from the records. It must then
+// apply every command like one that never did.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { EMPTY, utf8 } from '../../../../lib/kernel/bytes.ts';
+import { SeededRandom } from '../../../../lib/kernel/random.ts';
+import { TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import {
+  type KeyspaceCommandInit,
+  KeyspaceOutcome,
+  KeyspacePhase,
+  KeyspaceState,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { readFailure } from '../../../core/storage/engine-errors.ts';
+import { OverlayBatch } from '../../../core/storage/overlay-batch.ts';
+import { MemoryEngine } from '../../../core/storage/testing/memory-engine.ts';
+import { contentOf, engineReader, stampOf } from '../../kv/testing/machine-harness.ts';
+import { encodeKeyspaceCommand } from './commands.ts';
+import { KeyspaceMachine } from './keyspace-machine.ts';
+
+type Action = KeyspaceCommandInit['action'];
+
+function randomAction(random: SeededRandom, { state }: KeyspaceMachine): Action {
+  const pick = <Item>(...items: Item[]): Item => items[random.below(items.length)] as Item;
+  const key = () => utf8(pick('a', 'b', 'c', 'd', 'e'));
+  const id = () => BigInt(1 + random.below(3));
+  const lease = () => ({ id: id(), ttlSeconds: 1 + random.below(5) });
+  const revision = () => state.revision - random.below(6);
+  const value = () => new Uint8Array(pick(0, 1, 200));
+  const request = () =>
+    pick(
+      {
+        case: 'requestPut',
+        value: { key: key(), value: value(), lease: pick(0n, 0n, id()) },
+      } as const,
+      { case: 'requestPut', value: { key: key(), ignoreValue: true, ignoreLease: true } } as const,
+      { case: 'requestDeleteRange', value: { key: key(), rangeEnd: pick(EMPTY, key()) } } as const,
+    );
+  const txn = (): Action => {
+    const success = Array.from({ length: 1 + random.below(3) }, () => ({ request: request() }));
+    return { case: 'txn', value: TxnRequest.encode({ success }) };
+  };
+  switch (state.phase) {
+    case KeyspacePhase.UNSPECIFIED:
+      return {
+        case: 'create',
+        value: { ...KeyspaceState.decode(EMPTY), quotaBytes: 3000, source: pick('', 's') },
+      };
+    case KeyspacePhase.DELETING:
+      return { case: 'purge', value: { leases: [lease()] } };
+    case KeyspacePhase.LOADING: {
+      const numbers = { createRevision: 1, modRevision: Math.max(1, revision()), version: 1 };
+      const kvs = [{ key: key(), value: value(), lease: pick(0n, id()), ...numbers }];
+      const load = { case: 'load', value: { source: 's', leases: [lease()], kvs } } as const;
+      return pick<Action>(load, load, load, { case: 'open', value: 's' });
+    }
+  }
+  if (random.below(60) === 0) return { case: 'delete', value: true };
+  if (random.below(2) === 0) return txn();
+  return pick<Action>(
+    { case: 'grant', value: lease() },
+    { case: pick('renew', 'revoke'), value: id() },
+    { case: 'expire', value: { leases: [lease(), lease()] } },
+    { case: 'compact', value: revision() },
+    { case: 'trim', value: Math.max(0, revision()) },
+  );
+}
+
+function memoryOf({ state, revisions, leases }: KeyspaceMachine) {
+  const changes = [...revisions.changesFrom({ revision: 0, step: 0 })];
+  const all = Array.from(leases.all(), ({ id, deadline, keys }) => {
+    // No command reads the keys of a lease while they are purged.
+    const names = state.phase === KeyspacePhase.DELETING ? [] : [...keys].sort();
+    return `${id} ${deadline} ${names}`;
+  });
+  return {
+    usage: [revisions.stored, revisions.charged, revisions.live, revisions.keys],
+    log: changes.map(({ revision, step }) => [revision, step]),
+    leases: all.sort(),
+  };
+}
+
+test('a keyspace that restarts has the same results, memory and records as one that does not', async () => {
+  const random = new SeededRandom(1);
+  const open = () => new KeyspaceMachine(7, { now: () => 0 });
+  const replicaOf = () => {
+    const engine = new MemoryEngine();
+    return { engine, batch: new OverlayBatch(engine), machine: open() };
+  };
+  const [steady, restarting] = [replicaOf(), replicaOf()];
+  const flush = async ({ engine, batch, machine }: typeof steady) => {
+    machine.flush(batch);
+    await engine.write(batch.operations());
+    batch.truncate(0);
+  };
+  const phases = new Set<number>();
+  for (let index = 1; index <= 4000; index += 1) {
+    const action = randomAction(random, steady.machine);
+    const session = { ...stampOf(1 + random.below(2), index), acknowledgedBelow: index - 1 };
+    const command = encodeKeyspaceCommand({ session, timestamp: index * 200, action });
+    const [expected, actual] = [steady, restarting].map(({ machine, batch }) => {
+      // A recovery.
+      if (index % 37 === 0) machine.restartAbove({ revision: 0, id: 1n });
+      return machine.apply({ term: 1, index }, command, batch);
+    });
+    assert.deepEqual(actual, expected, `result ${index}`);
+    phases.add(steady.machine.state.phase);
+    if (random.below(3) > 0) continue;
+    await flush(restarting);
+    if (random.below(2) === 0) restarting.machine = open();
+    await restarting.machine.load(engineReader(restarting.engine));
+    assert.deepEqual(memoryOf(restarting.machine), memoryOf(steady.machine), `memory ${index}`);
+    if (random.below(10) > 0) continue;
+    await flush(steady);
+    assert.deepEqual(await contentOf(restarting.engine), await contentOf(steady.engine));
+  }
+  assert.equal(phases.size, 4);
+});
+
+test('a malformed transaction is a result, but a failed read is not', async () => {
+  const machine = new KeyspaceMachine(7, { now: () => 0 });
+  const engine = new MemoryEngine();
+  const batch = new OverlayBatch(engine);
+  const apply = (action: Action) => {
+    const result = machine.apply({ term: 1, index: 1 }, encodeKeyspaceCommand({ action }), batch);
+    return KeyspaceOutcome.decode(result).failure;
+  };
+  const put = (fields: object): Action => {
+    const request = { case: 'requestPut', value: { key: utf8('a'), ...fields } } as const;
+    return { case: 'txn', value: TxnRequest.encode({ success: [{ request }] }) };
+  };
+  assert.equal(apply({ case: 'create', value: { id: 1n, quotaBytes: 100_000 } }), '');
+  assert.equal(apply(put({ value: utf8('v') })), '');
+  assert.equal(apply({ case: 'txn', value: Uint8Array.of(0xff) }), 'badCommand');
+  machine.flush(batch);
+  await engine.write(batch.operations());
+  await machine.load(engineReader(engine));
+  batch.get = () => {
+    throw readFailure('disk', new Error('EIO'));
+  };
+  assert.throws(() => apply(put({ ignoreValue: true })), { code: 'INTERNAL' });
+});

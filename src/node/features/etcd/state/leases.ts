@@ -1,0 +1,80 @@
+// The leases of a keyspace. A record holds the TTL and the deadline, and the heads name the keys.
+
+import { KeyspaceLease } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { StateReader } from '../../../core/shard/model/state-machine.ts';
+import { openRecord } from '../../../core/storage/checksum.ts';
+import type { Head } from './key-index.ts';
+import { LEASE, type Records } from './records.ts';
+
+export interface Lease extends Readonly<KeyspaceLease> {
+  readonly keys: Set<string>;
+}
+
+export class Leases {
+  readonly #records: Records;
+  /** Its order differs between replicas, so no command may depend on it. */
+  readonly #leases = new Map<bigint, Lease>();
+  /** No deadline is earlier. It saves the leader most scans. */
+  #earliest = 0;
+
+  constructor(records: Records) {
+    this.#records = records;
+  }
+
+  get size(): number {
+    return this.#leases.size;
+  }
+
+  get(id: bigint): Lease | undefined {
+    return this.#leases.get(id);
+  }
+
+  all(): MapIterator<Lease> {
+    return this.#leases.values();
+  }
+
+  /** Throws CorruptRecordError. */
+  async load(reader: StateReader): Promise<void> {
+    for await (const page of reader.pages(this.#records.range(LEASE))) {
+      for (const { key, value } of page) {
+        const lease = KeyspaceLease.decode(openRecord(key, value).payload);
+        this.#leases.set(lease.id, { ...lease, keys: new Set() });
+      }
+    }
+  }
+
+  /** Grants or renews the lease at this time of the shard's clock. */
+  start({ id, ttlSeconds }: Omit<KeyspaceLease, 'deadline'>, now: number): void {
+    const lease = { id, ttlSeconds, deadline: now + ttlSeconds * 1000 };
+    this.#records.put(this.#records.leaseKey(id), KeyspaceLease.encode(lease));
+    this.#leases.set(id, { ...lease, keys: this.get(id)?.keys ?? new Set() });
+    this.#earliest = Math.min(this.#earliest, lease.deadline);
+  }
+
+  delete(id: bigint): void {
+    if (this.#leases.delete(id)) this.#records.delete(this.#records.leaseKey(id));
+  }
+
+  /** Moves the key from the lease of its previous change to that of this one. */
+  follow({ key, lease, previous }: Head): void {
+    if (previous !== undefined && previous.lease !== 0n) this.get(previous.lease)?.keys.delete(key);
+    if (lease !== 0n) this.get(lease)?.keys.add(key);
+  }
+
+  overdue(now: number, openedAt: number): readonly Lease[] {
+    if (now <= this.#earliest) return [];
+    const overdue: Lease[] = [];
+    this.#earliest = Number.POSITIVE_INFINITY;
+    for (const lease of this.all()) {
+      const deadline = deadlineOf(lease, openedAt);
+      this.#earliest = Math.min(this.#earliest, deadline);
+      if (deadline < now) overdue.push(lease);
+    }
+    return overdue;
+  }
+}
+
+/** No client could renew a loaded lease before its keyspace was opened. */
+export function deadlineOf({ deadline, ttlSeconds }: Lease, openedAt: number): number {
+  return Math.max(deadline, openedAt + ttlSeconds * 1000);
+}

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { EMPTY, utf8 } from '../../../../lib/kernel/bytes.ts';
+import { TxnRequest, type TxnRequestInit } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { VISITED_KEYS_MAX } from '../etcd-limits.ts';
+import { KeyspaceMachine } from './keyspace-machine.ts';
+import { planTransaction } from './plan-transaction.ts';
+import { parseTransaction } from './transaction.ts';
+
+function plan(machine: KeyspaceMachine, request: TxnRequestInit) {
+  const transaction = parseTransaction(TxnRequest.decode(TxnRequest.encode(request)));
+  return planTransaction(transaction, machine, { get: () => undefined });
+}
+
+test('the deleted keys that comparisons and deletes step over count against the limit', () => {
+  const machine = new KeyspaceMachine(1, { now: () => 0 });
+  const deleted = { revision: 2, createRevision: 0, version: 0, lease: 0n };
+  for (let step = 0; step < 16_000; step += 1)
+    machine.revisions.add({ ...deleted, step, key: `k${step}` }, EMPTY);
+  machine.state.revision = 2;
+  const range = { key: utf8('k'), rangeEnd: utf8('l') };
+  const remove = { request: { case: 'requestDeleteRange', value: range } } as const;
+  assert.deepEqual(plan(machine, { compare: Array(100).fill(range) }).branches, [true]);
+  for (const request of [{ compare: Array(101).fill(range) }, { success: Array(101).fill(remove) }])
+    assert.throws(() => plan(machine, request), { failure: 'tooManyKeys' });
+});
+
+test('a lease takes no more keys than one request may delete', () => {
+  const machine = new KeyspaceMachine(1, { now: () => 0 });
+  machine.leases.start({ id: 7n, ttlSeconds: 60 }, 0);
+  for (let key = 0; key < VISITED_KEYS_MAX; key += 1) machine.leases.get(7n)?.keys.add(`${key}`);
+  const put = (key: string) =>
+    plan(machine, {
+      success: [{ request: { case: 'requestPut', value: { key: utf8(key), lease: 7n } } }],
+    });
+  assert.equal(put('5').operations.length, 1);
+  assert.throws(() => put('new'), { failure: 'leaseFull' });
+});

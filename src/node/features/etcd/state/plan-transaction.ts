@@ -1,0 +1,168 @@
+// Decides what a transaction does, without changing anything. All comparisons, even nested ones,
+// see the state before it. Every replica also validates its reads, because one that skipped them
+// would apply a transaction that the others reject (etcd#18667).
+
+import { compareBytes, EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
+import {
+  type Compare,
+  Compare_CompareResult,
+  Compare_CompareTarget,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { RecordReader } from '../../../core/storage/write-buffer.ts';
+import { etcdError } from '../etcd-error.ts';
+import { INDEX_ENTRY_BYTES, VISITED_KEYS_MAX } from '../etcd-limits.ts';
+import { after, type Head, type IndexRange, liveOrNone, rangeOf } from './key-index.ts';
+import type { Lease, Leases } from './leases.ts';
+import type { Revisions, Usage } from './revisions.ts';
+import type { KeyOperation, Transaction } from './transaction.ts';
+
+export interface KeyspaceView {
+  readonly state: Readonly<KeyspaceState>;
+  readonly revisions: Revisions;
+  readonly leases: Leases;
+}
+
+export interface Plan {
+  /** Whether the comparisons held, for the transaction and each nested one that runs. */
+  readonly branches: boolean[];
+  readonly operations: KeyOperation[];
+  /** What its puts add. */
+  readonly added: Usage;
+}
+
+const DELETED_KEYS_PER_VISIT = 16;
+
+/** Throws EtcdError or CorruptRecordError. */
+export function planTransaction(
+  transaction: Transaction,
+  keyspace: KeyspaceView,
+  flushed: RecordReader,
+): Plan {
+  const planner = new Planner(keyspace, flushed);
+  planner.add(transaction);
+  return planner.plan;
+}
+
+/** A revision of 0 or less means the newest. */
+export function checkRevision(revision: number, state: Readonly<KeyspaceState>): void {
+  if (revision > state.revision) throw etcdError('futureRevision');
+  if (revision > 0 && revision < state.compacted) throw etcdError('compacted');
+}
+
+class Planner {
+  readonly plan: Plan = { branches: [], operations: [], added: { sizeBytes: 0, indexBytes: 0 } };
+  readonly #keyspace: KeyspaceView;
+  readonly #flushed: RecordReader;
+  #visited = 0;
+
+  constructor(keyspace: KeyspaceView, flushed: RecordReader) {
+    this.#keyspace = keyspace;
+    this.#flushed = flushed;
+  }
+
+  add({ compare, success, failure }: Transaction): void {
+    const hasHeld = compare.every((one) => this.#holds(one));
+    this.plan.branches.push(hasHeld);
+    for (const operation of hasHeld ? success : failure) {
+      if (operation.case === 'requestTxn') this.add(operation.value);
+      else this.#addOperation(operation);
+    }
+  }
+
+  #addOperation(operation: KeyOperation): void {
+    const { state, revisions, leases } = this.#keyspace;
+    this.plan.operations.push(operation);
+    if (operation.case === 'requestRange') {
+      checkRevision(operation.value.revision, state);
+      // Only in a transaction, etcd compares a negative revision with its floor, at first -1.
+      if (operation.value.revision < (state.compacted > 0 ? 0 : -1)) throw etcdError('compacted');
+    } else if (operation.case === 'requestDeleteRange') {
+      this.#visit(this.#visitDeleted(rangeOf(operation.value)));
+    } else {
+      const { key, value, lease, ignoreValue, ignoreLease } = operation.value;
+      if (lease !== 0n) checkLease(leases.get(lease), key);
+      let valueBytes = value.length;
+      if (ignoreValue || ignoreLease) {
+        const current = liveOrNone(revisions.index.latest(rangeOf({ key }).start));
+        if (current === undefined) throw etcdError('keyNotFound');
+        if (ignoreValue) valueBytes = this.#visitValue(current);
+      }
+      this.plan.added.sizeBytes += key.length + valueBytes;
+      this.plan.added.indexBytes += key.length + INDEX_ENTRY_BYTES;
+    }
+  }
+
+  /** A range without keys compares like one key whose numbers are 0, and that has no value. */
+  #holds(compare: Compare): boolean {
+    const { state, revisions } = this.#keyspace;
+    let isEmpty = true;
+    if (compare.rangeEnd.length > 0) this.#visitDeleted(rangeOf(compare));
+    for (const head of revisions.index.keys(rangeOf(compare), after(state.revision))) {
+      isEmpty = false;
+      this.#visit(1);
+      if (!isMet(compare, this.#order(compare, head))) return false;
+    }
+    if (!isEmpty) return true;
+    return compare.target !== Compare_CompareTarget.VALUE && isMet(compare, this.#order(compare));
+  }
+
+  #order({ target, targetUnion: operand }: Compare, head?: Head): number {
+    const orderOf = (own: number | bigint = 0, field: typeof operand.case): number => {
+      const other = operand.case === field && operand.case !== 'value' ? (operand.value ?? 0) : 0;
+      return own < other ? -1 : Number(own > other);
+    };
+    switch (target) {
+      case Compare_CompareTarget.VERSION:
+        return orderOf(head?.version, 'version');
+      case Compare_CompareTarget.CREATE:
+        return orderOf(head?.createRevision, 'createRevision');
+      case Compare_CompareTarget.MOD:
+        return orderOf(head?.revision, 'modRevision');
+      case Compare_CompareTarget.LEASE:
+        return orderOf(head?.lease, 'lease');
+    }
+    if (target !== Compare_CompareTarget.VALUE || head === undefined) return 0;
+    this.#visitValue(head);
+    const value = this.#keyspace.revisions.valueOf(head, this.#flushed);
+    return compareBytes(value, operand.case === 'value' ? operand.value : EMPTY);
+  }
+
+  /** Returns the number of keys that exist in the range. */
+  #visitDeleted(range: IndexRange): number {
+    const { state, revisions } = this.#keyspace;
+    const { live, absent } = revisions.index.count(range, after(state.revision));
+    this.#visit(Math.floor(absent / DELETED_KEYS_PER_VISIT));
+    return live;
+  }
+
+  #visitValue({ valueBytes }: Head): number {
+    this.#visit(valueBytes >> 10);
+    return valueBytes;
+  }
+
+  #visit(keys: number): void {
+    this.#visited += keys;
+    if (this.#visited > VISITED_KEYS_MAX) throw etcdError('tooManyKeys');
+  }
+}
+
+/** A revocation deletes all keys of the lease in one command. */
+function checkLease(lease: Lease | undefined, key: Uint8Array): void {
+  if (lease === undefined) throw etcdError('leaseNotFound');
+  const { keys } = lease;
+  if (keys.size >= VISITED_KEYS_MAX && !keys.has(toMapKey(key))) throw etcdError('leaseFull');
+}
+
+function isMet({ result }: Compare, order: number): boolean {
+  switch (result) {
+    case Compare_CompareResult.EQUAL:
+      return order === 0;
+    case Compare_CompareResult.GREATER:
+      return order > 0;
+    case Compare_CompareResult.LESS:
+      return order < 0;
+    default:
+      return result !== Compare_CompareResult.NOT_EQUAL || order !== 0;
+  }
+}

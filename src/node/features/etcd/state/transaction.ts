@@ -1,0 +1,118 @@
+// Decodes and validates a transaction. A put and a delete are transactions of one operation.
+
+import {
+  type Compare,
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  RangeRequest_SortOrder,
+  RangeRequest_SortTarget,
+  type RequestOp,
+  TxnRequest,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { etcdError } from '../etcd-error.ts';
+import { KEY_BYTES_MAX, TOTAL_OPERATIONS_MAX, TXN_OPERATIONS_MAX } from '../etcd-limits.ts';
+import { contains, type IndexRange, rangeOf } from './key-index.ts';
+
+export interface Transaction {
+  readonly compare: readonly Compare[];
+  readonly success: readonly Operation[];
+  readonly failure: readonly Operation[];
+}
+
+export type KeyOperation =
+  | { readonly case: 'requestRange'; readonly value: RangeRequest }
+  | { readonly case: 'requestPut'; readonly value: PutRequest }
+  | { readonly case: 'requestDeleteRange'; readonly value: DeleteRangeRequest };
+
+export type Operation = KeyOperation | { readonly case: 'requestTxn'; readonly value: Transaction };
+
+/** What the operations of a branch may write, whichever nested branches run. */
+interface Writes {
+  readonly puts: Set<string>;
+  readonly deletes: IndexRange[];
+}
+
+/** Throws EtcdError, or a MatrixError for a malformed nested transaction. */
+export function parseTransaction(request: TxnRequest): Transaction {
+  let total = 0;
+  // A nested transaction has what its parents leave of the limit, which also bounds the depth.
+  const parse = ({ compare, success, failure }: TxnRequest, limit: number): Transaction => {
+    const used = Math.max(compare.length, success.length, failure.length);
+    total += compare.length + success.length + failure.length;
+    if (used > limit || total > TOTAL_OPERATIONS_MAX) throw etcdError('tooManyOperations');
+    for (const one of compare) checkKey(one);
+    const parseOne = ({ request: operation }: RequestOp): Operation => {
+      if (operation.case === undefined) throw etcdError('keyNotFound');
+      if (operation.case !== 'requestTxn') return checked(operation);
+      const nested = TxnRequest.decodeRequest(operation.value);
+      return { case: 'requestTxn', value: parse(nested, limit - used) };
+    };
+    return { compare, success: success.map(parseOne), failure: failure.map(parseOne) };
+  };
+  return parse(request, TXN_OPERATIONS_MAX);
+}
+
+export function checkRange(request: RangeRequest): void {
+  checkKey(request);
+  const { sortOrder, sortTarget } = request;
+  if (sortOrder > RangeRequest_SortOrder.DESCEND || sortTarget > RangeRequest_SortTarget.VALUE)
+    throw etcdError('invalidSort');
+}
+
+/** Rejects a branch that could put a key and write it again. */
+export function checkDuplicates({ success, failure }: Transaction): void {
+  for (const branch of [success, failure]) if (branch.length > 0) writesOf(branch);
+}
+
+/** True if any branch has an operation for which `matches` is true. */
+export function hasOperation(
+  { success, failure }: Transaction,
+  matches: (operation: KeyOperation) => boolean,
+): boolean {
+  const has = (operation: Operation): boolean =>
+    operation.case === 'requestTxn' ? hasOperation(operation.value, matches) : matches(operation);
+  return success.some(has) || failure.some(has);
+}
+
+function checked(operation: KeyOperation): KeyOperation {
+  checkKey(operation.value);
+  if (operation.case === 'requestRange') checkRange(operation.value);
+  if (operation.case !== 'requestPut') return operation;
+  const { key, value, lease, ignoreValue, ignoreLease } = operation.value;
+  if (ignoreValue && value.length > 0) throw etcdError('valueProvided');
+  if (ignoreLease && lease !== 0n) throw etcdError('leaseProvided');
+  if (key.length > KEY_BYTES_MAX) throw etcdError('requestTooLarge');
+  return operation;
+}
+
+function checkKey({ key }: { readonly key: Uint8Array }): void {
+  if (key.length === 0) throw etcdError('emptyKey');
+}
+
+/** It accepts what etcd accepts, such as a put that precedes the delete of another nested one. */
+function writesOf(branch: readonly Operation[]): Writes {
+  const puts = new Set<string>();
+  const deletes: IndexRange[] = [];
+  const add = (key: string): void => {
+    if (puts.has(key) || deletes.some((range) => contains(range, key)))
+      throw etcdError('duplicateKey');
+    puts.add(key);
+  };
+  for (const { case: type, value } of branch) {
+    // etcd overlooks a delete without an end here.
+    if (type === 'requestDeleteRange' && !isZero(value.rangeEnd)) deletes.push(rangeOf(value));
+  }
+  for (const { case: type, value } of branch) {
+    if (type !== 'requestTxn') continue;
+    const [success, failure] = [writesOf(value.success), writesOf(value.failure)];
+    for (const key of new Set([...success.puts, ...failure.puts])) add(key);
+    deletes.push(...success.deletes, ...failure.deletes);
+  }
+  for (const { case: type, value } of branch) if (type === 'requestPut') add(rangeOf(value).start);
+  return { puts, deletes };
+}
+
+function isZero(bytes: Uint8Array): boolean {
+  return bytes.length === 1 && bytes[0] === 0;
+}

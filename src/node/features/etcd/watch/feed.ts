@@ -1,0 +1,135 @@
+// A node's copy of the newest events of one keyspace, which all its watches share. One poll at the
+// leader fills it. The feed only holds whole revisions.
+
+import { search } from '../../../../lib/collections/binary-search.ts';
+import { toMapKey } from '../../../../lib/kernel/bytes.ts';
+import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
+import type { ResponseHeader } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
+import { sizeOfEvent } from '../events.ts';
+import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
+import { after, type IndexRange } from '../state/key-index.ts';
+
+export interface FeedOptions {
+  readonly clock: Clock;
+  readonly router: KeyspaceRouter;
+  readonly keyspace: string;
+  /** The feed starts after its revision. */
+  readonly header: ResponseHeader;
+  /** The size of the events that it keeps. */
+  readonly bytesMax: () => number;
+}
+
+export interface FeedEvent {
+  readonly key: string;
+  readonly revision: number;
+  readonly event: Event;
+}
+
+/** A poll that takes this much longer than its wait means that the keyspace has no leader. */
+const LEADERLESS_MS = 3000;
+const RETRY_MS = 100;
+
+/** Invariant: `#events` has all events from `firstRevision` up to the revision of `header`. */
+export class Feed {
+  /** Its revision never decreases. */
+  header: ResponseHeader;
+  firstRevision: number;
+  isLeaderless = false;
+  /** Ends the watches, for example because the keyspace was deleted. */
+  failure: unknown;
+  readonly listeners = new Set<() => void>();
+  readonly #options: FeedOptions;
+  readonly #closed = new AbortController();
+  #events: FeedEvent[] = [];
+  #bytes = 0;
+  /** The sorted keys of all events from a revision on. */
+  #newest: { revision: number; keys: readonly string[] } = {
+    revision: Number.POSITIVE_INFINITY,
+    keys: [],
+  };
+
+  constructor(options: FeedOptions) {
+    this.#options = options;
+    this.header = options.header;
+    this.firstRevision = options.header.revision + 1;
+  }
+
+  start(): void {
+    this.#follow().catch((error: unknown) => this.close(error));
+  }
+
+  close(failure: unknown): void {
+    this.failure ??= failure;
+    this.#closed.abort();
+    this.#notify();
+  }
+
+  /** The feed must not change meanwhile. */
+  *eventsFrom(revision: number): Generator<FeedEvent> {
+    const events = this.#events;
+    const first = search(events.length, (at) => (events[at]?.revision ?? 0) < revision);
+    for (let at = first, one = events[at]; one !== undefined; at += 1, one = events[at]) yield one;
+  }
+
+  /** False if the range has no event from the revision on. Quick for a watch that keeps up. */
+  mayConcern({ start, end }: IndexRange, revision: number): boolean {
+    const { keys } = this.#newest;
+    if (revision < this.#newest.revision) return true;
+    return (keys[search(keys.length, (at) => (keys[at] ?? '') < start)] ?? end) < end;
+  }
+
+  async #follow(): Promise<void> {
+    const { clock, router, keyspace } = this.#options;
+    const { signal } = this.#closed;
+    while (!signal.aborted) {
+      const deadline = clock.now() + HISTORY_WAIT_MS + LEADERLESS_MS;
+      const value = { from: after(this.header.revision), lastRevision: 0, watch: undefined };
+      const context = { keyspace, deadline, signal, whenStalled: 'wait' } as const;
+      try {
+        this.#add(await router.read({ case: 'history', value }, 'history', context));
+        this.isLeaderless = false;
+      } catch (error) {
+        if (!(error instanceof MatrixError)) throw error;
+        this.isLeaderless = error.code !== 'OVERLOADED';
+        await sleep(clock, RETRY_MS, signal);
+      }
+      this.#notify();
+    }
+  }
+
+  #add({ header, value: { events, next, compacted } }: Reply<KeyspaceHistoryPage>): void {
+    if (compacted > 0 || next?.step !== 0) {
+      // The feed has fallen behind, or the revision is too large. Each watch reads it by itself.
+      this.header = compacted > 0 ? header : { ...header, revision: this.header.revision + 1 };
+      this.#dropBefore(this.header.revision + 1);
+      return;
+    }
+    if (events.length === 0) this.#dropBefore(this.header.revision + 1);
+    const excess = this.#bytes - this.#options.bytesMax();
+    if (excess > 0) this.#dropBefore((this.#events[this.#events.length >> 1]?.revision ?? 0) + 1);
+    const keys: string[] = [];
+    for (const event of events) {
+      if (event.kv === undefined) throw new MatrixError('INTERNAL', 'An event has no key');
+      const key = toMapKey(event.kv.key);
+      this.#events.push({ key, revision: event.kv.modRevision, event });
+      this.#bytes += sizeOfEvent(event);
+      keys.push(key);
+    }
+    this.#newest = { revision: this.header.revision + 1, keys: keys.sort() };
+    this.header = { ...header, revision: Math.max(this.header.revision, next.revision - 1) };
+  }
+
+  #dropBefore(revision: number): void {
+    this.#events = [...this.eventsFrom(revision)];
+    this.#bytes = this.#events.reduce((sum, { event }) => sum + sizeOfEvent(event), 0);
+    this.firstRevision = revision;
+  }
+
+  #notify(): void {
+    for (const listener of this.listeners) listener();
+  }
+}

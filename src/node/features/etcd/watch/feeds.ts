@@ -1,0 +1,117 @@
+// The feeds of a node, and what its watches share besides: their memory, and the reads of those
+// that are behind their feed.
+
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
+import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
+import type { ResponseHeader, WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
+import { etcdError } from '../etcd-error.ts';
+import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
+import { sizeOfEvent } from '../events.ts';
+import type { Position } from '../state/key-index.ts';
+import { Feed } from './feed.ts';
+
+export interface FeedsOptions {
+  readonly clock: Clock;
+  readonly router: KeyspaceRouter;
+}
+
+/** The events of one watch, for whole revisions. */
+export interface Batch {
+  readonly events: readonly Event[];
+  readonly lastRevision: number;
+  /** Set instead of the others if the history no longer reaches back to the watch. */
+  readonly compacted?: number;
+}
+
+export interface Backlog {
+  readonly watch: WatchCreateRequest;
+  readonly firstRevision: number;
+  readonly lastRevision: number;
+}
+
+const MIB = 1024 * 1024;
+/** All feeds share the first size, and none takes more than the second. */
+const FEEDS_BYTES = 16 * MIB;
+const FEED_BYTES_MAX = 4 * MIB;
+const WATCHES_BYTES_MAX = 64 * MIB;
+/** The memory of a watch, in addition to its keys. */
+const WATCH_BYTES = 512;
+const BACKLOG_READS_MAX = 8;
+
+export class Feeds {
+  readonly #options: FeedsOptions;
+  readonly #feeds = new Map<string, Feed>();
+  readonly #reads: Semaphore;
+  #watchBytes = 0;
+
+  constructor(options: FeedsOptions) {
+    this.#options = options;
+    this.#reads = new Semaphore({ clock: options.clock, callsMax: BACKLOG_READS_MAX });
+  }
+
+  /** `header` must be a recent one of the keyspace. */
+  join(keyspace: string, header: ResponseHeader, listener: () => void): Feed {
+    let feed = this.#feeds.get(keyspace);
+    if (feed === undefined || feed.failure !== undefined) {
+      const bytesMax = (): number => Math.min(FEED_BYTES_MAX, FEEDS_BYTES / this.#feeds.size);
+      feed = new Feed({ ...this.#options, keyspace, header, bytesMax });
+      this.#feeds.set(keyspace, feed);
+      feed.start();
+    }
+    feed.listeners.add(listener);
+    return feed;
+  }
+
+  leave(keyspace: string, feed: Feed, listener: () => void): void {
+    feed.listeners.delete(listener);
+    if (feed.listeners.size > 0) return;
+    feed.close(etcdError('stopped'));
+    if (this.#feeds.get(keyspace) === feed) this.#feeds.delete(keyspace);
+  }
+
+  close(): void {
+    for (const feed of this.#feeds.values()) feed.close(etcdError('stopped'));
+  }
+
+  /** Returns false if the node has no memory for another watch. */
+  admit(watch: WatchCreateRequest): boolean {
+    if (this.#watchBytes + sizeOfWatch(watch) > WATCHES_BYTES_MAX) return false;
+    this.#watchBytes += sizeOfWatch(watch);
+    return true;
+  }
+
+  release(watch: WatchCreateRequest): void {
+    this.#watchBytes -= sizeOfWatch(watch);
+  }
+
+  /** Reads from the leader, at least one revision. With a budget, it runs inside `budget.run`. */
+  async readBacklog(backlog: Backlog, { budget, ...context }: KeyspaceContext): Promise<Batch> {
+    const { watch, firstRevision, lastRevision } = backlog;
+    await this.#reads.acquire(context.deadline);
+    try {
+      const events: Event[] = [];
+      let bytes = 0;
+      for (let from: Position = { revision: firstRevision, step: 0 }; ; ) {
+        const call = { case: 'history', value: { from, lastRevision, watch } } as const;
+        const { value: page } = await this.#options.router.read(call, 'history', context);
+        if (page.compacted > 0) return { events: [], lastRevision: 0, compacted: page.compacted };
+        events.push(...page.events);
+        bytes = page.events.reduce((sum, event) => sum + sizeOfEvent(event), bytes);
+        if (bytes > RESPONSE_BYTES_MAX) throw etcdError('responseTooLarge');
+        from = page.next ?? from;
+        if (from.step !== 0) continue;
+        budget?.claim(bytes);
+        return { events, lastRevision: from.revision - 1 };
+      }
+    } finally {
+      this.#reads.release();
+    }
+  }
+}
+
+/** A watch holds each of its keys as bytes and as a string. */
+function sizeOfWatch({ key, rangeEnd }: WatchCreateRequest): number {
+  return WATCH_BYTES + 2 * (key.length + rangeEnd.length);
+}

@@ -1,0 +1,303 @@
+// The watches of one stream. Each has a cursor that only grows, and one loop sends their events and
+// their progress. So a watch never goes back in time (etcd#15271), and progress never overtakes an
+// event (etcd#15220).
+
+import { type Clock, every, sleep } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
+import type {
+  ResponseHeader,
+  WatchCreateRequest,
+  WatchRequest,
+  WatchResponseInit,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceDescription } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
+import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
+import { etcdError, failureOf } from '../etcd-error.ts';
+import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import { type EventFilter, filterOf, sizeOfEvent } from '../events.ts';
+import { type IndexRange, rangeOf } from '../state/key-index.ts';
+import type { Feed } from './feed.ts';
+import type { Batch, Feeds } from './feeds.ts';
+
+export interface WatchStreamOptions {
+  readonly clock: Clock;
+  readonly router: KeyspaceRouter;
+  readonly feeds: Feeds;
+  readonly call: EtcdCall;
+  readonly sink: ResponseSink<WatchResponseInit>;
+}
+
+interface Watch {
+  readonly id: bigint;
+  readonly request: WatchCreateRequest;
+  readonly range: IndexRange;
+  readonly isWanted: EventFilter;
+  /** The compacted and the newest revision when it was created. */
+  readonly floor: number;
+  readonly createdAt: number;
+  /** The first revision that it has not been sent. */
+  next: number;
+  /** It has had no event since the last periodic progress. */
+  isQuiet: boolean;
+}
+
+/** The id in a response that concerns all watches of the stream, or none. */
+const NO_WATCH = -1n;
+const PROGRESS_MS = 5000;
+const RETRY_MS = 100;
+/** From this lag on, a response has the events of several revisions. */
+const BEHIND_REVISIONS = 16;
+
+export class WatchStream {
+  readonly #options: WatchStreamOptions;
+  readonly #watches = new Map<bigint, Watch>();
+  #feed: Feed | undefined;
+  #nextId = 0n;
+  /** The revision that the response to a progress request must reach. */
+  #requestedProgress: number | undefined;
+  #isProgressDue = false;
+  #woken = Promise.withResolvers<void>();
+  readonly #wake = (): void => this.#woken.resolve();
+  #failure: unknown;
+  #isOver = false;
+
+  constructor(options: WatchStreamOptions) {
+    this.#options = options;
+  }
+
+  /** Runs until the call is aborted or fails. The end of the requests does not end the watches. */
+  async run(requests: AsyncIterable<WatchRequest> | Iterable<WatchRequest>): Promise<void> {
+    const { clock, call, feeds } = this.#options;
+    const timer = every(clock, PROGRESS_MS, () => {
+      this.#isProgressDue = true;
+      this.#wake();
+    });
+    call.signal.addEventListener('abort', this.#wake);
+    this.#receive(requests).catch((error: unknown) => {
+      this.#failure = error;
+      this.#wake();
+    });
+    try {
+      while (!call.signal.aborted) {
+        this.#woken = Promise.withResolvers();
+        if (this.#failure !== undefined) throw this.#failure;
+        call.authorize();
+        if (this.#feed !== undefined) await this.#sendEvents(this.#feed);
+        await this.#woken.promise;
+      }
+    } finally {
+      this.#isOver = true;
+      timer.cancel();
+      call.signal.removeEventListener('abort', this.#wake);
+      for (const watch of this.#watches.values()) this.#remove(watch);
+      if (this.#feed !== undefined) feeds.leave(call.keyspace, this.#feed, this.#wake);
+    }
+  }
+
+  // ---- requests --------------------------------------------------------------------------------
+
+  async #receive(requests: AsyncIterable<WatchRequest> | Iterable<WatchRequest>): Promise<void> {
+    const { call, sink } = this.#options;
+    for await (const { requestUnion: request } of requests) {
+      // The read makes a watch start, and a progress arrive, after all acknowledged writes.
+      const isRead = request.case === 'createRequest' || request.case === 'progressRequest';
+      const status = isRead ? await this.#status() : undefined;
+      await sink.ready();
+      if (this.#isOver) return;
+      call.authorize();
+      if (request.case === 'cancelRequest') this.#cancel(request.value.watchId, {});
+      if (status === undefined) continue;
+      if (request.case !== 'createRequest') this.#requestedProgress = status.header.revision;
+      else this.#create(request.value, status.header, status.value.state?.compacted ?? 0);
+      this.#wake();
+    }
+  }
+
+  /** It keeps trying, because an error makes etcd's Go client close all watches of the stream. */
+  async #status(): Promise<Reply<KeyspaceDescription>> {
+    const { clock, router, call } = this.#options;
+    for (;;) {
+      try {
+        return await router.status({ ...stepOf(call, clock), whenStalled: 'wait' });
+      } catch (error) {
+        if (!(error instanceof MatrixError) || error.retry === 'no' || this.#isOver) throw error;
+        if (call.requiresLeader && error.code !== 'OVERLOADED') throw etcdError('noLeader');
+        await sleep(clock, RETRY_MS, call.signal);
+      }
+    }
+  }
+
+  #create(wanted: WatchCreateRequest, header: ResponseHeader, compacted: number): void {
+    const { feeds, call, sink } = this.#options;
+    // The keys are copied, because they outlive the frame that they arrived in.
+    const key = wanted.key.length === 0 ? Uint8Array.of(0) : Uint8Array.from(wanted.key);
+    const filters = [...new Set(wanted.filters.filter((filter) => filter <= 1))];
+    const request = { ...wanted, key, rangeEnd: Uint8Array.from(wanted.rangeEnd), filters };
+    const cancelReason = this.#rejectionOf(request);
+    if (cancelReason !== undefined) {
+      sink.send({ header, watchId: NO_WATCH, created: true, canceled: true, cancelReason });
+      return;
+    }
+    const id = request.watchId || this.#freeId();
+    const next = request.startRevision || header.revision + 1;
+    const range = rangeOf(request);
+    const isWanted = filterOf(request, range);
+    const revisions = { floor: compacted, createdAt: header.revision, next };
+    this.#watches.set(id, { id, request, range, isWanted, ...revisions, isQuiet: true });
+    this.#feed ??= feeds.join(call.keyspace, header, this.#wake);
+    sink.send({ header, watchId: id, created: true });
+    if (next < compacted) this.#cancel(id, { compactRevision: compacted });
+  }
+
+  /** The texts are etcd's. It takes the memory of a watch that it accepts. */
+  #rejectionOf(request: WatchCreateRequest): string | undefined {
+    const { start, end } = rangeOf(request);
+    if (request.startRevision < 0) return etcdError('compacted').message;
+    if (start >= end) return 'mvcc: watcher range is empty';
+    if (request.watchId !== 0n && this.#watches.has(request.watchId))
+      return 'mvcc: duplicate watch ID provided on the WatchStream';
+    return this.#options.feeds.admit(request) ? undefined : etcdError('tooManyRequests').message;
+  }
+
+  #freeId(): bigint {
+    while (this.#watches.has(this.#nextId)) this.#nextId += 1n;
+    this.#nextId += 1n;
+    return this.#nextId - 1n;
+  }
+
+  #cancel(
+    watchId: bigint,
+    reason: Pick<WatchResponseInit, 'compactRevision' | 'cancelReason'>,
+  ): void {
+    const watch = this.#watches.get(watchId);
+    if (watch === undefined) return;
+    this.#remove(watch);
+    // As in etcd, a compacted watch gets no revision, from which a client might resume.
+    const header = { ...this.#feed?.header, ...(reason.compactRevision ? { revision: 0 } : {}) };
+    this.#options.sink.send({ header, watchId, canceled: true, ...reason });
+    this.#wake();
+  }
+
+  #remove({ id, request }: Watch): void {
+    this.#watches.delete(id);
+    this.#options.feeds.release(request);
+  }
+
+  // ---- events and progress ---------------------------------------------------------------------
+
+  /** Gives each watch that is behind one batch. */
+  async #sendEvents(feed: Feed): Promise<void> {
+    const { call, sink } = this.#options;
+    if (feed.failure !== undefined) throw feed.failure;
+    if (feed.isLeaderless && call.requiresLeader) throw etcdError('noLeader');
+    for (const watch of this.#watches.values()) {
+      if (watch.next > feed.header.revision) continue;
+      const waiting = sink.ready();
+      if (waiting !== undefined) await waiting;
+      if (call.signal.aborted) return;
+      // The client decides how long a wait lasts, and may have lost its permission meanwhile.
+      if (waiting !== undefined) call.authorize();
+      if (watch.next >= feed.firstRevision) this.#send(feed, watch, readFeed(feed, watch));
+      else {
+        await this.#sendBacklog(feed, watch);
+        call.authorize();
+      }
+      if (watch.next <= feed.header.revision) this.#wake();
+    }
+    // A client that does not read must not collect progress without bound.
+    await sink.ready();
+    this.#sendProgress(feed.header);
+  }
+
+  async #sendBacklog(feed: Feed, watch: Watch): Promise<void> {
+    const { clock, feeds, call, sink } = this.#options;
+    const lastRevision = feed.header.revision;
+    const backlog = { watch: watch.request, firstRevision: watch.next, lastRevision };
+    try {
+      await runBudgeted({ clock, call, sink }, async (context) => {
+        this.#send(feed, watch, await feeds.readBacklog(backlog, context));
+      });
+    } catch (error) {
+      if (error instanceof MatrixError) await sleep(clock, RETRY_MS, call.signal);
+      else if (failureOf(error) !== 'responseTooLarge') throw error;
+      else if (this.#watches.get(watch.id) === watch)
+        this.#cancel(watch.id, { cancelReason: 'The events of one revision exceed 64 MiB' });
+    }
+  }
+
+  #send(feed: Feed, watch: Watch, { events, lastRevision, compacted }: Batch): void {
+    const { id: watchId, request } = watch;
+    if (this.#watches.get(watchId) !== watch) return;
+    if (compacted !== undefined) {
+      this.#cancel(watchId, { compactRevision: compacted });
+      return;
+    }
+    watch.next = lastRevision + 1;
+    if (events.length === 0) return;
+    watch.isQuiet = false;
+    // Some clients resume after the revision of the header, so it must not be ahead of the events.
+    const header = { ...feed.header, revision: lastRevision };
+    // Kubernetes detects by the missing previous value that a watch has started too early.
+    const sent = events.map((event) =>
+      event.kv?.modRevision === watch.floor ? { ...event, prevKv: undefined } : event,
+    );
+    const parts = request.fragment ? fragmentsOf(sent) : [sent];
+    for (const part of parts) {
+      this.#options.sink.send({ header, watchId, events: part, fragment: part !== parts.at(-1) });
+    }
+  }
+
+  #sendProgress(header: ResponseHeader): void {
+    const { sink } = this.#options;
+    const { revision } = header;
+    // A client would resume a watch that starts in the future too early (etcd#20221).
+    const isCurrent = ({ next, request }: Watch): boolean =>
+      next === revision + 1 && request.startRevision <= revision;
+    const isRequested = revision >= (this.#requestedProgress ?? Number.POSITIVE_INFINITY);
+    if (isRequested && [...this.#watches.values()].every(isCurrent)) {
+      this.#requestedProgress = undefined;
+      if (this.#watches.size > 0) sink.send({ header, watchId: NO_WATCH });
+    }
+    if (!this.#isProgressDue) return;
+    this.#isProgressDue = false;
+    for (const watch of this.#watches.values()) {
+      const isWanted = watch.request.progressNotify && watch.isQuiet;
+      if (isWanted && isCurrent(watch)) sink.send({ header, watchId: watch.id });
+      watch.isQuiet = true;
+    }
+  }
+}
+
+/** As in etcd, a watch that keeps up gets a response for each revision. Clients rely on it. */
+function readFeed(feed: Feed, { next, createdAt, request, range, isWanted }: Watch): Batch {
+  if (!feed.mayConcern(range, next)) return { events: [], lastRevision: feed.header.revision };
+  const isBehind = next <= createdAt || feed.header.revision - next >= BEHIND_REVISIONS;
+  const bytesMax = isBehind ? PAGE_BYTES : 1;
+  const events: Event[] = [];
+  let [bytes, lastRevision] = [0, 0];
+  for (const { key, revision, event } of feed.eventsFrom(next)) {
+    if (bytes >= bytesMax && revision > lastRevision) return { events, lastRevision };
+    if (!isWanted(key, event.type)) continue;
+    const sent = request.prevKv ? event : { ...event, prevKv: undefined };
+    events.push(sent);
+    bytes += sizeOfEvent(sent);
+    lastRevision = revision;
+  }
+  return { events, lastRevision: feed.header.revision };
+}
+
+function fragmentsOf(events: readonly Event[]): readonly (readonly Event[])[] {
+  const parts: Event[][] = [];
+  let bytes = Number.POSITIVE_INFINITY;
+  for (const event of events) {
+    bytes += sizeOfEvent(event);
+    if (bytes > REQUEST_BYTES_MAX) {
+      parts.push([]);
+      bytes = sizeOfEvent(event);
+    }
+    parts.at(-1)?.push(event);
+  }
+  return parts;
+}

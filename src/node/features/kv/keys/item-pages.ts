@@ -1,0 +1,121 @@
+// Reads pages of user keys and values for scans: from the scan cache if it has the entire page,
+// otherwise from an engine snapshot taken at the time of the call.
+
+import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
+import { type KeyRange, keyAfter } from '../../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type {
+  Engine,
+  ScanOptions,
+  ScanPage,
+  WriteOperation,
+} from '../../../core/storage/engine.ts';
+import { dataRange, userKeyOf } from '../../../core/storage/keys.ts';
+import type { StoredValue } from '../state/record.ts';
+import { type StoredItem, storedItem } from './lifetimes.ts';
+import { type KnownRange, ScanCache } from './scan-cache.ts';
+
+export interface WantedPage extends KeyRange {
+  readonly limit: number;
+  readonly reverse: boolean;
+  /** Checked after queueing, to skip the read if the caller's deadline has passed. */
+  readonly isLate?: () => boolean;
+  /** Checked after queueing, to skip the read if the caller's memory budget is exhausted. */
+  readonly budget?: ReadBudget | undefined;
+}
+
+type DecodeRecord = (key: Uint8Array, record: Uint8Array) => StoredValue;
+
+/** Maximum size of a page, which bounds the memory of a response. */
+const PAGE_BYTES_MAX = 1024 * 1024;
+/** Only one page in this many is cached, because caching is pure overhead for a one-time scan. */
+const PAGES_PER_KEPT = 4;
+/**
+ * Matches the size of the thread pool. More concurrent scans would hold memory, raise latency, and
+ * delay WAL writes that queue behind them.
+ */
+const SCANS_MAX = 4;
+/**
+ * Maximum number of queued scans, each of which holds a snapshot. More are rejected (lesson 18).
+ */
+const WAITING_MAX = 4096;
+
+export class ItemPages {
+  readonly #engine: Pick<Engine, 'scan' | 'snapshot'>;
+  readonly #cache = new ScanCache();
+  #fetched = 0;
+  #scans = 0;
+  /** Oldest first. */
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(engine: Pick<Engine, 'scan' | 'snapshot'>) {
+    this.#engine = engine;
+  }
+
+  /** Reports completed writes. Must be called before any reader can see them. */
+  written(operations: readonly WriteOperation[]): void {
+    this.#cache.written(operations);
+  }
+
+  /** Reads the page as of the time of the call. Rejects with any error that `decode` throws. */
+  async read(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<StoredItem>> {
+    // Reverse scans are rare and bypass the cache.
+    const known = wanted.reverse
+      ? undefined
+      : this.#cache.read({ ...wanted, bytesMax: PAGE_BYTES_MAX });
+    return known ?? (await this.#fetch(wanted, decode));
+  }
+
+  async #fetch(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<StoredItem>> {
+    const { reverse, limit } = wanted;
+    const range = dataRange(wanted);
+    const snapshot = this.#engine.snapshot([range]);
+    this.#fetched += 1;
+    const isKept = !reverse && this.#fetched % PAGES_PER_KEPT === 0;
+    const changes = isKept ? this.#cache.watch() : undefined;
+    let found: KnownRange | undefined;
+    try {
+      const { entries, hasMore } = await this.#scanQueued(wanted, {
+        ...range,
+        // Read one extra item, so that the cache knows whether another page follows.
+        limit: limit + 1,
+        bytesMax: PAGE_BYTES_MAX,
+        reverse,
+        snapshot,
+      });
+      const items = entries.map(({ key, value }) => storedItem(userKeyOf(key), decode(key, value)));
+      const last = items.at(-1);
+      const end = hasMore && last !== undefined ? keyAfter(last.key) : wanted.end;
+      found = { start: wanted.start, end, items };
+      if (items.length <= limit) return { entries: items, hasMore };
+      return { entries: items.slice(0, limit), hasMore: true };
+    } finally {
+      if (changes !== undefined) this.#cache.keep(found, changes);
+      await snapshot.close();
+    }
+  }
+
+  async #scanQueued({ isLate, budget }: WantedPage, options: ScanOptions): Promise<ScanPage> {
+    if (this.#waiting.length >= WAITING_MAX) {
+      throw new MatrixError(
+        'OVERLOADED',
+        `Too many scans are waiting for the disk (limit ${WAITING_MAX})`,
+      );
+    }
+    const mustWait = this.#scans >= SCANS_MAX;
+    if (mustWait) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else this.#scans += 1;
+    try {
+      if (mustWait && isLate?.() === true) {
+        const text = 'Scan was not started before its deadline';
+        throw new MatrixError('TIMEOUT', text, { outcome: 'not-applied' });
+      }
+      if (mustWait) budget?.check();
+      return await this.#engine.scan(options);
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#scans -= 1;
+      else next();
+    }
+  }
+}

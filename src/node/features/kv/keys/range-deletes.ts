@@ -1,0 +1,100 @@
+// Deletes the first keys of a range on the shard's leader, with one log entry.
+
+import type { CountResult } from '../../../../lib/api/kv/kv-types.ts';
+import { EMPTY, type KeyRange, rangeContains } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
+import type { SessionStamp } from '../../../../lib/kernel/write-session.ts';
+import type { ShardAddress } from '../../../core/store/shard-access.ts';
+import type { KvReplica, KvShards } from '../kv-shards.ts';
+import type { DeleteKeysCommand, ListedKey } from '../state/delete-keys.ts';
+import type { ReadRequests } from './read-requests.ts';
+import type { WriteRequests } from './write-requests.ts';
+
+export interface ShardRangeDelete extends ShardAddress {
+  readonly range: KeyRange;
+  readonly session: SessionStamp;
+}
+
+export interface RangeDeletesOptions {
+  readonly clock: Clock;
+  readonly shards: KvShards;
+  readonly reads: ReadRequests;
+  readonly writes: WriteRequests;
+}
+
+type KeyList = Pick<DeleteKeysCommand, 'writes' | 'next' | 'lastVersion'>;
+
+/** Every replica applies the entry without yielding. */
+const KEYS_MAX = 10_000;
+const KEY_BYTES_MAX = 512 * 1024;
+/** Large values are slow to list. A router considers an attempt overdue after one second. */
+const LIST_MS = 250;
+/** Bounds the memory of the lists. */
+const CALLS_MAX = 16;
+
+export class RangeDeletes {
+  readonly #options: RangeDeletesOptions;
+  readonly #calls: Semaphore;
+
+  constructor(options: RangeDeletesOptions) {
+    this.#options = options;
+    this.#calls = new Semaphore({ clock: options.clock, callsMax: CALLS_MAX });
+  }
+
+  /** Proposes even an empty list, because a retry must get the result of the first attempt. */
+  async run(request: ShardRangeDelete, deadline: number): Promise<CountResult> {
+    const { shardId, generation, session, range } = request;
+    await this.#calls.acquire(deadline);
+    try {
+      const list = await this.#list(request, deadline);
+      const command = {
+        type: 'delete-keys',
+        generation,
+        session,
+        key: range.start,
+        ...list,
+      } as const;
+      return await this.#options.writes.deleteKeys({ shardId, command }, deadline);
+    } finally {
+      this.#calls.release();
+    }
+  }
+
+  async #list(request: ShardRangeDelete, deadline: number): Promise<KeyList> {
+    const { clock, shards, reads } = this.#options;
+    const { shardId, generation, range } = request;
+    const { meta } = shards.leaderAt(request);
+    const untilMs = clock.now() + LIST_MS;
+    const writes: ListedKey[] = [];
+    let lastVersion = 0;
+    let keyBytes = 0;
+    const onRead = (replica: KvReplica): void => {
+      if (writes.length === 0) lastVersion = replica.machine.counters.lastVersion;
+    };
+    for (let { start } = range; ; ) {
+      const scan = {
+        start,
+        end: range.end,
+        limit: KEYS_MAX - writes.length,
+        reverse: false,
+        keysOnly: false,
+      };
+      const { items, next } = await reads.scan({ shardId, generation, scan }, deadline, onRead);
+      for (const { key, value, ttlMs } of items) {
+        keyBytes += key.length;
+        if (keyBytes > KEY_BYTES_MAX) return { writes, lastVersion, next: key };
+        writes.push({
+          type: 'delete',
+          key,
+          valueBytes: value.length,
+          hasTimer: ttlMs !== undefined,
+        });
+      }
+      const isFull = writes.length >= KEYS_MAX || clock.now() >= untilMs;
+      if (next === undefined || isFull || !rangeContains(meta, next))
+        return { writes, lastVersion, next: next ?? EMPTY };
+      start = next;
+    }
+  }
+}

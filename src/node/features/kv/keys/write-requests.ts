@@ -1,0 +1,294 @@
+// Proposes writes and all other routed commands on the shard's leader. A command that meets a
+// lock reserves its keys and waits here, outside the log, and is proposed again.
+
+import { bytesOf, describeKey } from '../../../../lib/api/kv/batches.ts';
+import type {
+  BatchEntry,
+  BatchResult,
+  CountResult,
+  WriteResult,
+} from '../../../../lib/api/kv/kv-types.ts';
+import { EMPTY, rangeContains, toMapKey } from '../../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import type { Series } from '../../../../lib/kernel/observer.ts';
+import type { LogLimits } from '../../../core/shard/log-compaction.ts';
+import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
+import type { Waiter } from '../../../core/shard/proposals.ts';
+import { type Address, pointRange, settleInTurn } from '../../../core/store/shard-access.ts';
+import type { StoreContext } from '../../../core/store/store-context.ts';
+import { closedError, type KvReplica, type KvShards, withTime } from '../kv-shards.ts';
+import type { BatchCommand, WriteCommand } from '../state/commands.ts';
+import type { DeleteKeysCommand } from '../state/delete-keys.ts';
+import type { MaintenanceStep } from '../state/resizing/maintenance-commands.ts';
+import { type CommandResult, decodeResult, encodeResult } from '../state/results.ts';
+import {
+  encodeShardCommand,
+  entriesOf,
+  needsTime,
+  routingKeyOf,
+  type ShardCommand,
+} from '../state/shard-command.ts';
+import type { Transaction } from '../state/transactions/transaction.ts';
+import { touchPadding } from '../state/updates/updates.ts';
+import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
+import type { LockWaits } from '../transactions/lock-waits.ts';
+import type { WriteAdmission } from './write-admission.ts';
+
+export interface ShardWrite<Command = WriteCommand> {
+  readonly shardId: ShardId;
+  readonly command: Command;
+}
+
+export interface WriteRequestsOptions
+  extends Pick<StoreContext, 'host' | 'observer' | 'enqueue' | 'flushed'> {
+  readonly limits: Pick<LogLimits, 'messageBytesMax'>;
+  readonly admission: WriteAdmission;
+  readonly lockWaits: LockWaits;
+  readonly lockAdmission: LockAdmission;
+  readonly shards: KvShards;
+  /** The result of a command that the leader rejects without proposing it. */
+  denialOf(replica: KvReplica, command: ShardCommand): CommandResult | undefined;
+}
+
+/** A command is large if at most this many fit in a message: 1 KiB or more. */
+const LARGE_PER_MESSAGE = 1024;
+/** The results that the caller of `transact` interprets. All others become errors. */
+const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
+  'batch-written',
+  'keys-apart',
+  'prepared',
+  'prepared-before',
+  'committed',
+  'aborted',
+  'outcome',
+  'resolved',
+  'forgotten',
+  'done',
+  'expired',
+  'lease',
+  'lease-not-found',
+  'lease-ended',
+  'lease-expired',
+  'lease-full',
+  'lease-forbidden',
+]);
+
+export class WriteRequests {
+  readonly #options: WriteRequestsOptions;
+  readonly #proposals: Readonly<Record<'applied' | 'refused' | 'unknown', Series>>;
+
+  constructor(options: WriteRequestsOptions) {
+    this.#options = options;
+    const series = (result: string): Series =>
+      options.observer.metrics.series('matrixkv_shard_proposals_total', { result });
+    this.#proposals = {
+      applied: series('applied'),
+      refused: series('refused'),
+      unknown: series('unknown'),
+    };
+  }
+
+  write(request: ShardWrite, deadline: number): Promise<WriteResult> {
+    return this.#execute(request, deadline, (result) => {
+      if (result.type !== 'written') return undefined;
+      return { applied: result.applied, existed: result.existed, version: result.version };
+    });
+  }
+
+  writeBatch(request: ShardWrite<BatchCommand>, deadline: number): Promise<BatchResult> {
+    return this.#execute(request, deadline, (result, { meta }) => {
+      if (result.type === 'keys-apart') throw keysApart(request.command.writes, meta);
+      if (result.type !== 'batch-written') return undefined;
+      return { applied: result.applied, results: result.results };
+    });
+  }
+
+  deleteKeys(request: ShardWrite<DeleteKeysCommand>, deadline: number): Promise<CountResult> {
+    return this.#execute(request, deadline, (result) => {
+      if (result.type !== 'deleted') return undefined;
+      return { count: result.keys, ...(result.next.length > 0 && { next: result.next }) };
+    });
+  }
+
+  transact(request: ShardWrite<ShardCommand>, deadline: number): Promise<CommandResult> {
+    return this.#execute(request, deadline, (result) =>
+      TRANSACTION_RESULTS.has(result.type) ? result : undefined,
+    );
+  }
+
+  /** Fails if the shard no longer has this generation. */
+  async maintain(meta: ShardMeta, step: MaintenanceStep, deadline: number): Promise<void> {
+    const command = { ...step, generation: meta.epoch.generation, key: meta.start };
+    await this.transact({ shardId: meta.id, command }, deadline);
+  }
+
+  /** `read` returns undefined for a result that is a rejection. */
+  #execute<Result>(
+    request: ShardWrite<ShardCommand>,
+    deadline: number,
+    read: (result: CommandResult, replica: KvReplica) => Result | undefined,
+    hasReserved = false,
+  ): Promise<Result> {
+    const { shardId, command } = request;
+    const { shards, admission, lockAdmission, lockWaits, enqueue } = this.#options;
+    const range = pointRange(routingKeyOf(command));
+    const address = { shardId, generation: command.generation, range };
+    const retryAfter = (wait: Promise<void>): Promise<Result> => {
+      const retry = wait.then(() => this.#execute(request, deadline, read, true));
+      if (hasReserved) return retry;
+      const reservation = lockWaits.reserve(entriesOf(command), transactionOf(command));
+      return retry.finally(() => lockWaits.release(reservation));
+    };
+    return new Promise<Result>((resolve, reject) => {
+      const replica = shards.leaderAt(address);
+      const wait = this.#obstacle(replica, { command, address, deadline });
+      if (wait !== undefined) {
+        resolve(retryAfter(wait));
+        return;
+      }
+      const padded = this.#padTouch(replica, command);
+      if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
+      else admission.check(replica, entriesOf(padded));
+      const ended = command.type === 'prepare' ? lockAdmission.admit(replica, command) : undefined;
+      this.#propose(replica, padded, {
+        deadline,
+        resolve: (bytes) => {
+          ended?.();
+          this.#count('applied');
+          settleInTurn({ resolve, reject }, () => {
+            const result = decodeResult(bytes);
+            // An entry ahead of this one took the lock. The retry must start outside the turn.
+            if (result.type === 'locked') return retryAfter(Promise.resolve());
+            if (result.type === 'value-grown') return retryAfter(Promise.resolve());
+            const response = read(result, replica);
+            if (response !== undefined) return response;
+            throw this.#rejection(result, address);
+          });
+        },
+        reject: (error) => {
+          ended?.();
+          this.#count(error.outcome === 'unknown' ? 'unknown' : 'refused');
+          reject(error);
+        },
+      });
+      enqueue(replica);
+    });
+  }
+
+  #padTouch(replica: KvReplica, command: ShardCommand): ShardCommand {
+    if (command.type !== 'batch' || command.writes[0]?.type !== 'touch') return command;
+    const { shards, flushed } = this.#options;
+    const [touch] = command.writes;
+    const bytes = shards.checked(replica.shardId, () =>
+      replica.machine.valueBytesOf(touch.key, flushed),
+    );
+    return {
+      ...command,
+      writes: command.writes.with(0, { ...touch, padding: touchPadding(bytes) }),
+    };
+  }
+
+  /** What the command must wait for before it is worth proposing. */
+  #obstacle(
+    replica: KvReplica,
+    call: { readonly command: ShardCommand; readonly address: Address; readonly deadline: number },
+  ): Promise<void> | undefined {
+    const { shards, lockWaits } = this.#options;
+    const { command, address, deadline } = call;
+    if (!replica.hasAppliedOwnTerm && needsTime(command)) {
+      return shards.whenReadable(address, { deadline, wantsEngine: true }, () => {});
+    }
+    // Each retry would add the keys to a log that cannot be compacted meanwhile.
+    if (command.type === 'merge' && replica.pendingMerge !== undefined)
+      throw new MatrixError('OVERLOADED', `Shard ${replica.shardId} waits to apply a merge`);
+    // A restore visits every shard, and would wait for the frozen one.
+    if (command.type === 'merge') return undefined;
+    // Only a read proves it, because a new leader may not have applied the end of the restore.
+    if (shards.isClosed(replica)) return shards.whenOpen(address, { deadline }, () => {});
+    const entries = entriesOf(command);
+    const transaction = transactionOf(command);
+    const takesLocks = command.type === 'prepare';
+    const locks = replica.machine.transactions.conflictsOf(entries, transaction);
+    if (locks === undefined && !takesLocks) return undefined;
+    const write = { entries, age: transaction, takesLocks, deadline, bytes: bytesOf(entries) };
+    return lockWaits.waitToWrite(replica.shardId, locks ?? [], write);
+  }
+
+  /**
+   * Deduplicates attempts of a large write before the log, so that retries do not add to overload.
+   * Commits are exempt, because those of different transactions can share the client's stamp.
+   */
+  #propose(replica: KvReplica, command: ShardCommand, waiter: Waiter<Uint8Array>): void {
+    const denial = this.#options.denialOf(replica, command);
+    if (denial !== undefined) {
+      waiter.resolve(encodeResult(denial));
+      return;
+    }
+    const encoded = encodeShardCommand(command);
+    const bytes = needsTime(command) ? withTime(replica, encoded) : encoded;
+    const isSmall = bytes.length * LARGE_PER_MESSAGE < this.#options.limits.messageBytesMax;
+    if (isSmall || !('session' in command) || command.type === 'commit') {
+      replica.propose(bytes, waiter, command.type === 'freeze' || command.type === 'merge');
+      return;
+    }
+    const { session, generation } = command;
+    const result = replica.machine.resultOf(session);
+    if (result !== undefined) {
+      waiter.resolve(result);
+      return;
+    }
+    const callId = `${generation}/${session.sequence}/${toMapKey(session.clientId)}`;
+    replica.propose(bytes, waiter, false, callId);
+  }
+
+  #count(result: 'applied' | 'refused' | 'unknown'): void {
+    this.#proposals[result].record(1);
+  }
+
+  /** Converts a rejection by the state machine into an error. */
+  #rejection(result: CommandResult, address: Address): MatrixError {
+    switch (result.type) {
+      case 'epoch-not-match': {
+        const shards = this.#options.host.overlapping(address.range);
+        const text = `Shard ${address.shardId} changed while the write was in flight`;
+        return new MatrixError('EPOCH_NOT_MATCH', text, { hint: { shards } });
+      }
+      case 'session-expired': {
+        const text = 'The session has expired on this shard';
+        return new MatrixError('SESSION_EXPIRED', text, { hint: { sessionFloor: result.floor } });
+      }
+      case 'restoring':
+        return closedError('loading');
+      case 'session-full':
+        return new MatrixError('OVERLOADED', 'The session has too many unacknowledged writes');
+      case 'transactions-full':
+        return tooManyTransactions(address.shardId);
+      case 'stale-duplicate': {
+        const text =
+          'The write duplicates a call whose response the client has already acknowledged';
+        return new MatrixError('INVALID_ARGUMENT', text);
+      }
+      default: {
+        const text = 'The shard does not support the command';
+        return new MatrixError('UNSUPPORTED', text, { outcome: 'not-applied' });
+      }
+    }
+  }
+}
+
+function transactionOf(command: ShardCommand): Transaction | undefined {
+  return 'transaction' in command ? command.transaction : undefined;
+}
+
+/** For a node that does not know cluster version 5 yet, and so starts no transaction. */
+function keysApart(writes: readonly BatchEntry[], meta: ShardMeta): MatrixError {
+  const keyOf = (isInRange: boolean): string => {
+    const found = writes.find(({ key }) => rangeContains(meta, key) === isInRange);
+    return describeKey(found?.key ?? EMPTY);
+  };
+  const text =
+    `All keys of a batch must be in one shard: ${keyOf(true)} is in shard ${meta.id}, ` +
+    `${keyOf(false)} is not; write them individually, or upgrade all nodes`;
+  return new MatrixError('INVALID_ARGUMENT', text);
+}

@@ -1,0 +1,173 @@
+// What a store does for the shards of keys that it leads: it executes their requests, and runs the
+// jobs that finish transactions, expire keys and leases, trim histories, split and recount.
+
+import { isReserved } from '../../../lib/api/kv/native-range.ts';
+import type { Timer } from '../../../lib/kernel/clock.ts';
+import type { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { ShardId } from '../../../lib/kernel/ids.ts';
+import type { Router } from '../../core/routing/router.ts';
+import type { ShardKind } from '../../core/shard/model/state-machine.ts';
+import type { WriteOperation } from '../../core/storage/engine.ts';
+import type { ShardService } from '../../core/store/shard-service.ts';
+import type { Store } from '../../core/store/store.ts';
+import { Expirer } from './expiry/expirer.ts';
+import { denyRevocation } from './expiry/revocation-check.ts';
+import { RangeDeletes } from './keys/range-deletes.ts';
+import { ReadRequests } from './keys/read-requests.ts';
+import { WriteAdmission } from './keys/write-admission.ts';
+import { WriteRequests } from './keys/write-requests.ts';
+import type { KvRouter } from './kv-router.ts';
+import { type KvReplica, KvShards } from './kv-shards.ts';
+import { LEADER_LIMITS, type LeaderLimits } from './leader-limits.ts';
+import { LocalMerges } from './resizing/local-merges.ts';
+import { Recounter } from './resizing/recounter.ts';
+import { Splitter } from './resizing/splitter.ts';
+import type { KvEvent, KvMachine } from './state/kv-machine.ts';
+import { LockAdmission } from './transactions/lock-admission.ts';
+import { LockWaits } from './transactions/lock-waits.ts';
+import { TransactionCleaner } from './transactions/transaction-cleaner.ts';
+import { HistoryKeeper } from './watch/history-keeper.ts';
+import { HistoryRequests } from './watch/history-requests.ts';
+
+export interface KvLeaderOptions {
+  readonly store: Store;
+  readonly kind: ShardKind<KvMachine>;
+  /** The size of keys and values at which a shard is split. */
+  readonly capacityBytes: number;
+  readonly limits?: Partial<LeaderLimits> | undefined;
+  readonly awaitsRestore: boolean;
+  /** The highest version that this node has learned. */
+  readonly clusterVersion: () => number;
+  /** True while the store takes part in a cluster snapshot. */
+  readonly isBackingUp: () => boolean;
+  /** True unless the disk is `roomy`. */
+  readonly isCrowded?: (() => boolean) | undefined;
+  /** Reaches other shards. Absent in tests of a store without routing. */
+  readonly routing?: Pick<KvRouter, 'resolver' | 'leases' | 'priority'> & Pick<Router, 'known'>;
+}
+
+export class KvLeader implements ShardService<KvMachine, KvEvent> {
+  readonly kind: ShardKind<KvMachine>;
+  readonly limits: LeaderLimits;
+  readonly shards: KvShards;
+  readonly splitter: Splitter;
+  readonly admission: WriteAdmission;
+  readonly reads: ReadRequests;
+  readonly writes: WriteRequests;
+  readonly rangeDeletes: RangeDeletes;
+  readonly histories: HistoryRequests;
+  readonly merges: LocalMerges;
+  readonly #cleaner: TransactionCleaner;
+  readonly #lockWaits: LockWaits;
+  readonly #expirer: Expirer;
+  readonly #keeper: HistoryKeeper;
+  readonly #recounter: Recounter;
+
+  constructor({ store, routing, ...options }: KvLeaderOptions) {
+    const limits = { ...store.limits, ...LEADER_LIMITS, ...options.limits };
+    const shards = new KvShards(options.kind, { ...options, ...store.context });
+    const context = { ...options, ...store.context, limits, shards };
+    this.kind = options.kind;
+    this.limits = limits;
+    this.shards = shards;
+
+    // Transactions.
+    const cleaner = new TransactionCleaner({
+      ...context,
+      resolver: routing?.resolver,
+      onStuck: (shardId) => this.#lockWaits.forget(shardId),
+    });
+    const priorityTime = (): number => routing?.priority.now() ?? 0;
+    const lockWaits = new LockWaits({ ...context, cleaner, priorityTime });
+    const lockAdmission = new LockAdmission({ cleaner, rangeOf: (key) => routing?.known(key) });
+    this.#cleaner = cleaner;
+    this.#lockWaits = lockWaits;
+
+    // Requests.
+    this.splitter = new Splitter(context);
+    this.admission = new WriteAdmission({ disk: store.admission, splitter: this.splitter });
+    this.reads = new ReadRequests({ ...context, lockWaits });
+    this.writes = new WriteRequests({
+      ...context,
+      admission: this.admission,
+      lockWaits,
+      lockAdmission,
+      denialOf: (replica, command) =>
+        shards.checked(replica.shardId, () => denyRevocation(replica, command, context.flushed)),
+    });
+    const requests = { ...context, reads: this.reads, writes: this.writes };
+    this.rangeDeletes = new RangeDeletes(requests);
+
+    // Expiry, watches and merges.
+    this.#expirer = new Expirer({ ...requests, leases: routing?.leases });
+    this.#keeper = new HistoryKeeper({
+      ...requests,
+      hasWaitingReads: (shardId) => this.histories.hasWaitingReads(shardId),
+    });
+    this.histories = new HistoryRequests({ ...requests, keeper: this.#keeper });
+    this.#recounter = new Recounter(requests);
+    this.merges = new LocalMerges(requests);
+  }
+
+  /** Starts a split, unless the shard is of another kind. A restore needs none. */
+  splitHot(shardId: ShardId, keys: readonly Uint8Array[]): void {
+    const replica = this.shards.get(shardId);
+    // The last shard also gets the calls for keyspaces that do not exist.
+    if (replica === undefined || keys.some(isReserved)) return;
+    if (!this.shards.isClosed(replica)) void this.splitter.splitAt(replica, keys);
+  }
+
+  start(): readonly Timer[] {
+    return [this.#keeper.start(), this.#recounter.start()];
+  }
+
+  onTick(replica: KvReplica): void {
+    this.splitter.consider(replica);
+  }
+
+  isBusy(shardId: ShardId): boolean {
+    return this.splitter.isBusy(shardId);
+  }
+
+  onEvent(shardId: ShardId, event: KvEvent): void {
+    switch (event.type) {
+      case 'transactions-changed':
+        this.#lockWaits.locksChanged(shardId);
+        this.#cleaner.update(shardId);
+        return;
+      case 'timers-changed':
+        this.#expirer.update(shardId, event.changes);
+        return;
+      case 'history-changed':
+        this.histories.wake(shardId);
+    }
+  }
+
+  onChanged(shardId: ShardId): void {
+    this.#lockWaits.forget(shardId);
+    this.#cleaner.update(shardId);
+    this.#expirer.update(shardId);
+    this.histories.wake(shardId);
+  }
+
+  onDropped(shardId: ShardId): void {
+    const parts = [this.splitter, this.#lockWaits, this.#cleaner, this.#expirer, this.#keeper];
+    for (const part of parts) part.forget(shardId);
+    this.histories.wake(shardId);
+  }
+
+  onWritten(operations: readonly WriteOperation[]): void {
+    this.reads.written(operations);
+  }
+
+  beforeStop(): Promise<void> {
+    return this.#expirer.saveClocks();
+  }
+
+  stop(error: MatrixError): void {
+    this.#cleaner.stop();
+    this.#expirer.stop();
+    this.histories.stop();
+    this.#lockWaits.stop(error);
+  }
+}

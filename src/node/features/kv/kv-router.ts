@@ -1,0 +1,266 @@
+// Implements `KvService` on the node that a client has called, by sending operations to leaders.
+
+import { bytesOf, hasLifetime, isUpdate, onlyResult } from '../../../lib/api/kv/batches.ts';
+import { checkIncrements, sessionWeightOf } from '../../../lib/api/kv/counters.ts';
+import type {
+  BatchEntry,
+  BatchResult,
+  CountResult,
+  GetResult,
+  Place,
+  ScanRequest,
+  ScanResult,
+  WriteResult,
+} from '../../../lib/api/kv/kv-types.ts';
+import type { LeaseId } from '../../../lib/api/kv/lease-id.ts';
+import { NATIVE_END, nativeRange } from '../../../lib/api/kv/native-range.ts';
+import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
+import { isEmptyRange, type KeyRange } from '../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import { MERGE_VERSION, TRANSACTION_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../lib/kernel/observer.ts';
+import type { Random } from '../../../lib/kernel/random.ts';
+import type { Attempts, SessionStamp } from '../../../lib/kernel/write-session.ts';
+import type { CallContext } from '../../core/routing/call-context.ts';
+import type { PlaceService, Router } from '../../core/routing/router.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { Leases } from './expiry/leases.ts';
+import { LeaseInspector } from './inspection/lease-inspector.ts';
+import { BATCH, DELETE, DELETE_RANGE, GET, PUT } from './keys/key-operations.ts';
+import { type RangeLimits, RangeRequests } from './keys/range-requests.ts';
+import type {
+  DeleteRequest,
+  GrantRequest,
+  KvContext,
+  KvService,
+  Lease,
+  LeaseKeys,
+  LeasePage,
+  ListLeasesRequest,
+  PutRequest,
+} from './kv-service.ts';
+import { SPLIT, type SplitOutcome } from './resizing/split-operation.ts';
+import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
+import { LockResolver } from './transactions/lock-resolver.ts';
+import { PriorityClock } from './transactions/priority-clock.ts';
+import { TRANSACT, type Unaddressed } from './transactions/transact-operation.ts';
+import type { TransactionContext } from './transactions/transaction-context.ts';
+import { type CommittedVersion, VersionGate } from './version-gate.ts';
+import { Watches } from './watch/watches.ts';
+
+export interface KvRouterOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly observer: Observer;
+  readonly router: Router;
+  /** The highest version that this node has learned. */
+  readonly clusterVersion: () => number;
+  readonly committedVersion: CommittedVersion;
+  /** Part of each watch token. */
+  readonly clusterId: string;
+  readonly rangeLimits?: RangeLimits;
+}
+
+const SMALL_REQUEST_BYTES = 1024;
+
+export class KvRouter implements KvService, PlaceService {
+  /** For the local leaders, which finish transactions and end leases. */
+  readonly resolver: LockResolver;
+  readonly leases: Leases;
+  readonly priority: PriorityClock;
+  readonly #router: Router;
+  readonly #ranges: RangeRequests;
+  readonly #inspector: LeaseInspector;
+  readonly #watches: Watches;
+  readonly #transactions: TransactionContext;
+  readonly #clusterVersion: () => number;
+  readonly #gate: VersionGate;
+
+  constructor(options: KvRouterOptions) {
+    const { clock, random, observer, router, clusterVersion, clusterId } = options;
+    const priority = new PriorityClock(clock);
+    const known = (key: Uint8Array): ShardMeta | undefined => router.known(key);
+    this.priority = priority;
+    this.#router = router;
+    this.#ranges = new RangeRequests(options);
+    this.#clusterVersion = clusterVersion;
+    this.#gate = new VersionGate(clock, clusterVersion, options.committedVersion);
+    this.#transactions = {
+      clock,
+      random,
+      observer,
+      priority,
+      known,
+      session: router.session,
+      send: (command, context) => router.attempts(TRANSACT, { command, priority }, context),
+    };
+    this.resolver = new LockResolver(this.#transactions);
+    this.leases = new Leases({
+      ...this.#transactions,
+      delete: (request, context) => this.#delete(request, context),
+      batch: (writes, context) =>
+        router.write((stamp) => this.#coordinator(writes, stamp, context), context),
+      scan: (request, context) => this.#ranges.scan(request, context),
+    });
+    this.#inspector = new LeaseInspector({ router, leases: this.leases });
+    this.#watches = new Watches({
+      clock,
+      random,
+      observer,
+      clusterId,
+      known: (key) => {
+        const shard = known(key);
+        return shard && nativeRange(shard);
+      },
+      find: (key, deadline) => router.find(key, deadline).then(nativeRange),
+      send: (operation, request, context, waitMs) =>
+        router.attempts(operation, request, { ...context, whenStalled: 'wait' }, waitMs).run(),
+    });
+  }
+
+  get(key: Uint8Array, context: CallContext): Promise<GetResult> {
+    const router = this.#router;
+    const { budget } = context;
+    const read = () => router.admit(() => router.attempts(GET, { key, budget }, context).run());
+    return budget?.run(read, context) ?? read();
+  }
+
+  put(request: PutRequest, context: CallContext): Promise<WriteResult> {
+    if (request.ttlMs !== undefined || request.lease !== undefined || request.keepTtl === true) {
+      return this.batch([{ type: 'put', ...request }], context).then(onlyResult);
+    }
+    const router = this.#router;
+    const call = withSize(context, request.value.length);
+    return router.admit(() =>
+      router.write(
+        (session) => router.attempts(PUT, { type: 'put', ...request, session }, call),
+        call,
+      ),
+    );
+  }
+
+  delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
+    return this.#router.admit(() => this.#delete(request, context));
+  }
+
+  batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
+    const call = withSize(context, bytesOf(writes));
+    const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
+      this.#clusterVersion() >= TRANSACTION_VERSION
+        ? this.#coordinator(writes, stamp, call)
+        : this.#router.attempts(BATCH, { type: 'batch', writes, session: stamp }, call);
+    const write = (): Promise<BatchResult> =>
+      this.#router.write(attemptsWith, call, sessionWeightOf(writes));
+    if (writes.some(isUpdate)) {
+      const written = this.#router.admit(() => this.#gate.run('update', call, write));
+      return written.then((result) => checkIncrements(writes, result));
+    }
+    if (writes.some(hasLifetime))
+      return this.#router.admit(() => this.#gate.run('lifetime', call, write));
+    const hasCheck = writes.some(({ type }) => type === 'check');
+    return this.#router.admit(() => (hasCheck ? this.#gate.run('check', call, write) : write()));
+  }
+
+  grant(request: GrantRequest, context: CallContext): Promise<Lease> {
+    return this.#leaseCall(context, () => this.leases.grant(request, context));
+  }
+
+  renew(id: LeaseId, context: CallContext): Promise<Lease> {
+    return this.#leaseCall(context, () => this.leases.renew(id, context));
+  }
+
+  revoke(id: LeaseId, context: KvContext): Promise<void> {
+    return this.#leaseCall(context, () => this.leases.revoke(id, context));
+  }
+
+  listLeases(request: ListLeasesRequest, context: CallContext): Promise<LeasePage> {
+    return this.#inspect(context, () => this.#inspector.list(request, context));
+  }
+
+  showLease(id: LeaseId, context: KvContext): Promise<LeaseKeys> {
+    return this.#inspect(context, () => this.#inspector.show(id, context));
+  }
+
+  /** Bypasses the limit on requests in flight, because the servers limit watchers separately. */
+  watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+    return this.#gate.run('watch', context, () => this.#watches.poll(request, context));
+  }
+
+  /** Ends all watches. */
+  close(): void {
+    this.#watches.close();
+  }
+
+  scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
+    const read = () => this.#router.admit(() => this.#ranges.scan(request, context));
+    return context.budget?.run(read, context) ?? read();
+  }
+
+  count(range: KeyRange, context: CallContext): Promise<CountResult> {
+    return this.#router.admit(() => this.#ranges.count(range, context));
+  }
+
+  async deleteRange(range: KeyRange, context: CallContext): Promise<CountResult> {
+    if (this.#clusterVersion() < MERGE_VERSION) {
+      throw new MatrixError('UNSUPPORTED', `This operation needs cluster version ${MERGE_VERSION}`);
+    }
+    if (isEmptyRange(range)) return { count: 0 };
+    const router = this.#router;
+    return await router.admit(() =>
+      router.write(
+        (session) => router.attempts(DELETE_RANGE, { range, session }, context),
+        context,
+      ),
+    );
+  }
+
+  async places(
+    { start, end, limit }: KeyRange & { readonly limit: number },
+    context: CallContext,
+  ): Promise<readonly Place[]> {
+    const native = { start, end: end.length === 0 ? NATIVE_END : end, limit };
+    const places = await this.#router.places(native, context);
+    return places.map((place) => ({ ...place, ...nativeRange(place) }));
+  }
+
+  split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
+    return this.#router.admit(() => this.#router.attempts(SPLIT, { key }, context).run());
+  }
+
+  /** For background jobs. It bypasses the limit on requests in flight. */
+  async propose(command: Unaddressed, context: CallContext): Promise<void> {
+    await this.#transactions.send(command, { ...context, whenStalled: 'wait' }).run();
+  }
+
+  #coordinator(
+    writes: readonly BatchEntry[],
+    stamp: SessionStamp,
+    call: CallContext,
+  ): BatchCoordinator {
+    const prune: BatchCall['prune'] = (lease, bindings) => this.leases.prune(lease, bindings, call);
+    return new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call, prune });
+  }
+
+  #leaseCall<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {
+    return this.#router.admit(() => this.#gate.run('lifetime', context, call));
+  }
+
+  #inspect<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {
+    const read = () => this.#router.admit(() => this.#gate.run('inspection', context, call));
+    return context.budget?.run(read, context) ?? read();
+  }
+
+  #delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
+    const router = this.#router;
+    return router.write(
+      (session) => router.attempts(DELETE, { type: 'delete', ...request, session }, context),
+      context,
+    );
+  }
+}
+
+/** Small requests are limited only by their number, which saves them the copy. */
+function withSize(context: CallContext, bytes: number): CallContext {
+  return bytes > SMALL_REQUEST_BYTES ? { ...context, bytes } : context;
+}

@@ -1,0 +1,121 @@
+// The commands that expire keys and manage leases, which need cluster version 6. They have no
+// session: a duplicate has no effect, or only extends a lease or leaves an empty one to expire.
+
+import type { LeaseId } from '../../../../../lib/api/kv/lease-id.ts';
+import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
+import { COMMAND_VERSION, readLeaseId, readTtl, writeLeaseId } from '../commands.ts';
+
+/** The end of a lease deletes the key if it still has this version. */
+export interface Binding {
+  readonly key: Uint8Array;
+  readonly version: number;
+}
+
+/** Stands for the version of a put that is not applied yet. */
+export const PENDING_VERSION = 0;
+
+interface Expiry {
+  /** Watchers learn that the keys have expired. It needs cluster version 10. */
+  readonly isMarked?: boolean;
+}
+
+export type LeaseCommand = { readonly generation: number } & (
+  | { readonly type: 'grant'; readonly key: Uint8Array; readonly ttlMs: number }
+  /** `drop` deletes an ended lease. */
+  | { readonly type: 'renew' | 'drop'; readonly lease: LeaseId }
+  /** Ends the lease only if its deadline has passed. */
+  | ({ readonly type: 'expire-lease'; readonly lease: LeaseId } & Expiry)
+  | {
+      readonly type: 'revoke';
+      readonly lease: LeaseId;
+      /** Not in the log. If there are any, the leader checks the lease's keys against them. */
+      readonly writablePrefixes?: readonly Uint8Array[];
+    }
+  /** Removes bindings whose keys have been deleted or written again. */
+  | { readonly type: 'prune'; readonly lease: LeaseId; readonly bindings: readonly Binding[] }
+);
+
+/** Deletes those of the keys whose deadline has passed and that are not locked. */
+export interface ExpireCommand extends Expiry {
+  readonly type: 'expire';
+  readonly generation: number;
+  readonly keys: readonly Uint8Array[];
+}
+
+export type ExpiryCommand = LeaseCommand | ExpireCommand;
+
+/** Must differ from the kinds of the other commands of a shard. */
+const KIND = 10;
+/** Added to the position of the type. */
+const MARKED = 0x80;
+/** The position in this list is stored, so new entries go at the end. */
+const TYPES: readonly ExpiryCommand['type'][] = [
+  'expire',
+  'grant',
+  'renew',
+  'revoke',
+  'expire-lease',
+  'prune',
+  'drop',
+];
+
+export function isExpiryCommand(command: { readonly type: string }): command is ExpiryCommand {
+  return (TYPES as readonly string[]).includes(command.type);
+}
+
+export function isEncodedExpiryCommand(bytes: Uint8Array): boolean {
+  return bytes[0] === COMMAND_VERSION && bytes[1] === KIND;
+}
+
+export function encodeExpiryCommand(command: ExpiryCommand): Uint8Array {
+  const mark = 'isMarked' in command && command.isMarked ? MARKED : 0;
+  const writer = new ByteWriter().u8(COMMAND_VERSION).u8(KIND);
+  writer.u8(TYPES.indexOf(command.type) + mark).u64(command.generation);
+  if (command.type === 'expire') for (const key of command.keys) writer.bytes(key);
+  else if (command.type === 'grant') writer.bytes(command.key).u64(command.ttlMs);
+  else writeLeaseId(writer, command.lease);
+  if (command.type === 'prune') writeBindings(writer, command.bindings);
+  return writer.finish();
+}
+
+/** Throws DecodeError. Keys are views of `bytes`. */
+export function decodeExpiryCommand(bytes: Uint8Array): ExpiryCommand {
+  const [, , code = -1] = bytes;
+  const type = isEncodedExpiryCommand(bytes) ? TYPES[code % MARKED] : undefined;
+  if (type === undefined) throw new DecodeError('Unknown expiry command');
+  const reader = new ByteReader(bytes, 3);
+  const command = readCommand(reader, type);
+  reader.end();
+  if (code < MARKED) return command;
+  if (command.type === 'expire' || command.type === 'expire-lease')
+    return { ...command, isMarked: true };
+  throw new DecodeError('Only an expiry can be marked');
+}
+
+function readCommand(reader: ByteReader, type: ExpiryCommand['type']): ExpiryCommand {
+  const generation = reader.u64();
+  switch (type) {
+    case 'expire': {
+      const keys = [reader.bytes()];
+      while (reader.remaining() > 0) keys.push(reader.bytes());
+      return { type, generation, keys };
+    }
+    case 'grant':
+      return { type, generation, key: reader.bytes(), ttlMs: readTtl(reader) };
+    case 'prune':
+      return { type, generation, lease: readLeaseId(reader), bindings: readBindings(reader) };
+    default:
+      return { type, generation, lease: readLeaseId(reader) };
+  }
+}
+
+export function writeBindings(writer: ByteWriter, bindings: readonly Binding[]): void {
+  for (const { key, version } of bindings) writer.bytes(key).u64(version);
+}
+
+/** Reads to the end. */
+export function readBindings(reader: ByteReader): readonly Binding[] {
+  const bindings: Binding[] = [];
+  while (reader.remaining() > 0) bindings.push({ key: reader.bytes(), version: reader.u64() });
+  return bindings;
+}

@@ -1,0 +1,43 @@
+// The kind of shard that holds the user's keys.
+
+import { writesValue } from '../../../../lib/api/kv/batches.ts';
+import { tryDecode } from '../../../../lib/kernel/byte-codec.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
+import {
+  dataRange,
+  historyRange,
+  leaseRange,
+  machineRange,
+  timerRange,
+} from '../../../core/storage/keys.ts';
+import { readTimestamped } from './expiry/shard-clock.ts';
+import { KvMachine } from './kv-machine.ts';
+import { decodeRestoreCommand, isRestoreCommand } from './restore/restore-commands.ts';
+import { decodeShardCommand, entriesOf } from './shard-command.ts';
+import { ValueMetadataCache } from './value-metadata-cache.ts';
+
+/** `clock` is the node's. Only a leader's timestamps depend on it. */
+export function kvKind(clock: Pick<Clock, 'now'>): ShardKind<KvMachine> {
+  const metadata = new ValueMetadataCache();
+  return {
+    create: (shardId, meta) => new KvMachine(shardId, meta, { metadata, clock }),
+    stateRanges: (meta) => [
+      machineRange(meta.id),
+      dataRange(meta),
+      timerRange(meta),
+      leaseRange(meta),
+      historyRange(meta.id),
+    ],
+    addsData,
+  };
+}
+
+/** The same commands that the leader admits as new data. */
+function addsData(stamped: Uint8Array): boolean {
+  const bytes = readTimestamped(stamped)?.command ?? stamped;
+  if (isRestoreCommand(bytes)) return tryDecode(bytes, decodeRestoreCommand)?.action === 'load';
+  const command = tryDecode(bytes, decodeShardCommand);
+  if (command === undefined || command.type === 'split') return false;
+  return command.type === 'grant' || entriesOf(command).some(writesValue);
+}

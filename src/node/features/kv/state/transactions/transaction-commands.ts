@@ -1,0 +1,193 @@
+// The commands of the two-phase commit, which need cluster version 5. `two-phase-commit.ts` applies
+// them.
+
+import {
+  BATCH_WRITES_MAX,
+  bytesOf,
+  haveOneLease,
+  leaseOf,
+} from '../../../../../lib/api/kv/batches.ts';
+import type { BatchEntry, BatchedResult } from '../../../../../lib/api/kv/kv-types.ts';
+import type { LeaseId } from '../../../../../lib/api/kv/lease-id.ts';
+import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
+import { equalBytes } from '../../../../../lib/kernel/bytes.ts';
+import {
+  COMMAND_VERSION,
+  encodeHeader,
+  encodeWrites,
+  readHeader,
+  readLeaseId,
+  readWrites,
+  type WriteHeader,
+  writeLeaseId,
+} from '../commands.ts';
+import { hasOutcome, readOutcome, writeOutcome } from '../updates/counter-codec.ts';
+import { readTransaction, type Transaction, writeTransaction } from './transaction.ts';
+
+/** Evaluates entries in a shard other than the primary, and locks their keys. */
+export interface PrepareCommand extends WriteHeader {
+  readonly type: 'prepare';
+  readonly transaction: Transaction;
+  readonly writes: readonly BatchEntry[];
+}
+
+/** Decides the batch in the primary, under the stamp of the client's call. */
+export interface CommitCommand extends WriteHeader {
+  readonly type: 'commit';
+  readonly transaction: Transaction;
+  /**
+   * The entries of the primary, in the order of the batch. The first has the primary key, unless
+   * the batch has a lease. Then that key is the lease's name, and there may be no entry.
+   */
+  readonly writes: readonly BatchEntry[];
+  /** All other entries, in the order of the batch. */
+  readonly prepared: readonly PreparedKey[];
+  /** The highest version counter of the other shards. */
+  readonly versionFloor: number;
+}
+
+export interface PreparedKey extends BatchedResult {
+  /** The index of the entry in the batch. */
+  readonly position: number;
+  readonly key: Uint8Array;
+  readonly isCheck: boolean;
+  readonly lease?: LeaseId;
+}
+
+/** These commands are idempotent, so they have no session. */
+export type CleanupCommand = {
+  readonly generation: number;
+  readonly transaction: Transaction;
+} /** In the primary: prevents the commit unless it has happened, and returns the outcome. */ & (
+  | { readonly type: 'abort' }
+  /** In the shard of `key`: executes the locked writes under `version`, or drops them. */
+  | { readonly type: 'resolve'; readonly key: Uint8Array; readonly version: number }
+  /** In the primary: deletes the commit record. */
+  | { readonly type: 'forget' }
+);
+
+export type TransactionCommand = PrepareCommand | CommitCommand | CleanupCommand;
+
+/** Must differ from the kinds of the other commands of a shard. */
+const KIND = 6;
+/** The position in this list is stored, so new entries go at the end. */
+const TYPES: readonly TransactionCommand['type'][] = [
+  'prepare',
+  'commit',
+  'abort',
+  'resolve',
+  'forget',
+];
+const ROLE = { write: 0, check: 1, leasedPut: 2, increment: 3 } as const;
+const OVERHEAD_BYTES = 256;
+/** Far beyond any real counter, and low enough that incrementing it stays exact. */
+const VERSION_MAX = Number.MAX_SAFE_INTEGER - 2 ** 40;
+
+export function isTransactionCommand(bytes: Uint8Array): boolean {
+  return bytes[0] === COMMAND_VERSION && bytes[1] === KIND;
+}
+
+export function encodeTransactionCommand(command: TransactionCommand): Uint8Array {
+  const writer = new ByteWriter(
+    OVERHEAD_BYTES + ('writes' in command ? bytesOf(command.writes) : 0),
+  );
+  writer.u8(COMMAND_VERSION).u8(KIND).u8(TYPES.indexOf(command.type));
+  writeTransaction(writer, command.transaction);
+  if ('writes' in command) {
+    encodeHeader(writer, command);
+    encodeWrites(writer, command.writes);
+  } else {
+    writer.u64(command.generation);
+  }
+  if (command.type === 'commit') writePrepared(writer.u64(command.versionFloor), command.prepared);
+  if (command.type === 'resolve') writer.bytes(command.key).u64(command.version);
+  return writer.finish();
+}
+
+/** Throws DecodeError. Keys and values are views of `bytes`. */
+export function decodeTransactionCommand(bytes: Uint8Array): TransactionCommand {
+  const type = isTransactionCommand(bytes) ? TYPES[bytes[2] ?? -1] : undefined;
+  if (type === undefined) throw new DecodeError('Unknown transaction command');
+  const reader = new ByteReader(bytes, 3);
+  const command = readCommand(reader, type);
+  reader.end();
+  return command;
+}
+
+function readCommand(reader: ByteReader, type: TransactionCommand['type']): TransactionCommand {
+  const transaction = readTransaction(reader);
+  if (type === 'abort' || type === 'forget') return { type, transaction, generation: reader.u64() };
+  if (type === 'resolve') {
+    const generation = reader.u64();
+    return { type, transaction, generation, key: reader.bytes(), version: readVersion(reader) };
+  }
+  const header = { transaction, ...readHeader(reader) };
+  if (type === 'prepare') return { type, ...header, writes: readWrites(reader) };
+  const writes = readWrites(reader, 0);
+  const versionFloor = readVersion(reader);
+  const prepared = readPrepared(reader, writes.length);
+  checkPrimary(transaction, { writes, prepared });
+  return { type, ...header, writes, versionFloor, prepared };
+}
+
+function checkPrimary(
+  { primaryKey }: Transaction,
+  { writes, prepared }: Pick<CommitCommand, 'writes' | 'prepared'>,
+): void {
+  const entries = [...writes, ...prepared];
+  if (!haveOneLease(entries)) throw new DecodeError('A batch must not name two leases');
+  const first = prepared[0]?.position === 0 ? undefined : writes[0]?.key;
+  const key = leaseOf(entries)?.name ?? first;
+  if (key === undefined || !equalBytes(key, primaryKey)) {
+    throw new DecodeError('The lease or first key of a commit must be the primary key');
+  }
+}
+
+function readVersion(reader: ByteReader): number {
+  const version = reader.u64();
+  if (version > VERSION_MAX) throw new DecodeError(`Version ${version} is too large`);
+  return version;
+}
+
+function writePrepared(writer: ByteWriter, prepared: readonly PreparedKey[]): void {
+  writer.u32(prepared.length);
+  for (const one of prepared) {
+    const { position, key, isCheck, lease, conditionHeld, existed, version } = one;
+    writer.u32(position).bytes(key);
+    if (hasOutcome(one)) writeOutcome(writer.u8(ROLE.increment), one);
+    else if (lease === undefined) writer.u8(isCheck ? ROLE.check : ROLE.write);
+    else writeLeaseId(writer.u8(ROLE.leasedPut), lease);
+    writer.bool(conditionHeld).bool(existed).u64(version);
+  }
+}
+
+function readRole(
+  reader: ByteReader,
+): Pick<PreparedKey, 'isCheck' | 'lease' | 'value' | 'failure'> {
+  const role = reader.u8();
+  if (role === ROLE.leasedPut) return { isCheck: false, lease: readLeaseId(reader) };
+  if (role === ROLE.increment) return { isCheck: false, ...readOutcome(reader) };
+  return { isCheck: role !== ROLE.write };
+}
+
+function readPrepared(reader: ByteReader, ownEntries: number): readonly PreparedKey[] {
+  const count = reader.u32();
+  const total = ownEntries + count;
+  if (total > BATCH_WRITES_MAX) throw new DecodeError(`A batch cannot have ${total} entries`);
+  const prepared: PreparedKey[] = [];
+  while (prepared.length < count) {
+    const position = reader.u32();
+    if (position <= (prepared.at(-1)?.position ?? -1) || position >= total) {
+      throw new DecodeError(`Position ${position} of a prepared key is out of order`);
+    }
+    prepared.push({
+      position,
+      key: reader.bytes(),
+      ...readRole(reader),
+      conditionHeld: reader.bool(),
+      existed: reader.bool(),
+      version: reader.u64(),
+    });
+  }
+  return prepared;
+}

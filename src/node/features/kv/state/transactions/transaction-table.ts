@@ -1,0 +1,185 @@
+// The locks and commit records of one shard. They are replicated state, like its values.
+//
+// Invariants: a key has at most one lock, and every locked key and primary key is in the shard.
+
+import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
+import {
+  compareBytes,
+  equalBytes,
+  type KeyRange,
+  rangeContains,
+} from '../../../../../lib/kernel/bytes.ts';
+import { BytesMap } from '../../../../../lib/kernel/bytes-map.ts';
+import type { ShardId } from '../../../../../lib/kernel/ids.ts';
+import type { ShardMeta } from '../../../../core/shard/model/shard-meta.ts';
+import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
+import type { EngineEntry } from '../../../../core/storage/engine.ts';
+import type { CommitRecord, Locks, Transaction } from './transaction.ts';
+import { COMMITS, LOCKS, TransactionRecords } from './transaction-records.ts';
+
+export interface Lock {
+  readonly transaction: Transaction;
+  readonly write: BatchEntry;
+}
+
+/** Separate limits for locks and for commit records. The last record may exceed the size. */
+export const TRANSACTIONS_MAX = 4096;
+export const TRANSACTION_BYTES_MAX = 16 * 1024 * 1024;
+
+export class TransactionTable {
+  readonly #locks: TransactionRecords<Locks>;
+  readonly #commits: TransactionRecords<CommitRecord>;
+  readonly #byKey = new BytesMap<Lock>();
+  #hasChanged = false;
+
+  constructor(shardId: ShardId) {
+    this.#locks = new TransactionRecords(shardId, LOCKS);
+    this.#commits = new TransactionRecords(shardId, COMMITS);
+  }
+
+  isFull(kind: 'locks' | 'commits'): boolean {
+    const { size, bytes } = kind === 'locks' ? this.#locks : this.#commits;
+    return size >= TRANSACTIONS_MAX || bytes >= TRANSACTION_BYTES_MAX;
+  }
+
+  get lockUsage(): { readonly count: number; readonly bytes: number } {
+    return { count: this.#locks.size, bytes: this.#locks.bytes };
+  }
+
+  allLocks(): readonly Locks[] {
+    return this.#locks.all();
+  }
+
+  allCommits(): readonly CommitRecord[] {
+    return this.#commits.all();
+  }
+
+  locksOf(transaction: Transaction): Locks | undefined {
+    return this.#locks.get(transaction);
+  }
+
+  commitOf(transaction: Transaction): CommitRecord | undefined {
+    return this.#commits.get(transaction);
+  }
+
+  isLocked(key: Uint8Array): boolean {
+    return this.#byKey.get(key) !== undefined;
+  }
+
+  /** The locks on these keys, except those of `own`. Undefined if there are none. */
+  conflictsOf(
+    writes: readonly Pick<BatchEntry, 'key'>[],
+    own: Transaction | undefined,
+  ): readonly Lock[] | undefined {
+    let conflicts: Lock[] | undefined;
+    for (const { key } of writes) {
+      const lock = this.#byKey.get(key);
+      if (lock === undefined) continue;
+      if (own !== undefined && equalBytes(own.id, lock.transaction.id)) continue;
+      conflicts ??= [];
+      conflicts.push(lock);
+    }
+    return conflicts;
+  }
+
+  /** The lock for which a read must wait. A check changes nothing, so it blocks no read. */
+  writeLockOn(key: Uint8Array): Lock | undefined {
+    const lock = this.#byKey.get(key);
+    return lock?.write.type === 'check' ? undefined : lock;
+  }
+
+  /** Like `writeLockOn`, for the first such key that a scan would reach. */
+  firstWriteLockIn(range: KeyRange, isReverse: boolean): Lock | undefined {
+    const sign = isReverse ? -1 : 1;
+    let first: Lock | undefined;
+    for (const lock of this.#byKey.values()) {
+      const { type, key } = lock.write;
+      if (type === 'check' || !rangeContains(range, key)) continue;
+      if (first === undefined || sign * compareBytes(key, first.write.key) < 0) first = lock;
+    }
+    return first;
+  }
+
+  /** Whether a record was added or deleted since the last call. */
+  takeChanged(): boolean {
+    const hasChanged = this.#hasChanged;
+    this.#hasChanged = false;
+    return hasChanged;
+  }
+
+  /** Adds to the locks that the transaction has. The keys must be free of other locks. */
+  lock({ transaction, writes }: Locks): void {
+    const added = writes.filter(({ key }) => !this.isLocked(key));
+    const held = this.unlock(transaction)?.writes ?? [];
+    this.#index(this.#locks.set({ transaction, writes: [...held, ...added] }));
+    this.#hasChanged = true;
+  }
+
+  /** Returns the locks that were released. */
+  unlock(transaction: Transaction): Locks | undefined {
+    const locks = this.#locks.get(transaction);
+    if (locks === undefined) return undefined;
+    for (const { key } of locks.writes) this.#byKey.delete(key);
+    this.#locks.delete(transaction);
+    this.#hasChanged = true;
+    return locks;
+  }
+
+  addCommit(record: CommitRecord): void {
+    this.#commits.set(record);
+    this.#hasChanged = true;
+  }
+
+  forget(transaction: Transaction): void {
+    this.#commits.delete(transaction);
+    this.#hasChanged = true;
+  }
+
+  /** Writes the share of a shard that is split off: locks by key, commits by primary key. */
+  copyTo(part: ShardMeta, batch: ApplyBatch): void {
+    for (const locks of this.allLocks()) {
+      const share = clip(locks, part);
+      if (share.writes.length > 0) this.#locks.putInto(part.id, share, batch);
+    }
+    for (const record of this.allCommits()) {
+      if (isPrimaryOf(part, record)) this.#commits.putInto(part.id, record, batch);
+    }
+  }
+
+  /** Drops what a split has given to other shards. */
+  keepOnly(range: KeyRange): void {
+    for (const locks of this.allLocks()) {
+      const share = clip(locks, range);
+      this.unlock(locks.transaction);
+      if (share.writes.length > 0) this.lock(share);
+    }
+    for (const record of this.allCommits()) {
+      if (!isPrimaryOf(range, record)) this.forget(record.transaction);
+    }
+  }
+
+  /** Takes all records of the shard's state machine. Throws CorruptRecordError. */
+  load(records: readonly EngineEntry[]): void {
+    this.#locks.load(records);
+    this.#commits.load(records);
+    this.#byKey.clear();
+    for (const locks of this.allLocks()) this.#index(locks);
+  }
+
+  flush(batch: ApplyBatch): void {
+    this.#locks.flush(batch);
+    this.#commits.flush(batch);
+  }
+
+  #index({ transaction, writes }: Locks): void {
+    for (const write of writes) this.#byKey.set(write.key, { transaction, write });
+  }
+}
+
+function clip({ transaction, writes }: Locks, range: KeyRange): Locks {
+  return { transaction, writes: writes.filter(({ key }) => rangeContains(range, key)) };
+}
+
+function isPrimaryOf(range: KeyRange, { transaction }: CommitRecord): boolean {
+  return rangeContains(range, transaction.primaryKey);
+}

@@ -1,0 +1,171 @@
+// The node's service for administrators and the operator, independent of HTTP.
+
+import type { CallContext } from '../../core/routing/call-context.ts';
+import type { Epoch, ReplicaDescriptor } from '../../core/shard/model/shard-meta.ts';
+import type { SplitOutcome } from '../../features/kv/resizing/split-operation.ts';
+import type { ClusterEvent, EventQuery } from '../../prophet/events/event-log.ts';
+import type {
+  ClusterStatus,
+  LoadReport,
+  SafetyResponse,
+  StoreStatus,
+} from '../../prophet/protocol.ts';
+
+export interface ShardView {
+  readonly id: number;
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+  readonly epoch: Epoch;
+  readonly replicas: readonly ReplicaDescriptor[];
+  /** The leader's store, or 0 if it is unknown. */
+  readonly leaderStoreId: number;
+  readonly sizeBytes: number;
+  readonly keys: number;
+  /** Absent for a shard without recent requests, and in a list of local replicas. */
+  readonly load?: Omit<LoadReport, 'shardId'> | undefined;
+}
+
+export interface ShardQuery {
+  readonly isLocal: boolean;
+  /** Starts with the shard that holds this key. Defaults to the first shard. */
+  readonly start?: Uint8Array | undefined;
+  /** Defaults to no limit. */
+  readonly limit?: number | undefined;
+}
+
+export type StoreView = Omit<StoreStatus, 'isProphetMember'>;
+
+export interface SafetyView extends SafetyResponse {
+  readonly storeId: number;
+}
+
+export interface ClusterView extends ClusterStatus {
+  /** The release of the responding node. */
+  readonly version: string;
+  readonly prophet: {
+    /** The node name of Prophet's leader, or '' if it is unknown. */
+    readonly leader: string;
+    readonly term: number;
+    readonly members: readonly MemberView[];
+  };
+}
+
+export interface MemberView {
+  readonly name: string;
+  readonly address: string;
+  /** The member's replica id in Prophet's group. A replacement gets a new one. */
+  readonly id: number;
+  /** `pending`: added, but its node has not joined yet. `leaving`: its removal is in progress. */
+  readonly state: 'voter' | 'learner' | 'pending' | 'leaving';
+  /** True if the member responds to Prophet's leader. Absent if the leader has no information. */
+  readonly isUp?: boolean;
+  /** True if the member responds and lacks at most the latest entries. */
+  readonly isCaughtUp?: boolean;
+}
+
+export type MemberChange = {
+  readonly name: string;
+  /** Confirms that the founders are configured with `--join`, although they started without it. */
+  readonly isForced?: boolean | undefined;
+} & (
+  | { readonly action: 'add'; readonly address: string }
+  | {
+      readonly action: 'remove' | 'replace';
+      /** The change is a no-op if the name now has a different id. Defaults to the current id. */
+      readonly id?: number | undefined;
+    }
+);
+
+export interface EventsView {
+  /** Oldest first. */
+  readonly events: readonly ClusterEvent[];
+  /** The Prophet members whose events are missing. */
+  readonly unreachable: readonly string[];
+}
+
+/** The key-value requests that clients have sent to one node since it started. */
+export interface NodeStats {
+  readonly name: string;
+  readonly uptimeMs: number;
+  readonly reads: RequestTotals;
+  readonly writes: RequestTotals;
+}
+
+export interface RequestTotals {
+  readonly requests: number;
+  /** The requests that failed through no fault of the client. */
+  readonly errors: number;
+  /**
+   * The number of requests in each latency bucket, and finally those above the last bound. It omits
+   * the requests that were rejected on arrival.
+   */
+  readonly latency: readonly number[];
+}
+
+export interface ClusterStats {
+  readonly nodes: readonly NodeStats[];
+  /** The nodes that did not respond, or that run a release without statistics. */
+  readonly unreachable: readonly string[];
+}
+
+export interface Health {
+  /**
+   * The result of /livez: the event loop runs and no storage error has occurred. It never depends
+   * on other nodes.
+   */
+  readonly isLive: boolean;
+  /**
+   * The result of /readyz: the replicas are open, the store is registered and not draining, the
+   * Prophet member has joined its group, the disk has space for deletes, and the node is not
+   * shutting down. It does not depend on Prophet's quorum.
+   */
+  readonly isReady: boolean;
+  readonly checks: readonly HealthCheck[];
+  /** Absent with `--tls off`. */
+  readonly tls?: TlsHealth | undefined;
+  readonly isAuthEnabled?: boolean;
+}
+
+export interface TlsHealth {
+  readonly mode: 'prefer' | 'require';
+  /** When the node's certificate expires, in milliseconds since 1970. */
+  readonly notAfter: number;
+  /** The SHA-256 fingerprint of the node's certificate. */
+  readonly fingerprint: string;
+  /** The SHA-256 fingerprints of the certificates in ca.crt. */
+  readonly authorities: readonly string[];
+  readonly warning?: string;
+}
+
+export interface HealthCheck {
+  readonly name: string;
+  /** Why the check fails, or '' if it passes. */
+  readonly problem: string;
+  /** A problem that is worth reporting but does not fail the check. */
+  readonly warning?: string;
+}
+
+export interface AdminService {
+  /** This node's store id, or 0 before it has one. */
+  readonly storeId: number;
+  /** The shards that Prophet knows, or with `isLocal` the replicas on this node, in key order. */
+  shards(query: ShardQuery, context: CallContext): Promise<readonly ShardView[]>;
+  stores(context: CallContext): Promise<readonly StoreView[]>;
+  cluster(context: CallContext): Promise<ClusterView>;
+  events(query: EventQuery, context: CallContext): Promise<EventsView>;
+  stats(): Promise<ClusterStats>;
+  health(): Health;
+  safety(storeId: number, context: CallContext): Promise<SafetyView>;
+  /** Starts moving all replicas off the store. Rejects if that could never finish (lesson 11). */
+  drain(storeId: number, context: CallContext): Promise<void>;
+  cancelDrain(storeId: number, context: CallContext): Promise<void>;
+  /** Resolves when Prophet has accepted the change; `cluster` shows its progress. */
+  changeMember(change: MemberChange, context: CallContext): Promise<void>;
+  /** Splits the shard that holds the key, so that a shard starts at the key. Idempotent. */
+  split(key: Uint8Array, context: CallContext): Promise<SplitOutcome>;
+  /** Transfers the shard's leadership to its replica on the given store. */
+  transferLeader(
+    request: { readonly shardId: number; readonly storeId: number },
+    context: CallContext,
+  ): Promise<void>;
+}

@@ -1,0 +1,104 @@
+// Asks nodes directly whether they check credentials, and which revision of the policy they use.
+// After a change, the same call makes them load the new revision first.
+
+import type { AuthStatus, NodeAuthStatus } from '../../../lib/auth/policy-service.ts';
+import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
+import { AUTH_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
+import type { MemberAddress } from '../../../lib/kernel/cluster/membership.ts';
+import { PROPHET_SHARD } from '../../../lib/kernel/ids.ts';
+import type { PeerResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import { collect, type FanOutOptions } from '../../core/routing/fan-out.ts';
+import type { TlsHealth } from '../admin/admin-service.ts';
+import type { PolicyCache } from './policy-cache.ts';
+
+export interface AuthReportsOptions extends FanOutOptions {
+  readonly clock: Clock;
+  /** Undefined without `--auth`. */
+  readonly cache: PolicyCache | undefined;
+  readonly tlsMode: NodeAuthStatus['tlsMode'];
+  readonly isUnprotected: boolean;
+  /** Absent with `--tls off`. */
+  readonly tlsHealth?: (() => TlsHealth) | undefined;
+}
+
+export interface AuthQuery {
+  /** A node with `--auth` tries to load this revision before it responds. */
+  readonly minRevision: number;
+  readonly deadline: number;
+}
+
+const TLS_MODES = ['off', 'prefer', 'require'] as const;
+/** Every release responds to this call. */
+const VERSION_PROBE = { case: 'probeReplica', value: { shardId: PROPHET_SHARD } } as const;
+
+export class AuthReports {
+  readonly #options: AuthReportsOptions;
+
+  constructor(options: AuthReportsOptions) {
+    this.#options = options;
+  }
+
+  /** This node's report. Resolves by the deadline. */
+  async local({ minRevision, deadline }: AuthQuery): Promise<NodeAuthStatus> {
+    const { clock, cache, nodeName: name, tlsMode, isUnprotected } = this.#options;
+    if (cache !== undefined) {
+      const settled = new AbortController();
+      const timeout = sleep(clock, Math.max(0, deadline - clock.now()), settled.signal);
+      await Promise.race([cache.catchUp(minRevision), timeout]).finally(() => settled.abort());
+    }
+    const revision = cache?.policy?.revision;
+    const warning = warningField(this.#options.tlsHealth?.().warning);
+    return { name, authEnabled: cache !== undefined, tlsMode, isUnprotected, revision, ...warning };
+  }
+
+  /** The reports of this node and the given ones, sorted by name. */
+  async collect(
+    nodes: readonly MemberAddress[],
+    query: AuthQuery,
+  ): Promise<Omit<AuthStatus, 'revision'>> {
+    const { minRevision, deadline } = query;
+    const request = { case: 'authStatus', value: { minRevision } } as const;
+    const [own, others] = await Promise.all([
+      this.local(query),
+      collect(this.#options, { nodes, request, deadline, read: readReport }),
+    ]);
+    // A rejected handshake is UNSUPPORTED too, so only a second call proves an older release.
+    const probe = { nodes: others.unsupported, request: VERSION_PROBE, deadline, read: readOlder };
+    const { reports: older } = await collect(this.#options, probe);
+    return {
+      nodes: [own, ...others.reports, ...older].sort((a, b) => (a.name < b.name ? -1 : 1)),
+      unreachable: others.unreachable.filter((name) => !older.some((node) => node.name === name)),
+    };
+  }
+}
+
+function readOlder(
+  response: PeerResponse['response'],
+  { name }: MemberAddress,
+): NodeAuthStatus | undefined {
+  const isOlder =
+    response.case === 'probeReplica' && response.value.supportedVersion < AUTH_VERSION;
+  if (!isOlder) return undefined;
+  return {
+    name,
+    authEnabled: false,
+    tlsMode: 'unknown',
+    isUnprotected: false,
+    revision: undefined,
+  };
+}
+
+function readReport(
+  response: PeerResponse['response'],
+  { name }: MemberAddress,
+): NodeAuthStatus | undefined {
+  // Another node may have taken over the address.
+  if (response.case !== 'authStatus' || response.value.name !== name) return undefined;
+  const { authEnabled, isUnprotected, revision, tlsWarning } = response.value;
+  const tlsMode = TLS_MODES.find((mode) => mode === response.value.tlsMode) ?? 'unknown';
+  return { name, authEnabled, tlsMode, isUnprotected, revision, ...warningField(tlsWarning) };
+}
+
+function warningField(tlsWarning = ''): Pick<NodeAuthStatus, 'tlsWarning'> {
+  return tlsWarning === '' ? {} : { tlsWarning };
+}

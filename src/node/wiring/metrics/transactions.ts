@@ -1,0 +1,22 @@
+// The metrics of batches across shards.
+
+import type { MetricTable } from '../../../lib/telemetry/metric-table.ts';
+import { SECONDS } from './buckets.ts';
+
+export const TRANSACTION_METRICS: MetricTable = {
+  matrixkv_transactions_total: {
+    type: 'counter',
+    help: 'Attempts to commit a batch across shards that this node coordinated, by result. A rejected one had a failed condition. The node repeats an aborted one.',
+    labels: { result: ['committed', 'rejected', 'aborted', 'failed'] },
+  },
+  matrixkv_lock_wait_seconds: {
+    type: 'histogram',
+    help: 'Time that a read or write waited at this store for a key that a transaction had locked.',
+    buckets: SECONDS,
+  },
+  matrixkv_lock_aborts_total: {
+    type: 'counter',
+    help: 'Transactions that this store tried to abort, because an older one needed their keys or because their locks timed out.',
+    labels: { reason: ['conflict', 'timeout'] },
+  },
+};

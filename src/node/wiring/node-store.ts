@@ -1,0 +1,130 @@
+// A node's store, connected to the network and to the watch on its disk.
+
+import { sleep } from '../../lib/kernel/clock.ts';
+import { DEFAULT_DISK_THRESHOLDS, type DiskLevel } from '../../lib/kernel/cluster/disk-level.ts';
+import { PROPHET_SHARD } from '../../lib/kernel/ids.ts';
+import { fork } from '../../lib/kernel/random.ts';
+import type { ReplicaDescriptor } from '../core/shard/model/shard-meta.ts';
+import type { KindOf } from '../core/shard/model/state-machine.ts';
+import type { StoreListener } from '../core/store/local-store.ts';
+import { Store } from '../core/store/store.ts';
+import { DiskWatch } from '../integrity/disk/disk-watch.ts';
+import type { AddressBook } from '../prophet/client/address-book.ts';
+import type { StoreStats } from '../prophet/client/prophet-link.ts';
+import type { NodeConfig } from './node-config.ts';
+import type { NodePorts } from './node-ports.ts';
+
+export interface NodeStoreOptions {
+  readonly ports: NodePorts;
+  readonly config: NodeConfig;
+  readonly kindOf: KindOf;
+  readonly addressBook: AddressBook;
+  readonly listener: StoreListener;
+  readonly onDiskLevel: () => void;
+}
+
+/**
+ * Heartbeat 150 ms, election 1 to 2 s (ADR 0009). An idle shard hibernates after 3 s (ADR 0018).
+ */
+const TIMING = {
+  tickMs: 50,
+  heartbeatTicks: 3,
+  electionTicks: 20,
+  quietTicks: 60,
+  skipsCommitBroadcast: true,
+  hasThriftyReads: true,
+};
+/** How long a stopping node waits for its leadership transfers. */
+const HANDOVER_MS = 1500;
+const HANDOVER_STEP_MS = 25;
+/**
+ * How long a node that is out of space keeps writing, so that it can report the reason to Prophet.
+ */
+const FINAL_REPORT_MS = 300;
+
+export class NodeStore {
+  readonly disk: DiskWatch;
+  readonly store: Store;
+  readonly #options: NodeStoreOptions;
+
+  constructor(options: NodeStoreOptions) {
+    const { ports, config } = options;
+    this.#options = options;
+    this.disk = new DiskWatch({
+      ...ports,
+      ballastBytes: config.ballastBytes,
+      thresholds: config.diskThresholds ?? DEFAULT_DISK_THRESHOLDS,
+      onLevel: (level) => this.#diskIsAt(level),
+      onOutOfSpace: (isOut) => this.#diskIsOutOfSpace(isOut),
+      pendingBytes: () => this.store.pendingBytes(),
+    });
+    this.store = new Store({
+      ...ports,
+      random: fork(ports.random),
+      timing: { ...TIMING, quietTicks: config.quietTicks ?? TIMING.quietTicks },
+      limits: config.replicaLimits ?? {},
+      kindOf: options.kindOf,
+      runsProphet: config.roles.isProphet,
+      onBulkBytes: ports.onRestoredBytes,
+      space: this.disk.account,
+      listener: options.listener,
+      send: (envelope) => {
+        const address = this.#addressOf(envelope.shardId, envelope.to);
+        if (address !== undefined) ports.transport.send(address, envelope);
+      },
+      streamSnapshot: async ({ shardId, replica }, snapshot) => {
+        const address = this.#addressOf(shardId, replica);
+        if (address === undefined) throw new Error(`Store ${replica.storeId} has no address yet`);
+        await ports.transport.sendSnapshot(address, { toStoreId: replica.storeId, ...snapshot });
+      },
+    });
+  }
+
+  peerLost(address: string): void {
+    this.store.peerLost((shardId, peer) => this.#addressOf(shardId, peer) === address);
+  }
+
+  /** Transfers all leaderships, and waits for that briefly. */
+  async handOver(): Promise<void> {
+    const { clock } = this.#options.ports;
+    const deadline = clock.now() + HANDOVER_MS;
+    const handed = this.store.transferLeaders();
+    while (handed.some((replica) => replica.isLeader) && clock.now() < deadline) {
+      await sleep(clock, HANDOVER_STEP_MS);
+    }
+  }
+
+  measure(): StoreStats {
+    const { sending, receiving } = this.store.snapshots;
+    const { space, level } = this.disk;
+    const snapshots = { snapshotsSending: sending, snapshotsReceiving: receiving };
+    return { ...space, diskLevel: level, ...snapshots };
+  }
+
+  #diskIsAt(level: DiskLevel): void {
+    this.store.diskIsAt(level);
+    this.#options.onDiskLevel();
+    if (level === 'exhausted') this.handOver().catch(this.#options.listener.onFatal);
+  }
+
+  #diskIsOutOfSpace(isOut: boolean): void {
+    if (isOut) this.#stopWriting().catch(this.#options.listener.onFatal);
+    else this.store.resume();
+  }
+
+  /** Notifies Prophet, transfers leaderships, and stops writing before a write can hit ENOSPC. */
+  async #stopWriting(): Promise<void> {
+    await Promise.all([this.handOver(), sleep(this.#options.ports.clock, FINAL_REPORT_MS)]);
+    if (this.disk.isOutOfSpace) this.store.hold();
+  }
+
+  /** Members of Prophet's group are found by their replica id, all others by their store. */
+  #addressOf(
+    shardId: number,
+    replica: Pick<ReplicaDescriptor, 'replicaId' | 'storeId'>,
+  ): string | undefined {
+    if (shardId === PROPHET_SHARD)
+      return this.#options.addressBook.memberAddress(replica.replicaId);
+    return this.#options.addressBook.addressOf(replica.storeId);
+  }
+}

@@ -1,0 +1,219 @@
+// The node program: opens the real storage and network, builds the node, and serves until a
+// shutdown is requested. main.ts provides the process around it.
+
+import { performance } from 'node:perf_hooks';
+import { SystemClock } from '../../lib/kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
+import type { Metrics } from '../../lib/kernel/observer.ts';
+import { formatHostPort, formatSize } from '../../lib/kernel/quantity.ts';
+import { SystemRandom } from '../../lib/kernel/random.ts';
+import { readVersion } from '../../lib/telemetry/version.ts';
+import {
+  ANONYMOUS_LIMITS,
+  AnonymousConnections,
+} from '../../lib/wire/tcp/anonymous-connections.ts';
+import { paceRestoreCollection } from '../core/storage/buffer-garbage.ts';
+import { storeLimitsFor } from '../core/store/space/limits.ts';
+import { NodeTransport } from '../core/transport/node-transport.ts';
+import { TcpWire } from '../core/transport/tcp-wire.ts';
+import { addEtcdServices } from '../features/etcd/server/grpc-services.ts';
+import { gatewayRoutes } from '../features/etcd/server/json-gateway.ts';
+import { CallOpener } from '../features/etcd/server/open-call.ts';
+import { addKvService, type KvServiceHandle } from '../server/grpc/grpc-server.ts';
+import { type HttpServer, startHttpServer } from '../server/http/http-server.ts';
+import { OpenConnections } from '../server/http/open-connections.ts';
+import { budgetMemoryBytes, type ServerLimits, serverLimits } from '../server/limits.ts';
+import type { MetricsText } from '../server/routes/health-routes.ts';
+import type { NodeTls } from '../server/tls/node-tls.ts';
+import { anyAddressOf } from './config/any-address.ts';
+import type { Config } from './config/config.ts';
+import { checkVolume, openDataDirectory } from './data-directory.ts';
+import { build, type Node } from './node.ts';
+import type { NodeConfig } from './node-config.ts';
+import { type NodeSecurity, openSecurity, type SecurityPorts } from './node-security.ts';
+import type { NodeObserver } from './observer.ts';
+
+const UNPROTECTED =
+  'anyone who can reach this node can read, write and administer the cluster: set --auth, or acknowledge this with --unprotected';
+
+/** The process that the node runs in. */
+export interface Host {
+  /** The limit on open files, including sockets; Infinity if there is none. */
+  readonly openFilesMax: number;
+  /** The memory limit of its cgroup; undefined if it has none. */
+  readonly memoryBytesMax?: number | undefined;
+  readonly v8Version?: string;
+  /** Prints the reason and exits the process. */
+  readonly die: (error: unknown, exitCode?: number) => never;
+  /** Reports that the storage is open. Until then, a stop request exits the process immediately. */
+  readonly hasOpened: () => void;
+  readonly stopWanted: Promise<void>;
+  /** Calls the listener at every SIGHUP. */
+  readonly onReloadWanted: (listener: () => void) => void;
+}
+
+/** Resolves after a graceful shutdown. */
+export async function runNode(
+  config: Config,
+  { observed, host }: { readonly observed: NodeObserver; readonly host: Host },
+): Promise<void> {
+  const clock = new SystemClock();
+  const random = new SystemRandom();
+  const { observer } = observed;
+  const onFatal = (error: unknown): void => {
+    observer.log.error({ error }, 'Fatal error; the node is exiting');
+    host.die(error);
+  };
+  let node: Node | undefined;
+  const security = await startSecurity(config, {
+    clock,
+    observer,
+    host,
+    onPlaintextCredentials: (socket, header) => node?.access.auditExposure(socket, header),
+  });
+  const { tls, verifiers } = security ?? {};
+  await checkVolume(config).catch((error: unknown) => host.die(error, NODE_EXIT_CODES.usage));
+  const opening = { clock, random, observer, v8Version: host.v8Version, onFailure: onFatal };
+  const { engine, diskSpace, ballast, capacityBytes, isUpgraded } = await openDataDirectory(
+    config,
+    opening,
+  );
+  host.hasOpened();
+  const memoryBytes = config.memoryBytes ?? host.memoryBytesMax;
+  const limits = serverLimits({ ...config, memoryBytes });
+  let grpc: readonly KvServiceHandle[] = [];
+  const { etcdListen = [] } = config;
+  const boundKeyspaces = new Map(
+    etcdListen.flatMap(({ port, keyspace }) => (keyspace === undefined ? [] : [[port, keyspace]])),
+  );
+  const wire = new TcpWire({
+    clock,
+    security: tls,
+    anonymous: config.auth && new AnonymousConnections(clock, ANONYMOUS_LIMITS),
+    addServices: (server) => {
+      if (node === undefined) return;
+      const services = { ...node, clock, observer, limits };
+      const etcd = { ...services, methods: node.etcd.methods, boundKeyspaces };
+      grpc = [addKvService(server, services), addEtcdServices(server, etcd)];
+    },
+  });
+  const transport = new NodeTransport({
+    wire,
+    clock,
+    random,
+    observer,
+    clusterId: config.clusterId,
+    listenAddress: formatHostPort(await anyAddressOf(config.listen)),
+    address: config.advertise,
+    prophetMembers: config.prophetMembers,
+  });
+  const onRestoredBytes = paceRestoreCollection(host.v8Version ?? '');
+  const ports = { clock, random, observer, engine, transport, diskSpace, ballast, onFatal };
+  const replicaLimits = { ...storeLimitsFor(capacityBytes), ...config.replicaLimits };
+  const tlsMode = config.tls?.mode ?? 'off';
+  const version = await readVersion();
+  publishIdentity(observer.metrics, { version, roles: config.roles });
+  node = await build(
+    {
+      ...ports,
+      onRestoredBytes,
+      busyMs: () => performance.eventLoopUtilization().active,
+      verifiers,
+      auditLog: observed.auditLog,
+      tlsHealth: tls && (() => tls.health()),
+    },
+    { ...config, replicaLimits, isUpgraded, memoryBytes, version, tlsMode },
+  );
+  const openConnections = new OpenConnections({ ...host, clock, observer });
+  await node.start();
+  const opener = new CallOpener({ access: node.access, boundKeyspaces });
+  const http = await startHttpServer({
+    ...(await anyAddressOf(config.http)),
+    extraAddresses: await Promise.all(etcdListen.map((address) => anyAddressOf(address))),
+    httpAdvertise: config.httpAdvertise,
+    httpNames: config.httpNames ?? [],
+    ...node,
+    keyspaces: node.etcd.keyspaces,
+    clock,
+    observer,
+    limits,
+    metricsText: () => metricsOf(observed, { node, tls }),
+    detect: tls?.detectOnClientPort,
+    openConnections,
+    extraRoutes: gatewayRoutes({ ...node.etcd, admin: node.admin, opener, clock, observer }),
+    acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
+  });
+  const addresses = { http: config.httpAdvertise, peers: config.advertise, tls: config.tls?.mode };
+  observer.log.info({ ...addresses, ...describeBudget(memoryBytes, limits) }, 'Node has started');
+  await host.stopWanted;
+  observer.log.info({}, 'Node is stopping');
+  await stopServing({ node, http, grpc });
+  await engine.close();
+  openConnections.close();
+  security?.close();
+  observed.close();
+  observer.log.info({}, 'Node has stopped');
+}
+
+/** Runs before the data directory is opened, so that invalid files leave no trace. */
+async function startSecurity(
+  config: Config,
+  { host, ...ports }: SecurityPorts & { readonly host: Host },
+): Promise<NodeSecurity | undefined> {
+  const security = await openSecurity(config, ports).catch((error: unknown) =>
+    host.die(error, NODE_EXIT_CODES.usage),
+  );
+  if (security !== undefined) host.onReloadWanted(() => void security.reload());
+  if (config.isUnprotected) ports.observer.log.warn({ reason: UNPROTECTED }, 'Node is unprotected');
+  return security;
+}
+
+function describeBudget(
+  memoryBytes: number | undefined,
+  limits: ServerLimits,
+): Readonly<Record<string, string>> {
+  return {
+    memory: formatSize(budgetMemoryBytes(memoryBytes)),
+    requestBudget: formatSize(limits.bodyBytesInFlightMax),
+    responseBudget: formatSize(limits.responseBytesInFlightMax),
+  };
+}
+
+interface Serving {
+  readonly node: Node;
+  readonly http: HttpServer;
+  readonly grpc: readonly KvServiceHandle[];
+}
+
+/**
+ * Drains keep-alive connections, transfers leaderships, and then finishes in-flight requests. This
+ * order disturbs clients the least.
+ */
+async function stopServing({ node, http, grpc }: Serving): Promise<void> {
+  await http.drain();
+  await node.leave();
+  await Promise.all([http.close(), ...grpc.map((service) => service.close())]);
+  await node.stop();
+}
+
+function publishIdentity(
+  metrics: Metrics,
+  { version, roles }: Pick<NodeConfig, 'version' | 'roles'>,
+): void {
+  metrics.gauge('matrixkv_build_info', 1, { version });
+  metrics.gauge('matrixkv_node_role', Number(roles.isProphet), { role: 'prophet' });
+  metrics.gauge('matrixkv_node_role', Number(roles.isData), { role: 'data' });
+}
+
+async function metricsOf(
+  observed: NodeObserver,
+  { node, tls }: { readonly node: Node; readonly tls: NodeTls | undefined },
+): Promise<MetricsText> {
+  const { admin, admission } = node;
+  tls?.publishGauges();
+  observed.observer.metrics.gauge('matrixkv_node_ready', Number(admin.health().isReady));
+  admission.publishGauges();
+  node.etcd.publishGauges();
+  node.policyCache?.publishGauges();
+  return { contentType: observed.metricsContentType, body: await observed.metricsText() };
+}
