@@ -11,9 +11,9 @@ import {
   objectsIn,
   parseObject,
 } from '../src/lib/kernel/json-reader.ts';
-import { type Started, startProgram } from '../test/process/started-processes.ts';
-import { makeDirectory, removeDirectory } from '../test/process/temporary-directory.ts';
-import { until } from '../test/process/until.ts';
+import { type Started, startProgram } from '../test/harness/started-processes.ts';
+import { makeDirectory, removeDirectory } from '../test/harness/temporary-directory.ts';
+import { until } from '../test/harness/until.ts';
 
 const BENCH = fileURLToPath(new URL('main.ts', import.meta.url));
 const SMALL = [

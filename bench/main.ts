@@ -3,11 +3,11 @@
 
 import { performance } from 'node:perf_hooks';
 import { listenForInterrupts } from '../src/cli/interrupts.ts';
-import { leaveSignalsToOthers } from '../test/process/started-processes.ts';
-import { UsageError } from '../test/usage-error.ts';
-import { fillCompileCache } from './compile-cache.ts';
-import { describeMachine } from './machine.ts';
-import { runMode } from './modes.ts';
+import { leaveSignalsToOthers } from '../test/harness/started-processes.ts';
+import { UsageError } from '../test/harness/usage-error.ts';
+import { fillCompileCache } from './harness/compile-cache.ts';
+import { describeMachine } from './harness/machine.ts';
+import { runMode } from './modes/modes.ts';
 import { type BenchOptions, HELP, parseOptions } from './options.ts';
 import { writeResult } from './report/result-file.ts';
 

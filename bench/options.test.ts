@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UsageError } from '../test/usage-error.ts';
+import { UsageError } from '../test/harness/usage-error.ts';
 import { type BenchOptions, parseOptions } from './options.ts';
 
 function parse(...argv: readonly string[]): BenchOptions {

@@ -2,19 +2,19 @@
 
 import { parseArgs } from 'node:util';
 import { parseSize } from '../src/lib/kernel/quantity.ts';
-import { orUsageError, readNumber, UsageError } from '../test/usage-error.ts';
-import type { BackupPlan } from './backup/backup-costs.ts';
-import type { ComparisonPlan } from './compare/comparison.ts';
-import { isWorkload, WORKLOADS, type WorkloadName } from './compare/workloads.ts';
-import type { GrowthPlan } from './grow/growth.ts';
-import type { KeyspacesPlan } from './keyspaces/keyspace-run.ts';
-import { type ClusterSize, PROPHET_SIZES } from './prophet/prophet-load.ts';
-import type { QueuePlan } from './queue/queue-run.ts';
-import type { RecoveryPlan } from './recover/recovery.ts';
-import type { ScaleOutPlan } from './scale-out/scale-out-run.ts';
-import { isScenario, SCENARIOS, type Scenario } from './scenarios/scenario-plan.ts';
-import type { ScenariosPlan } from './scenarios/scenario-run.ts';
-import type { ShardsPlan } from './shards/many-shards.ts';
+import { orUsageError, readNumber, UsageError } from '../test/harness/usage-error.ts';
+import type { BackupPlan } from './modes/backup/backup-costs.ts';
+import type { ComparisonPlan } from './modes/compare/comparison.ts';
+import { isWorkload, WORKLOADS, type WorkloadName } from './modes/compare/workloads.ts';
+import type { GrowthPlan } from './modes/grow/growth.ts';
+import type { KeyspacesPlan } from './modes/keyspaces/keyspace-run.ts';
+import { type ClusterSize, PROPHET_SIZES } from './modes/prophet/prophet-load.ts';
+import type { QueuePlan } from './modes/queue/queue-run.ts';
+import type { RecoveryPlan } from './modes/recover/recovery.ts';
+import type { ScaleOutPlan } from './modes/scale-out/scale-out-run.ts';
+import { isScenario, SCENARIOS, type Scenario } from './modes/scenarios/scenario-plan.ts';
+import type { ScenariosPlan } from './modes/scenarios/scenario-run.ts';
+import type { ShardsPlan } from './modes/shards/many-shards.ts';
 import { ASKED, type Asked } from './systems/bench-system.ts';
 
 export interface BenchOptions {

@@ -9,11 +9,11 @@ import { openStandardStreams } from '../../src/lib/telemetry/standard-streams.ts
 import { parseConfig } from '../../src/node/wiring/config/config.ts';
 import { createObserver } from '../../src/node/wiring/observer.ts';
 import { type Host, runNode } from '../../src/node/wiring/program.ts';
-import { call as send } from '../../test/process/http-calls.ts';
-import { PlainNodes } from '../../test/process/plain-nodes.ts';
-import { pause, until } from '../../test/process/until.ts';
+import { call as send } from '../../test/harness/http-calls.ts';
+import { PlainNodes } from '../../test/harness/plain-nodes.ts';
+import { pause, until } from '../../test/harness/until.ts';
+import { readMetrics } from '../harness/node-figures.ts';
 import { keyOf } from '../load/key-choice.ts';
-import { readMetrics } from '../node-figures.ts';
 import { MEMBERS } from '../systems/bench-system.ts';
 import { untilReplicated } from '../systems/matrixkv.ts';
 import { type Costs, Counters, stopClocks } from './counters.ts';

@@ -1,10 +1,10 @@
 // Closed-loop clients: each runs one operation at a time and records its latency.
-// bench/etcd/load.go is the Go equivalent.
+// bench/systems/etcd-programs/load.go is the Go equivalent.
 
 import { performance } from 'node:perf_hooks';
 import type { Client } from '../../src/client/connect.ts';
 import type { Item } from '../../src/client/item.ts';
-import { pause } from '../../test/process/until.ts';
+import { pause } from '../../test/harness/until.ts';
 import { keyChoice, keyOf } from './key-choice.ts';
 import type { LoadPlan, LoadResult } from './load-plan.ts';
 import { MeasuredTime } from './measured-time.ts';

@@ -1,4 +1,5 @@
-// The key distribution of a load generator. bench/etcd/keys.go is the Go equivalent.
+// The key distribution of a load generator. bench/systems/etcd-programs/keys.go is the Go
+// equivalent.
 
 /** YCSB's exponent. With 10,000 keys, the hottest key gets 10% of the accesses. */
 const ZIPF_EXPONENT = 0.99;

@@ -1,6 +1,6 @@
 // The JSON input and output of a load generator. MatrixKV's generator is main.ts. etcd's is the Go
-// program in bench/etcd, which can also target MatrixKV over HTTP and gRPC. Both print the line
-// `measuring` after the warm-up, and their result as the last line.
+// program in bench/systems/etcd-programs, which can also target MatrixKV over HTTP and gRPC. Both
+// print the line `measuring` after the warm-up, and their result as the last line.
 
 import type { Latencies } from './latencies.ts';
 

@@ -1,9 +1,9 @@
 // Runs a load generator against a system, and measures the resource usage of its members.
 
 import { must } from '../../src/lib/kernel/assert.ts';
-import type { Started } from '../../test/process/started-processes.ts';
-import { until } from '../../test/process/until.ts';
-import { readProcessorSeconds, readResidentBytes } from '../process-usage.ts';
+import type { Started } from '../../test/harness/started-processes.ts';
+import { until } from '../../test/harness/until.ts';
+import { readProcessorSeconds, readResidentBytes } from '../harness/process-usage.ts';
 import type { RunningSystem } from '../systems/bench-system.ts';
 import type { KeySpace, LoadPlan, LoadResult } from './load-plan.ts';
 

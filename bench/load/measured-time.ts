@@ -1,7 +1,7 @@
 // The measurement window, and the results of the operations that complete within it.
 
 import { performance } from 'node:perf_hooks';
-import { pause } from '../../test/process/until.ts';
+import { pause } from '../../test/harness/until.ts';
 import { LatencyCounts } from './latencies.ts';
 import type { LoadPlan, LoadResult } from './load-plan.ts';
 

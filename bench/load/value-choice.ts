@@ -1,4 +1,5 @@
-// The values that a load generator writes. bench/etcd/load.go has the Go equivalent.
+// The values that a load generator writes. bench/systems/etcd-programs/load.go has the Go
+// equivalent.
 
 import { randomBytes } from 'node:crypto';
 

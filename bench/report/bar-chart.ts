@@ -2,7 +2,7 @@
 // bar, because rows can differ by a factor of 1,000.
 
 import { escapeText } from '../../src/lib/verify/report/markup.ts';
-import { formatNumber } from '../compare/summary.ts';
+import { formatNumber } from '../modes/compare/summary.ts';
 import { COLOURS, framed, HEAD_HEIGHT } from './chart-frame.ts';
 
 export interface Bar {

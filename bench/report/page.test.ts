@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Measurement } from '../compare/comparison.ts';
+import type { Measurement } from '../modes/compare/comparison.ts';
 import { parseOptions } from '../options.ts';
 import { describeResult } from './page.ts';
 import { type Result, readResult, writeResult } from './result-file.ts';

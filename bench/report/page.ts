@@ -1,15 +1,15 @@
 // Renders a result as tables and charts for a documentation page.
 
 import { counted, formatSize } from '../../src/lib/kernel/quantity.ts';
-import { BACKUP_HEADS, backupRows } from '../backup/backup-table.ts';
-import type { Measurement } from '../compare/comparison.ts';
-import type { Figures } from '../compare/figures.ts';
-import { formatMemory, formatNumber, mediansIn } from '../compare/summary.ts';
-import { type Cell, cellsOf } from '../compare/workloads.ts';
-import { GROWTH_HEADS, growthRows } from '../grow/growth-table.ts';
-import { RECOVERY_HEADS, recoveryRows } from '../recover/recovery-table.ts';
-import { formatScaleOut } from '../scale-out/scale-out-table.ts';
-import { SHARDS_HEADS, shardsRows } from '../shards/shards-table.ts';
+import { BACKUP_HEADS, backupRows } from '../modes/backup/backup-table.ts';
+import type { Measurement } from '../modes/compare/comparison.ts';
+import type { Figures } from '../modes/compare/figures.ts';
+import { formatMemory, formatNumber, mediansIn } from '../modes/compare/summary.ts';
+import { type Cell, cellsOf } from '../modes/compare/workloads.ts';
+import { GROWTH_HEADS, growthRows } from '../modes/grow/growth-table.ts';
+import { RECOVERY_HEADS, recoveryRows } from '../modes/recover/recovery-table.ts';
+import { formatScaleOut } from '../modes/scale-out/scale-out-table.ts';
+import { SHARDS_HEADS, shardsRows } from '../modes/shards/shards-table.ts';
 import { barChart } from './bar-chart.ts';
 import type { Result } from './result-file.ts';
 import { scaleOutChart } from './scale-out-chart.ts';

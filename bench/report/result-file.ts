@@ -1,18 +1,18 @@
 // The result file that `--output json` writes.
 
-import type { BackupCosts } from '../backup/backup-costs.ts';
-import type { Measurement } from '../compare/comparison.ts';
-import type { CounterRound } from '../counter/counter-run.ts';
-import type { GrowthStage } from '../grow/growth.ts';
-import type { KeyspaceCosts } from '../keyspaces/keyspace-run.ts';
-import type { Machine } from '../machine.ts';
+import type { Machine } from '../harness/machine.ts';
+import type { BackupCosts } from '../modes/backup/backup-costs.ts';
+import type { Measurement } from '../modes/compare/comparison.ts';
+import type { CounterRound } from '../modes/counter/counter-run.ts';
+import type { GrowthStage } from '../modes/grow/growth.ts';
+import type { KeyspaceCosts } from '../modes/keyspaces/keyspace-run.ts';
+import type { ProphetLoad } from '../modes/prophet/prophet-load.ts';
+import type { QueueStage } from '../modes/queue/queue-run.ts';
+import type { Recovery } from '../modes/recover/recovery.ts';
+import type { ScaleOut } from '../modes/scale-out/scale-out-run.ts';
+import type { ScenarioMeasurement } from '../modes/scenarios/scenario-run.ts';
+import type { IdleShards } from '../modes/shards/many-shards.ts';
 import type { BenchOptions } from '../options.ts';
-import type { ProphetLoad } from '../prophet/prophet-load.ts';
-import type { QueueStage } from '../queue/queue-run.ts';
-import type { Recovery } from '../recover/recovery.ts';
-import type { ScaleOut } from '../scale-out/scale-out-run.ts';
-import type { ScenarioMeasurement } from '../scenarios/scenario-run.ts';
-import type { IdleShards } from '../shards/many-shards.ts';
 
 /** Increment this when older readers would misinterpret a result. */
 const RESULT_FORMAT = 1;

@@ -1,8 +1,8 @@
 // Plots throughput against nodes, with one panel for each workload. Both axes start at zero, so
 // perfect scaling is a straight line through the origin.
 
-import { formatNumber } from '../compare/summary.ts';
-import { type Rate, READ_SHARES, type ScaleOut } from '../scale-out/scale-out-run.ts';
+import { formatNumber } from '../modes/compare/summary.ts';
+import { type Rate, READ_SHARES, type ScaleOut } from '../modes/scale-out/scale-out-run.ts';
 import { COLOURS, framed, HEAD_HEIGHT, TEXT_COLOUR, WIDTH } from './chart-frame.ts';
 
 const PLOT = { left: 48, top: HEAD_HEIGHT + 30, width: 170, height: 160 };

@@ -1,7 +1,7 @@
 // A system under test: three members on empty disks, each in its own process, and a load generator
 // for its protocol.
 
-import type { Started } from '../../test/process/started-processes.ts';
+import type { Started } from '../../test/harness/started-processes.ts';
 import type { LoadPlan } from '../load/load-plan.ts';
 
 export const MEMBERS = 3;

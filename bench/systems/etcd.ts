@@ -1,18 +1,18 @@
-// etcd with default settings, built from the Go program in bench/etcd.
+// etcd with default settings, built from the Go program in bench/systems/etcd-programs.
 
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { findFreePorts, giveBackPorts } from '../../test/process/free-ports.ts';
-import { type Started, startCommand } from '../../test/process/started-processes.ts';
-import { makeDirectory, removeDirectory } from '../../test/process/temporary-directory.ts';
-import { until } from '../../test/process/until.ts';
-import { UsageError } from '../../test/usage-error.ts';
+import { findFreePorts, giveBackPorts } from '../../test/harness/free-ports.ts';
+import { type Started, startCommand } from '../../test/harness/started-processes.ts';
+import { makeDirectory, removeDirectory } from '../../test/harness/temporary-directory.ts';
+import { until } from '../../test/harness/until.ts';
+import { UsageError } from '../../test/harness/usage-error.ts';
 import { type Asked, type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
 
-const MODULE = fileURLToPath(new URL('../etcd', import.meta.url));
+const MODULE = fileURLToPath(new URL('etcd-programs', import.meta.url));
 const PEER_OFFSET = 1_000;
 const READY_MS_MAX = 60_000;
 

@@ -3,10 +3,10 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseObject, stringIn } from '../../src/lib/kernel/json-reader.ts';
-import { readStores, replicationProblem } from '../../test/process/cluster-views.ts';
-import { PlainNodes } from '../../test/process/plain-nodes.ts';
-import { type Started, startCommand, startProgram } from '../../test/process/started-processes.ts';
-import { until } from '../../test/process/until.ts';
+import { readStores, replicationProblem } from '../../test/harness/cluster-views.ts';
+import { PlainNodes } from '../../test/harness/plain-nodes.ts';
+import { type Started, startCommand, startProgram } from '../../test/harness/started-processes.ts';
+import { until } from '../../test/harness/until.ts';
 import type { LoadPlan } from '../load/load-plan.ts';
 import { type Asked, type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
 
@@ -34,7 +34,7 @@ export const MATRIXKV_HTTP: BenchSystem = underOtherLoad('MatrixKV over HTTP', (
   startProgram([HTTP_LOAD_PROGRAM, JSON.stringify(plan)]),
 );
 
-/** MatrixKV with the same load generator as etcd (bench/etcd). */
+/** MatrixKV with the same load generator as etcd (bench/systems/etcd-programs). */
 export function matrixkvOver(api: 'http' | 'grpc', program: string, ask?: Asked): BenchSystem {
   const name = api === 'http' ? 'MatrixKV over HTTP' : 'MatrixKV over gRPC';
   return underOtherLoad(name, (plan) =>

@@ -1,5 +1,6 @@
 // The alert rules. Each alert has a section in docs/operate/runbook.md, and cases in
-// test/monitoring/alert-cases.yaml. The rules cover every cluster in a Prometheus separately.
+// test/deploy/monitoring/alert-cases.yaml. The rules cover every cluster in a Prometheus
+// separately.
 
 import { warningThreshold } from '../../src/node/prophet/cluster-limits.ts';
 import { LIMITS } from '../../src/node/prophet/prophet-config.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { FakeApiServer } from '../../test/operator/fake-api-server.ts';
+import { FakeApiServer } from '../../test/deploy/operator/fake-api-server.ts';
 import { SystemClock } from '../lib/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../lib/kernel/observer.ts';
 import { SeededRandom } from '../lib/kernel/random.ts';

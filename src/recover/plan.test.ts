@@ -1,5 +1,5 @@
 // Plans made of reports that are written down here: `a@1` is replica a on store 1, and stores 1, 2,
-// 3 are those of nodes n1, n2, n3. How real disks recover is tested in test/recover.
+// 3 are those of nodes n1, n2, n3. How real disks recover is tested in test/cli/recover.
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';

@@ -3,8 +3,8 @@
 // inner one performs the run.
 
 import { randomInt } from 'node:crypto';
-import { leaveSignalsToOthers } from '../process/started-processes.ts';
-import { UsageError } from '../usage-error.ts';
+import { leaveSignalsToOthers } from '../harness/started-processes.ts';
+import { UsageError } from '../harness/usage-error.ts';
 import { ROOM_VARIABLE, type Room, runInside } from './inside.ts';
 import { HELP, parseOptions } from './options.ts';
 import { runOutside } from './outside.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
-import { PlainNodes } from '../process/plain-nodes.ts';
-import { until } from '../process/until.ts';
+import { PlainNodes } from '../harness/plain-nodes.ts';
+import { until } from '../harness/until.ts';
 import { NodeKeeper } from './node-keeper.ts';
 
 const PATIENCE_MS = 30_000;

@@ -1,9 +1,9 @@
 // Keeps the nodes of a run running unless a fault holds them down, and detects unexpected exits. A
 // node may exit on its own only while it is excused because its disk is full.
 
-import type { PlainNodes } from '../process/plain-nodes.ts';
-import type { Ended } from '../process/started-processes.ts';
-import { pause } from '../process/until.ts';
+import type { PlainNodes } from '../harness/plain-nodes.ts';
+import type { Ended } from '../harness/started-processes.ts';
+import { pause } from '../harness/until.ts';
 
 export interface NodeKeeperOptions {
   readonly nodes: PlainNodes;

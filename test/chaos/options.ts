@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { parseDuration } from '../../src/lib/kernel/quantity.ts';
-import { orUsageError, readNumber, UsageError } from '../usage-error.ts';
+import { orUsageError, readNumber, UsageError } from '../harness/usage-error.ts';
 import { FAULT_KINDS, type FaultKind } from './faults/fault.ts';
 
 export interface ChaosOptions {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
-import { type Started, startProgram } from '../process/started-processes.ts';
-import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
+import { type Started, startProgram } from '../harness/started-processes.ts';
+import { makeDirectory, removeDirectory } from '../harness/temporary-directory.ts';
 import { keepRunDirectory, makeRunDirectory, removeLeftovers } from './run-directory.ts';
 
 describe('the directory of a run', () => {

@@ -7,7 +7,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { numberIn, parseObject, stringIn } from '../../src/lib/kernel/json-reader.ts';
-import { kill } from '../process/started-processes.ts';
+import { kill } from '../harness/started-processes.ts';
 
 const PREFIX = 'matrixkv-chaos-';
 const OWNER = 'owner.json';

@@ -3,7 +3,7 @@
 
 import { join } from 'node:path';
 import type { Random } from '../../src/lib/kernel/random.ts';
-import type { NodePlace } from '../process/plain-nodes.ts';
+import type { NodePlace } from '../harness/plain-nodes.ts';
 import type { NodeLog } from './checks/log-review.ts';
 import { mountSmallDisk, unmountSmallDisk } from './faults/disks.ts';
 import type { FaultKind } from './faults/fault.ts';

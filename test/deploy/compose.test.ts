@@ -9,7 +9,7 @@ import { basename, join, relative } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../src/lib/kernel/assert.ts';
-import { findProgram, runProgram } from './programs.ts';
+import { findProgram, runProgram } from '../harness/programs.ts';
 
 interface Service {
   readonly image: string;

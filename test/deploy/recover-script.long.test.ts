@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { must } from '../../src/lib/kernel/assert.ts';
 import type { JsonObject } from '../../src/lib/kernel/json-reader.ts';
-import { startCommand } from '../process/started-processes.ts';
-import { until } from '../process/until.ts';
-import { ApiServer } from './api-server.ts';
-import { findProgram, runProgram } from './programs.ts';
+import { ApiServer } from '../harness/api-server.ts';
+import { findProgram, runProgram } from '../harness/programs.ts';
+import { startCommand } from '../harness/started-processes.ts';
+import { until } from '../harness/until.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../deploy');
 const CORE = '/api/v1/namespaces/default';

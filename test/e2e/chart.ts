@@ -1,7 +1,7 @@
 // Installs the operator from its Helm chart, as users do.
 
 import { fileURLToPath } from 'node:url';
-import { until } from '../process/until.ts';
+import { until } from '../harness/until.ts';
 import { run } from './command.ts';
 
 export const OPERATOR_NAMESPACE = 'matrixkv-system';

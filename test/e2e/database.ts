@@ -2,7 +2,7 @@
 // demand, and is healthy before and after each scenario.
 
 import { must } from '../../src/lib/kernel/assert.ts';
-import { until } from '../process/until.ts';
+import { until } from '../harness/until.ts';
 import type { Image } from './chart.ts';
 import {
   apply,

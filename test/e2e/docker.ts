@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import { openSync } from 'node:fs';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { until } from '../process/until.ts';
+import { until } from '../harness/until.ts';
 import { run, succeeds } from './command.ts';
 import { say, step } from './progress.ts';
 

@@ -4,7 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { must } from '../../src/lib/kernel/assert.ts';
-import { until } from '../process/until.ts';
+import { until } from '../harness/until.ts';
 import { type Image, nameOf } from './chart.ts';
 import { apply, kubectl, look, type Pod, readText } from './kubernetes.ts';
 

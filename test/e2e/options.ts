@@ -1,7 +1,7 @@
 // The command line of the end-to-end tests.
 
 import { parseArgs } from 'node:util';
-import { orUsageError, UsageError } from '../usage-error.ts';
+import { orUsageError, UsageError } from '../harness/usage-error.ts';
 import { CORE, SCENARIO_NAMES, SCENARIOS, type ScenarioName } from './scenarios.ts';
 
 export interface EndToEndOptions {

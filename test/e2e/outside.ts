@@ -11,7 +11,7 @@ import {
   OUTSIDE_PREFIX,
   useLibrary,
   useNativeClients,
-} from '../process/outside-clients.ts';
+} from '../harness/outside-clients.ts';
 import { mkv, NAMESPACE, untilTrue } from './database.ts';
 import { apply, kubectl } from './kubernetes.ts';
 import { GUIDE, readSecret } from './tls-checks.ts';

@@ -3,8 +3,8 @@
 
 import { readFile } from 'node:fs/promises';
 import { must } from '../../src/lib/kernel/assert.ts';
-import type { Program } from '../deploy/programs.ts';
-import { sanitize } from '../deploy/scrape-configs.ts';
+import { sanitize } from '../deploy/chart/scrape-configs.ts';
+import type { Program } from '../harness/programs.ts';
 import { look, type Meta } from './kubernetes.ts';
 
 interface Pod {

@@ -2,13 +2,13 @@
 // addresses are not routable from here, so the scrapes go through the API server's pod proxy.
 
 import { join } from 'node:path';
-import type { Program } from '../deploy/programs.ts';
-import { Prometheus } from '../deploy/prometheus.ts';
-import { CHART } from '../deploy/rendered-chart.ts';
-import type { PodJob } from '../deploy/scrape-configs.ts';
-import { findFreePorts } from '../process/free-ports.ts';
-import { startCommand } from '../process/started-processes.ts';
-import { until } from '../process/until.ts';
+import { CHART } from '../deploy/chart/rendered-chart.ts';
+import type { PodJob } from '../deploy/chart/scrape-configs.ts';
+import { findFreePorts } from '../harness/free-ports.ts';
+import type { Program } from '../harness/programs.ts';
+import { Prometheus } from '../harness/prometheus.ts';
+import { startCommand } from '../harness/started-processes.ts';
+import { until } from '../harness/until.ts';
 import { hasKubernetesSd, listTargets } from './pod-discovery.ts';
 
 export const RULE_FILE = join(CHART, 'files/alerts.yaml');

@@ -6,7 +6,7 @@ import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { TLSSocket } from 'node:tls';
-import { startCommand } from '../process/started-processes.ts';
+import { startCommand } from '../harness/started-processes.ts';
 import { NAME, NAMESPACE, untilTrue } from './database.ts';
 
 const FORWARD_MS = 30_000;

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import type { ExchangeRequest } from '../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
-import type { NodeCluster } from '../node/node-cluster.ts';
+import type { NodeCluster } from '../node/cluster/node-cluster.ts';
 
 export const NODES: readonly string[] = ['n1', 'n2', 'n3'];
 

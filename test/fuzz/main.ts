@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { counted } from '../../src/lib/kernel/quantity.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../harness/usage-error.ts';
 import { type HuntOptions, helpText, parseOptions } from './options.ts';
 import { commandOf, describeFinding, runRound } from './round.ts';
 import { TARGETS } from './targets.ts';

@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { parseDuration } from '../../src/lib/kernel/quantity.ts';
-import { orUsageError, UsageError } from '../usage-error.ts';
+import { orUsageError, UsageError } from '../harness/usage-error.ts';
 import type { Target } from './target.ts';
 
 export interface HuntOptions {

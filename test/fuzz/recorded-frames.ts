@@ -9,7 +9,7 @@ import {
   ExchangeResponse,
   type ExchangeResponseInit,
 } from '../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
-import { NodeCluster } from '../node/node-cluster.ts';
+import { NodeCluster } from '../node/cluster/node-cluster.ts';
 import { tappedWire } from './tapped-wire.ts';
 
 interface RecordedFrames {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ByteReader, ByteWriter } from '../../src/lib/kernel/byte-codec.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../harness/usage-error.ts';
 import { bytesDecoder, isDecodeError } from './decoder.ts';
 import { helpText, parseOptions } from './options.ts';
 import { describeFinding, runRound } from './round.ts';

@@ -1,4 +1,4 @@
-// What the commands do without a cluster. test/backup runs them against real processes.
+// What the commands do without a cluster. test/cli/backup runs them against real processes.
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, test } from 'node:test';
-import { findFreePorts } from '../../../test/process/free-ports.ts';
+import { findFreePorts } from '../../../test/harness/free-ports.ts';
 import { isObject } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Terminal } from '../output/terminal.ts';

@@ -1,5 +1,5 @@
 // Readers and prunes at one location, with the schedules that only a simulated clock can arrange.
-// test/backup/overlap-suite.ts runs every pair of commands on real storage.
+// test/cli/backup/overlap-suite.ts runs every pair of commands on real storage.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { shardMeta } from '../../../test/store/hand-made.ts';
+import { shardMeta } from '../../../test/node/replication/hand-made.ts';
 import { EMPTY_POLICY } from '../../lib/auth/policy.ts';
 import type { DiskLevel } from '../../lib/kernel/cluster/disk-level.ts';
 import { NodeHealth, type NodeHealthOptions } from './node-health.ts';

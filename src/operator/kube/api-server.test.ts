@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
-import { HandClock } from '../../../test/operator/hand-clock.ts';
-import { until } from '../../../test/process/until.ts';
+import { FakeApiServer } from '../../../test/deploy/operator/fake-api-server.ts';
+import { HandClock } from '../../../test/deploy/operator/hand-clock.ts';
+import { until } from '../../../test/harness/until.ts';
 import { type ApiServer, connectApiServer, type WatchEvent } from './api-server.ts';
 import { KINDS, KubeError } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';

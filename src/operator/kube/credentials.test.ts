@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
+import { FakeApiServer } from '../../../test/deploy/operator/fake-api-server.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { TestAuthority } from '../../lib/tls/testing/test-authority.ts';
 import { connectApiServer } from './api-server.ts';

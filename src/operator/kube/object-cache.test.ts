@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
-import { HandClock } from '../../../test/operator/hand-clock.ts';
-import { until } from '../../../test/process/until.ts';
+import { FakeApiServer } from '../../../test/deploy/operator/fake-api-server.ts';
+import { HandClock } from '../../../test/deploy/operator/hand-clock.ts';
+import { until } from '../../../test/harness/until.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { SeededRandom } from '../../lib/kernel/random.ts';
 import { connectApiServer } from './api-server.ts';

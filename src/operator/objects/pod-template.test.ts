@@ -26,7 +26,7 @@ function templateOf(
 }
 
 test('the pod template is stable, because any change restarts every pod of every cluster', () => {
-  const file = new URL('../../../test/operator/pod-template.json', import.meta.url);
+  const file = new URL('../../../test/deploy/operator/pod-template.json', import.meta.url);
   const template = templateOf('data');
   if (process.env['UPDATE_GOLDEN']) writeFileSync(file, `${JSON.stringify(template, null, 2)}\n`);
   assert.deepEqual(template, JSON.parse(readFileSync(file, 'utf8')));

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
+import { FakeApiServer } from '../../../test/deploy/operator/fake-api-server.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { SeededRandom } from '../../lib/kernel/random.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
-import { HandClock } from '../../../test/operator/hand-clock.ts';
+import { FakeApiServer } from '../../../test/deploy/operator/fake-api-server.ts';
+import { HandClock } from '../../../test/deploy/operator/hand-clock.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { SeededRandom } from '../../lib/kernel/random.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HandClock } from '../../../test/operator/hand-clock.ts';
+import { HandClock } from '../../../test/deploy/operator/hand-clock.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { SeededRandom } from '../../lib/kernel/random.ts';
 import { MetricValues } from '../../lib/telemetry/metric-values.ts';

@@ -7,9 +7,9 @@ import {
   readStores,
   replicationProblem,
   type StoreView,
-} from '../../process/cluster-views.ts';
-import { call } from '../../process/http-calls.ts';
-import type { PlainNodes } from '../../process/plain-nodes.ts';
+} from '../../harness/cluster-views.ts';
+import { call } from '../../harness/http-calls.ts';
+import type { PlainNodes } from '../../harness/plain-nodes.ts';
 
 const REPLICAS = 3;
 /**

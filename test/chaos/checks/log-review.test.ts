@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
-import { makeDirectory, removeDirectory } from '../../process/temporary-directory.ts';
+import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 import { reviewLogs } from './log-review.ts';
 
 describe('the log review', () => {

@@ -3,8 +3,8 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { must, unreachable } from '../../../src/lib/kernel/assert.ts';
-import type { PlainNodes } from '../../process/plain-nodes.ts';
-import { pause } from '../../process/until.ts';
+import type { PlainNodes } from '../../harness/plain-nodes.ts';
+import { pause } from '../../harness/until.ts';
 import { findMissingReplicas, SILENT_MS_MAX } from '../checks/full-replication.ts';
 import { linesBetween } from '../network/network.ts';
 import type { Lift, NodeKeeper } from '../node-keeper.ts';

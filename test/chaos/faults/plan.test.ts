@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
-import { UsageError } from '../../usage-error.ts';
+import { UsageError } from '../../harness/usage-error.ts';
 import { commandFor, parseOptions } from '../options.ts';
 import { FAULT_KINDS, type FaultKind } from './fault.ts';
 import { describePlan, drawPlan, type PlannedFault } from './plan.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
-import { startProgram } from '../../process/started-processes.ts';
-import { makeDirectory, removeDirectory } from '../../process/temporary-directory.ts';
-import { pause, until } from '../../process/until.ts';
+import { startProgram } from '../../harness/started-processes.ts';
+import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
+import { pause, until } from '../../harness/until.ts';
 import { Preload, type PreloadOrReason } from './preload.ts';
 
 const WITHIN_MS = 60_000;

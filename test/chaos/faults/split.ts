@@ -1,6 +1,6 @@
 // Splits a shard as an administrator would.
 
-import { call } from '../../process/http-calls.ts';
+import { call } from '../../harness/http-calls.ts';
 
 const CALL_MS = 2_000;
 

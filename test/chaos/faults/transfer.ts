@@ -1,8 +1,8 @@
 // Simulates an administrator who transfers leaderships at arbitrary moments. Rejections are
 // expected and ignored.
 
-import { readShards, readStores, type ShardView } from '../../process/cluster-views.ts';
-import { call } from '../../process/http-calls.ts';
+import { readShards, readStores, type ShardView } from '../../harness/cluster-views.ts';
+import { call } from '../../harness/http-calls.ts';
 
 const CALL_MS = 2_000;
 

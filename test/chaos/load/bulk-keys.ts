@@ -4,7 +4,7 @@
 
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { generateBytes, type Random } from '../../../src/lib/kernel/random.ts';
-import { type Call, CallFailure, call, type Reply } from '../../process/http-calls.ts';
+import { type Call, CallFailure, call, type Reply } from '../../harness/http-calls.ts';
 
 export interface BulkKeysOptions {
   /** The number of keys, of about 1 kB each. */

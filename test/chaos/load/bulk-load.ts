@@ -3,8 +3,8 @@
 
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { fork, type Random } from '../../../src/lib/kernel/random.ts';
-import type { PlainNodes } from '../../process/plain-nodes.ts';
-import { pause } from '../../process/until.ts';
+import type { PlainNodes } from '../../harness/plain-nodes.ts';
+import { pause } from '../../harness/until.ts';
 import { BulkKeys, tryCall } from './bulk-keys.ts';
 import type { LiveKeys } from './live-keys.ts';
 import { QueueLoad } from './queue-load.ts';

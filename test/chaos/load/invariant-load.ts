@@ -14,7 +14,7 @@ import {
   INVARIANT_NAMES,
   type InvariantName,
 } from '../../../src/lib/verify/invariants/workload-names.ts';
-import { until } from '../../process/until.ts';
+import { until } from '../../harness/until.ts';
 import { splitAt } from '../faults/split.ts';
 
 export interface InvariantLoadOptions {

@@ -6,7 +6,7 @@ import type { Action, Ending, Result } from '../../../src/lib/verify/history.ts'
 import { randomAction } from '../../../src/lib/verify/random-actions.ts';
 import { readsOfPage } from '../../../src/lib/verify/scanned-keys.ts';
 import type { Counters } from '../../../src/lib/verify/workload-client.ts';
-import { performCall } from '../../process/recorded-call.ts';
+import { performCall } from '../../harness/recorded-call.ts';
 import type { Unavailability } from '../checks/unavailability.ts';
 import type { LiveKeys } from './live-keys.ts';
 import { scanPage } from './scan-call.ts';

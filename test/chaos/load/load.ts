@@ -6,7 +6,7 @@
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { between, chance, fork, type Random } from '../../../src/lib/kernel/random.ts';
 import { Counters } from '../../../src/lib/verify/workload-client.ts';
-import { pause } from '../../process/until.ts';
+import { pause } from '../../harness/until.ts';
 import { LoadClient, type LoadClientOptions, type Operation, type Outcome } from './load-client.ts';
 
 export interface LoadOptions extends Omit<LoadClientOptions, 'counters' | 'count'> {

@@ -8,7 +8,7 @@ import {
   parseObject,
   stringIn,
 } from '../../../src/lib/kernel/json-reader.ts';
-import { pause } from '../../process/until.ts';
+import { pause } from '../../harness/until.ts';
 import { tryCall } from './bulk-keys.ts';
 
 export interface QueueLoadOptions {

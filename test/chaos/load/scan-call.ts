@@ -2,7 +2,7 @@
 
 import { numberIn, objectsIn, parseObject, stringIn } from '../../../src/lib/kernel/json-reader.ts';
 import type { CheckedPage } from '../../../src/lib/verify/checked-node.ts';
-import { CallFailure, call } from '../../process/http-calls.ts';
+import { CallFailure, call } from '../../harness/http-calls.ts';
 
 export interface ScanCall {
   /** The HTTP address of the target node. */

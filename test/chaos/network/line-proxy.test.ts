@@ -5,8 +5,8 @@ import { afterEach, describe, test } from 'node:test';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { isObject } from '../../../src/lib/kernel/json-reader.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
-import { HandClock } from '../../operator/hand-clock.ts';
-import { pause, until } from '../../process/until.ts';
+import { HandClock } from '../../deploy/operator/hand-clock.ts';
+import { pause, until } from '../../harness/until.ts';
 import { LineProxy } from './line-proxy.ts';
 import { Gate } from './link-shaper.ts';
 

@@ -6,7 +6,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readlink, writeFile } from 'node:fs/promises';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { until } from '../../process/until.ts';
+import { until } from '../../harness/until.ts';
 import type { BadLine } from '../faults/fault.ts';
 import { mustRun, runTool } from '../tools.ts';
 import type { Line, Network, NetworkPlace } from './network.ts';

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { startProgram } from '../../process/started-processes.ts';
-import { until } from '../../process/until.ts';
+import { startProgram } from '../../harness/started-processes.ts';
+import { until } from '../../harness/until.ts';
 import { mustRun } from '../tools.ts';
 import { NamespaceNetwork } from './namespace-network.ts';
 import { linesBetween } from './network.ts';

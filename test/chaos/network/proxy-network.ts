@@ -3,7 +3,7 @@
 
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { fork, type Random } from '../../../src/lib/kernel/random.ts';
-import { findFreePorts } from '../../process/free-ports.ts';
+import { findFreePorts } from '../../harness/free-ports.ts';
 import type { BadLine } from '../faults/fault.ts';
 import { LineProxy } from './line-proxy.ts';
 import { Gate } from './link-shaper.ts';

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import type { BackupStatus, RestoreStatus } from '../../../src/operator/backup/resources.ts';
-import { BUCKET, Seaweed, SKIP_WITHOUT_SEAWEED, WRITER } from '../../backup/seaweed.ts';
+import { BUCKET, Seaweed, SKIP_WITHOUT_SEAWEED, WRITER } from '../../cli/backup/seaweed.ts';
 import { run } from '../command.ts';
 import { CONFIG, untilTrue } from '../database.ts';
 import { saveEvidence } from '../evidence.ts';

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
-import { until } from '../../process/until.ts';
+import { until } from '../../harness/until.ts';
 import { OPERATOR_NAMESPACE, RELEASE } from '../chart.ts';
 import { run } from '../command.ts';
 import { apply, kubectl, readText } from '../kubernetes.ts';

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { useLibrary } from '../../process/outside-clients.ts';
-import { until } from '../../process/until.ts';
+import { useLibrary } from '../../harness/outside-clients.ts';
+import { until } from '../../harness/until.ts';
 import {
   allPods,
   createDatabase,

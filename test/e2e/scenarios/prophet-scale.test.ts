@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause } from '../../process/until.ts';
+import { pause } from '../../harness/until.ts';
 import {
   allClaims,
   allPods,

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
-import { findProgram } from '../../deploy/programs.ts';
-import { until } from '../../process/until.ts';
+import { findProgram } from '../../harness/programs.ts';
+import { until } from '../../harness/until.ts';
 import {
   allPods,
   changeCluster,

@@ -22,7 +22,7 @@ import { addKvService } from '../../../src/node/server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { MemoryAdmin, MemoryKv } from '../../../src/node/server/testing/memory-services.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
-import { findFreePorts } from '../../process/free-ports.ts';
+import { findFreePorts } from '../../harness/free-ports.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';
 import { type Target, target } from '../target.ts';

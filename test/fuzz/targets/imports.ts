@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { parseEntryObject } from '../../../src/cli/transfer/entry-json.ts';
 import { InputError } from '../../../src/cli/transfer/input-error.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { readInput } from '../../transfer/read-input.ts';
+import { readInput } from '../../cli/import-export/read-input.ts';
 import { bytesDecoder } from '../decoder.ts';
 import { mutatedBytes } from '../mutations.ts';
 import { type Target, target } from '../target.ts';
@@ -16,7 +16,7 @@ const SAMPLES = [
   Buffer.from(`\ufeff${LINE}\r\n${LINE}`, 'utf16le'),
   utf8(`{"items":[${LINE}],"next":"AQBr"}{"items":[${LINE},${LINE}]}`),
   ...['etcd', 'consul'].map((name) =>
-    readFileSync(new URL(`../../transfer/samples/${name}.txt`, import.meta.url)),
+    readFileSync(new URL(`../../cli/import-export/samples/${name}.txt`, import.meta.url)),
   ),
 ];
 

@@ -9,7 +9,7 @@ import {
   type ExchangeResponseInit,
 } from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
-import { NodeCluster } from '../../node/node-cluster.ts';
+import { NodeCluster } from '../../node/cluster/node-cluster.ts';
 import { expectService, NODES } from '../expected-service.ts';
 import { spoil } from '../hostile-fields.ts';
 import { tappedWire } from '../tapped-wire.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../src/node/core/shard/snapshot-codec.ts';
 import { dataKey } from '../../../src/node/core/storage/keys.ts';
 import { encodeValue } from '../../../src/node/features/kv/state/record.ts';
-import { NodeCluster } from '../../node/node-cluster.ts';
+import { NodeCluster } from '../../node/cluster/node-cluster.ts';
 import { expectService, isOfLaterProcess, NODES } from '../expected-service.ts';
 import { mutatedFrames, spoil } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';

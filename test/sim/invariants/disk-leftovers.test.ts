@@ -12,7 +12,7 @@ import {
 } from '../../../src/node/core/storage/keys.ts';
 import { OverlayBatch } from '../../../src/node/core/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../../src/node/core/storage/testing/memory-engine.ts';
-import { shardMeta } from '../../store/hand-made.ts';
+import { shardMeta } from '../../node/replication/hand-made.ts';
 import { findLeftover } from './disk-leftovers.ts';
 
 const HARD_STATE = { term: 5, vote: 0, commit: 5 };

@@ -22,7 +22,7 @@ import { OverlayBatch } from '../../../src/node/core/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { encodeValue } from '../../../src/node/features/kv/state/record.ts';
 import { encodeMaintenanceCommand } from '../../../src/node/features/kv/state/resizing/maintenance-commands.ts';
-import { envelope, shardMeta } from '../../store/hand-made.ts';
+import { envelope, shardMeta } from '../../node/replication/hand-made.ts';
 import { Invariants } from './invariants.ts';
 import { InvariantViolation } from './violation.ts';
 

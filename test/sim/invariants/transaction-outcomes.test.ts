@@ -17,7 +17,7 @@ import {
   encodeTransactionCommand,
   type TransactionCommand,
 } from '../../../src/node/features/kv/state/transactions/transaction-commands.ts';
-import { shardMeta } from '../../store/hand-made.ts';
+import { shardMeta } from '../../node/replication/hand-made.ts';
 import { Invariants } from './invariants.ts';
 
 /** The shards, each named after the only key that it holds. `a` is the primary. */

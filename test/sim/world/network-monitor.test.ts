@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import type { Message } from '../../../src/node/core/raft/messages.ts';
-import { envelope, shardMeta } from '../../store/hand-made.ts';
+import { envelope, shardMeta } from '../../node/replication/hand-made.ts';
 import { Lookout } from './network-monitor.ts';
 
 const PROPHET = shardMeta(0, ['1@0', '2@0']);

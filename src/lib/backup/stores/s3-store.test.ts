@@ -1,4 +1,4 @@
-// The responses that a working S3 server does not send on demand. test/backup runs the store
+// The responses that a working S3 server does not send on demand. test/cli/backup runs the store
 // against SeaweedFS.
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { envelope, shardMeta } from '../../../../test/store/hand-made.ts';
+import { envelope, shardMeta } from '../../../../test/node/replication/hand-made.ts';
 import { LaneChoice } from './node-transport.ts';
 
 const LARGE = 1000;

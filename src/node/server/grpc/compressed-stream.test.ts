@@ -6,7 +6,7 @@ import { type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { type TestContext, test } from 'node:test';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
-import { until } from '../../../../test/process/until.ts';
+import { until } from '../../../../test/harness/until.ts';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';

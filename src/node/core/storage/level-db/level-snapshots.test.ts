@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { until } from '../../../../../test/process/until.ts';
+import { until } from '../../../../../test/harness/until.ts';
 import { EMPTY, type KeyRange, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { SystemClock } from '../../../../lib/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../../../lib/kernel/observer.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { call, type Reply } from '../../../../../test/process/http-calls.ts';
+import { call, type Reply } from '../../../../../test/harness/http-calls.ts';
 import { startTestServer, type TestServer } from '../../testing/memory-services.ts';
 
 type Headers = Readonly<Record<string, string>>;

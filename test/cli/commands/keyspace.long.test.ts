@@ -1,0 +1,278 @@
+// `mkv keyspace` and `--keyspace` against a real node. The keyspace `default` plays the etcd of a
+// copy.
+
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { EtcdClient } from '../../../src/cli/keyspace/copy/etcd-client.ts';
+import { httpKeyspaceService } from '../../../src/cli/keyspace/http-keyspaces.ts';
+import { runMkv } from '../../../src/cli/testing/run-mkv.ts';
+import type {
+  KeyspaceCursor,
+  KeyspaceKey,
+} from '../../../src/lib/api/keyspace/keyspace-service.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../../src/lib/kernel/clock.ts';
+import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { UnaryChannel } from '../../../src/lib/wire/grpc/unary-channel.ts';
+import { findFreeAddress } from '../../../src/node/core/transport/testing/free-address.ts';
+import { MkvNode } from '../../harness/mkv-node.ts';
+import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
+
+const LEASES = [
+  { id: -5n, ttlSeconds: 3600 },
+  { id: 2n ** 62n + 1n, ttlSeconds: 7200 },
+] as const;
+
+let node: MkvNode;
+let etcd: EtcdClient;
+let channel: UnaryChannel;
+before(async () => {
+  node = await MkvNode.start();
+  const target = { address: new URL(node.url).host, secureContext: undefined, user: undefined };
+  etcd = new EtcdClient(target, 60_000);
+  channel = new UnaryChannel({ ...target, responseBytesMax: 1024 }, new SystemClock());
+});
+after(async () => {
+  etcd[Symbol.dispose]();
+  channel.close();
+  await node.close();
+});
+
+const CALL = { headers: {}, timeoutMs: 60_000 };
+const soon = () => ({ deadline: performance.now() + 60_000 });
+const keyOf = (key: string, value: string, lease = 0n): KeyspaceKey => {
+  const revisions = { createRevision: 0, modRevision: 0, version: 0 };
+  return { key: utf8(key), value: utf8(value), lease, ...revisions };
+};
+const remove = (key: string, end = '') => {
+  const request = { key: utf8(key), rangeEnd: utf8(end) };
+  return channel.call(KV.methods.deleteRange, { ...CALL, service: KV.typeName, request });
+};
+const revoke = (ID: bigint) =>
+  channel.call(Lease.methods.leaseRevoke, { ...CALL, service: Lease.typeName, request: { ID } });
+const copy = (...args: string[]) => ['keyspace', 'copy', ...args];
+
+async function fails(args: readonly string[], exitCode: number, reason: RegExp): Promise<void> {
+  const { code, notes } = await node.mkv(args);
+  assert.match(notes, reason);
+  assert.equal(code, exitCode, notes);
+}
+
+async function contentOf(name: string) {
+  const service = httpKeyspaceService({ endpoints: [node.url] });
+  const keys: KeyspaceKey[] = [];
+  for (let cursor: KeyspaceCursor | undefined; ; ) {
+    const page = await service.read({ name, after: cursor }, soon());
+    keys.push(...page.keys);
+    const lastKey = keys.at(-1)?.key;
+    if (page.isLast || lastKey === undefined) break;
+    cursor = { revision: page.revision, lastKey };
+  }
+  const leases = (await service.leases(name, soon())).toSorted((a, b) => Number(a.id - b.id));
+  return { keys, leases };
+}
+
+async function statusOf(name: string) {
+  const all = JSON.parse(await node.ok(['keyspace', 'list', '-o', 'json']));
+  return all.find((one: { name: string }) => one.name === name);
+}
+
+async function emptyEtcd(): Promise<void> {
+  await node.mkv(['keyspace', 'delete', 'default', '--yes']);
+  await node.ok(['keyspace', 'create', 'default']);
+}
+
+/** More keys than a transaction takes, on several pages, and the largest value. */
+async function fillEtcd(): Promise<void> {
+  await emptyEtcd();
+  await etcd.grant(LEASES);
+  for (const group of ['a', 'b', 'c'])
+    await etcd.put(Array.from({ length: 100 }, (_, at) => keyOf(`${group}/${at}`, 'v')));
+  await etcd.put([keyOf('a/1', 'again'), keyOf('\0', ''), keyOf('b/leased', 'v', LEASES[0].id)]);
+  await etcd.put([keyOf('b/large', 'x'.repeat(1.5 * 2 ** 20 - 32))]);
+}
+
+test('a keyspace is created, changed, listed and deleted', async () => {
+  await node.ok(['set', 'native', 'v']);
+  assert.equal(
+    await node.ok(['keyspace', 'create', 'shop', '--quota', '1MiB']),
+    'OK, created keyspace shop with a quota of 1 MiB and a retention of 1 h\n',
+  );
+  await fails(['keyspace', 'create', 'shop'], 1, /exists already/);
+  await node.ok(['keyspace', 'set', 'shop', '--retention', '90m']);
+  assert.match(await node.ok(['keyspace', 'list']), /^shop +open +1 +0 +0 +0 B +1 MiB +90 min$/m);
+  await fails(['keyspace', 'delete', 'shop'], 2, /pass --yes/);
+  assert.equal((await statusOf('shop')).phase, 'open');
+  await node.ok(['keyspace', 'delete', 'shop', '--yes']);
+  await fails(['keyspace', 'set', 'shop', '--retention', '0'], 1, /does not exist/);
+});
+
+test('the commands for native keys and shards show no reserved bound', async () => {
+  assert.match(
+    await node.ok(['shards', '--local']),
+    /\(first key\) +\(no end\) .*\n.*keyspace: shop .*\n.*\(reserved for keyspaces\) .*\n$/,
+  );
+  for (const command of ['shards', 'status', 'events', 'export']) {
+    const { out, notes } = await node.mkv([command]);
+    assert.doesNotMatch(out + notes, /f{16}|\/{16}/);
+  }
+  assert.match(await node.ok(['export']), /"native"/);
+});
+
+test('invalid arguments are rejected with their reason', async () => {
+  const from = copy('k', '--from', node.url);
+  const cases: readonly [readonly string[], RegExp][] = [
+    [['keyspace', 'create', 'Shop'], /lowercase/],
+    [['keyspace', 'create', 'k', '--quota', '9GiB'], /64KiB to 8GiB/],
+    [['keyspace', 'create', 'k', '--retention', '5'], /at least 1s/],
+    [['keyspace', 'set', 'k'], /Nothing to change/],
+    [copy('k'), /--from or --to/],
+    [[...from, '--to', node.url], /cannot be used with/],
+    [copy('k', '--from', 'no port'), /one address with a port/],
+    [[...from, '--etcd-cacert', 'ca.crt'], /plain text/],
+    [[...from, '--etcd-user', 'root'], /given together/],
+    [['scan', '--keyspace', ''], /lowercase/],
+    [['export', 'file', '--keyspace', 'k', '--resume'], /cannot be used with/],
+    [['get', 'a', '--keyspace', 'k', '-e', `${node.url}/proxy`], /must not have a path/],
+  ];
+  for (const [args, reason] of cases) await fails(args, 2, reason);
+  await fails(copy('k', '--from', await findFreeAddress()), 3, /The etcd at .* failed in Range/);
+});
+
+test('a copy from an etcd keeps revisions, versions and leases', async () => {
+  await fillEtcd();
+  const result = JSON.parse(await node.ok(copy('in', '--from', node.url, '-o', 'json')));
+  assert.deepEqual([result.keys, result.leases], [303, 2]);
+  assert.deepEqual(await contentOf('in'), await contentOf('default'));
+  const status = await statusOf('in');
+  assert.ok(status.phase === 'open' && status.compactedRevision > result.revision);
+  await fails(copy('in', '--from', node.url), 1, /is complete/);
+  await fails(copy('default', '--from', node.url), 1, /exists already.*keyspace delete default/);
+});
+
+test('a copy continues with a larger quota, although a lease has ended meanwhile', async () => {
+  await fails(copy('small', '--from', node.url, '--quota', '1MiB'), 1, /1 MiB is too small/);
+  assert.equal((await statusOf('small')).phase, 'loading');
+  await revoke(LEASES[0].id);
+  await node.ok(copy('small', '--from', node.url, '--quota', '2MiB'));
+  assert.equal((await statusOf('small')).quotaBytes, 2 * 2 ** 20);
+  assert.deepEqual(await contentOf('small'), await contentOf('in'));
+});
+
+test('a copy stays closed after a put or a delete in its source', async () => {
+  await etcd.put([keyOf('held', 'v', LEASES[1].id)]);
+  const changes = [
+    () => etcd.put([keyOf('a/1', 'new')]),
+    () => remove('a/2'),
+    () => remove('held'),
+  ];
+  for (const [at, change] of changes.entries()) {
+    const args = copy(`changed${at}`, '--from', node.url, '--quota');
+    await fails([...args, '1MiB'], 1, /too small/);
+    await change();
+    await fails([...args, '2MiB'], 1, /has changed since revision/);
+    assert.equal((await statusOf(`changed${at}`)).phase, 'loading');
+  }
+});
+
+test('a copy fills an empty etcd, continues its own keys, and rejects any others', async () => {
+  const pairsOf = async (name: string) => {
+    const { keys, leases } = await contentOf(name);
+    return { leases, keys: keys.map(({ key, value, lease }) => ({ key, value, lease })) };
+  };
+  const args = copy('in', '--to', node.url);
+  await emptyEtcd();
+  await etcd.put([keyOf('z', 'foreign')]);
+  await fails(args, 1, /not empty, and its key "z"/);
+  assert.deepEqual([(await etcd.summary()).keys, await etcd.leases()], [1, []]);
+  await remove('z');
+  assert.match(await node.ok(args), /^OK, copied 303 keys \(1.5 MiB\) and 2 leases/);
+  assert.deepEqual(await pairsOf('default'), await pairsOf('in'));
+  await remove('b/5', '\0');
+  await node.ok(args);
+  assert.deepEqual(await pairsOf('default'), await pairsOf('in'));
+  await etcd.put([keyOf('a/1', 'other')]);
+  await fails(args, 1, /its key "a\/1"/);
+});
+
+test('a copy starts above the revisions at which leases of its source end later', async () => {
+  await emptyEtcd();
+  const ids = [1n, 2n, 3n];
+  await etcd.grant(ids.map((id) => ({ id, ttlSeconds: 3600 })));
+  await etcd.put(ids.map((id) => keyOf(`held/${id}`, 'v', id)));
+  await node.ok(copy('moved', '--from', node.url));
+  for (const id of ids) await revoke(id);
+  assert.ok((await statusOf('moved')).compactedRevision > (await etcd.revision()) + 1);
+});
+
+test('get and scan read a keyspace, through the first node that responds', async () => {
+  await fillEtcd();
+  const { revision } = await etcd.summary();
+  const inDefault = (...args: string[]) => node.ok([...args, '--keyspace', 'default']);
+  const dead = await findFreeAddress();
+  assert.equal(await inDefault('get', 'a/1', '-e', `${dead},${node.url}`), 'again');
+  assert.deepEqual(JSON.parse(await inDefault('get', 'b/leased', '-o', 'json')), {
+    ...{ key: 'b/leased', value: 'v', version: 1, leased: true, leaseId: '-5' },
+    ...{ createRevision: revision - 1, modRevision: revision - 1 },
+  });
+  await fails(['get', 'native', '--keyspace', 'default'], 1, /Key not found/);
+  await fails(['scan', '--keyspace', 'none'], 1, /Keyspace none does not exist/);
+  await fails(['scan', '--keyspace', 'default', '-e', dead], 3, /No node is reachable/);
+  await fails(['scan', '--keyspace', 'default', '-e', node.url.replace('http', 'https')], 3, /TLS/);
+  const scan = async (...args: string[]): Promise<string[]> => {
+    const items = JSON.parse(await inDefault('scan', '--keys-only', '-o', 'json', ...args));
+    return items.map(({ key }: { key: string }) => key);
+  };
+  const all = (await contentOf('default')).keys.map(({ key }) => Buffer.from(key).toString());
+  assert.deepEqual(await scan('--limit=0'), all);
+  assert.deepEqual(await scan('--limit=0', '--reverse'), all.toReversed());
+  assert.deepEqual(await scan('c/', '--limit=20'), all.slice(-100, -80));
+  assert.deepEqual(await scan('--start=a/98', '--end=b/1'), ['a/98', 'a/99', 'b/0']);
+  assert.deepEqual(await scan('c/', '--end=b'), []);
+});
+
+test('a scan of a keyspace reads one revision, and fails if that is compacted', async () => {
+  const scanDuring = (change: () => Promise<unknown>) => {
+    let changed: Promise<unknown> | undefined;
+    const flush = async (): Promise<undefined> => {
+      changed ??= change();
+      await changed;
+    };
+    const args = ['scan', 'c/', '--keyspace=default', '--timeout=60s', '-e', node.url];
+    return runMkv(args, { environment: {}, output: { flush } });
+  };
+  assert.match((await scanDuring(() => remove('c/99'))).out, /^c\/99 /m);
+  const { code, notes } = await scanDuring(async () => {
+    const request = { revision: (await remove('c/98')).header?.revision };
+    await channel.call(KV.methods.compact, { ...CALL, service: KV.typeName, request });
+  });
+  assert.match(notes, /Keyspace default has compacted the revision that was being read/);
+  assert.equal(code, 9);
+});
+
+test('an export of a keyspace imports into another one, without its leased keys', async (context) => {
+  const directory = await makeDirectory();
+  context.after(() => removeDirectory(directory));
+  const file = join(directory, 'all.jsonl');
+  await etcd.put([{ ...keyOf('binary', ''), value: Uint8Array.of(0x6b, 0, 0xff) }]);
+  await fails(['export', file, '--keyspace', 'default'], 0, /Skipped 1 leased key/);
+  assert.deepEqual(await readdir(directory), ['all.jsonl']);
+  await node.ok(['keyspace', 'create', 'target', '--quota', '1MiB']);
+  const into = ['import', '--keyspace', 'target'];
+  await fails([...into, file], 5, /reached its quota.*--resume-after/);
+  await node.ok(['keyspace', 'set', 'target', '--quota', '8MiB']);
+  assert.equal(await node.ok([...into, file]), 'Imported 301 keys\n');
+  assert.equal(await node.ok(['export', '--keyspace', 'target']), await readFile(file, 'utf8'));
+
+  await etcd.put([keyOf('c/0', 'changed'), keyOf('c/new', 'v')]);
+  const scanned = await node.ok(['scan', 'c/', '--keyspace', 'default', '-o', 'json']);
+  const kept = await node.ok([...into, '--keep-existing'], scanned);
+  assert.equal(kept, 'Imported 1 key, 98 existing kept\n');
+  assert.equal(await node.ok(['get', 'c/0', '--keyspace', 'target']), 'v');
+  const { code, notes } = await node.mkv(into, '{"key":"a","value":"","ttlMs":5}\n');
+  assert.match(notes, /Line 1 is invalid: .* cannot have a TTL/);
+  assert.equal(code, 2);
+  await fails(['get', 'c/0'], 1, /Key not found/);
+});

@@ -1,0 +1,174 @@
+// The Keyv adapter under both versions of Keyv, in the cases that Keyv's compliance suite omits.
+// That suite runs in test/clients/package.
+
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { Keyv as Keyv6 } from 'keyv';
+import { Keyv as Keyv5 } from 'keyv-5';
+import { KeyvMatrix, type KeyvMatrixOptions } from '../../../src/adapters/keyv.ts';
+import { type Client, connect, type MatrixError } from '../../../src/client/connect.ts';
+import { TTL_MS_MAX, VALUE_BYTES_DEFAULT } from '../../../src/lib/api/kv/kv-limits.ts';
+import { findFreePorts } from '../../harness/free-ports.ts';
+import { LocalCluster } from '../../harness/local-cluster.ts';
+import { until } from '../../harness/until.ts';
+
+let cluster: LocalCluster;
+let endpoints: string[];
+let client: Client;
+before(async () => {
+  cluster = await LocalCluster.prepare(1);
+  await cluster.start();
+  endpoints = [`127.0.0.1:${cluster.port}`];
+  client = await connect({ endpoints });
+});
+after(async () => {
+  await client?.close();
+  await cluster?.close();
+});
+
+/** What both versions have in common. */
+interface AnyKeyv {
+  get(key: string): Promise<unknown>;
+  getMany(keys: string[]): Promise<unknown[]>;
+  hasMany(keys: string[]): Promise<boolean[]>;
+  set(key: string, value: unknown, ttl?: number): Promise<boolean>;
+  setMany(entries: { key: string; value: unknown; ttl?: number }[]): Promise<unknown>;
+  deleteMany(keys: string[]): Promise<unknown>;
+  clear(): Promise<void>;
+  iterator?(argument?: never): AsyncIterable<unknown>;
+  disconnect(): Promise<void>;
+  on(event: 'error', listener: (error: MatrixError) => void): unknown;
+}
+
+const VERSIONS: Record<number, new (options: { store: KeyvMatrix; namespace: string }) => AnyKeyv> =
+  { 5: Keyv5, 6: Keyv6 };
+
+async function collect<Value>(values: AsyncIterable<Value> | Iterable<Value>): Promise<Value[]> {
+  const all: Value[] = [];
+  for await (const value of values) all.push(value);
+  return all;
+}
+
+for (const [version, Keyv] of Object.entries(VERSIONS)) {
+  describe(`KeyvMatrix under Keyv ${version}`, () => {
+    function open(namespace: string, options: KeyvMatrixOptions = { client }) {
+      const store = new KeyvMatrix({ prefix: `v${version}/`, ...options });
+      const keyv = new Keyv({ store, namespace });
+      const errors = new Set<string>();
+      keyv.on('error', ({ code }) => errors.add(code));
+      return { keyv, errors };
+    }
+
+    test('iterates over and clears only its own namespace', async () => {
+      const others = ['users', 'user:old', 'user%3Aold', ''].map((name) => open(name).keyv);
+      others.push(open('user', { client, prefix: 'other/' }).keyv);
+      const { keyv } = open('user');
+      await client.put('user:old:1', 'native');
+      await keyv.set('old:1', 'own');
+      for (const [index, other] of others.entries()) await other.set('1', index);
+      assert.deepEqual(await collect(keyv.iterator?.() ?? []), [['old:1', 'own']]);
+
+      await keyv.clear();
+      assert.equal(await keyv.get('old:1'), undefined);
+      await others[3]?.clear();
+      const values = await Promise.all(others.map((other) => other.get('1')));
+      assert.deepEqual(values, [0, 1, 2, undefined, 4]);
+      assert.equal((await client.get('user:old:1'))?.text, 'native');
+    });
+
+    test('gives the cluster each TTL that it can hold', async () => {
+      const { keyv, errors } = open('ttl');
+      // Keyv 6 drops a TTL that has passed by the time it calls the store.
+      const e = version === '5' ? 0.2 : 2000.2;
+      const ttls = { a: 600_000.5, b: 0, c: TTL_MS_MAX * 2, d: Number.POSITIVE_INFINITY, e };
+      await keyv.setMany(Object.entries(ttls).map(([key, ttl]) => ({ key, value: key, ttl })));
+      const prefix = `v${version}/ttl:`;
+      await until({ what: 'the short TTL has passed', withinMs: 60_000 }, async () =>
+        (await client.count({ prefix })) === 4 ? '' : 'four keys',
+      );
+      const items = await collect(client.scan({ prefix }));
+      const minutes = items.map(({ ttlMs }) => ttlMs && Math.round(ttlMs / 600_000) * 10);
+      assert.deepEqual(minutes, [10, undefined, undefined, undefined]);
+      assert.deepEqual(await keyv.getMany(Object.keys(ttls)), ['a', 'b', 'c', 'd', undefined]);
+      assert.deepEqual([...errors], []);
+    });
+
+    test('writes, finds and deletes more keys than a batch holds', async () => {
+      const { keyv } = open('many');
+      const keys = Array.from({ length: 1100 }, (_, index) => `ключ ${index}`);
+      const results = await keyv.setMany(keys.map((key) => ({ key, value: key })));
+      assert.deepEqual(results, Array(keys.length).fill(true));
+      assert.deepEqual(await keyv.hasMany(['ключ 7', 'missing']), [true, false]);
+      assert.deepEqual(await keyv.getMany(keys), keys);
+      await keyv.deleteMany(keys);
+      assert.equal(await client.count({ prefix: `v${version}/many:` }), 0);
+    });
+
+    test('emits the error of a rejected write, and keeps the old value', async () => {
+      const { keyv, errors } = open('large');
+      await keyv.set('key', 'old');
+      assert.equal(await keyv.set('key', 'x'.repeat(VALUE_BYTES_DEFAULT)), false);
+      assert.deepEqual([...errors], ['TOO_LARGE']);
+      assert.equal(await keyv.get('key'), 'old');
+    });
+
+    test('emits the error of a get without a cluster, and connects later', async () => {
+      const later = [`127.0.0.1:${await findFreePorts(1)}`];
+      const { keyv, errors } = open('late', { endpoints: later, waitForReady: false });
+      assert.equal(await keyv.get('key'), undefined);
+      assert.deepEqual([...errors], ['UNAVAILABLE']);
+      later.splice(0, 1, ...endpoints);
+      assert.equal(await keyv.set('key', 'value'), true);
+      await keyv.disconnect();
+    });
+
+    test('rejects calls after disconnect(), but leaves a supplied client open', async () => {
+      const { keyv, errors } = open('closed');
+      await keyv.disconnect();
+      assert.equal(await keyv.set('key', 'value'), false);
+      assert.deepEqual([...errors], ['UNAVAILABLE']);
+      assert.equal(await client.count({ prefix: `v${version}/closed:` }), 0);
+    });
+  });
+}
+
+describe('KeyvMatrix', () => {
+  test('finishes a write that is still connecting before it disconnects', async () => {
+    const store = new KeyvMatrix({ endpoints });
+    await Promise.all([store.set('early', 'value'), store.disconnect()]);
+    assert.equal((await client.get('keyv::early'))?.text, 'value');
+  });
+
+  test('replaces a value when the TTL is negative, and lets it expire', async () => {
+    const store = new KeyvMatrix({ client });
+    await store.set('negative', 'old');
+    await store.set('negative', 'new', -5);
+    await until({ what: 'the key has expired', withinMs: 60_000 }, async () =>
+      (await store.has('negative')) ? 'no key' : '',
+    );
+  });
+
+  test('rejects a value that is not a string, and a TTL that is not a number', async () => {
+    const store = new KeyvMatrix({ client });
+    const calls: unknown[][] = [
+      ['key', Buffer.of(0xff)],
+      ['key', 'value', Number.NaN],
+      ['key', 'value', ''],
+    ];
+    for (const call of calls) {
+      await assert.rejects(Reflect.apply(store.set, store, call), { code: 'INVALID_ARGUMENT' });
+    }
+  });
+
+  test('rejects invalid options', () => {
+    for (const options of [
+      undefined,
+      '127.0.0.1:8080',
+      { client, endpoints },
+      { client: Promise.resolve(client) },
+      { client, prefix: '' },
+    ]) {
+      assert.throws(() => Reflect.construct(KeyvMatrix, [options]), { code: 'INVALID_ARGUMENT' });
+    }
+  });
+});

@@ -1,0 +1,45 @@
+// Runs the programs of other languages that a suite needs, and installs their packages.
+
+import { startCommand } from '../../harness/started-processes.ts';
+
+/** Returns its output, or throws with it. */
+export async function run(
+  command: readonly string[],
+  environment: NodeJS.ProcessEnv = {},
+): Promise<string> {
+  const program = startCommand(command, { environment });
+  const { code } = await program.ended;
+  if (code !== 0) throw new Error(`${command.join(' ')} failed:\n${program.output()}`);
+  return program.output().trim();
+}
+
+/** Like `run`, for a command that succeeds if the prerequisite is installed. */
+export async function need(prerequisite: string, command: readonly string[]): Promise<string> {
+  try {
+    return await run(command);
+  } catch (cause) {
+    throw new Error(`This test needs ${prerequisite}`, { cause });
+  }
+}
+
+/** Returns the environment in which `python` finds the packages. pip caches the downloads. */
+export async function pipInstall(options: {
+  readonly python: string;
+  readonly directory: string;
+  /** A file that also pins the indirect dependencies. */
+  readonly requirements: string;
+}): Promise<NodeJS.ProcessEnv> {
+  const { python, directory, requirements } = options;
+  const pip = ['python3', '-m', 'pip', '--python', python];
+  await need('pip 22.3 or newer', [...pip, '--version']);
+  const flags = ['--no-deps', '--no-compile', `--target=${directory}`];
+  await run([...pip, 'install', ...flags, `--requirement=${requirements}`]);
+  return { PYTHONPATH: directory };
+}
+
+/** The path of the interpreter that is found after the command prefix, such as another user's. */
+export async function findPython(prefix: readonly string[] = []): Promise<string> {
+  const script = 'import sys; assert sys.version_info >= (3, 11); print(sys.executable)';
+  // `env` searches the path with the permissions that the prefix has left.
+  return await need('Python 3.11 or newer', [...prefix, 'env', 'python3', '-c', script]);
+}

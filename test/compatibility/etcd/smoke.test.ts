@@ -1,0 +1,47 @@
+// Uses a keyspace with etcd's clients for Python, Java and Node. Each program in smoke/ takes the
+// URL of a node, and fails at the first wrong result.
+
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
+import { createKeyspace, startCluster } from './cluster.ts';
+import { findPython, need, pipInstall, run } from './programs.ts';
+
+const SMOKE = join(import.meta.dirname, 'smoke');
+const BUILD_CLASSPATH = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath';
+/** It includes the first download. */
+const OPTIONS = { timeout: 600_000 };
+const directory = await makeDirectory();
+after(() => removeDirectory(directory));
+const endpoints = await startCluster();
+const [endpoint = ''] = endpoints;
+await createKeyspace(endpoints, 'default');
+
+test('the clients for Python work', OPTIONS, async (t) => {
+  const python = await findPython();
+  const requirements = join(SMOKE, 'requirements.txt');
+  const installed = await pipInstall({ python, directory: join(directory, 'pip'), requirements });
+  // Optimization would remove the assertions.
+  const environment = { ...installed, PYTHONOPTIMIZE: '' };
+  for (const client of ['aetcd', 'etcd3gw']) {
+    await t.test(client, async () => {
+      await run([python, join(SMOKE, `smoke_${client}.py`), endpoint], environment);
+    });
+  }
+});
+
+test('jetcd for Java works', OPTIONS, async () => {
+  await need('a JDK 17 or newer', ['javac', '--release', '17', '--version']);
+  await need('Maven', ['mvn', '--version']);
+  const classpath = join(directory, 'classpath');
+  const flags = ['--batch-mode', '--quiet', `--file=${join(SMOKE, 'pom.xml')}`];
+  await run(['mvn', ...flags, BUILD_CLASSPATH, `-Dmdep.outputFile=${classpath}`]);
+  await run(['java', '--class-path', `@${classpath}`, join(SMOKE, 'SmokeJetcd.java'), endpoint]);
+});
+
+test('etcd3 for Node works', OPTIONS, async () => {
+  const flags = ['--ignore-scripts', '--no-audit', '--prefer-offline', `--prefix=${directory}`];
+  await run(['npm', 'install', ...flags, 'etcd3@1.1.2', '@grpc/grpc-js@1.14.7']);
+  const environment = { NODE_PATH: join(directory, 'node_modules') };
+  await run([process.execPath, join(SMOKE, 'smoke-etcd3.cjs'), endpoint], environment);
+});

@@ -1,0 +1,110 @@
+// Writes the keyspaces of the sample data, and reads them with their history, over HTTP.
+
+import { encodeKeyspaceContent } from '../../../src/lib/api/keyspace/keyspace-codec.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { until } from '../../harness/until.ts';
+
+/** Stored in the archive next to the data. */
+export const KEYSPACES_FILE = 'keyspaces.json';
+/** It needs all 63 bits. */
+export const LEASE_ID = '9000000000000000001';
+
+/** No lease of the sample expires, however old the archive is. */
+const TTL_SECONDS = 2 ** 32;
+const ALL = { key: 'AA==', range_end: 'AA==' };
+
+interface Status {
+  readonly name: string;
+  readonly revision: number;
+  readonly compactedRevision: number;
+}
+
+/** Calls etcd's JSON gateway. */
+export function etcdOf(url: string, keyspace: string) {
+  const headers = { 'matrixkv-keyspace': keyspace };
+  return async (path: string, request: object = {}) =>
+    (await send(`${url}/v3/${path}`, { headers, body: JSON.stringify(request) })).json();
+}
+
+/** Leaves a keyspace with a history, a restored one, and the shard of a deleted one. */
+export async function writeKeyspaces(url: string): Promise<void> {
+  const admin = (path: string, json: object) =>
+    send(`${url}/v1/keyspaces${path}`, { body: JSON.stringify(json) });
+  // Automatic compaction would change what the test reads.
+  const retentionMs = 0;
+  for (const name of ['sample', 'deleted']) await admin('', { name, retentionMs });
+  await admin('/sample/configure', { quotaBytes: 2 ** 20 });
+  await writeHistory(etcdOf(url, 'sample'));
+  await compact(url);
+  await etcdOf(url, 'deleted')('kv/put', pair('a', 'deleted'));
+  await send(`${url}/v1/keyspaces/deleted`, { method: 'DELETE' });
+
+  await admin('', { name: 'restored', retentionMs, from: { source: 'sample', revision: 40 } });
+  const versions = { createRevision: 7, modRevision: 9, version: 2 };
+  const content = encodeKeyspaceContent({
+    leases: [{ id: 5n, ttlSeconds: TTL_SECONDS }],
+    keys: [{ key: utf8('a'), value: utf8('restored'), ...versions, lease: 5n }],
+  });
+  await send(`${url}/v1/keyspaces/restored/load?source=sample`, { body: Buffer.from(content) });
+  await send(`${url}/v1/keyspaces/restored/open?source=sample`, {});
+}
+
+/** The status of each keyspace, its keys at every revision that it retains, and its leases. */
+export async function keyspacesOf(url: string): Promise<unknown> {
+  const listed = await send(`${url}/v1/keyspaces`, { method: 'GET' });
+  const { keyspaces } = (await listed.json()) as { keyspaces: readonly Status[] };
+  const contents = keyspaces.map(async (status) => {
+    const etcd = etcdOf(url, status.name);
+    const revisions: unknown[] = [];
+    for (let revision = status.compactedRevision; revision <= status.revision; revision += 1) {
+      revisions.push((await etcd('kv/range', { ...ALL, revision })).kvs);
+    }
+    const leases: unknown[] = [];
+    for (const { ID } of (await etcd('lease/leases')).leases) {
+      const { grantedTTL, keys } = await etcd('lease/timetolive', { ID, keys: true });
+      leases.push({ ID, grantedTTL, keys });
+    }
+    return { status, revisions, leases };
+  });
+  return Promise.all(contents);
+}
+
+/** Ends at revision 9. */
+async function writeHistory(etcd: ReturnType<typeof etcdOf>): Promise<void> {
+  for (const value of ['compacted', 'older', 'newer']) await etcd('kv/put', pair('a', value));
+  await etcd('kv/put', pair('large', 'x'.repeat(3000)));
+  await etcd('kv/txn', {
+    compare: [{ key: btoa('a'), target: 'VERSION', version: 3 }],
+    success: [{ request_put: pair('\xff\0', '') }, { request_delete_range: { key: btoa('a') } }],
+  });
+  for (const [ID, key] of [
+    [LEASE_ID, 'leased'],
+    ['2', 'revoked'],
+  ] as const) {
+    await etcd('lease/grant', { ID, TTL: TTL_SECONDS });
+    await etcd('kv/put', { ...pair(key, key), lease: ID });
+  }
+  await etcd('lease/keepalive', { ID: LEASE_ID });
+  await etcd('lease/revoke', { ID: '2' });
+}
+
+/** Waits until the leader has deleted the compacted history, which changes the size. */
+async function compact(url: string): Promise<void> {
+  const size = async (): Promise<number> =>
+    (await (await send(`${url}/v1/keyspaces/sample`, { method: 'GET' })).json()).sizeBytes;
+  const before = await size();
+  await etcdOf(url, 'sample')('kv/compaction', { revision: 4 });
+  await until({ what: 'the history is trimmed', withinMs: 60_000 }, async () =>
+    (await size()) < before ? '' : `${before} bytes`,
+  );
+}
+
+function pair(key: string, value: string): object {
+  return { key: btoa(key), value: btoa(value) };
+}
+
+async function send(url: string, init: RequestInit): Promise<Response> {
+  const response = await fetch(url, { method: 'POST', ...init });
+  if (!response.ok) throw new Error(`${url}: ${response.status} ${await response.text()}`);
+  return response;
+}

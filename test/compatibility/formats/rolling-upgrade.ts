@@ -1,0 +1,99 @@
+// Upgrades a cluster from an earlier release to this one, node by node, while the client libraries
+// of both releases write and read. No call may fail, and no value may be lost. Needs a checkout of
+// that release with its packages installed (docs/compatibility.md lists the commits):
+//
+//   node test/compatibility/formats/rolling-upgrade.ts CHECKOUT
+
+import assert from 'node:assert/strict';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { type Client, connect } from '../../../src/client/connect.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { readShards } from '../../harness/cluster-views.ts';
+import { PlainNodes } from '../../harness/plain-nodes.ts';
+import { until } from '../../harness/until.ts';
+
+const NODES = [0, 1, 2];
+const PATIENCE_MS = 120_000;
+const WRITERS_PER_CLIENT = 8;
+const KEYS_PER_WRITER = 100;
+const VALUE_BYTES = [20, 1_000, 5_000];
+const WRITES_PER_STAGE = 5_000;
+
+/** Each writer has its own keys, and reads each key before overwriting it. */
+class Load {
+  readonly values = new Map<string, string>();
+  readonly failures: string[] = [];
+  writes = 0;
+  readonly #writers: Promise<void>[] = [];
+  #isStopped = false;
+
+  add(client: Client): void {
+    for (let count = 0; count < WRITERS_PER_CLIENT; count += 1) {
+      const writer = this.#write(client, `writer-${this.#writers.length}`);
+      this.#writers.push(writer.catch((error: unknown) => void this.failures.push(String(error))));
+    }
+  }
+
+  /** Runs the load for a fixed number of writes against the current mix of nodes. */
+  async pass(stage: string): Promise<void> {
+    const goal = this.writes + WRITES_PER_STAGE;
+    await until({ what: stage, withinMs: PATIENCE_MS }, () =>
+      this.writes >= goal || this.failures.length > 0 ? '' : `${goal - this.writes} writes`,
+    );
+    assert.deepEqual(this.failures, []);
+    console.log(`${stage}: ${this.writes} writes and as many reads, none failed`);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#writers);
+  }
+
+  async #write(client: Client, name: string): Promise<void> {
+    for (let number = 0; !this.#isStopped; number += 1) {
+      const key = `${name}/${number % KEYS_PER_WRITER}`;
+      assert.equal((await client.get(key))?.text, this.values.get(key), key);
+      const value = `${number} `.padEnd(VALUE_BYTES[number % VALUE_BYTES.length] ?? 0, '.');
+      await client.put(key, value);
+      this.values.set(key, value);
+      this.writes += 1;
+    }
+  }
+}
+
+const checkout = must(process.argv[2], 'The checkout of an earlier release is named');
+const earlier: { connect: typeof connect } = await import(
+  pathToFileURL(resolve(checkout, 'src/client/connect.ts')).href
+);
+const flags = ['--shard-capacity', '512KiB'];
+const nodes = await PlainNodes.prepare({ nodes: NODES.length, flags });
+const load = new Load();
+try {
+  for (const index of NODES) nodes.startRelease(resolve(checkout, 'src/node/main.ts'), index);
+  await nodes.untilReady(NODES, PATIENCE_MS);
+  const endpoints = NODES.map((index) => nodes.peerAddress(index));
+  const clients = [await connect({ endpoints }), await earlier.connect({ endpoints })] as const;
+  for (const client of clients) load.add(client);
+  await load.pass('Before the upgrade');
+  for (const index of NODES) {
+    await assert.rejects(clients[0].increment('counter', { timeoutMs: 3000 }), {
+      code: 'UNSUPPORTED',
+    });
+    await nodes.stop(index);
+    await nodes.start(index);
+    await nodes.untilReady(NODES, PATIENCE_MS);
+    await load.pass(`node${index} is upgraded`);
+  }
+  assert.equal((await clients[0].increment('counter')).value, 1n);
+  await load.pass('The cluster version is raised');
+  await load.stop();
+  assert.deepEqual(load.failures, []);
+  for (const [key, value] of load.values) assert.equal((await clients[0].get(key))?.text, value);
+  const shards = await readShards(nodes.url(0));
+  console.log(`All ${load.values.size} keys in ${shards.length} shards have their last value.`);
+  await Promise.all(clients.map((client) => client.close()));
+} finally {
+  await load.stop();
+  await nodes.close();
+}

@@ -1,0 +1,145 @@
+// A stream that reads its own copy of keys keeps none while the memory budget is exhausted. Real
+// servers run in front of a cluster in simulated time.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { connect } from 'node:http2';
+import { type AddressInfo, createServer } from 'node:net';
+import type { Readable } from 'node:stream';
+import { after, test } from 'node:test';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
+import { Election } from '../../../src/lib/wire/gen/etcd/election_pb.ts';
+import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { GrpcHost } from '../../../src/lib/wire/grpc/grpc-host.ts';
+import { runBudgeted } from '../../../src/node/features/etcd/etcd-call.ts';
+import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
+import { GrpcSink } from '../../../src/node/features/etcd/server/grpc-sink.ts';
+import { gatewayRoutes } from '../../../src/node/features/etcd/server/json-gateway.ts';
+import { JsonStream } from '../../../src/node/features/etcd/server/json-stream.ts';
+import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
+import { Admission } from '../../../src/node/server/admission.ts';
+import { Reservation } from '../../../src/node/server/budget/reservation.ts';
+import { DEFAULT_SERVER_LIMITS as limits } from '../../../src/node/server/limits.ts';
+import { startTestServer } from '../../../src/node/server/testing/memory-services.ts';
+import { openAccess } from '../../../src/node/server/testing/open-access.ts';
+import { until } from '../../harness/until.ts';
+import { ALL, startKeyspaces } from './keyspace-cluster.ts';
+
+const VALUE_BYTES = 100_000;
+/** Longer than the deadline of a read. */
+const SHORTAGE_MS = 11_000;
+
+const { cluster, create, put } = await startKeyspaces();
+await create('default');
+await put('job/1', new Uint8Array(VALUE_BYTES), { keyspace: 'default' });
+const { node, clock } = cluster.member('n4');
+const ports = { clock, observer: NOOP_OBSERVER, methods: node.etcd.methods, access: openAccess() };
+const admission = new Admission(limits, ports);
+const { share: other } = admission.openClient(() => {});
+
+const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports), admin: node.admin });
+const gateway = await startTestServer({ admission, extraRoutes });
+const host = new GrpcHost({});
+addEtcdServices(host, { ...ports, admission, limits, requests: node.requests });
+const listener = createServer((socket) => host.accept(socket)).listen(0, '127.0.0.1');
+await once(listener, 'listening');
+after(() => {
+  listener.close();
+  return host.close();
+});
+
+interface Opened {
+  readonly response: Promise<Readable>;
+  close(): void;
+}
+
+function openJson(path: string, body: object): Opened {
+  const sent = request(`${gateway.url}/v3/${path}`, { method: 'POST', agent: false });
+  sent.on('error', () => {}).end(JSON.stringify(body));
+  return { response: once(sent, 'response').then(([one]) => one), close: () => sent.destroy() };
+}
+
+function openGrpc(path: string, message: Uint8Array): Opened {
+  const session = connect(`http://127.0.0.1:${(listener.address() as AddressInfo).port}`);
+  const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
+  const stream = session
+    .request(headers)
+    .end(Uint8Array.of(0, 0, 0, 0, message.length, ...message));
+  return { response: Promise.resolve(stream), close: () => session.destroy() };
+}
+
+function eventually(what: string, isTrue: () => boolean): Promise<number> {
+  return until({ what, withinMs: 60_000, pollMs: 2 }, async () => {
+    await cluster.run(2);
+    return isTrue() ? '' : what;
+  });
+}
+
+const watch = Watch.methods.watch.request.encode({
+  requestUnion: { case: 'createRequest', value: { ...ALL, startRevision: 1 } },
+});
+const observe = Election.methods.observe.request.encode({ name: utf8('job') });
+const range = KV.methods.rangeStream.request.encode(ALL);
+const jsonWatch = { create_request: { key: btoa('job/1'), start_revision: 1 } };
+
+for (const [name, open, responsesBefore] of [
+  ['a watch that is behind', () => openGrpc(`/${Watch.typeName}/Watch`, watch), 1],
+  ['an observer', () => openGrpc(`/${Election.typeName}/Observe`, observe), 0],
+  ['RangeStream', () => openGrpc(`/${KV.typeName}/RangeStream`, range), 0],
+  ['a JSON watch that is behind', () => openJson('watch', jsonWatch), 1],
+  ['a JSON observer', () => openJson('election/observe', { name: btoa('job') }), 0],
+] as const) {
+  test(`${name} waits for memory without its keys, and then sends them`, async (t) => {
+    const sends = [GrpcSink, JsonStream].map(({ prototype }) => t.mock.method(prototype, 'send'));
+    const sent = () => sends.reduce((sum, { mock }) => sum + mock.callCount(), 0);
+    const { pool } = other;
+    other.take(pool.bytesMax);
+    const { response, close } = open();
+    t.after(close);
+    let receivedBytes = 0;
+    void response.then((body) =>
+      body
+        .on('error', () => {})
+        .on('data', (chunk: Buffer) => {
+          receivedBytes += chunk.length;
+        }),
+    );
+    await eventually('it has read', () => pool.waiters > 0 || sent() > responsesBefore);
+    await cluster.run(SHORTAGE_MS);
+    const [sentWithoutMemory, { waiters }] = [sent(), pool];
+    other.giveBack(pool.bytesMax);
+    assert.equal(waiters, 1, 'It is still waiting');
+    await eventually('the value arrives', () => receivedBytes > VALUE_BYTES);
+    close();
+    await eventually('all is freed', () => admission.watchers + admission.responseBytes === 0);
+    assert.equal(sentWithoutMemory, responsesBefore);
+  });
+}
+
+test('a stream that has waited for memory reads nothing after a revocation', async (t) => {
+  let isRevoked = false;
+  const call = {
+    keyspace: 'default',
+    origin: '',
+    signal: t.signal,
+    requiresLeader: false,
+    checkToken: undefined,
+    authorize: (): void => {
+      if (isRevoked) throw new MatrixError('PERMISSION_DENIED', 'Revoked');
+    },
+  };
+  const budget = new Reservation(admission.openClient(() => {}));
+  t.after(() => budget.release());
+  other.take(other.pool.bytesMax);
+  const done = runBudgeted(
+    { clock, call, sink: { withBudget: (step) => step(budget) } },
+    async (context) => context.budget?.claim(VALUE_BYTES),
+  );
+  await eventually('it waits', () => other.pool.waiters > 0);
+  isRevoked = true;
+  other.giveBack(other.pool.bytesMax);
+  await assert.rejects(done, { code: 'PERMISSION_DENIED' });
+});

@@ -1,0 +1,81 @@
+// Splits and balancing by load, on complete nodes in simulated time.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { startFeatures } from './feature-cluster.ts';
+
+const WINDOW_MS = 1000;
+const STEP_MS = 50;
+/** 1,000 requests per second. */
+const REQUESTS_PER_STEP = 50;
+
+async function start(busyShare = 1) {
+  const config = { splitLoad: 100, loadWindowMs: WINDOW_MS };
+  const features = await startFeatures(config, { busyShare });
+  const { cluster, begin, call } = features;
+  const shards = () =>
+    call((_, context) => cluster.member('n1').node.admin.shards({ isLocal: false }, context), 'n1');
+  let sent = 0;
+  /** Reads the keys that `keyOf` gives for each request's number. No request may fail. */
+  const read = async (windows: number, keyOf: (request: number) => number) => {
+    const calls: Promise<unknown>[] = [];
+    for (let at = 0; at < windows * WINDOW_MS; at += STEP_MS) {
+      for (const end = sent + REQUESTS_PER_STEP; sent < end; sent += 1) {
+        const key = utf8(`c${`${keyOf(sent)}`.padStart(6, '0')}`);
+        calls.push(begin((kv, context) => kv.get(key, context)));
+      }
+      await cluster.run(STEP_MS);
+    }
+    await cluster.settle(Promise.all(calls));
+  };
+  const random = new SeededRandom(1);
+  return { ...features, shards, read, uniform: () => random.below(1000) };
+}
+
+test('a hot shard splits, its parts spread over the stores, and then nothing moves', async () => {
+  const { shards, read, uniform } = await start();
+  await read(14, uniform);
+  const settled = await shards();
+  const loads = [1, 2, 3].map((storeId) =>
+    settled
+      .filter(({ leaderStoreId }) => leaderStoreId === storeId)
+      .reduce((sum, { load }) => sum + (load?.reads ?? 0), 0),
+  );
+  assert.ok(Math.max(...loads) < 400, `${loads}`);
+  // Three busy stores need three parts.
+  assert.equal(settled.filter(({ load }) => load !== undefined).length, 3);
+  await read(6, uniform);
+  const placementOf = ({ id, leaderStoreId }: (typeof settled)[number]) => [id, leaderStoreId];
+  assert.deepEqual((await shards()).map(placementOf), settled.map(placementOf));
+});
+
+test('a shard does not split on a node that is mostly idle', async () => {
+  const { shards, read, uniform } = await start(0.4);
+  await read(8, uniform);
+  assert.equal((await shards()).length, 3);
+});
+
+test('short bursts cause no split', async () => {
+  const { cluster, shards, read, uniform } = await start();
+  for (let burst = 0; burst < 6; burst += 1) {
+    await read(1, uniform);
+    await cluster.run(2.3 * WINDOW_MS);
+  }
+  assert.equal((await shards()).length, 3);
+});
+
+for (const [name, keyOf] of Object.entries({
+  'one hot key': () => 7,
+  'ascending keys': (request: number) => request,
+})) {
+  test(`a shard with ${name} does not split, and is reported until the load stops`, async () => {
+    const { cluster, shards, read } = await start();
+    await read(8, keyOf);
+    const flags = async () => (await shards()).map(({ load }) => load?.isUnsplittable === true);
+    assert.deepEqual(await flags(), [false, false, true]);
+    await cluster.run(15_000);
+    assert.deepEqual(await flags(), [false, false, false]);
+  });
+}

@@ -1,0 +1,413 @@
+// The etcd API over gRPC, on one real node with --auth and two ports of --etcd-listen. The last
+// test stops the node.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
+import { request } from 'node:https';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { after, test } from 'node:test';
+import { createSecureContext } from 'node:tls';
+import { Client, credentials, Metadata, type StatusObject, status } from '@grpc/grpc-js';
+import { runMkv } from '../../../src/cli/testing/run-mkv.ts';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { TestAuthority, writeTlsDirectory } from '../../../src/lib/tls/testing/test-authority.ts';
+import { Lock } from '../../../src/lib/wire/gen/etcd/lock_pb.ts';
+import { Auth, Cluster, KV, Lease, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
+import type { Service } from '../../../src/lib/wire/protobuf/service.ts';
+import { REQUEST_BYTES_MAX } from '../../../src/node/features/etcd/etcd-limits.ts';
+import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
+import { openAccess } from '../../../src/node/server/testing/open-access.ts';
+import { findFreePorts } from '../../harness/free-ports.ts';
+import { samplesIn, sumOf } from '../../harness/metric-samples.ts';
+import { PlainNodes } from '../../harness/plain-nodes.ts';
+import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
+import { until } from '../../harness/until.ts';
+
+interface Rpc<Init, Response> {
+  readonly name: string;
+  readonly request: MessageCodec<Init, unknown>;
+  readonly response: MessageCodec<never, Response>;
+}
+
+type HeaderInit = Readonly<Record<string, string>>;
+
+const MIB = 2 ** 20;
+const SERVICES: readonly Service[] = [KV, Watch, Lease, Cluster, Auth, Lock];
+const { put, range, rangeStream } = KV.methods;
+const TOO_LARGE = { code: status.INVALID_ARGUMENT, details: 'etcdserver: request is too large' };
+const DENIED = { code: status.PERMISSION_DENIED, details: 'etcdserver: permission denied' };
+const BAD_TOKEN = { code: status.UNAUTHENTICATED, details: 'etcdserver: invalid auth token' };
+
+const directory = await makeDirectory();
+const authority = await TestAuthority.create();
+const admin = await authority.issue('matrixkv://process-test/admin');
+const [nodeTls, adminTls] = [join(directory, 'node'), join(directory, 'admin')];
+await writeTlsDirectory(nodeTls, await authority.issue('matrixkv://process-test/node'));
+await writeTlsDirectory(adminTls, admin);
+const openPort = await findFreePorts(2);
+const boundPort = openPort + 1;
+const nodes = await PlainNodes.prepare({ nodes: 1 });
+const clientPort = Number(new URL(nodes.url(0)).port);
+after(async () => {
+  await nodes.close();
+  await removeDirectory(directory);
+});
+await nodes.start(
+  0,
+  ...['--tls-dir', nodeTls, '--auth', '--create-default-keyspace', '--value-bytes-max', '1KiB'],
+  ...['--etcd-listen', `127.0.0.1:${openPort}`, '--etcd-listen', `127.0.0.1:${boundPort}=b`],
+);
+await eventually('the node is ready', async () => (await https('/readyz')).status === 200);
+for (const name of ['a', 'b']) await https('/v1/keyspaces', { body: JSON.stringify({ name }) });
+const alice = { token: await addUser('alice', 'a'), 'matrixkv-keyspace': 'a' };
+const bob = { token: await addUser('bob', 'b') };
+const asAdmin = dial({ isAdmin: true });
+const asAlice = dial({ headers: alice });
+
+function eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<number> {
+  return until({ what, withinMs: 120_000, pollMs: 20 }, async () =>
+    (await isTrue()) ? '' : `the node logged ${nodes.output(0).slice(-1000)}`,
+  );
+}
+
+async function https(path: string, { body = '', port = clientPort } = {}) {
+  const method = body === '' ? 'GET' : 'POST';
+  const sent = request({ ...admin, host: '127.0.0.1', port, path, method, agent: false });
+  const [response] = await once(sent.end(body), 'response');
+  return { status: response.statusCode, body: await text(response) };
+}
+
+async function metric(name: string, labels = {}): Promise<number> {
+  return sumOf(samplesIn((await https('/metrics')).body), `matrixkv_${name}`, labels);
+}
+
+async function mkv(...args: readonly string[]): Promise<string> {
+  const place = ['-e', `https://127.0.0.1:${clientPort}`, '--tls-dir', adminTls, '--timeout=60s'];
+  const { code, out, notes } = await runMkv([...place, ...args], { environment: {} });
+  assert.equal(code, 0, notes);
+  return out;
+}
+
+async function addUser(name: string, keyspace: string): Promise<string> {
+  await mkv('user', 'add', name, '--keyspace', keyspace);
+  return (await mkv('token', 'create', name)).trim();
+}
+
+function pathOf(rpc: Rpc<never, unknown>): string {
+  const service = SERVICES.find(({ methods }) => Object.values<object>(methods).includes(rpc));
+  return `/${service?.typeName}/${rpc.name}`;
+}
+
+function dial({ port = clientPort, isAdmin = false, headers = {} as HeaderInit, options = {} }) {
+  const context = createSecureContext({ ...(isAdmin && admin), ca: authority.cert });
+  const client = new Client(`127.0.0.1:${port}`, credentials.createFromSecureContext(context), {
+    'grpc.ssl_target_name_override': 'localhost',
+    'grpc.enable_http_proxy': 0,
+    'grpc.use_local_subchannel_pool': 1,
+    'grpc.max_receive_message_length': -1,
+    ...options,
+  });
+  after(() => client.close());
+  const open = <Init, Response>(rpc: Rpc<Init, Response>, path = pathOf(rpc)) => {
+    const stream = client.makeBidiStreamRequest(
+      path,
+      (init: Init) => Buffer.from(rpc.request.encode(init)),
+      (bytes) => rpc.response.decode(bytes),
+      Metadata.fromHttp2Headers(headers),
+    );
+    const responses: Response[] = [];
+    stream.on('data', (response) => responses.push(response)).on('error', () => {});
+    const ended = new Promise<Pick<StatusObject, 'code' | 'details'>>((resolve) => {
+      stream.on('error', ({ code, details }: StatusObject) => resolve({ code, details }));
+      stream.on('status', ({ code, details }: StatusObject) => {
+        if (code === status.OK) stream.on('end', () => resolve({ code, details }));
+      });
+    });
+    return { stream, responses, ended };
+  };
+  const begin = <Init, Response>(rpc: Rpc<Init, Response>, init: NoInfer<Init>) => {
+    const opened = open(rpc);
+    opened.stream.end(init);
+    return opened;
+  };
+  const call = async <Init, Response>(rpc: Rpc<Init, Response>, init: NoInfer<Init>) => {
+    const { ended, responses } = begin(rpc, init);
+    assert.deepEqual(await ended, { code: status.OK, details: '' });
+    assert.ok(responses[0] !== undefined);
+    return responses[0];
+  };
+  /** The client has half-closed it. */
+  const watch = async (key: string) => {
+    const opened = begin(Watch.methods.watch, createRequest(key));
+    await eventually('the watch is created', () => opened.responses.length > 0);
+    return opened;
+  };
+  const get = async (key: string) =>
+    (await call(range, { key: utf8(key) })).kvs.map(({ value }) => Buffer.from(value).toString());
+  return { open, begin, call, watch, get };
+}
+
+function createRequest(key: string) {
+  return { requestUnion: { case: 'createRequest', value: { key: utf8(key) } } } as const;
+}
+
+function pair(key: string, value: string | Uint8Array) {
+  return { key: utf8(key), value: typeof value === 'string' ? utf8(value) : value };
+}
+
+/** grpc-js cannot ping on demand, and reads ahead of a paused stream. */
+function connectRaw(): ClientHttp2Session {
+  const session = connect(`https://127.0.0.1:${clientPort}`, admin).on('error', () => {});
+  after(() => session.destroy());
+  return session;
+}
+
+function openRaw<Init>(session: ClientHttp2Session, rpc: Rpc<Init, unknown>): ClientHttp2Stream {
+  const headers = { ':method': 'POST', ':path': pathOf(rpc), 'content-type': 'application/grpc' };
+  return session.request(headers).on('error', () => {});
+}
+
+function framed(message: Uint8Array): Buffer {
+  const frame = Buffer.concat([Buffer.alloc(5), message]);
+  frame.writeUInt32BE(message.length, 1);
+  return frame;
+}
+
+async function untilIdle(): Promise<void> {
+  await eventually('the budget is free', async () => {
+    const samples = samplesIn((await https('/metrics')).body);
+    const gauges = ['watchers', 'admission_requests', 'node_request_bytes', 'node_response_bytes'];
+    return gauges.every((name) => sumOf(samples, `matrixkv_${name}`) === 0);
+  });
+}
+
+test('the port, the metadata or the host name selects the keyspace', async () => {
+  await asAdmin.call(put, pair('who', 'default'));
+  await asAlice.call(put, pair('who', 'a'));
+  await dial({ port: boundPort, headers: bob }).call(put, pair('who', 'b'));
+  const who = (target: Parameters<typeof dial>[0]) => dial({ ...target, isAdmin: true }).get('who');
+  const headers = { 'matrixkv-keyspace': 'a' };
+  assert.deepEqual(await who({ port: openPort }), ['default']);
+  assert.deepEqual(await who({ port: openPort, headers }), ['a']);
+  assert.deepEqual(await who({ port: boundPort, headers }), ['b']);
+  assert.equal((await https('/readyz', { port: boundPort })).status, 200);
+  assert.equal(await metric('requests_total', { protocol: 'grpc', operation: 'put' }), 3);
+
+  const servername = 'localhost';
+  const session = connect(`https://127.0.0.1:${openPort}`, { ...admin, servername });
+  const named = session.request({
+    ':method': 'POST',
+    ':path': pathOf(range),
+    ':authority': 'b-etcd.example.svc:2379',
+    'content-type': 'application/grpc',
+  });
+  named.end(framed(range.request.encode({ key: utf8('who') })));
+  const response = range.response.decode(Buffer.concat(await named.toArray()).subarray(5));
+  session.close();
+  assert.equal(Buffer.from(response.kvs[0]?.value ?? []).toString(), 'b');
+});
+
+test('a tenant can use only its own keyspace, with a token in either header', async () => {
+  for (const authorization of [bob.token, `Bearer ${bob.token}`]) {
+    assert.deepEqual(await dial({ port: boundPort, headers: { authorization } }).get('x'), []);
+  }
+  for (const [client, expected] of [
+    [dial({ headers: { ...alice, ...bob } }), DENIED],
+    [dial({ headers: bob }), DENIED],
+    [dial({ port: boundPort, headers: alice }), DENIED],
+    [dial({ headers: { ...alice, token: `${alice.token}x` } }), BAD_TOKEN],
+    [dial({}), BAD_TOKEN],
+  ] as const) {
+    assert.deepEqual(await client.begin(range, { key: utf8('who') }).ended, expected);
+    assert.deepEqual(await client.begin(Watch.methods.watch, createRequest('who')).ended, expected);
+  }
+});
+
+test('mkv reads only a keyspace that the token permits and that the port serves', async () => {
+  const get = (name: string, { token = bob.token, port = clientPort }) => {
+    const args = ['get', 'who', '--keyspace', name, '-e', `127.0.0.1:${port}`, '--timeout=60s'];
+    const environment = { MKV_TOKEN: token, MKV_TLS_DIR: adminTls };
+    return runMkv(args, { environment });
+  };
+  for (const [result, code, text] of [
+    [await get('b', {}), 0, /^b$/],
+    [await get('a', { token: '' }), 0, /^a$/],
+    [await get('b', { port: boundPort }), 0, /^b$/],
+    [await get('a', { port: boundPort }), 2, /bound to another keyspace/],
+    [await get('a', {}), 8, /lack the permission for keyspace a/],
+    [await get('b', { token: `${bob.token}0` }), 8, /credentials are missing, invalid/],
+  ] as const) {
+    assert.match(result.out + result.notes, text);
+    assert.equal(result.code, code);
+  }
+});
+
+test('a revocation ends an open watch before its next event', async () => {
+  const carol = dial({ headers: { ...alice, token: await addUser('carol', 'a') } });
+  const watch = await carol.watch('secret');
+  await mkv('user', 'revoke', 'carol', '--keyspace', 'a');
+  await asAlice.call(put, pair('secret', 'x'));
+  assert.deepEqual(await watch.ended, DENIED);
+  assert.equal(watch.responses.length, 1);
+});
+
+test('Authenticate needs no valid credentials, and accepts only a small request', async () => {
+  const { authenticate } = Auth.methods;
+  const client = dial({ headers: { token: 'expired' } });
+  const { token } = await client.call(authenticate, { name: 'bob', password: bob.token });
+  assert.equal(token, bob.token);
+  assert.deepEqual(await client.begin(authenticate, { password: 'wrong' }).ended, {
+    code: status.INVALID_ARGUMENT,
+    details: 'etcdserver: authentication failed, invalid user ID or password',
+  });
+  const large = { password: 'x'.repeat(16 * 1024) };
+  assert.deepEqual(await client.begin(authenticate, large).ended, TOO_LARGE);
+});
+
+test('an API token over plain text is rejected, even without --auth', () => {
+  const opener = new CallOpener({ access: openAccess() });
+  const open = (headers: HeaderInit) =>
+    opener.open({ socket: {}, headers, credential: opener.credentialOf({}, headers) });
+  assert.throws(() => open(bob).authorize(), { code: 'UNAUTHENTICATED' });
+  const exposed = { code: status.UNAUTHENTICATED, message: /sent without TLS/ };
+  assert.throws(() => open({}).rejectExposed?.(bob.token), exposed);
+  open({}).rejectExposed?.('an etcd password');
+  assert.equal(open({ hasleader: 'true' }).requiresLeader, true);
+  assert.equal(open({}).requiresLeader, false);
+});
+
+test('errors have the code and the text of etcd', async () => {
+  assert.deepEqual(await asAdmin.begin(put, {}).ended, {
+    code: status.INVALID_ARGUMENT,
+    details: 'etcdserver: key is not provided',
+  });
+  assert.deepEqual(await asAdmin.begin(rangeStream, { key: utf8('x'), revision: 1e9 }).ended, {
+    code: status.OUT_OF_RANGE,
+    details: 'etcdserver: mvcc: required revision is a future revision',
+  });
+  const misnamed = dial({ isAdmin: true, headers: { 'matrixkv-keyspace': 'A' } });
+  assert.match((await misnamed.begin(put, pair('k', 'v')).ended).details, /^A keyspace name must/);
+  for (const name of ['Cluster/MemberAdd', 'Maintenance/Snapshot', 'Auth/RoleGrantPermission']) {
+    const { code, details } = await asAdmin.open(put, `/etcdserverpb.${name}`).ended;
+    assert.equal(code, status.UNIMPLEMENTED);
+    assert.match(details, new RegExp(`^MatrixKV does not implement ${name.split('/')[1]}: `));
+  }
+  for (const { stream, ended } of [asAdmin.open(put), asAdmin.open(Lock.methods.lock)]) {
+    stream.end();
+    assert.equal((await ended).details, 'Received no request message');
+  }
+});
+
+test('a request may have 1.5 MiB, also after decompression', async () => {
+  const gzip = dial({ isAdmin: true, options: { 'grpc.default_compression_algorithm': 2 } });
+  const large = 'x'.repeat(REQUEST_BYTES_MAX);
+  for (const client of [asAdmin, gzip]) {
+    await client.call(put, pair('large', large.slice(20)));
+    assert.deepEqual(await client.begin(put, pair('large', large)).ended, TOO_LARGE);
+    const watch = client.begin(Watch.methods.watch, createRequest(large));
+    assert.deepEqual(await watch.ended, TOO_LARGE);
+    (await client.watch('large')).stream.cancel();
+  }
+  await untilIdle();
+});
+
+test('a half-closed watch delivers events, and a keep-alive stream answers every request', async () => {
+  const watch = await asAlice.watch('k');
+  await asAlice.call(put, pair('k', 'v'));
+  await eventually('the event arrives', () => watch.responses[1]?.events.length === 1);
+  watch.stream.cancel();
+
+  const { ID } = await asAlice.call(Lease.methods.leaseGrant, { TTL: 600 });
+  const { stream, responses, ended } = asAlice.open(Lease.methods.leaseKeepAlive);
+  for (let count = 0; count < 200; count += 1) stream.write({ ID });
+  stream.end();
+  assert.equal((await ended).code, status.OK);
+  assert.equal(responses.filter(({ TTL }) => TTL === 600).length, 200);
+});
+
+test('Lock waits as a watcher, and a client that goes away leaves the queue', async () => {
+  const { lock, unlock } = Lock.methods;
+  const queue = { key: utf8('m/'), rangeEnd: utf8('m0') };
+  const untilQueued = (count: number) =>
+    eventually(
+      `${count} are queued`,
+      async () => (await asAlice.call(range, queue)).count === count,
+    );
+  const name = utf8('m');
+  const { key } = await asAlice.call(lock, { name, lease: await grant() });
+  const impatient = asAlice.begin(lock, { name, lease: await grant() });
+  await untilQueued(2);
+  const patient = asAlice.call(lock, { name, lease: await grant() });
+  await untilQueued(3);
+  assert.equal(await metric('watchers'), 2);
+  impatient.stream.cancel();
+  await untilQueued(2);
+  await asAlice.call(unlock, { key });
+  assert.notDeepEqual((await patient).key, key);
+
+  async function grant(): Promise<bigint> {
+    return (await asAlice.call(Lease.methods.leaseGrant, { TTL: 600 })).ID;
+  }
+});
+
+test('a response of 60 MiB arrives, and a client that does not read holds little memory', async () => {
+  const session = connectRaw();
+  const prefix = { key: utf8('big/'), rangeEnd: utf8('big0') };
+  const stalled = openRaw(session, Watch.methods.watch);
+  const create = { requestUnion: { case: 'createRequest', value: prefix } } as const;
+  stalled.write(framed(Watch.methods.watch.request.encode(create)));
+  await once(stalled, 'response');
+  const value = new Uint8Array(1.25 * MIB);
+  for (let index = 0; index < 48; index += 1) await asAdmin.call(put, pair(`big/${index}`, value));
+  const responseBytes = await metric('node_response_bytes');
+  assert.ok(responseBytes > 0 && responseBytes < 4 * MIB, `${responseBytes} bytes are unsent`);
+
+  const cancel = { requestUnion: { case: 'cancelRequest', value: { watchId: 7n } } } as const;
+  const frame = framed(Watch.methods.watch.request.encode(cancel));
+  stalled.write(Buffer.alloc(frame.length * MIB, frame));
+  await eventually('requests pause', async () => (await metric('node_request_bytes')) > 4 * MIB);
+  assert.ok((await metric('node_request_bytes')) < 5 * MIB);
+  session.destroy();
+  await untilIdle();
+
+  const { kvs } = await asAdmin.call(range, prefix);
+  assert.equal(kvs.filter((kv) => kv.value.length === value.length).length, 48);
+  await untilIdle();
+});
+
+test('a connection carries 2,000 watches and frequent pings, and large events reach all', async () => {
+  const session = connectRaw();
+  const create = framed(Watch.methods.watch.request.encode(createRequest('all')));
+  const watches = Array.from({ length: 2000 }, () => {
+    const watch = { stream: openRaw(session, Watch.methods.watch), bytes: 0 };
+    watch.stream.end(create).on('data', (chunk: Buffer) => {
+      watch.bytes += chunk.length;
+    });
+    return watch;
+  });
+  await eventually('all are created', () => watches.every(({ bytes }) => bytes > 0));
+  for (let count = 0; count < 20; count += 1) {
+    await new Promise((resolve, reject) =>
+      session.ping((error) => (error ? reject(error) : resolve(0))),
+    );
+  }
+  // Together the events exceed the connection's share of the budget.
+  await asAdmin.call(put, pair('all', new Uint8Array(8192)));
+  await eventually('all have the event', () => watches.every(({ bytes }) => bytes > 8192));
+  session.destroy();
+  await untilIdle();
+});
+
+test('a shutdown ends the streams with the status that makes clients move on', async () => {
+  const watch = await asAlice.watch('k');
+  const keepAlive = asAlice.open(Lease.methods.leaseKeepAlive);
+  await eventually('both are open', async () => (await metric('watchers')) === 2);
+  assert.deepEqual(await nodes.stop(0), { code: 0, signal: undefined }, nodes.output(0));
+  const stopped = { code: status.UNAVAILABLE, details: 'etcdserver: server stopped' };
+  assert.deepEqual(await watch.ended, stopped);
+  assert.deepEqual(await keepAlive.ended, stopped);
+  assert.doesNotMatch(nodes.output(0), /Request failed|Warning/);
+});
