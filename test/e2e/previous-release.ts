@@ -1,10 +1,9 @@
 // The releases that upgrade scenarios start from. Their images and charts come from Git history,
 // and their own scripts build the images.
 
-import { mkdtempDisposable } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { extractSource } from '../harness/release-source.ts';
 import { CHART_PATH, type Image, installChart, nameOf, purgeChart } from './chart.ts';
 import { run, succeeds } from './command.ts';
 import { createDatabase, deleteDatabase, type Variant } from './database.ts';
@@ -58,7 +57,7 @@ async function buildImage(release: Release, signal: AbortSignal): Promise<void> 
   const name = nameOf(release.image);
   if (await succeeds(['docker', 'image', 'inspect', name])) return;
   await step(`Building ${name}`, async () => {
-    await using source = await extractSource(release);
+    await using source = await extractSource(release.commit);
     const options = { directory: source.path, signal };
     await run(['npm', 'ci', '--prefer-offline', '--no-audit'], options);
     // The version becomes the tag, which must not replace that of the current image.
@@ -71,17 +70,7 @@ async function buildImage(release: Release, signal: AbortSignal): Promise<void> 
 export async function installRelease(release: Release, variant: Variant): Promise<void> {
   await deleteDatabase();
   await purgeChart();
-  await using source = await extractSource(release);
+  await using source = await extractSource(release.commit);
   await installChart(release.image, { chart: join(source.path, CHART_PATH) });
   await createDatabase({ ...variant, image: release.image });
-}
-
-async function extractSource({
-  commit,
-}: Release): Promise<AsyncDisposable & { readonly path: string }> {
-  const source = await mkdtempDisposable(join(tmpdir(), 'matrixkv-release-'));
-  const archive = join(source.path, 'source.tar');
-  await run(['git', '-C', ROOT, 'archive', '--output', archive, commit]);
-  await run(['tar', '--extract', '--file', archive, '--directory', source.path]);
-  return source;
 }

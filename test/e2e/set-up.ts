@@ -20,6 +20,8 @@ import { say, step } from './progress.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const BUILD = fileURLToPath(new URL('../../scripts/build-image.ts', import.meta.url));
+/** From `.ci/install`. Unlike Debian's build, it has Kubernetes service discovery. */
+const PROMETHEUS = '/var/tmp/matrixkv-prometheus/bin';
 /** The name of the image that the build script produces. */
 const LOCAL_IMAGE = 'localhost/matrixkv';
 
@@ -50,7 +52,7 @@ export async function findPlace(setUp: SetUp): Promise<Place> {
 
 /** Builds the slow prerequisites, which are cached for later runs. */
 export async function prepare({ undo, signal }: Omit<SetUp, 'options'>): Promise<void> {
-  process.env['PATH'] = `${PROGRAMS}:${process.env['PATH']}`;
+  process.env['PATH'] = `${PROGRAMS}:${PROMETHEUS}:${process.env['PATH']}`;
   if (!(await succeeds(['go', 'version']))) throw new Error('Go is missing: install 1.26 or newer');
   const docker = await findDocker();
   undo.defer(() => docker.stop());

@@ -10,7 +10,10 @@ import { must } from '../../src/lib/kernel/assert.ts';
 
 /** Where the end-to-end tests keep the programs that they build. */
 const { MATRIXKV_KIND_WORK: work = '/var/tmp/kind-node', PATH: path = '' } = process.env;
-const FOLDERS = [...path.split(delimiter), join(work, 'bin')];
+/** After the PATH, the folders into which `.ci/install` installs. */
+const FOLDERS = [...path.split(delimiter), join(work, 'bin'), '/var/tmp/matrixkv-seaweedfs/bin'];
+/** `--strict` sets this, so that a test without its program fails instead of being skipped. */
+export const ARE_PROGRAMS_REQUIRED = process.env['MATRIXKV_REQUIRE_PROGRAMS'] === '1';
 
 export interface Program {
   readonly path: string | undefined;
@@ -21,7 +24,9 @@ export interface Program {
 export function findProgram(name: string): Program {
   const found = FOLDERS.map((folder) => join(folder, name)).find(isProgram);
   if (found !== undefined) return { path: found, skip: false };
-  return { path: undefined, skip: `There is no program ${name} in PATH or ${join(work, 'bin')}` };
+  const skip = `The program ${name} is missing: put it on the PATH, or run .ci/install`;
+  if (ARE_PROGRAMS_REQUIRED) throw new Error(skip);
+  return { path: undefined, skip };
 }
 
 function isProgram(file: string): boolean {

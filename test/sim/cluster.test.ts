@@ -1,4 +1,4 @@
-// A smoke test of the simulator with real nodes. cluster.long.test.ts runs hundreds of seeds.
+// A smoke test of the simulator with real nodes. cluster.sim.test.ts runs more seeds.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,12 +1,10 @@
-// Runs SeaweedFS as a real S3 server, with credentials and one bucket. MATRIXKV_WEED names the
-// program; by default it is `weed` on the PATH.
+// Runs SeaweedFS as a real S3 server, with credentials and one bucket.
 //
 // A master delays writes during its first 15 seconds. It therefore has its own process, which
 // survives when `kill` ends the S3 gateway, the filer and the volume server.
 
-import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import {
   CreateBucketCommand,
   PutObjectLockConfigurationCommand,
@@ -19,22 +17,15 @@ import {
 } from '../../../src/lib/backup/testing/aws-isolation.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { findFreePorts, giveBackPorts } from '../../harness/free-ports.ts';
+import { findProgram } from '../../harness/programs.ts';
 import { type Started, startCommand } from '../../harness/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 import { until } from '../../harness/until.ts';
 
-const WEED =
-  process.env['MATRIXKV_WEED'] ||
-  (process.env['PATH'] ?? '')
-    .split(delimiter)
-    .map((directory) => join(directory, 'weed'))
-    .find((path) => existsSync(path));
+const WEED = findProgram('weed');
 
 /** The `skip` option of a test that needs SeaweedFS. */
-export const SKIP_WITHOUT_SEAWEED: string | false =
-  WEED === undefined &&
-  process.env['MATRIXKV_REQUIRE_WEED'] !== '1' &&
-  'SeaweedFS is missing: put weed on the PATH, or set MATRIXKV_WEED';
+export const SKIP_WITHOUT_SEAWEED = WEED.skip;
 
 export const BUCKET = 'backups';
 export const WRITER: S3Credentials = { accessKeyId: 'writer', secretAccessKey: 'writer-secret' };
@@ -228,7 +219,7 @@ export class Seaweed {
 }
 
 function startWeed(args: readonly string[]): Started {
-  const program = must(WEED, 'MATRIXKV_WEED or the PATH names weed');
+  const program = must(WEED.path, 'SeaweedFS is installed');
   return startCommand([program, '-logtostderr', ...args]);
 }
 

@@ -1,5 +1,5 @@
-// `mkv verify` as a user runs it, against real nodes: one is killed meanwhile, one is spoken to
-// through a proxy that lies, and the run itself is ended with Ctrl-C.
+// `mkv verify` as a user runs it, against real nodes: one is killed meanwhile, and one run is ended
+// with Ctrl-C. verify-command.long.test.ts checks what it detects.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -13,7 +13,6 @@ import { LocalCluster, mkv } from '../../harness/local-cluster.ts';
 import { startProgram } from '../../harness/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 import { until } from '../../harness/until.ts';
-import { startStaleProxy } from './stale-proxy.ts';
 
 const MKV = fileURLToPath(new URL('../../../bin/mkv.js', import.meta.url));
 const PATIENCE_MS = 30_000;
@@ -71,24 +70,6 @@ describe('mkv verify', { timeout: 110_000 }, () => {
     assert.match(await readFile(report, 'utf8'), /<svg class="availability"/);
     const again = await mkv('verify', '--check', history);
     assert.equal(again.code, 0, again.output);
-  });
-
-  test('detects a proxy that serves stale reads for one node', async () => {
-    const proxy = await startStaleProxy(cluster.url(0));
-    try {
-      const report = join(directory, 'stale.html');
-      const files = ['--history', join(directory, 'stale.jsonl'), '--report', report];
-      const few = ['--duration', '4s', '--keys', '2'];
-      const { code, output } = await mkv('verify', '-e', proxy.url, ...few, ...files);
-      assert.ok(proxy.lies() > 0, 'The proxy served a stale read');
-      assert.equal(code, 6, output);
-      assert.match(output, /^NOT LINEARIZABLE$/m);
-      assert.match(output, /key "mkv-verify\/[0-9a-f]+\/1\/k\d"/);
-      assert.match(await readFile(report, 'utf8'), /class="bar read mark-culprit/);
-      assert.equal(await keysThere(), 0);
-    } finally {
-      await proxy.close();
-    }
   });
 
   test('exits on Ctrl-C with its verdict, and leaves no key', async () => {

@@ -2,15 +2,19 @@
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
+import { ARE_PROGRAMS_REQUIRED } from '../../harness/programs.ts';
 
+/** From `.ci/install`. */
+const INSTALLED = '/var/tmp/matrixkv-python/bin/python';
 const named = process.env['MATRIXKV_PYTHON'] || undefined;
-export const PYTHON = named ?? 'python3';
+export const PYTHON = named ?? (existsSync(INSTALLED) ? INSTALLED : 'python3');
 
 /** The `skip` option of a test. An interpreter that MATRIXKV_PYTHON names must work. */
 export async function skipWithout(modules: string): Promise<string | false> {
-  if (named !== undefined) return false;
+  if (named !== undefined || ARE_PROGRAMS_REQUIRED) return false;
   return await promisify(execFile)(PYTHON, ['-c', `import ${modules}`]).then(
     () => false,
     () => `${PYTHON} cannot import ${modules}: name another interpreter in MATRIXKV_PYTHON`,

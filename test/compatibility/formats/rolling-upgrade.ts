@@ -1,16 +1,18 @@
 // Upgrades a cluster from an earlier release to this one, node by node, while the client libraries
-// of both releases write and read. No call may fail, and no value may be lost. Needs a checkout of
-// that release with its packages installed (docs/compatibility.md lists the commits):
+// of both releases write and read. No call may fail, and no value may be lost. The argument is the
+// commit of that release (docs/compatibility.md lists them):
 //
-//   node test/compatibility/formats/rolling-upgrade.ts CHECKOUT
+//   node test/compatibility/formats/rolling-upgrade.ts c3fd86d8
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Client, connect } from '../../../src/client/connect.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { readShards } from '../../harness/cluster-views.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
+import { extractSource } from '../../harness/release-source.ts';
 import { until } from '../../harness/until.ts';
 
 const NODES = [0, 1, 2];
@@ -62,7 +64,9 @@ class Load {
   }
 }
 
-const checkout = must(process.argv[2], 'The checkout of an earlier release is named');
+await using source = await extractSource(must(process.argv[2], 'An earlier commit is named'));
+const checkout = source.path;
+execFileSync('npm', ['ci', '--prefer-offline', '--no-audit'], { cwd: checkout, stdio: 'inherit' });
 const earlier: { connect: typeof connect } = await import(
   pathToFileURL(resolve(checkout, 'src/client/connect.ts')).href
 );
@@ -77,9 +81,11 @@ try {
   for (const client of clients) load.add(client);
   await load.pass('Before the upgrade');
   for (const index of NODES) {
+    // A call that the earlier release lacks must wait for the last node.
+    if (!('increment' in clients[1])) {
     await assert.rejects(clients[0].increment('counter', { timeoutMs: 3000 }), {
       code: 'UNSUPPORTED',
-    });
+    });}
     await nodes.stop(index);
     await nodes.start(index);
     await nodes.untilReady(NODES, PATIENCE_MS);

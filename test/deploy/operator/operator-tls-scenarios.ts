@@ -18,7 +18,7 @@ export const SMALL = {
 };
 const OWN_SECRETS = ['demo-ca', 'demo-monitor', 'demo-node', 'demo-operator'];
 
-/** Accepts any fields. third-party.long.test.ts uses the real CRDs. */
+/** Accepts any fields. third-party.release.test.ts uses the real CRDs. */
 export async function installDefinition(
   { server }: ControlPlane,
   { apiVersion, kind, plural }: Kind,

@@ -1,5 +1,5 @@
-// The benchmarks work: how fast anything is, is not looked at. The part with etcd needs Go and, the
-// first time, minutes: MATRIXKV_BENCH_ETCD=1 asks for it.
+// Smoke tests of the benchmarks, which check no speed. Those with etcd need Go, and compile for
+// minutes the first time.
 
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
@@ -11,10 +11,12 @@ import {
   objectsIn,
   parseObject,
 } from '../src/lib/kernel/json-reader.ts';
+import { findProgram } from '../test/harness/programs.ts';
 import { type Started, startProgram } from '../test/harness/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../test/harness/temporary-directory.ts';
 import { until } from '../test/harness/until.ts';
 
+const GO = findProgram('go');
 const BENCH = fileURLToPath(new URL('main.ts', import.meta.url));
 const SMALL = [
   '--keys',
@@ -49,7 +51,7 @@ function assertAllWorked(measurements: readonly JsonObject[]): void {
   }
 }
 
-describe('npm run bench', { timeout: 300_000 }, () => {
+describe('npm run bench', { timeout: 1_800_000 }, () => {
   for (const [face, flags] of [
     ['the client library', []],
     ['HTTP', ['--http', '--workloads', 'mixed-50,scan,batch']],
@@ -69,7 +71,7 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     ['--api grpc --ask all', 'MatrixKV over gRPC'],
   ] as const) {
     test(`compares ${name} with etcd under the same load (${flags})`, {
-      skip: process.env['MATRIXKV_BENCH_ETCD'] !== '1',
+      skip: GO.skip,
     }, async () => {
       const program = startProgram([
         BENCH,
@@ -92,7 +94,7 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     [
       '--scenarios txn,watch,expiry,idle-watch --seconds 5 --against etcd',
       8,
-      process.env['MATRIXKV_BENCH_ETCD'] !== '1',
+      GO.skip,
     ],
   ] as const) {
     test(`measures ${flags}`, { skip }, async () => {

@@ -1,6 +1,5 @@
 // An HTTP/1 proxy for one node that occasionally returns a stale read: the first value that it saw
 // for the key. It forwards everything else unchanged. The node need not be running yet.
-// `stale-proxy.ts` is the equivalent for gRPC.
 
 import { createServer, type IncomingHttpHeaders, request, type ServerResponse } from 'node:http';
 

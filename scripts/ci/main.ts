@@ -1,0 +1,90 @@
+// `npm run test:gate` and `npm run test:release`.
+
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { Argument, Command, Option } from 'commander';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { describeResults, runPlan } from './plan.ts';
+import type { StepResult } from './step.ts';
+import { PLANS } from './steps.ts';
+
+interface Options {
+  readonly list?: true;
+  readonly restart?: true;
+  readonly strict?: true;
+  readonly took?: readonly string[];
+}
+
+const EXIT = { passed: 0, failed: 1, usage: 2, interrupted: 130 } as const;
+
+const program = new Command('node scripts/ci/main.ts')
+  .description(
+    'Runs the steps that this machine allows, and lists what it skipped. The release plan ' +
+      'resumes: it leaves out the steps that have passed on the same code.',
+  )
+  .addArgument(new Argument('<plan>').choices(Object.keys(PLANS)))
+  .argument('[steps...]', 'run only the steps whose names contain one of these texts')
+  .option('--list', 'print the steps and their commands')
+  .option('--restart', 'also run the steps that have passed')
+  .option('--strict', 'fail if this machine lacks what a step or a test needs')
+  .addOption(new Option('--took <name=seconds...>', 'add earlier steps to the table').hideHelp())
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? EXIT.passed : EXIT.usage))
+  .parse();
+const [plan, wanted] = program.processedArgs as [keyof typeof PLANS, readonly string[]];
+const { list, restart, strict, took = [] } = program.opts<Options>();
+
+for (const text of wanted) {
+  if (PLANS[plan].some(({ name }) => name.includes(text))) continue;
+  program.error(`error: no step has "${text}" in its name; --list prints the steps`);
+}
+const steps = PLANS[plan].filter(
+  ({ name }) => wanted.length === 0 || wanted.some((text) => name.includes(text)),
+);
+if (list) for (const { name, command } of steps) console.log(`${name}\n    ${command}`);
+else process.exitCode = await run();
+
+async function run(): Promise<number> {
+  if (strict) process.env['MATRIXKV_REQUIRE_PROGRAMS'] = '1';
+  const stop = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
+  const progress = plan === 'release' ? openProgress() : undefined;
+  const results = await runPlan(steps, {
+    write: (text) => process.stdout.write(text),
+    signal: stop.signal,
+    passedEarlier: new Map(restart ? [] : progress?.passed),
+    onPassed: (result) => progress?.save(result),
+  });
+  const setUp = took.map((text) => {
+    const [name = '', seconds] = text.split('=');
+    return { name, outcome: 'passed', seconds: Number(seconds) } as const;
+  });
+  const seconds = setUp.reduce((sum, step) => sum + step.seconds, process.uptime());
+  console.log(`\n${describeResults([...setUp, ...results], seconds)}`);
+  if (stop.signal.aborted) return EXIT.interrupted;
+  const isBad = ({ outcome }: StepResult): boolean =>
+    outcome === 'failed' || (outcome === 'skipped' && strict === true);
+  return results.some(isBad) ? EXIT.failed : EXIT.passed;
+}
+
+/** The steps that have passed on this commit, with these uncommitted changes. */
+function openProgress(): { passed: Map<string, number>; save(result: StepResult): void } {
+  const script = 'git rev-parse HEAD^{tree} && git status --porcelain && git diff HEAD';
+  const code = execFileSync('bash', ['-c', script], { maxBuffer: Number.POSITIVE_INFINITY });
+  const hash = createHash('sha256').update(code).digest('hex').slice(0, 16);
+  // `npm ci` would delete it from node_modules.
+  const gitPath = ['rev-parse', '--git-path', `test-release/${hash}.json`];
+  const file = execFileSync('git', gitPath, { encoding: 'utf8' }).trim();
+  const passed = new Map<string, number>(
+    existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [],
+  );
+  return {
+    passed,
+    save: ({ name, seconds }) => {
+      passed.set(name, must(seconds, 'A step that has run has a duration'));
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, JSON.stringify([...passed]));
+    },
+  };
+}

@@ -1,0 +1,53 @@
+// Runs the steps of a test plan in order, and reports their results.
+
+import { formatTable } from '../../src/cli/output/table.ts';
+import { runStep, type Step, type StepContext, type StepResult } from './step.ts';
+
+export interface PlanContext extends StepContext {
+  /** The seconds of each step that has passed in an earlier run, which does not run again. */
+  readonly passedEarlier: ReadonlyMap<string, number>;
+  readonly onPassed: (result: StepResult) => void;
+}
+
+/** A failure does not stop the later steps, so that one run shows all problems. */
+export async function runPlan(
+  steps: readonly Step[],
+  context: PlanContext,
+): Promise<readonly StepResult[]> {
+  const results: Promise<StepResult>[] = [];
+  for (const step of steps) {
+    const result = runOrResume(step, context);
+    results.push(result);
+    if (step.isBackground !== true) await result;
+  }
+  return await Promise.all(results);
+}
+
+async function runOrResume(step: Step, context: PlanContext): Promise<StepResult> {
+  const { name } = step;
+  const seconds = context.passedEarlier.get(name);
+  if (seconds !== undefined) return { name, outcome: 'passed earlier', seconds };
+  if (context.signal.aborted) return { name, outcome: 'not run' };
+  const result = await runStep(step, context);
+  if (result.outcome === 'passed') context.onPassed(result);
+  return result;
+}
+
+export function describeResults(results: readonly StepResult[], totalSeconds: number): string {
+  const rows = results.map(({ name, outcome, seconds }) => [name, outcome, clockOf(seconds)]);
+  const total = ['all', ' ', clockOf(totalSeconds)];
+  const table = formatTable(['STEP', 'RESULT', 'TIME'], [...rows, total]);
+  const skips = results.flatMap(({ name, outcome, skips = [] }) =>
+    [...Map.groupBy(skips, (reason) => reason)].map(([reason, { length }]) => {
+      const part = length === 1 ? 'a test' : `${length} tests`;
+      return `  ${outcome === 'skipped' ? name : `${part} of ${name}`}: ${reason}\n`;
+    }),
+  );
+  return skips.length === 0 ? table : `${table}\nSkipped:\n${skips.join('')}`;
+}
+
+function clockOf(seconds: number | undefined): string {
+  if (seconds === undefined) return '-';
+  const whole = Math.round(seconds);
+  return `${Math.floor(whole / 60)}:${String(whole % 60).padStart(2, '0')}`;
+}

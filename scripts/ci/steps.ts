@@ -1,0 +1,93 @@
+// The two test plans. Every landing passes the gate, and every release also the release plan. Each
+// test belongs to one of them (suites.test.ts).
+
+import { spawnSync } from 'node:child_process';
+import { globSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { CORE, SCENARIO_NAMES } from '../../test/e2e/scenarios.ts';
+import type { Step } from './step.ts';
+
+/** Returns `missing` unless the shell script succeeds. */
+function need(script: string, missing: string): () => string | undefined {
+  return () => (spawnSync('bash', ['-c', script]).status === 0 ? undefined : missing);
+}
+
+const GO = need('go version', 'Go is missing');
+const DOCKER = need(
+  '{ [ "$(id -u)" = 0 ] && command -v apt-get; } || { docker info && command -v debootstrap && command -v jq; }',
+  'kind needs root on Debian, or Docker, debootstrap and jq',
+);
+const PYTHON = need('python3 -m pip --version', 'Python or pip is missing');
+const ETCD_NEEDS: Readonly<Record<string, Step['needs']>> = {
+  smoke: [PYTHON, need('mvn --version', 'Maven or its JDK is missing')],
+  patroni: [PYTHON, need('test -x "$(pg_config --bindir)/postgres"', 'PostgreSQL is missing')],
+};
+
+const GATE: readonly Step[] = [
+  { name: 'npm run check', command: 'npm run check' },
+  { name: 'npm test', command: 'npm test' },
+  { name: 'npm run test:sim (in the background)', command: 'npm run test:sim', isBackground: true },
+  { name: 'npm run test:long', command: 'npm run test:long' },
+  { name: 'npm run e2e -- --core', command: 'npm run e2e -- --core', needs: [GO, DOCKER] },
+];
+
+const NODE_TEST = 'node --test --test-reporter=spec';
+/** From the time, so that no two runs share a seed. */
+const FRESH = '--from "$(date +%s)000" --jobs 2';
+const WORKLOADS = 'wipes auth backups restores transactions merges load watches keyspaces counters';
+const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8'];
+/** Each group gets a new cluster. An interruption loses the work of one group. */
+const SCENARIOS_PER_STEP = 5;
+const SCENARIOS = SCENARIO_NAMES.filter((name) => !CORE.includes(name));
+
+const RELEASE: readonly Step[] = [
+  {
+    name: '*.release.test.ts',
+    command: `${NODE_TEST} --test-concurrency=1 "{bench,test}/**/*.release.test.ts"`,
+  },
+  ...RELEASES.map((commit) => ({
+    name: `rolling upgrade from ${commit}`,
+    command: `node test/compatibility/formats/rolling-upgrade.ts ${commit}`,
+    needs: [need(`git cat-file -e ${commit}`, 'The clone is shallow: run git fetch --unshallow')],
+  })),
+  { name: 'fresh seeds', command: `npm run sim -- --seeds 300 ${FRESH}` },
+  {
+    name: 'fresh seeds of each workload',
+    command: `for name in ${WORKLOADS}; do npm run sim -- --$name --seeds 10 ${FRESH}; done`,
+  },
+  {
+    name: 'kill -9 in 50 rounds',
+    command: `KILL_ROUNDS=50 ${NODE_TEST} test/node/process/kill-rounds.long.test.ts`,
+  },
+  {
+    name: 'chaos, checked with Porcupine',
+    command: [
+      `history=$(mktemp) && trap 'rm "$history"' EXIT`,
+      'npm run chaos -- --duration 10m --transfers "$history"',
+      'go test -C test/chaos/porcupine .',
+      'go run -C test/chaos/porcupine . "$history"',
+    ].join('; '),
+    needs: [GO],
+  },
+  { name: 'fuzz', command: 'npm run fuzz -- --duration 2m' },
+  {
+    name: 'soak',
+    command: 'for target in model node; do npm run soak -- $target --megabytes 500; done',
+  },
+  ...globSync('test/compatibility/etcd/*.test.ts', { cwd: join(import.meta.dirname, '../..') })
+    .toSorted()
+    .map((file) => {
+      const suite = basename(file, '.test.ts');
+      const needs = ETCD_NEEDS[suite] ?? [GO];
+      return { name: `etcd: ${suite}`, command: `${NODE_TEST} ${file}`, needs };
+    }),
+  ...Object.values(Object.groupBy(SCENARIOS, (_, at) => Math.floor(at / SCENARIOS_PER_STEP))).map(
+    (names = []) => ({
+      name: `e2e: ${names.join(', ')}`,
+      command: `npm run e2e -- ${names.join(' ')}`,
+      needs: [GO, DOCKER],
+    }),
+  ),
+];
+
+export const PLANS = { gate: GATE, release: RELEASE } as const;
