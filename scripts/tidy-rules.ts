@@ -121,6 +121,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/core/routing/shard-operation.ts',
     'node/prophet/protocol.ts',
   ],
+  'node/features/machine': ['lib/kernel', 'node/core/storage', 'node/core/shard'],
   'node/features/kv': [
     'lib/kernel',
     'lib/api',
@@ -135,6 +136,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/core/routing',
     'node/prophet/client',
     'node/integrity/stale-replicas',
+    'node/features/machine',
   ],
   'node/features/etcd': [
     'lib/kernel',
@@ -149,11 +151,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/prophet/client',
     'node/server',
     'node/server/admin/admin-service.ts',
-    'node/features/kv/version-gate.ts',
-    'node/features/kv/state/commands.ts',
-    'node/features/kv/state/sessions/sessions.ts',
-    'node/features/kv/state/expiry/shard-clock.ts',
-    'node/features/kv/state/expiry/lease-grace.ts',
+    'node/features/machine',
   ],
   'node/server/admin': [
     'lib/kernel',

@@ -33,9 +33,9 @@ import { decodeValue, encodeValue } from '../../../src/node/features/kv/state/re
 import {
   decodeSession,
   encodeSession,
-} from '../../../src/node/features/kv/state/sessions/session-records.ts';
-import { SessionResults } from '../../../src/node/features/kv/state/sessions/session-results.ts';
-import { SessionTable } from '../../../src/node/features/kv/state/sessions/sessions.ts';
+} from '../../../src/node/features/machine/session-records.ts';
+import { SessionResults } from '../../../src/node/features/machine/session-results.ts';
+import { SessionTable } from '../../../src/node/features/machine/sessions.ts';
 import { decodeIdent, encodeIdent } from '../../../src/node/integrity/disk-identity/ident.ts';
 import {
   decodeMemberDisk,

@@ -9,7 +9,7 @@ import {
   type ExpiryCommand,
   encodeExpiryCommand,
 } from '../../../src/node/features/kv/state/expiry/expiry-commands.ts';
-import { withTimestamp } from '../../../src/node/features/kv/state/expiry/shard-clock.ts';
+import { withTimestamp } from '../../../src/node/features/kv/state/expiry/timestamped-command.ts';
 import {
   decodeHistoryCommand,
   encodeHistoryCommand,

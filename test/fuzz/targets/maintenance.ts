@@ -10,8 +10,8 @@ import {
   encodeMaintenanceCommand,
   type MaintenanceStep,
 } from '../../../src/node/features/kv/state/resizing/maintenance-commands.ts';
-import { SessionResults } from '../../../src/node/features/kv/state/sessions/session-results.ts';
 import { clientId, stampOf } from '../../../src/node/features/kv/testing/machine-harness.ts';
+import { SessionResults } from '../../../src/node/features/machine/session-results.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

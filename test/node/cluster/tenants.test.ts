@@ -7,7 +7,7 @@ import { AccessControl } from '../../../src/lib/auth/access-control.ts';
 import type { Permission } from '../../../src/lib/auth/policy.ts';
 import { EMPTY, type KeyRange, utf8, view } from '../../../src/lib/kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
-import { SESSIONS_MAX } from '../../../src/node/features/kv/state/sessions/session-records.ts';
+import { SESSIONS_MAX } from '../../../src/node/features/machine/session-records.ts';
 import { authorizedKv } from '../../../src/node/server/authorized-kv.ts';
 import { MemoryPolicy } from '../../../src/node/server/testing/memory-policy.ts';
 import { NodeCluster } from './node-cluster.ts';

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCommand, type SplitCommand } from '../../../src/node/features/kv/state/commands.ts';
+import { encodeCommand } from '../../../src/node/features/kv/state/commands.ts';
+import type { SplitCommand } from '../../../src/node/features/machine/split-command.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 const CAPACITY = 1024;

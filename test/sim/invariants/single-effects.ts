@@ -9,7 +9,7 @@ import { QUEUE_MARK } from '../../../src/lib/wire/lock-tickets.ts';
 import { commandsOf } from '../../../src/node/core/shard/entry-batch.ts';
 import { dataKey } from '../../../src/node/core/storage/keys.ts';
 import { decodeCommand, KIND } from '../../../src/node/features/kv/state/commands.ts';
-import { readTimestamped } from '../../../src/node/features/kv/state/expiry/shard-clock.ts';
+import { readTimestamped } from '../../../src/node/features/kv/state/expiry/timestamped-command.ts';
 import { decodeValue } from '../../../src/node/features/kv/state/record.ts';
 import { dataOf, type StoredEntrySeen, type WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';

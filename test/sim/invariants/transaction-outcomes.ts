@@ -11,7 +11,7 @@ import { EMPTY, type KeyRange, rangeContains, toMapKey } from '../../../src/lib/
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
 import { commandsOf } from '../../../src/node/core/shard/entry-batch.ts';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
-import { readTimestamped } from '../../../src/node/features/kv/state/expiry/shard-clock.ts';
+import { readTimestamped } from '../../../src/node/features/kv/state/expiry/timestamped-command.ts';
 import {
   NOT_COMMITTED,
   nameOf,

@@ -2,7 +2,7 @@
 
 import type { Mutant } from './mutant.ts';
 
-const CLOCK = 'node/features/kv/state/expiry/shard-clock.ts';
+const CLOCK = 'node/features/machine/shard-clock.ts';
 const EXPIRER = 'node/features/kv/expiry/shard-expirer.ts';
 const LEADER_TIME = 'Math.floor(this.#local.now() + offsetMs)';
 
@@ -66,7 +66,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'Each new leader gives an overdue lease a whole grace period',
     edits: [
       {
-        file: 'node/features/kv/state/expiry/lease-grace.ts',
+        file: 'node/features/machine/lease-grace.ts',
         replace: '(STEPS - used)',
         by: 'STEPS',
       },

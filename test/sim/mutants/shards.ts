@@ -139,7 +139,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'A retried write is applied again',
     edits: [
       {
-        file: 'node/features/kv/state/sessions/sessions.ts',
+        file: 'node/features/machine/sessions.ts',
         replace: 'if (result !== undefined)',
         by: 'if (false)',
       },

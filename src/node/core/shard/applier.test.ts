@@ -2,11 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
 import type { EntryId } from '../../../lib/kernel/ids.ts';
-import {
-  encodeCommand,
-  type SplitCommand,
-  type WriteCommand,
-} from '../../features/kv/state/commands.ts';
+import { encodeCommand, type WriteCommand } from '../../features/kv/state/commands.ts';
 import { KvMachine } from '../../features/kv/state/kv-machine.ts';
 import { decodeResult } from '../../features/kv/state/results.ts';
 import {
@@ -15,6 +11,7 @@ import {
   stampOf,
   WHOLE_SHARD,
 } from '../../features/kv/testing/machine-harness.ts';
+import type { SplitCommand } from '../../features/machine/split-command.ts';
 import { shardKinds } from '../../wiring/shard-kinds.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
 import { applyStateKey, garbageKey, hardStateKey, metaKey, sessionKey } from '../storage/keys.ts';

@@ -7,8 +7,8 @@ import {
   type KeySize,
   SplitPlanner,
 } from '../../features/kv/resizing/split-planners.ts';
-import type { SplitCommand } from '../../features/kv/state/commands.ts';
 import { WHOLE_SHARD } from '../../features/kv/testing/machine-harness.ts';
+import type { SplitCommand } from '../../features/machine/split-command.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import type { SplitPart } from './model/state-machine.ts';
 import { SPLIT_PARTS_MAX, splitShard } from './split.ts';

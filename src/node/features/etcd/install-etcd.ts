@@ -7,10 +7,10 @@ import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Router } from '../../core/routing/router.ts';
+import type { VersionGateOptions } from '../../core/routing/version-gate.ts';
 import type { ShardKind } from '../../core/shard/model/state-machine.ts';
 import type { Store } from '../../core/store/store.ts';
 import type { AddressBook } from '../../prophet/client/address-book.ts';
-import { type CommittedVersion, VersionGate } from '../kv/version-gate.ts';
 import { etcdMethods } from './api/methods.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
 import { KeyspaceRouter } from './client/keyspace-router.ts';
@@ -20,8 +20,7 @@ import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
 import { Feeds } from './watch/feeds.ts';
 
-export interface EtcdOptions {
-  readonly clock: Clock;
+export interface EtcdOptions extends VersionGateOptions {
   /** Real randomness, for ids. */
   readonly random: Random;
   readonly store: Store;
@@ -29,8 +28,6 @@ export interface EtcdOptions {
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly addressBook: AddressBook;
   readonly nodeName: string;
-  readonly clusterVersion: () => number;
-  readonly committedVersion: CommittedVersion;
   /** The first call to the keyspace `default` creates it. */
   readonly createsDefault: boolean;
 }
@@ -44,15 +41,14 @@ export interface InstalledEtcd {
 }
 
 export function installEtcd(options: EtcdOptions): InstalledEtcd {
-  const { clock, random, store, kind } = options;
+  const { clock, store, kind } = options;
   const leader = new KeyspaceLeader({ ...store.context, kind, disk: store.admission });
   store.addService(leader);
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
   // A node without a store still needs an id that is not 0.
   const router = new KeyspaceRouter(options.router, () => BigInt(store.storeId) || 1n << 62n);
-  const gate = new VersionGate(clock, options.clusterVersion, options.committedVersion);
-  const keyspaces = new KeyspaceAdmin({ clock, random, router, gate });
+  const keyspaces = new KeyspaceAdmin({ ...options, router });
   const feeds = new Feeds({ clock, router });
   const methods = etcdMethods({ ...options, router, feeds });
   return {

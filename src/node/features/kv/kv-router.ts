@@ -16,7 +16,6 @@ import type { LeaseId } from '../../../lib/api/kv/lease-id.ts';
 import { NATIVE_END, nativeRange } from '../../../lib/api/kv/native-range.ts';
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import { isEmptyRange, type KeyRange } from '../../../lib/kernel/bytes.ts';
-import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MERGE_VERSION, TRANSACTION_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
@@ -24,6 +23,7 @@ import type { Random } from '../../../lib/kernel/random.ts';
 import type { Attempts, SessionStamp } from '../../../lib/kernel/write-session.ts';
 import type { CallContext } from '../../core/routing/call-context.ts';
 import type { PlaceService, Router } from '../../core/routing/router.ts';
+import { VersionGate, type VersionGateOptions } from '../../core/routing/version-gate.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { Leases } from './expiry/leases.ts';
 import { LeaseInspector } from './inspection/lease-inspector.ts';
@@ -46,17 +46,13 @@ import { LockResolver } from './transactions/lock-resolver.ts';
 import { PriorityClock } from './transactions/priority-clock.ts';
 import { TRANSACT, type Unaddressed } from './transactions/transact-operation.ts';
 import type { TransactionContext } from './transactions/transaction-context.ts';
-import { type CommittedVersion, VersionGate } from './version-gate.ts';
+import { FEATURES } from './version-gate.ts';
 import { Watches } from './watch/watches.ts';
 
-export interface KvRouterOptions {
-  readonly clock: Clock;
+export interface KvRouterOptions extends VersionGateOptions {
   readonly random: Random;
   readonly observer: Observer;
   readonly router: Router;
-  /** The highest version that this node has learned. */
-  readonly clusterVersion: () => number;
-  readonly committedVersion: CommittedVersion;
   /** Part of each watch token. */
   readonly clusterId: string;
   readonly rangeLimits?: RangeLimits;
@@ -75,7 +71,7 @@ export class KvRouter implements KvService, PlaceService {
   readonly #watches: Watches;
   readonly #transactions: TransactionContext;
   readonly #clusterVersion: () => number;
-  readonly #gate: VersionGate;
+  readonly #gate: VersionGate<keyof typeof FEATURES>;
 
   constructor(options: KvRouterOptions) {
     const { clock, random, observer, router, clusterVersion, clusterId } = options;
@@ -85,7 +81,7 @@ export class KvRouter implements KvService, PlaceService {
     this.#router = router;
     this.#ranges = new RangeRequests(options);
     this.#clusterVersion = clusterVersion;
-    this.#gate = new VersionGate(clock, clusterVersion, options.committedVersion);
+    this.#gate = new VersionGate(FEATURES, options);
     this.#transactions = {
       clock,
       random,

@@ -11,7 +11,7 @@ import {
   ShardAccess,
   type ShardAccessOptions,
 } from '../../core/store/shard-access.ts';
-import { withTimestamp } from './state/expiry/shard-clock.ts';
+import { withTimestamp } from './state/expiry/timestamped-command.ts';
 import type { KvMachine } from './state/kv-machine.ts';
 import { isRestoring, type ShardPhase } from './state/restore/restore-state.ts';
 

@@ -6,11 +6,13 @@ import {
   WATCH_VERSION,
 } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
-import { VersionGate } from './version-gate.ts';
+import { VersionGate } from '../../core/routing/version-gate.ts';
+import { FEATURES } from './version-gate.ts';
 
 function watchOnStaleNode(committedVersion: () => Promise<number>) {
   const clock = new SystemClock();
-  const gate = new VersionGate(clock, () => FIRST_CLUSTER_VERSION, committedVersion);
+  const clusterVersion = () => FIRST_CLUSTER_VERSION;
+  const gate = new VersionGate(FEATURES, { clock, clusterVersion, committedVersion });
   return gate.run('watch', { deadline: clock.now() }, () => assert.fail('The call must not run'));
 }
 

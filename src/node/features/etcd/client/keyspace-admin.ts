@@ -16,7 +16,8 @@ import {
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
-import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
+import { sleep } from '../../../../lib/kernel/clock.ts';
+import { KEYSPACE_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { type ErrorCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../../lib/kernel/quantity.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
@@ -25,7 +26,7 @@ import {
   KeyspacePhase,
   KeyspaceState,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
-import type { VersionGate } from '../../kv/version-gate.ts';
+import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
 import { EtcdError, etcdError, type Failure } from '../etcd-error.ts';
 import { KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
@@ -33,12 +34,10 @@ import { after } from '../state/key-index.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import { rangeRequest } from './ranges.ts';
 
-export interface KeyspaceAdminOptions {
-  readonly clock: Clock;
+export interface KeyspaceAdminOptions extends VersionGateOptions {
   /** Real randomness, because the ids of keyspaces must not repeat. */
   readonly random: Random;
   readonly router: KeyspaceRouter;
-  readonly gate: VersionGate;
 }
 
 type RequestOf<Method extends keyof KeyspaceService> = Parameters<KeyspaceService[Method]>[0];
@@ -53,15 +52,18 @@ const CODES: Partial<Record<Failure, ErrorCode>> = {
   compacted: 'HISTORY_GONE',
   badCommand: 'INVALID_ARGUMENT',
 };
+const FEATURES = { keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION } };
 const ZERO = Uint8Array.of(0);
 const RETENTION_MS_MIN = 1000;
 const DELETION_POLL_MS = 50;
 
 export class KeyspaceAdmin implements KeyspaceService {
   readonly #options: KeyspaceAdminOptions;
+  readonly #gate: VersionGate<'keyspace'>;
 
   constructor(options: KeyspaceAdminOptions) {
     this.#options = options;
+    this.#gate = new VersionGate(FEATURES, options);
   }
 
   /** Each shard names its keyspace, so the walk needs no catalog, and skips nothing. */
@@ -191,7 +193,7 @@ export class KeyspaceAdmin implements KeyspaceService {
   ): Promise<Result> {
     const context = contextOf(checkKeyspaceName(name), limit);
     try {
-      return await this.#options.gate.run('keyspace', context, () => call(context));
+      return await this.#gate.run('keyspace', context, () => call(context));
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       const code = (error.failure && CODES[error.failure]) ?? 'PRECONDITION_FAILED';

@@ -6,7 +6,7 @@ import { take } from '../../../../lib/collections/take.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
-import { LEASE_GRACE_MS } from '../../kv/state/expiry/lease-grace.ts';
+import { LEASE_GRACE_MS } from '../../machine/lease-grace.ts';
 import type { Action } from '../state/commands.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Lease } from '../state/leases.ts';

@@ -8,7 +8,7 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { SplitPart } from '../../../core/shard/model/state-machine.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
-import { encodeCommand } from '../../kv/state/commands.ts';
+import { encodeSplit } from '../../machine/split-command.ts';
 
 export interface SplitOffOptions extends Pick<StoreContext, 'allocateIds' | 'enqueue'> {
   readonly name: string;
@@ -30,9 +30,8 @@ export async function splitOff(leader: Replica, options: SplitOffOptions): Promi
     return { ...part, shardId, replicaIds: replicas.map((_, offset) => shardId + 1 + offset) };
   });
   await new Promise((resolve, reject) => {
-    const command = encodeCommand({ type: 'split', epoch, parts });
     leader.saveLeaderState();
-    leader.propose(command, { deadline, resolve, reject }, true);
+    leader.propose(encodeSplit({ epoch, parts }), { deadline, resolve, reject }, true);
     enqueue(leader);
   });
   throw new MatrixError('EPOCH_NOT_MATCH', `Shard ${id} is being split for keyspace ${name}`);

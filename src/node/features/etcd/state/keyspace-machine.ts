@@ -30,9 +30,9 @@ import type {
 } from '../../../core/shard/model/state-machine.ts';
 import { checksummedRecord, openRecord } from '../../../core/storage/checksum.ts';
 import { machineStateKey, sessionRange } from '../../../core/storage/keys.ts';
-import { decodeCommand, isSplit } from '../../kv/state/commands.ts';
-import { ShardClock } from '../../kv/state/expiry/shard-clock.ts';
-import { SessionTable } from '../../kv/state/sessions/sessions.ts';
+import { SessionTable } from '../../machine/sessions.ts';
+import { ShardClock } from '../../machine/shard-clock.ts';
+import { decodeSplit, isSplit } from '../../machine/split-command.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { INDEX_ENTRY_BYTES, indexBytesMax, LEASES_MAX } from '../etcd-limits.ts';
 import {
@@ -59,8 +59,8 @@ const RESIZING: Resizing = {
   isFrozen: false,
   handles: isSplit,
   apply: (_id, bytes, shard) => {
-    const command = tryDecode(bytes, decodeCommand);
-    if (command?.type === 'split') shard.split(command, { splitOff() {}, shrinkTo() {} });
+    const command = tryDecode(bytes, decodeSplit);
+    if (command !== undefined) shard.split(command, { splitOff() {}, shrinkTo() {} });
     return EMPTY;
   },
   sharedRanges: () => [],

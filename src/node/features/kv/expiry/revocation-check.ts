@@ -9,7 +9,7 @@ import { commandsOf } from '../../../core/shard/entry-batch.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import { type Binding, PENDING_VERSION } from '../state/expiry/expiry-commands.ts';
-import { readTimestamped } from '../state/expiry/shard-clock.ts';
+import { readTimestamped } from '../state/expiry/timestamped-command.ts';
 import type { CommandResult } from '../state/results.ts';
 import { decodeShardCommand, leasedKeysOf, type ShardCommand } from '../state/shard-command.ts';
 

@@ -1,7 +1,7 @@
 // Converts the stored deadline of a key into the remaining TTL that a read reports.
 
 import type { RemainingLifetime, ScanItem } from '../../../../lib/api/kv/kv-types.ts';
-import type { ShardClock } from '../state/expiry/shard-clock.ts';
+import type { ShardClock } from '../../machine/shard-clock.ts';
 import type { StoredValue } from '../state/record.ts';
 
 export interface StoredItem extends StoredValue {

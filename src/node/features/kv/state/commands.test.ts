@@ -3,8 +3,9 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { DecodeError } from '../../../../lib/kernel/byte-codec.ts';
 import { toMapKey, utf8 } from '../../../../lib/kernel/bytes.ts';
+import { isSplit } from '../../machine/split-command.ts';
 import { deleteOf, putOf, stampOf } from '../testing/machine-harness.ts';
-import { type Command, decodeCommand, encodeCommand, isSplit } from './commands.ts';
+import { type Command, decodeCommand, encodeCommand } from './commands.ts';
 import { readFastPut } from './fast-put.ts';
 
 const number = fc.maxSafeNat();

@@ -19,9 +19,13 @@ import type {
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
 import { checkEncodedTtl } from '../../../../lib/backup/api/entries.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../../lib/kernel/byte-codec.ts';
-import type { ReplicaId } from '../../../../lib/kernel/ids.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../../lib/kernel/write-session.ts';
-import type { SplitPart, SplitPlan } from '../../../core/shard/model/state-machine.ts';
+import {
+  decodeSplit,
+  encodeSplit,
+  isSplit,
+  type SplitCommand,
+} from '../../machine/split-command.ts';
 import { readCounter, writeCounter } from './updates/counter-codec.ts';
 
 export interface WriteHeader {
@@ -38,18 +42,13 @@ export interface BatchCommand extends WriteHeader {
   readonly writes: readonly BatchEntry[];
 }
 
-export interface SplitCommand extends SplitPlan {
-  readonly type: 'split';
-}
-
 export type Command = WriteCommand | BatchCommand | SplitCommand;
 
 export const COMMAND_VERSION = 1;
-/** Other files use the kinds 5, 6 and 10 to 14. Those from 7 occur only inside another command. */
+/** Other files use the kinds 3, 5, 6 and 10 to 14. Those from 7 occur only inside a command. */
 export const KIND = {
   put: 1,
   delete: 2,
-  split: 3,
   batch: 4,
   check: 7,
   putWithTtl: 8,
@@ -62,8 +61,8 @@ export const KIND = {
 export const PRECONDITION = { none: 0, absent: 1, present: 2, version: 3 } as const;
 
 export function encodeCommand(command: Command): Uint8Array {
+  if (command.type === 'split') return encodeSplit(command);
   const writer = new ByteWriter(estimate(command)).u8(COMMAND_VERSION).u8(KIND[command.type]);
-  if (command.type === 'split') return encodeSplit(writer, command);
   encodeHeader(writer, command);
   if (command.type === 'batch') encodeWrites(writer, command.writes);
   else encodeWrite(writer, command);
@@ -77,6 +76,7 @@ export function writesOf(command: WriteCommand | BatchCommand): readonly BatchEn
 
 /** Throws DecodeError if the bytes are malformed or have an unknown version or kind. */
 export function decodeCommand(bytes: Uint8Array): Command {
+  if (isSplit(bytes)) return decodeSplit(bytes);
   const reader = new ByteReader(bytes);
   const version = reader.u8();
   if (version !== COMMAND_VERSION) throw new DecodeError(`Unknown command version ${version}`);
@@ -91,8 +91,6 @@ function decodeKind(reader: ByteReader, kind: number): Command {
     case KIND.put:
     case KIND.delete:
       return withHeader(readHeader(reader), decodeWrite(reader, kind));
-    case KIND.split:
-      return decodeSplit(reader);
     case KIND.batch:
       return { type: 'batch', ...readHeader(reader), writes: readWrites(reader) };
     default:
@@ -259,38 +257,8 @@ function decodePrecondition(reader: ByteReader): Precondition | undefined {
   }
 }
 
-function encodeSplit(writer: ByteWriter, command: SplitCommand): Uint8Array {
-  writer.u64(command.epoch.generation).u64(command.epoch.confVersion).u32(command.parts.length);
-  for (const part of command.parts) {
-    writer.bytes(part.end).u64(part.shardId).u32(part.replicaIds.length);
-    for (const id of part.replicaIds) writer.u64(id);
-    writer.u64(part.sizeBytes).u64(part.keys);
-  }
-  return writer.finish();
-}
-
-function decodeSplit(reader: ByteReader): SplitCommand {
-  const epoch = { generation: reader.u64(), confVersion: reader.u64() };
-  const parts: SplitPart[] = [];
-  const count = reader.u32();
-  for (let read = 0; read < count; read += 1) {
-    const end = reader.bytes();
-    const shardId = reader.u64();
-    const replicaIds: ReplicaId[] = [];
-    const replicas = reader.u32();
-    for (let id = 0; id < replicas; id += 1) replicaIds.push(reader.u64());
-    parts.push({ end, shardId, replicaIds, sizeBytes: reader.u64(), keys: reader.u64() });
-  }
-  return { type: 'split', epoch, parts };
-}
-
-export function isSplit(bytes: Uint8Array): boolean {
-  return bytes[0] === COMMAND_VERSION && bytes[1] === KIND.split;
-}
-
-function estimate(command: Command): number {
+function estimate(command: WriteCommand | BatchCommand): number {
   const headerBytes = 60;
-  if (command.type === 'split') return headerBytes;
   const writes = writesOf(command);
   const overheadBytes = 20;
   return headerBytes + writes.length * overheadBytes + bytesOf(writes);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { BatchEntry } from '../../../../lib/api/kv/kv-types.ts';
 import { EMPTY, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { stampOf } from '../testing/machine-harness.ts';
-import { withTimestamp } from './expiry/shard-clock.ts';
+import { withTimestamp } from './expiry/timestamped-command.ts';
 import { kvKind } from './kv-kind.ts';
 import { encodeRestoreCommand } from './restore/restore-commands.ts';
 import { encodeShardCommand } from './shard-command.ts';

@@ -11,7 +11,7 @@ import {
   machineRange,
   timerRange,
 } from '../../../core/storage/keys.ts';
-import { readTimestamped } from './expiry/shard-clock.ts';
+import { readTimestamped } from './expiry/timestamped-command.ts';
 import { KvMachine } from './kv-machine.ts';
 import { decodeRestoreCommand, isRestoreCommand } from './restore/restore-commands.ts';
 import { decodeShardCommand, entriesOf } from './shard-command.ts';

@@ -4,10 +4,10 @@ import { BATCH_WRITES_MAX } from '../../../../lib/api/kv/batches.ts';
 import type { BatchedResult, KeyWrite, Precondition } from '../../../../lib/api/kv/kv-types.ts';
 import { utf8 } from '../../../../lib/kernel/bytes.ts';
 import { dataKey } from '../../../core/storage/keys.ts';
+import { SESSION_BYTES_MAX } from '../../machine/session-results.ts';
 import { batchOf, MachineRig, putOf, stampOf, WHOLE_SHARD } from '../testing/machine-harness.ts';
 import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
-import { SESSION_BYTES_MAX } from './sessions/session-results.ts';
 
 function put(key: string, value: string, precondition?: Precondition): KeyWrite {
   const condition = precondition === undefined ? {} : { precondition };

@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { dataKey, machineStateKey, sessionKey } from '../../../core/storage/keys.ts';
+import { SESSIONS_MAX } from '../../machine/session-records.ts';
+import { SESSION_WINDOW_MAX } from '../../machine/session-results.ts';
+import type { SplitCommand } from '../../machine/split-command.ts';
 import {
   clientId,
   deleteOf,
@@ -10,11 +13,8 @@ import {
   stampOf,
   WHOLE_SHARD,
 } from '../testing/machine-harness.ts';
-import type { SplitCommand } from './commands.ts';
 import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
-import { SESSIONS_MAX } from './sessions/session-records.ts';
-import { SESSION_WINDOW_MAX } from './sessions/session-results.ts';
 
 let sequence = 0;
 

@@ -24,12 +24,14 @@ import type {
 } from '../../../core/shard/model/state-machine.ts';
 import { machineRange, machineStateKey, sessionRange } from '../../../core/storage/keys.ts';
 import { type RecordReader, WriteBuffer } from '../../../core/storage/write-buffer.ts';
+import { SessionTable } from '../../machine/sessions.ts';
+import { ShardClock } from '../../machine/shard-clock.ts';
 import { deleteKeys } from './delete-keys.ts';
 import type { Binding } from './expiry/expiry-commands.ts';
 import { expireKeys } from './expiry/key-expiry.ts';
 import { LeaseTable } from './expiry/lease-table.ts';
-import { readTimestamped, ShardClock, withTimestamp } from './expiry/shard-clock.ts';
 import { type TimerChange, Timers } from './expiry/timers.ts';
+import { readTimestamped, withTimestamp } from './expiry/timestamped-command.ts';
 import { type FastPut, readFastPut } from './fast-put.ts';
 import { History } from './history/history.ts';
 import { isHistoryCommand } from './history/history-commands.ts';
@@ -51,7 +53,6 @@ import {
   type ShardPhase,
 } from './restore/restore-state.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
-import { SessionTable } from './sessions/sessions.ts';
 import {
   decodeShardCommand,
   entriesOf,

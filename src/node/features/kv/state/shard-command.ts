@@ -4,13 +4,8 @@ import { leaseOf } from '../../../../lib/api/kv/batches.ts';
 import type { BatchEntry } from '../../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
-import {
-  type BatchCommand,
-  decodeCommand,
-  encodeCommand,
-  type SplitCommand,
-  type WriteCommand,
-} from './commands.ts';
+import type { SplitCommand } from '../../machine/split-command.ts';
+import { type BatchCommand, decodeCommand, encodeCommand, type WriteCommand } from './commands.ts';
 import {
   type DeleteKeysCommand,
   decodeDeleteKeys,

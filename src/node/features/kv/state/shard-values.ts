@@ -11,7 +11,7 @@ import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { ApplyBatch } from '../../../core/shard/model/state-machine.ts';
 import { dataKey, timerKey } from '../../../core/storage/keys.ts';
 import type { RecordReader, WriteBuffer } from '../../../core/storage/write-buffer.ts';
-import type { ShardClock } from './expiry/shard-clock.ts';
+import type { ShardClock } from '../../machine/shard-clock.ts';
 import type { Timers } from './expiry/timers.ts';
 import type { History } from './history/history.ts';
 import { decodeValue, encodeValue, type StoredValue } from './record.ts';

@@ -3,10 +3,11 @@ import { test } from 'node:test';
 import { EMPTY, rangeContains, utf8 } from '../../../../../lib/kernel/bytes.ts';
 import { SeededRandom } from '../../../../../lib/kernel/random.ts';
 import { leaseIdOf, leaseKey, leaseRange, timerKey } from '../../../../core/storage/keys.ts';
+import { ShardClock } from '../../../machine/shard-clock.ts';
 import { batchOf, MachineRig, putOf, stampOf } from '../../testing/machine-harness.ts';
 import { encodeShardCommand, type ShardCommand } from '../shard-command.ts';
 import { NOT_COMMITTED, transactionIdOf } from '../transactions/transaction.ts';
-import { ShardClock, withTimestamp } from './shard-clock.ts';
+import { withTimestamp } from './timestamped-command.ts';
 
 const key = utf8('k');
 const generation = 1;

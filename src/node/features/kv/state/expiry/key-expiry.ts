@@ -4,10 +4,10 @@
 import { type KeyRange, rangeContains } from '../../../../../lib/kernel/bytes.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
 import { timerKey } from '../../../../core/storage/keys.ts';
+import type { ShardClock } from '../../../machine/shard-clock.ts';
 import type { ShardValues } from '../shard-values.ts';
 import type { TransactionTable } from '../transactions/transaction-table.ts';
 import type { ExpireCommand } from './expiry-commands.ts';
-import type { ShardClock } from './shard-clock.ts';
 import type { Timers } from './timers.ts';
 
 export interface ExpiryState {

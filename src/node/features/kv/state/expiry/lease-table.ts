@@ -10,11 +10,11 @@ import { toMapKey } from '../../../../../lib/kernel/bytes.ts';
 import { readRecord } from '../../../../core/storage/checksum.ts';
 import { leaseKey } from '../../../../core/storage/keys.ts';
 import type { RecordReader, WriteBuffer } from '../../../../core/storage/write-buffer.ts';
+import type { ShardClock } from '../../../machine/shard-clock.ts';
 import type { CommandResult } from '../results.ts';
 import type { LeasedKeys } from '../shard-command.ts';
 import type { ShardValues } from '../shard-values.ts';
 import { type Binding, type LeaseCommand, readBindings, writeBindings } from './expiry-commands.ts';
-import type { ShardClock } from './shard-clock.ts';
 import type { Timers } from './timers.ts';
 
 export interface LeaseTableOptions {

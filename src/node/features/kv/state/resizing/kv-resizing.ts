@@ -11,8 +11,9 @@ import type {
   StateMachine,
 } from '../../../../core/shard/model/state-machine.ts';
 import { dataRange, timerRange } from '../../../../core/storage/keys.ts';
-import { decodeCommand, isSplit } from '../commands.ts';
-import { readTimestamped, type ShardClock } from '../expiry/shard-clock.ts';
+import type { ShardClock } from '../../../machine/shard-clock.ts';
+import { decodeSplit, isSplit } from '../../../machine/split-command.ts';
+import { readTimestamped } from '../expiry/timestamped-command.ts';
 import { encodeResult } from '../results.ts';
 import type { ShardSize } from '../shard-counters.ts';
 import type { KvCounters } from '../shard-values.ts';
@@ -77,8 +78,8 @@ export class KvResizing implements Resizing {
 
   #split(bytes: Uint8Array, shard: ShardEditor): boolean {
     const state = this.#state;
-    const command = tryDecode(bytes, decodeCommand);
-    if (command?.type !== 'split' || state.merges.phase !== 'idle') return false;
+    const command = tryDecode(bytes, decodeSplit);
+    if (command === undefined || state.merges.phase !== 'idle') return false;
     const before = state.counters;
     const restOf = (counter: keyof ShardSize): number =>
       Math.max(0, before[counter] - command.parts.reduce((sum, part) => sum + part[counter], 0));

@@ -8,9 +8,13 @@ import {
 } from '../../../../../lib/kernel/byte-codec.ts';
 import { compareBytes } from '../../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../../lib/kernel/ids.ts';
+import {
+  readSessions,
+  type SessionHandover,
+  writeSessions,
+} from '../../../machine/session-records.ts';
 import { COMMAND_VERSION } from '../commands.ts';
-import { readTimestamped } from '../expiry/shard-clock.ts';
-import { readSessions, type SessionHandover, writeSessions } from '../sessions/session-records.ts';
+import { readTimestamped } from '../expiry/timestamped-command.ts';
 import { readSignedSize, type ShardSize, writeSignedSize } from '../shard-counters.ts';
 import { type MovedKey, readMovedKeys, writeMovedKeys } from './moved-keys.ts';
 

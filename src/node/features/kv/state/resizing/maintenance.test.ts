@@ -6,9 +6,9 @@ import { EMPTY, utf8 } from '../../../../../lib/kernel/bytes.ts';
 import { SeededRandom } from '../../../../../lib/kernel/random.ts';
 import { OverlayBatch } from '../../../../core/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../../../core/storage/testing/memory-engine.ts';
+import { SESSIONS_MAX } from '../../../machine/session-records.ts';
+import { SessionTable } from '../../../machine/sessions.ts';
 import { deleteOf, MachineRig, putOf, stampOf } from '../../testing/machine-harness.ts';
-import { SESSIONS_MAX } from '../sessions/session-records.ts';
-import { SessionTable } from '../sessions/sessions.ts';
 
 const ADDRESS = { generation: 1, key: EMPTY };
 const call = (sequence: number) => ({ session: stampOf(1, sequence) });

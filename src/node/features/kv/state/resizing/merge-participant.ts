@@ -6,8 +6,8 @@
 import { equalBytes, rangeContains } from '../../../../../lib/kernel/bytes.ts';
 import type { ShardMeta } from '../../../../core/shard/model/shard-meta.ts';
 import type { RecordReader } from '../../../../core/storage/write-buffer.ts';
+import type { SessionTable } from '../../../machine/sessions.ts';
 import type { History } from '../history/history.ts';
-import type { SessionTable } from '../sessions/sessions.ts';
 import type { ShardValues } from '../shard-values.ts';
 import type { TransactionTable } from '../transactions/transaction-table.ts';
 import type { MergeCommand, MergeSource } from './maintenance-commands.ts';

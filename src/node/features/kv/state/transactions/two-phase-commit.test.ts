@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
 import { utf8 } from '../../../../../lib/kernel/bytes.ts';
+import { SESSIONS_MAX } from '../../../machine/session-records.ts';
 import { contentOf, MachineRig, putOf, stampOf } from '../../testing/machine-harness.ts';
-import { SESSIONS_MAX } from '../sessions/session-records.ts';
 import { transactionIdOf } from './transaction.ts';
 import { TRANSACTIONS_MAX } from './transaction-table.ts';
 

@@ -11,8 +11,8 @@
 
 import type { KeyRange } from '../../../../../lib/kernel/bytes.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
+import type { SessionTable } from '../../../machine/sessions.ts';
 import { type CommandResult, encodeResult } from '../results.ts';
-import type { SessionTable } from '../sessions/sessions.ts';
 import { entriesOf, type StampedCommand } from '../shard-command.ts';
 import { isApplicable, resultOfKey, type ShardValues } from '../shard-values.ts';
 import { NOT_COMMITTED, stampOf, type Transaction } from './transaction.ts';

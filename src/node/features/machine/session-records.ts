@@ -1,12 +1,8 @@
 // The encoding of sessions: as records on disk, and in the command that merges a shard.
 
-import {
-  type ByteReader,
-  type ByteWriter,
-  DecodeError,
-} from '../../../../../lib/kernel/byte-codec.ts';
-import { CLIENT_ID_BYTES } from '../../../../../lib/kernel/write-session.ts';
-import { finishRecord, readRecord, recordWriter } from '../../../../core/storage/checksum.ts';
+import { type ByteReader, type ByteWriter, DecodeError } from '../../../lib/kernel/byte-codec.ts';
+import { CLIENT_ID_BYTES } from '../../../lib/kernel/write-session.ts';
+import { finishRecord, readRecord, recordWriter } from '../../core/storage/checksum.ts';
 import { SessionResults } from './session-results.ts';
 
 export interface StoredSession {

@@ -7,20 +7,15 @@
 // below it may have been evicted, and is rejected so that it cannot be applied twice. The lowest id
 // is evicted first, so that one id from the far future cannot raise the floor (ADR 0005).
 
-import { assert } from '../../../../../lib/kernel/assert.ts';
-import {
-  compareBytes,
-  equalBytes,
-  mapKeyBytes,
-  toMapKey,
-} from '../../../../../lib/kernel/bytes.ts';
-import { BytesMap } from '../../../../../lib/kernel/bytes-map.ts';
-import type { ShardId } from '../../../../../lib/kernel/ids.ts';
-import { CLIENT_ID_BYTES, type SessionStamp } from '../../../../../lib/kernel/write-session.ts';
-import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
-import { CorruptRecordError } from '../../../../core/storage/checksum.ts';
-import { sessionKey } from '../../../../core/storage/keys.ts';
-import type { RecordReader } from '../../../../core/storage/write-buffer.ts';
+import { assert } from '../../../lib/kernel/assert.ts';
+import { compareBytes, equalBytes, mapKeyBytes, toMapKey } from '../../../lib/kernel/bytes.ts';
+import { BytesMap } from '../../../lib/kernel/bytes-map.ts';
+import type { ShardId } from '../../../lib/kernel/ids.ts';
+import { CLIENT_ID_BYTES, type SessionStamp } from '../../../lib/kernel/write-session.ts';
+import type { ApplyBatch } from '../../core/shard/model/state-machine.ts';
+import { CorruptRecordError } from '../../core/storage/checksum.ts';
+import { sessionKey } from '../../core/storage/keys.ts';
+import type { RecordReader } from '../../core/storage/write-buffer.ts';
 import {
   decodeSession,
   encodeSession,

@@ -12,8 +12,8 @@ import {
   DecodeError,
   readU64,
   writeU64,
-} from '../../../../../lib/kernel/byte-codec.ts';
-import { EMPTY } from '../../../../../lib/kernel/bytes.ts';
+} from '../../../lib/kernel/byte-codec.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
 
 /** Maximum number of unacknowledged calls per session. */
 export const SESSION_WINDOW_MAX = 8192;

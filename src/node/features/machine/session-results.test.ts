@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
-import { utf8 } from '../../../../../lib/kernel/bytes.ts';
-import { chance, SeededRandom } from '../../../../../lib/kernel/random.ts';
+import { ByteReader, ByteWriter, DecodeError } from '../../../lib/kernel/byte-codec.ts';
+import { utf8 } from '../../../lib/kernel/bytes.ts';
+import { chance, SeededRandom } from '../../../lib/kernel/random.ts';
 import { SESSION_BYTES_MAX, SESSION_WINDOW_MAX, SessionResults } from './session-results.ts';
 
 function recordOf(answers: SessionResults): Uint8Array {

@@ -4,23 +4,15 @@
 // Every replica notes when it applied that timestamp, and a new leader counts on from there. That
 // is after it was taken, so the clock can lose time but never runs ahead of real time.
 
-import { type ByteReader, ByteWriter, readU64 } from '../../../../../lib/kernel/byte-codec.ts';
-import { view } from '../../../../../lib/kernel/bytes.ts';
-import type { Clock } from '../../../../../lib/kernel/clock.ts';
-import type { ShardId, Term } from '../../../../../lib/kernel/ids.ts';
-import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
-import { checksummedRecord, readRecord } from '../../../../core/storage/checksum.ts';
-import { clockKey } from '../../../../core/storage/keys.ts';
-import type { RecordReader } from '../../../../core/storage/write-buffer.ts';
-import { COMMAND_VERSION } from '../commands.ts';
+import { ByteWriter } from '../../../lib/kernel/byte-codec.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
+import type { ShardId, Term } from '../../../lib/kernel/ids.ts';
+import type { ApplyBatch } from '../../core/shard/model/state-machine.ts';
+import { checksummedRecord, readRecord } from '../../core/storage/checksum.ts';
+import { clockKey } from '../../core/storage/keys.ts';
+import type { RecordReader } from '../../core/storage/write-buffer.ts';
 import { LeaseGrace } from './lease-grace.ts';
 
-/** Must differ from the kinds of the other commands of a shard. */
-const KIND = 12;
-const TIMESTAMP_AT = 2;
-const COMMAND_AT = TIMESTAMP_AT + 8;
-/** Low enough that adding a TTL stays exact. */
-const TIMESTAMP_MAX = 2 ** 52;
 const RECORD_VERSION = 1;
 
 interface Leadership {
@@ -90,7 +82,7 @@ export class ShardClock {
   load(shardId: ShardId, flushed: RecordReader): void {
     const key = clockKey(shardId);
     const record = flushed.get(key);
-    this.#timestamp = record && readRecord(key, record, (reader: ByteReader) => reader.u64());
+    this.#timestamp = record && readRecord(key, record, (reader) => reader.u64());
     this.#appliedAt = this.#local.now();
     this.#leadership = undefined;
     this.grace.restart(this.#timestamp);
@@ -111,20 +103,4 @@ export class ShardClock {
     }
     return this.#leadership;
   }
-}
-
-/** With an empty command, the timestamp only advances the clock. Needs cluster version 6. */
-export function withTimestamp(timestamp: number, command: Uint8Array): Uint8Array {
-  const writer = new ByteWriter(COMMAND_AT + command.length);
-  return writer.u8(COMMAND_VERSION).u8(KIND).u64(timestamp).raw(command).finish();
-}
-
-/** The inverse of `withTimestamp`. Undefined for any other command and for malformed input. */
-export function readTimestamped(
-  bytes: Uint8Array,
-): { readonly timestamp: number; readonly command: Uint8Array } | undefined {
-  if (bytes[1] !== KIND || bytes[0] !== COMMAND_VERSION || bytes.length < COMMAND_AT)
-    return undefined;
-  const timestamp = readU64(view(bytes), TIMESTAMP_AT);
-  return timestamp > TIMESTAMP_MAX ? undefined : { timestamp, command: bytes.subarray(COMMAND_AT) };
 }

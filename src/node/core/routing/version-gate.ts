@@ -1,0 +1,74 @@
+// Holds back the calls that need a higher cluster version than this node has learned (ADR 0040).
+
+import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { CallContext } from './call-context.ts';
+
+export interface VersionGateOptions {
+  readonly clock: Clock;
+  /** The highest version that this node has learned. */
+  readonly clusterVersion: () => number;
+  /** Asks Prophet for the cluster version. */
+  readonly committedVersion: (deadline: number) => Promise<number>;
+}
+
+/** The version that each feature needs, and the subject of the error message without it. */
+type Features<Name extends string> = Readonly<Record<Name, { subject: string; version: number }>>;
+
+/** A new cluster reaches its version moments after it has started to serve. */
+const WAIT_MS = 5000;
+const POLL_MS = 50;
+
+export class VersionGate<Feature extends string> {
+  readonly #features: Features<Feature>;
+  readonly #options: VersionGateOptions;
+
+  constructor(features: Features<Feature>, options: VersionGateOptions) {
+    this.#features = features;
+    this.#options = options;
+  }
+
+  /** Waits briefly for the version. Fails with UNSUPPORTED only if the whole cluster lacks it. */
+  run<Result>(
+    feature: Feature,
+    context: CallContext,
+    call: () => Promise<Result>,
+  ): Promise<Result> {
+    return this.#has(feature) ? call() : this.#await(feature, context).then(call);
+  }
+
+  #has(feature: Feature): boolean {
+    return this.#options.clusterVersion() >= this.#features[feature].version;
+  }
+
+  async #await(feature: Feature, { deadline }: CallContext): Promise<void> {
+    const { clock } = this.#options;
+    const untilMs = this.#partOf(deadline);
+    while (!this.#has(feature) && clock.now() < untilMs) await sleep(clock, POLL_MS);
+    if (this.#has(feature)) return;
+    const { subject, version } = this.#features[feature];
+    // A new disk starts at the first version, and UNSUPPORTED would end a running watch.
+    if (!(await this.#isClusterBelow(version, deadline))) {
+      const reason = `${subject} needs cluster version ${version}, which this node has not learned`;
+      throw new MatrixError('UNAVAILABLE', reason, { outcome: 'not-applied' });
+    }
+    const text = `${subject} needs cluster version ${version}: upgrade all nodes; \`mkv status\` shows which are missing`;
+    throw new MatrixError('UNSUPPORTED', text);
+  }
+
+  /** False if Prophet does not respond. */
+  async #isClusterBelow(version: number, deadline: number): Promise<boolean> {
+    try {
+      return (await this.#options.committedVersion(this.#partOf(deadline))) < version;
+    } catch (error) {
+      if (error instanceof MatrixError) return false;
+      throw error;
+    }
+  }
+
+  /** Half of the time remains for the call itself, or for the explanation. */
+  #partOf(deadline: number): number {
+    const now = this.#options.clock.now();
+    return now + Math.min(WAIT_MS, (deadline - now) / 2);
+  }
+}
