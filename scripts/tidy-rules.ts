@@ -13,7 +13,6 @@ export const CORE = [
 /** What the core may import besides itself: shared code, the network, and the client for routes. */
 export const BELOW_CORE = [
   'lib/kernel',
-  'lib/api',
   'lib/collections',
   'lib/retry',
   'lib/wire',
@@ -23,12 +22,12 @@ export const BELOW_CORE = [
 
 /** For each module, the modules or single files that it may import. Paths are relative to `src`. */
 export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
-  'lib/kernel': ['lib/api/kv/kv-types.ts'],
+  'lib/kernel': [],
   'lib/api': ['lib/kernel'],
   'lib/collections': ['lib/kernel'],
   'lib/retry': ['lib/kernel'],
   'node/core/raft': ['lib/kernel'],
-  'node/core/storage': ['lib/kernel', 'lib/api', 'lib/collections'],
+  'node/core/storage': ['lib/kernel', 'lib/collections'],
   'node/core/shard': ['lib/kernel', 'node/core/raft', 'node/core/storage'],
   'node/prophet': [
     'lib/auth',
@@ -57,7 +56,6 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'lib/telemetry': ['lib/kernel'],
   'node/core/transport': [
     'lib/kernel',
-    'lib/api',
     'lib/collections',
     'lib/retry',
     'lib/wire',
@@ -76,7 +74,6 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/core/routing': [
     'lib/kernel',
-    'lib/api',
     'lib/collections',
     'lib/retry',
     'lib/wire',

@@ -3,10 +3,10 @@
 // handshake completes, so that no call waits for a node that may never respond. The token is
 // sent ahead of the first operations, and therefore only to a node of the expected cluster.
 
-import type { Place } from '../lib/api/kv/kv-types.ts';
 import { assert } from '../lib/kernel/assert.ts';
 import type { Clock, Timer } from '../lib/kernel/clock.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
+import type { Place } from '../lib/kernel/place.ts';
 import type { SessionStamp } from '../lib/kernel/write-session.ts';
 import type { Attempt } from '../lib/retry/attempt.ts';
 import type {

@@ -7,11 +7,11 @@
 // A connection that ignores a ping is replaced, but only after a new one to the same node works:
 // then the fault is in the connection, for example because a NAT dropped it, and not in the node.
 
-import type { Place } from '../lib/api/kv/kv-types.ts';
 import { RangeList } from '../lib/collections/range-list.ts';
 import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../lib/kernel/bytes.ts';
 import type { Clock } from '../lib/kernel/clock.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
+import type { Place } from '../lib/kernel/place.ts';
 import type { CredentialCache } from './credentials.ts';
 import type { ClientLimits } from './limits.ts';
 import { NodeStream } from './node-stream.ts';

@@ -10,7 +10,6 @@ import type {
   KeyIncrement,
   KeyTouch,
   KeyWrite,
-  Place,
   ScanRequest,
   ScanResult,
   WriteResult,
@@ -19,6 +18,7 @@ import { formatLeaseId, type LeaseId, parseLeaseId } from '../lib/api/kv/lease-i
 import type { WatchRequest, WatchResult } from '../lib/api/kv/watch-types.ts';
 import { EMPTY, type KeyRange } from '../lib/kernel/bytes.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
+import type { Place } from '../lib/kernel/place.ts';
 import {
   fromBatchResponse,
   fromCountResponse,

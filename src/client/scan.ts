@@ -1,7 +1,8 @@
 // Streams the items of a range. The next page is prefetched while the current one is consumed.
 
-import type { Place, ScanRequest, ScanResult } from '../lib/api/kv/kv-types.ts';
+import type { ScanRequest, ScanResult } from '../lib/api/kv/kv-types.ts';
 import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../lib/kernel/bytes.ts';
+import type { Place } from '../lib/kernel/place.ts';
 import { Item } from './item.ts';
 
 export interface ItemScan {

@@ -2,8 +2,8 @@
 
 import { formatTable } from '../cli/output/table.ts';
 import { keyspaceOf } from '../lib/api/keyspace/keyspace-name.ts';
-import { isReserved } from '../lib/api/kv/native-range.ts';
 import type { KeyRange } from '../lib/kernel/bytes.ts';
+import { isReserved } from '../lib/kernel/native-range.ts';
 import { PolicyState } from '../node/prophet/state/policy-state.ts';
 import { describeStore } from './inventory.ts';
 import type { OpenedShard } from './opened-shards.ts';

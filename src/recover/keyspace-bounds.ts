@@ -2,8 +2,8 @@
 // one that spanned `NATIVE_END` could hide native keys. A lost keyspace gets a shard too, which
 // keeps a new one of its name from repeating its revisions. Pure.
 
-import { isReserved, NATIVE_END } from '../lib/api/kv/native-range.ts';
 import { compareBytes, endsAfter, type KeyRange, toMapKey } from '../lib/kernel/bytes.ts';
+import { isReserved, NATIVE_END } from '../lib/kernel/native-range.ts';
 import type { NodeReport } from './node-report.ts';
 
 /** In key order. Empty for a cluster without keyspaces. */

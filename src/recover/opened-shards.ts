@@ -1,9 +1,9 @@
 // Finds the shards that a restore or --await-restore may keep closed, and that a plan opens to
 // clients. No restore can fill them afterwards, because they count as finished or written. Pure.
 
-import { isReserved } from '../lib/api/kv/native-range.ts';
 import type { KeyRange } from '../lib/kernel/bytes.ts';
 import type { ShardId } from '../lib/kernel/ids.ts';
+import { isReserved } from '../lib/kernel/native-range.ts';
 import type { Group } from './groups.ts';
 import type { ReplicaReport } from './node-report.ts';
 import type { ShardPlan } from './shard-plan.ts';

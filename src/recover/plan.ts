@@ -3,10 +3,10 @@
 // 0017). Pure.
 
 import { isKeyspaceShard } from '../lib/api/keyspace/keyspace-name.ts';
-import { isReserved } from '../lib/api/kv/native-range.ts';
 import { copiedClusterId, recoveredClusterId } from '../lib/kernel/cluster/cluster-lineage.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../lib/kernel/ids.ts';
+import { isReserved } from '../lib/kernel/native-range.ts';
 import type { Epoch } from '../node/core/shard/model/shard-meta.ts';
 import type { RecoveryDecision } from '../node/prophet/protocol.ts';
 import { assessGroups, type Group } from './groups.ts';

@@ -2,7 +2,6 @@
 // resulting shards cover every key exactly once.
 
 import { keyspaceOf } from '../lib/api/keyspace/keyspace-name.ts';
-import { isReserved, nativeEnd } from '../lib/api/kv/native-range.ts';
 import {
   compareBytes,
   describeBytes,
@@ -12,6 +11,7 @@ import {
 } from '../lib/kernel/bytes.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../lib/kernel/ids.ts';
+import { isReserved, nativeEnd } from '../lib/kernel/native-range.ts';
 import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
 import { type Group, pendingChildrenOf } from './groups.ts';
 import { cutAt } from './keyspace-bounds.ts';

@@ -1,11 +1,6 @@
 // The memory budget as the modules below the servers see it. `node/server/admission.ts` implements
 // it (ADR 0037).
 
-import type { GetResult, ScanResult } from '../api/kv/kv-types.ts';
-
-/** Memory overhead of a scan item, in addition to its key and value. */
-const ITEM_BYTES = 64;
-
 export interface WaitLimit {
   /** Absolute, on the node's clock. */
   readonly deadline: number;
@@ -45,16 +40,4 @@ export interface ConnectionBudget extends ResponseCounter {
   enter(bytes: number): Admitted;
   /** The connection is closed: its unsent responses no longer count. */
   close(): void;
-}
-
-export function claimValue(result: GetResult, budget: ReadBudget | undefined): GetResult {
-  budget?.claim(result.found ? result.value.length : 0);
-  return result;
-}
-
-export function claimPage(page: ScanResult, budget: ReadBudget | undefined): ScanResult {
-  budget?.claim(
-    page.items.reduce((sum, { key, value }) => sum + ITEM_BYTES + key.length + value.length, 0),
-  );
-  return page;
 }

@@ -3,7 +3,7 @@
 // shard boundaries are keys, and whoever knows a session id can interfere with its writes.
 
 import { describeKey, describeKeyRange, leaseOf } from '../../lib/api/kv/batches.ts';
-import type { BatchEntry, Place, ScanRequest } from '../../lib/api/kv/kv-types.ts';
+import type { BatchEntry, ScanRequest } from '../../lib/api/kv/kv-types.ts';
 import { type LeaseId, withoutSecret } from '../../lib/api/kv/lease-id.ts';
 import type { WatchRequest } from '../../lib/api/kv/watch-types.ts';
 import type { AccessControl } from '../../lib/auth/access-control.ts';
@@ -20,6 +20,7 @@ import {
 } from '../../lib/kernel/bytes.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
+import type { Place } from '../../lib/kernel/place.ts';
 import { promised } from '../../lib/kernel/promised.ts';
 import { checkSessionTime, withoutRandomPart } from '../../lib/kernel/write-session.ts';
 import type { PlaceService } from '../core/routing/router.ts';

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
-import { isReserved, NATIVE_END } from '../../../src/lib/api/kv/native-range.ts';
 import { revisionFloorAt } from '../../../src/lib/api/kv/version-floor.ts';
 import {
   compareBytes,
@@ -13,6 +12,7 @@ import {
   utf8,
 } from '../../../src/lib/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
+import { isReserved, NATIVE_END } from '../../../src/lib/kernel/native-range.ts';
 import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import { putTombstone } from '../../../src/node/core/shard/shard-records.ts';

@@ -3,7 +3,7 @@
 
 import { concatBytes, type KeyRange, toMapKey, utf8 } from '../../kernel/bytes.ts';
 import { invalid } from '../../kernel/errors.ts';
-import { NATIVE_END } from '../kv/native-range.ts';
+import { NATIVE_END } from '../../kernel/native-range.ts';
 
 /** The keyspace of an etcd call that selects none. */
 export const DEFAULT_KEYSPACE = 'default';

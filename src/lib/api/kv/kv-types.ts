@@ -1,6 +1,5 @@
 // Request and result types of the key-value operations.
 
-import type { KeyRange } from '../../kernel/bytes.ts';
 import type { LeaseId } from './lease-id.ts';
 
 /** The condition of a compare-and-set: the key must be absent, present, or at this version. */
@@ -156,12 +155,6 @@ export interface ScanResult {
    * several pages or shards do not form one snapshot.
    */
   readonly next?: Uint8Array;
-}
-
-/** The node that currently leads a key range. This is only a hint: any node accepts any request. */
-export interface Place extends KeyRange {
-  /** `host:port`, or empty if the leader is unknown. */
-  readonly address: string;
 }
 
 /** Describes the current version of a key, for the message about a failed precondition. */

@@ -1,7 +1,7 @@
 // What accompanies a request on its way to the leader. Every call has one absolute deadline.
 
-import type { Place } from '../../../lib/api/kv/kv-types.ts';
 import type { ReadBudget } from '../../../lib/kernel/budget.ts';
+import type { Place } from '../../../lib/kernel/place.ts';
 import type { SessionStamp } from '../../../lib/kernel/write-session.ts';
 
 export interface CallContext {

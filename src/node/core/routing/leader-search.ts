@@ -2,11 +2,11 @@
 // local replica leads, and otherwise with one RPC to another store. After a rejection it follows a
 // newer route or leader hint, tries another replica, or backs off (lesson 10).
 
-import { nativeEnd } from '../../../lib/api/kv/native-range.ts';
 import { forgetOldest } from '../../../lib/collections/forget-oldest.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ShardId, type StoreId } from '../../../lib/kernel/ids.ts';
+import { nativeEnd } from '../../../lib/kernel/native-range.ts';
 import { unlessAborted } from '../../../lib/kernel/promised.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Attempt } from '../../../lib/retry/attempt.ts';

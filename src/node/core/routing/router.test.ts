@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { KeyWrite, Place } from '../../../lib/api/kv/kv-types.ts';
+import type { KeyWrite } from '../../../lib/api/kv/kv-types.ts';
 import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
+import type { Place } from '../../../lib/kernel/place.ts';
 import { AddressBook } from '../../prophet/client/address-book.ts';
 import { Admission } from '../../server/admission.ts';
 import { descriptorOf, TestCluster } from './testing/test-cluster.ts';

@@ -2,12 +2,12 @@
 // otherwise with one RPC to the leader's store. That store never forwards the request again, so
 // forwarding loops are impossible.
 
-import type { Place } from '../../../lib/api/kv/kv-types.ts';
 import type { KeyRange } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
+import type { Place } from '../../../lib/kernel/place.ts';
 import { promised } from '../../../lib/kernel/promised.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import {

@@ -60,8 +60,10 @@ export interface ShardOperation<Case extends Name, Leader, Request, Result>
   ): Request;
 }
 
-export interface EncodedRequest<Value> extends Pick<ShardRequestInit, 'session' | 'backupId'> {
+export interface EncodedRequest<Value> extends Pick<ShardRequestInit, 'session'> {
   readonly value: Value;
+  /** Any other fields of `ShardRequest` that the operation sets. */
+  readonly envelope?: Omit<ShardRequestInit, 'operation' | 'session' | keyof ShardAddress>;
 }
 
 export interface IncomingOperation<Leader> {
@@ -120,10 +122,10 @@ export function toShardRequest<Request>(
   request: Request,
   address: ShardAddress,
 ): ShardRequestInit {
-  const { value, session, backupId } = operation.encodeRequest(request, address);
+  const { value, session, envelope } = operation.encodeRequest(request, address);
   // `ShardOperation` ties the type of the value to the name.
   const named = { case: operation.name, value } as ShardRequestInit['operation'];
-  return { ...address, operation: named, session, backupId };
+  return { ...address, operation: named, session, ...envelope };
 }
 
 /** Validates a key that another node has sent. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyspaceKey } from '../../../lib/api/keyspace/keyspace-name.ts';
-import { NATIVE_END } from '../../../lib/api/kv/native-range.ts';
 import { EMPTY, keyAfter, utf8 } from '../../../lib/kernel/bytes.ts';
+import { NATIVE_END } from '../../../lib/kernel/native-range.ts';
 import { TxnRequest } from '../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { KeyspaceState } from '../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { encodeKeyspaceCommand } from '../../features/etcd/state/commands.ts';

@@ -37,7 +37,6 @@
 //   0x20 | kind (u8) | id ...             Prophet's state
 //   0xff (32 times)                       an empty record that ends the key space
 
-import type { LeaseId } from '../../../lib/api/kv/lease-id.ts';
 import { assert, assertSafeInteger } from '../../../lib/kernel/assert.ts';
 import { DecodeError, readU64, writeU64 } from '../../../lib/kernel/byte-codec.ts';
 import {
@@ -341,7 +340,7 @@ export function timerRange(userKeys: KeyRange): KeyRange {
   return prefixedRange(TIMER, userKeys);
 }
 
-export function leaseKey({ name, version }: LeaseId): Uint8Array {
+export function leaseKey({ name, version }: { name: Uint8Array; version: number }): Uint8Array {
   const suffix = Buffer.alloc(LEASE_SUFFIX_BYTES);
   writeNumber(suffix, version, 2);
   return Buffer.concat([Uint8Array.of(LEASE), escapeZeros(name), suffix]);
@@ -353,7 +352,7 @@ export function leaseRange({ start, end }: KeyRange): KeyRange {
 }
 
 /** Undefined unless the key is a `leaseKey`. */
-export function leaseIdOf(key: Uint8Array): LeaseId | undefined {
+export function leaseIdOf(key: Uint8Array): { name: Uint8Array; version: number } | undefined {
   if (key[0] !== LEASE) return undefined;
   const escaped = toMapKey(key.subarray(1, -LEASE_SUFFIX_BYTES));
   const name = mapKeyBytes(escaped.replaceAll('\0\xff', '\0'));

@@ -6,11 +6,11 @@
 // the frame, so a 100-byte entry in the log would otherwise retain a megabyte. Copying adds a few
 // percent to the cost of decoding. Only large entries are not copied here.
 
-import { isReserved, NATIVE_END } from '../../../lib/api/kv/native-range.ts';
 import { unreachable } from '../../../lib/kernel/assert.ts';
 import { concatBytes } from '../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { EntryId } from '../../../lib/kernel/ids.ts';
+import { isReserved, NATIVE_END } from '../../../lib/kernel/native-range.ts';
 import {
   type EntryInit,
   type EnvelopeInit,

@@ -1,10 +1,10 @@
 // What a store does for the shards of keys that it leads: it executes their requests, and runs the
 // jobs that finish transactions, expire keys and leases, trim histories, split and recount.
 
-import { isReserved } from '../../../lib/api/kv/native-range.ts';
 import type { Timer } from '../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../lib/kernel/ids.ts';
+import { isReserved } from '../../../lib/kernel/native-range.ts';
 import type { Router } from '../../core/routing/router.ts';
 import type { ShardKind } from '../../core/shard/model/state-machine.ts';
 import type { WriteOperation } from '../../core/storage/engine.ts';

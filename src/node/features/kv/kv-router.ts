@@ -7,18 +7,18 @@ import type {
   BatchResult,
   CountResult,
   GetResult,
-  Place,
   ScanRequest,
   ScanResult,
   WriteResult,
 } from '../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../lib/api/kv/lease-id.ts';
-import { NATIVE_END, nativeRange } from '../../../lib/api/kv/native-range.ts';
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import { isEmptyRange, type KeyRange } from '../../../lib/kernel/bytes.ts';
 import { MERGE_VERSION, TRANSACTION_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { NATIVE_END, nativeRange } from '../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
+import type { Place } from '../../../lib/kernel/place.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Attempts, SessionStamp } from '../../../lib/kernel/write-session.ts';
 import type { CallContext } from '../../core/routing/call-context.ts';

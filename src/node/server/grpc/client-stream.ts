@@ -2,12 +2,12 @@
 // service as they arrive. Responses return in any order, batched into one message per event-loop
 // tick. A client may name the session of a write, so that it can retry the write on another node.
 
-import type { Place } from '../../../lib/api/kv/kv-types.ts';
 import type { AccessControl, ClientConnection } from '../../../lib/auth/access-control.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
+import type { Place } from '../../../lib/kernel/place.ts';
 import {
   ListLeasesResponse,
   type ScanItemInit,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyspaceKey } from '../../../lib/api/keyspace/keyspace-name.ts';
-import { NATIVE_END } from '../../../lib/api/kv/native-range.ts';
 import { EMPTY, keyAfter, utf8 } from '../../../lib/kernel/bytes.ts';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
+import { NATIVE_END } from '../../../lib/kernel/native-range.ts';
 import { startTestServer } from '../testing/memory-services.ts';
 
 const post = (body?: string): RequestInit => ({ method: 'POST', body: body ?? null });

@@ -6,8 +6,8 @@ import {
   keyspaceKey,
   keyspaceOf,
 } from '../../../lib/api/keyspace/keyspace-name.ts';
-import { isReserved, NATIVE_END, nativeRange } from '../../../lib/api/kv/native-range.ts';
 import { type KeyRange, keyAfter } from '../../../lib/kernel/bytes.ts';
+import { isReserved, NATIVE_END, nativeRange } from '../../../lib/kernel/native-range.ts';
 import { checkBound } from '../limits.ts';
 import { bytesToJson } from './input/byte-text.ts';
 import { decodeScanToken, encodeScanToken } from './scan-routes.ts';

@@ -4,7 +4,6 @@
 // decides between concurrent restores, and a finished first shard proves that all are finished.
 
 import type { CountResult } from '../../../../lib/api/kv/kv-types.ts';
-import { NATIVE_END } from '../../../../lib/api/kv/native-range.ts';
 import type { Policy } from '../../../../lib/auth/policy.ts';
 import type { PolicyService } from '../../../../lib/auth/policy-service.ts';
 import type { CallOptions } from '../../../../lib/backup/api/call-options.ts';
@@ -16,6 +15,7 @@ import type {
 } from '../../../../lib/backup/api/restore-service.ts';
 import { EMPTY, endsAfter, type KeyRange } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { NATIVE_END } from '../../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import { ignoreCallFailure, REPORT_TIMEOUT_MS } from '../../../core/routing/fan-out.ts';
 import type { Router } from '../../../core/routing/router.ts';

@@ -2,11 +2,11 @@
 // accept is no error here: the coordinator learns the phase from the response, and decides what it
 // means.
 
-import { nativeEnd } from '../../../../lib/api/kv/native-range.ts';
 import { containsTtl } from '../../../../lib/backup/api/entries.ts';
 import { tryDecode } from '../../../../lib/kernel/byte-codec.ts';
 import { compareBytes, endsAfter, equalBytes } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { nativeEnd } from '../../../../lib/kernel/native-range.ts';
 import { SPLIT_PARTS_MAX } from '../../../core/shard/split.ts';
 import { pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
 import type { KvLeader } from '../../kv/kv-leader.ts';

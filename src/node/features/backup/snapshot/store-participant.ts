@@ -2,7 +2,6 @@
 // protocol. A call waits briefly for replicas that are not ready, and then returns what it has,
 // because the coordinator asks again.
 
-import { isReserved, nativeRange } from '../../../../lib/api/kv/native-range.ts';
 import {
   SNAPSHOT_LEASE_MS,
   type SnapshotPage,
@@ -11,6 +10,7 @@ import { toHex } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import { isReserved, nativeRange } from '../../../../lib/kernel/native-range.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
 import type { ShardService } from '../../../core/store/shard-service.ts';

@@ -2,9 +2,9 @@
 // to the old shard, so the new one is empty, and a neighbouring keyspace keeps its state.
 
 import { keyspaceKey } from '../../../../lib/api/keyspace/keyspace-name.ts';
-import { isReserved, NATIVE_END } from '../../../../lib/api/kv/native-range.ts';
 import { keyAfter } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { isReserved, NATIVE_END } from '../../../../lib/kernel/native-range.ts';
 import type { SplitPart } from '../../../core/shard/model/state-machine.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';

@@ -1,11 +1,11 @@
 // The shard operation that reads one page of a shard's live leases.
 
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
-import { NATIVE_END, nativeRange } from '../../../../lib/api/kv/native-range.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, equalBytes, intersectRanges } from '../../../../lib/kernel/bytes.ts';
 import { invalid } from '../../../../lib/kernel/errors.ts';
+import { NATIVE_END, nativeRange } from '../../../../lib/kernel/native-range.ts';
 import type { ShardOperation } from '../../../core/routing/shard-operation.ts';
 import type { Engine } from '../../../core/storage/engine.ts';
 import { leaseIdOf, leaseKey, leaseRange } from '../../../core/storage/keys.ts';

@@ -1,6 +1,7 @@
 // Reads pages of user keys and values for scans: from the scan cache if it has the entire page,
-// otherwise from an engine snapshot taken at the time of the call.
+// otherwise from an engine snapshot taken at the time of the call. Counts results in the budget.
 
+import type { GetResult, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { type KeyRange, keyAfter } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -28,6 +29,8 @@ type DecodeRecord = (key: Uint8Array, record: Uint8Array) => StoredValue;
 
 /** Maximum size of a page, which bounds the memory of a response. */
 const PAGE_BYTES_MAX = 1024 * 1024;
+/** Memory overhead of a scan item, in addition to its key and value. */
+const ITEM_BYTES = 64;
 /** Only one page in this many is cached, because caching is pure overhead for a one-time scan. */
 const PAGES_PER_KEPT = 4;
 /**
@@ -118,4 +121,16 @@ export class ItemPages {
       else next();
     }
   }
+}
+
+export function claimValue(result: GetResult, budget: ReadBudget | undefined): GetResult {
+  budget?.claim(result.found ? result.value.length : 0);
+  return result;
+}
+
+export function claimPage(page: ScanResult, budget: ReadBudget | undefined): ScanResult {
+  budget?.claim(
+    page.items.reduce((sum, { key, value }) => sum + ITEM_BYTES + key.length + value.length, 0),
+  );
+  return page;
 }

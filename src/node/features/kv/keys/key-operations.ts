@@ -7,7 +7,6 @@ import type {
   GetResult,
   WriteResult,
 } from '../../../../lib/api/kv/kv-types.ts';
-import { claimPage, claimValue } from '../../../../lib/kernel/budget.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardRequest } from '../../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
@@ -29,6 +28,7 @@ import {
 import { checkedKey, type ShardOperation } from '../../../core/routing/shard-operation.ts';
 import type { ShardAddress } from '../../../core/store/shard-access.ts';
 import type { BatchCommand, WriteCommand } from '../state/commands.ts';
+import { claimPage, claimValue } from './item-pages.ts';
 import type { RangeDeletes, ShardRangeDelete } from './range-deletes.ts';
 import type { ReadRequests, ShardCount, ShardGet, ShardPage, ShardScan } from './read-requests.ts';
 import type { WriteRequests } from './write-requests.ts';
@@ -131,7 +131,7 @@ export const COUNT: ShardOperation<'count', KeyLeader, Unsent<ShardCount>, Count
   keyOf: ({ range }) => range.start,
   isWrite: () => false,
   run: ({ reads }, request, deadline) => reads.count(request, deadline),
-  encodeRequest: ({ range, backupId }) => ({ value: range, backupId }),
+  encodeRequest: ({ range, backupId }) => ({ value: range, envelope: { backupId } }),
   decodeRequest: (range, { message }) => ({ range, backupId: message.backupId }),
   encodeResult: (value) => ({ case: 'count', value }),
   decodeResult: (result) => (result.case === 'count' ? fromCountResponse(result.value) : undefined),

@@ -8,7 +8,6 @@ import type {
   ScanRequest,
   ScanResult,
 } from '../../../../lib/api/kv/kv-types.ts';
-import { nativeRange } from '../../../../lib/api/kv/native-range.ts';
 import {
   compareBytes,
   concatBytes,
@@ -18,6 +17,7 @@ import {
 } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { nativeRange } from '../../../../lib/kernel/native-range.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Router } from '../../../core/routing/router.ts';
 import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';

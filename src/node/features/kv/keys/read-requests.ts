@@ -6,9 +6,8 @@ import type {
   ScanRequest,
   ScanResult,
 } from '../../../../lib/api/kv/kv-types.ts';
-import { NATIVE_END, nativeRange } from '../../../../lib/api/kv/native-range.ts';
 import { assert } from '../../../../lib/kernel/assert.ts';
-import { claimPage, claimValue, type ReadBudget } from '../../../../lib/kernel/budget.ts';
+import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import {
   compareBytes,
   EMPTY,
@@ -18,6 +17,7 @@ import {
   rangeCovers,
 } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import { NATIVE_END, nativeRange } from '../../../../lib/kernel/native-range.ts';
 import type { ScanPage, WriteOperation } from '../../../core/storage/engine.ts';
 import { dataKey, dataRange } from '../../../core/storage/keys.ts';
 import { pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
@@ -27,7 +27,7 @@ import { decodeValue, type StoredValue } from '../state/record.ts';
 import type { Age } from '../state/transactions/transaction.ts';
 import type { Lock } from '../state/transactions/transaction-table.ts';
 import type { LockWaits, WaitingRequest } from '../transactions/lock-waits.ts';
-import { ItemPages } from './item-pages.ts';
+import { claimPage, claimValue, ItemPages } from './item-pages.ts';
 import { countKeys, type KeyCount } from './key-count.ts';
 import { hasLifetime, lifetimeOf, storedItem, withLifetimes } from './lifetimes.ts';
 

@@ -1,9 +1,9 @@
 // Tracks how long the local shards that hold keys have had few requests. Followers do so too, so
 // that a leader change does not restart the time.
 
-import { isReserved } from '../../../../lib/api/kv/native-range.ts';
 import { compareBytes } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import { isReserved } from '../../../../lib/kernel/native-range.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import type { EmptyShardsOptions } from './empty-shards.ts';
 import type { TailSplits } from './tail-splits.ts';

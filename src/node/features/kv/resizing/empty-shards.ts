@@ -1,9 +1,9 @@
 // Tracks how long the local shards have been empty and unchanged. Followers do so too, so that a
 // leader change does not restart the time.
 
-import { isReserved } from '../../../../lib/api/kv/native-range.ts';
 import { compareBytes } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { isReserved } from '../../../../lib/kernel/native-range.ts';
 import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import type { KvReplica } from '../kv-shards.ts';
 

@@ -1,7 +1,6 @@
 // Reads the changes of a range from the leader of the shard that holds its start. A shard that was
 // split off lacks the changes from before the split, and names the shard that has them.
 
-import { NATIVE_END, nativeEnd } from '../../../../lib/api/kv/native-range.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import {
   concatBytes,
@@ -10,6 +9,7 @@ import {
   intersectRanges,
   type KeyRange,
 } from '../../../../lib/kernel/bytes.ts';
+import { NATIVE_END, nativeEnd } from '../../../../lib/kernel/native-range.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Operation } from '../../../core/routing/shard-operation.ts';
 import { lastKeyBefore } from '../keys/range-requests.ts';

@@ -3,7 +3,6 @@
 // confirms that it is up to date only before it starts a watch or reports a missing position.
 
 import type { ScanResult } from '../../../../lib/api/kv/kv-types.ts';
-import { nativeRange } from '../../../../lib/api/kv/native-range.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import {
   EMPTY,
@@ -14,6 +13,7 @@ import {
   rangeCovers,
 } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import { nativeRange } from '../../../../lib/kernel/native-range.ts';
 import { type Address, pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { ReadRequests, ShardPage, ShardScan } from '../keys/read-requests.ts';

@@ -2,11 +2,10 @@
 // can send, so they take no key away from it (ADR 0060). To the native API, the shard that ends at
 // `NATIVE_END` is the last one.
 
-import { EMPTY, type KeyRange } from '../../kernel/bytes.ts';
-import { KEY_BYTES_MAX } from './kv-limits.ts';
+import { EMPTY, type KeyRange } from './bytes.ts';
 
-/** Only the reserved keys from this one on are so long, which makes them cheap to recognize. */
-export const NATIVE_END: Uint8Array = new Uint8Array(KEY_BYTES_MAX + 3).fill(0xff);
+/** Longer than any native key or bound, so the length identifies a reserved key. It is stored. */
+export const NATIVE_END: Uint8Array = new Uint8Array(4099).fill(0xff);
 
 export function isReserved(key: Uint8Array): boolean {
   return key.length >= NATIVE_END.length;
