@@ -64,7 +64,7 @@ const LISTS: Partial<Record<ScalarType, Omit<Scalar, 'zero'>>> = {
 const LIST_LIMITS: Readonly<Record<string, { readonly name: string; readonly path: string }>> = {
   'matrixkv.v1.BatchRequest.writes': {
     name: 'BATCH_WRITES_MAX',
-    path: '../../kernel/kv/batches.ts',
+    path: '../../api/kv/batches.ts',
   },
 };
 

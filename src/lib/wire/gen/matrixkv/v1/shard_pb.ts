@@ -277,7 +277,8 @@ export function readSession(
 
 /** An error. Unary gRPC calls return it in the trailer `matrixkv-error-bin`. */
 export interface Error {
-  /** One of the codes listed in src/lib/kernel/errors.ts, for example "NOT_LEADER". */ code: string;
+  /** One of the codes listed in src/lib/kernel/errors.ts, for example "NOT_LEADER". */
+  code: string;
   /** A human-readable description. */
   message: string;
   retry: RetryAdvice;
