@@ -1,6 +1,7 @@
 // Computes the result of a split. New shards are split off on the left, and the last part keeps the
 // parent's id. The result depends only on the shard and the plan.
 
+import { must } from '../../../lib/kernel/assert.ts';
 import { compareBytes } from '../../../lib/kernel/bytes.ts';
 import type { EntryId } from '../../../lib/kernel/ids.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
@@ -38,7 +39,7 @@ export function splitShard(meta: ShardMeta, plan: SplitPlan): SplitResult | unde
       epoch,
       replicas: meta.replicas.map((replica, position) => ({
         ...replica,
-        replicaId: part.replicaIds[position] ?? 0,
+        replicaId: must(part.replicaIds[position], 'A part must have an id for each replica'),
       })),
     });
     start = part.end;

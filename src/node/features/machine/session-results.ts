@@ -6,6 +6,7 @@
 // it remain until it is acknowledged or the session is full. The same calls in the same order
 // therefore produce identical records, regardless of when a replica restarted.
 
+import { must } from '../../../lib/kernel/assert.ts';
 import {
   type ByteReader,
   type ByteWriter,
@@ -13,7 +14,6 @@ import {
   readU64,
   writeU64,
 } from '../../../lib/kernel/byte-codec.ts';
-import { EMPTY } from '../../../lib/kernel/bytes.ts';
 
 /** Maximum number of unacknowledged calls per session. */
 export const SESSION_WINDOW_MAX = 8192;
@@ -148,7 +148,8 @@ export class SessionResults {
 
   #itemsFrom(below: number): readonly { readonly sequence: number; readonly result: Uint8Array }[] {
     const sequences = [...this.#positions.keys()].filter((sequence) => sequence >= below);
-    return sequences.map((sequence) => ({ sequence, result: this.get(sequence) ?? EMPTY }));
+    const resultOf = (sequence: number) => must(this.get(sequence), 'A listed result must exist');
+    return sequences.map((sequence) => ({ sequence, result: resultOf(sequence) }));
   }
 
   #sequenceAt(at: number): number {
