@@ -129,7 +129,7 @@ test('the consistency check finds a corrupt value of a keyspace, and its replica
   await create('k');
   const revision = await put('a', 'value');
   await cluster.run(2000);
-  const key = new Records((await status()).shardId).changeKey(VALUE, { revision, step: 0 });
+  const key = new Records((await status()).shardId).changeKey(VALUE, { revision, subRevision: 0 });
   const recordOf = (name: string) => cluster.member(name).disk.engine.get(key);
   cluster.flip('n2', key);
   const isRepaired = () => toHex(recordOf('n2') ?? EMPTY) === toHex(recordOf('n1') ?? key);

@@ -9,7 +9,7 @@ import { historyRange } from '../../../src/node/core/storage/keys.ts';
 import { stateReader } from '../../../src/node/core/store/replicas/state-reader.ts';
 import { ALL_KEYS } from '../../../src/node/features/etcd/state/key-index.ts';
 import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
-import { HEAD, Records, VALUE } from '../../../src/node/features/etcd/state/records.ts';
+import { CHANGE, Records, VALUE } from '../../../src/node/features/etcd/state/records.ts';
 import type { Inspection } from '../simulation.ts';
 import { readKeys } from './disk-leftovers.ts';
 
@@ -33,14 +33,14 @@ export async function inspectKeyspace(
   if (state.trimmed < state.compacted)
     return { type: 'unfinished', reason: `${where} has not trimmed its history` };
   const records = new Records(id);
-  const trimmed = { revision: state.trimmed, step: 0 };
+  const trimmed = { revision: state.trimmed, subRevision: 0 };
   const reachable =
     state.phase === KeyspacePhase.UNSPECIFIED
       ? []
       : [...revisions.index.keys(ALL_KEYS, trimmed), ...revisions.changesFrom(trimmed)];
-  const expected = reachable.flatMap((head) => [
-    toHex(records.changeKey(HEAD, head)),
-    ...(head.valueBytes > 0 ? [toHex(records.changeKey(VALUE, head))] : []),
+  const expected = reachable.flatMap((change) => [
+    toHex(records.changeKey(CHANGE, change)),
+    ...(change.valueBytes > 0 ? [toHex(records.changeKey(VALUE, change))] : []),
   ]);
   const stored = (await readKeys(disk, historyRange(id))).map(({ key }) => toHex(key));
   const odd =

@@ -51,7 +51,7 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/etcd/state/revisions.ts',
-        replace: '(log[at]?.revision ?? 0) < reached)',
+        replace: 'changeAt(log, at).revision < reached)',
         by: 'log[at].revision < reached || (log[at].revision === reached && log.every((one) => one.revision !== reached || one.version === 0)))',
       },
     ],
@@ -82,8 +82,8 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: MACHINE,
-        replace: 'await revisions.load(reader, state.trimmed, (head) => leases.follow(head));',
-        by: 'this.state.revision = 0; await revisions.load(reader, state.trimmed, (head) => { leases.follow(head); this.state.revision = head.revision; });',
+        replace: 'await revisions.load(reader, state.trimmed, (change) => leases.follow(change));',
+        by: 'this.state.revision = 0; await revisions.load(reader, state.trimmed, (change) => { leases.follow(change); this.state.revision = change.revision; });',
       },
     ],
     scenario: 'keyspaces',

@@ -14,7 +14,7 @@ export interface EtcdCall {
   readonly signal: AbortSignal;
   /** The client has sent `hasleader: true`, and prefers an error to a silent watch. */
   readonly requiresLeader: boolean;
-  /** Throws a MatrixError unless the caller may use the keyspace now. It must be fast. */
+  /** Throws a MatrixError unless the caller may use the keyspace now. Streams call it often. */
   authorize(): void;
   /** Rejects with a MatrixError unless the token is valid. Undefined without `--auth`. */
   readonly checkToken: ((token: string) => Promise<void>) | undefined;
@@ -36,11 +36,11 @@ export interface ResponseSink<Response> {
   ready(): Promise<void> | undefined;
   /** The response must not change afterwards. It does nothing once the call has ended. */
   send(response: Response): void;
-  /** Runs a step that reads and sends a response, and holds its memory until that is counted. */
+  /** Runs a step that reads and sends a response, and reserves its memory until it is queued. */
   withBudget?<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result>;
 }
 
-/** All of them fail with an EtcdError or a MatrixError, which `toEtcdError` translates. */
+/** A method fails with an EtcdError or a MatrixError, which `toEtcdError` translates. */
 export type EtcdMethod = {
   /** Such as `etcdserverpb.KV`. */
   readonly service: string;
@@ -67,10 +67,10 @@ export type EtcdMethod = {
 );
 
 const STEP_MS = 10_000;
-/** Long, because the client sets the pace at which the other streams of its connection finish. */
+/** Long, because memory is freed only as fast as the client reads its other streams. */
 const MEMORY_WAIT_MS = 3_600_000;
 
-/** The context of one step of a stream. */
+/** The context for one request that a stream sends to the leader, with its own deadline. */
 export function stepOf({ keyspace, signal }: EtcdCall, clock: Clock): KeyspaceContext {
   return { keyspace, signal, deadline: clock.now() + STEP_MS };
 }
@@ -82,8 +82,8 @@ interface Stream {
 }
 
 /**
- * For a step that sends its own copy of keys, of which thousands of streams may read one each. It
- * runs again if its keys do not fit. Each attempt checks the permission, and has its own deadline.
+ * Runs a step that reads and sends keys within the memory budget, because thousands of streams may
+ * read at once. It repeats if the keys do not fit, with a new permission check and deadline.
  */
 export function runBudgeted<Result>(
   { clock, call, sink }: Stream,

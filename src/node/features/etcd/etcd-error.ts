@@ -104,7 +104,7 @@ export function failureOf(error: unknown): Failure | undefined {
   return error instanceof EtcdError ? error.failure : undefined;
 }
 
-/** What a client gets. `no leader` and `too many requests` promise that nothing was applied. */
+/** The client's error. `no leader` and `too many requests` promise that nothing was applied. */
 export function toEtcdError(error: EtcdError | MatrixError): EtcdError {
   if (!(error instanceof MatrixError)) return error;
   if (error.code === 'INTERNAL') return new EtcdError(CODE.internal, error.text);

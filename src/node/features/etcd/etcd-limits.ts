@@ -10,16 +10,16 @@ export const TXN_OPERATIONS_MAX = 128;
 export const TTL_SECONDS_MIN = 2;
 export const TTL_SECONDS_MAX = 9_000_000_000;
 
-/** Every replica holds all keys in memory. */
+/** Keys are limited because every replica holds all of them in memory. */
 export const KEY_BYTES_MAX = 4 * KIB;
 /** In a transaction and all its nested ones, including the comparisons. */
 export const TOTAL_OPERATIONS_MAX = 4096;
-/** Comparing, deleting and sorting do not yield. Each KiB of a compared value counts as a key. */
+/** Bounds comparing, deleting and sorting, which do not yield. A KiB of value counts as a key. */
 export const VISITED_KEYS_MAX = 100_000;
-/** One response lists them all. */
+/** Leases are limited because one `LeaseLeases` response lists all of them. */
 export const LEASES_MAX = 200_000;
 
-/** The highest first value of a counter, which leaves it room below the largest safe integer. */
+/** The highest revision, version or time that input may set. Counting on from it stays exact. */
 export const START_MAX = 2 ** 52;
 
 /** A leader reads this much without yielding. */

@@ -10,7 +10,8 @@ import { contains, rangeOf } from './state/key-index.ts';
 
 export type EventFilter = (key: string, type: Event_EventType) => boolean;
 
-export function filterOf(watch: WatchCreateRequest, range = rangeOf(watch)): EventFilter {
+export function filterOf(watch: WatchCreateRequest): EventFilter {
+  const range = rangeOf(watch);
   const wantsPuts = !watch.filters.includes(WatchCreateRequest_FilterType.NOPUT);
   const wantsDeletes = !watch.filters.includes(WatchCreateRequest_FilterType.NODELETE);
   return (key, type) =>

@@ -46,7 +46,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   store.addService(leader);
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
-  // A node without a store still needs an id that is not 0.
+  // The member id is the store id. A node without a store still needs one that is not 0.
   const router = new KeyspaceRouter(options.router, () => BigInt(store.storeId) || 1n << 62n);
   const keyspaces = new KeyspaceAdmin({ ...options, router });
   const feeds = new Feeds({ clock, router });
@@ -59,7 +59,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   };
 }
 
-/** A process does it once, so a deleted `default` stays deleted until the nodes restart. */
+/** Each process creates `default` once, so a deleted one stays deleted until a node restarts. */
 function creatingDefault(
   methods: readonly EtcdMethod[],
   { clock, keyspaces }: { readonly clock: Clock; readonly keyspaces: KeyspaceService },

@@ -22,7 +22,7 @@ export interface ClusterCallsOptions {
   readonly nodeName: string;
 }
 
-/** The release of etcd whose behavior a keyspace has. Kubernetes enables features by it. */
+/** The release of etcd whose behavior a keyspace has. Kubernetes checks it for features. */
 export const ETCD_VERSION = { server: '3.7.4', cluster: '3.7.0' } as const;
 
 const REMEDIES: Readonly<Record<string, string>> = {

@@ -81,11 +81,8 @@ export class KvCalls {
     request: CompactionRequest,
     context: KeyspaceContext,
   ): Promise<CompactionResponseInit> {
-    const { header } = await this.#router.command(
-      { case: 'compact', value: request.revision },
-      context,
-    );
-    return { header };
+    const action = { case: 'compact', value: request.revision } as const;
+    return { header: (await this.#router.command(action, context)).header };
   }
 
   async #only(request: RequestOp['request'], context: KeyspaceContext): Promise<object> {

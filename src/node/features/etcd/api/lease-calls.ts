@@ -99,7 +99,7 @@ export class LeaseCalls {
     });
   }
 
-  /** A lease that has ended is renewed with a TTL of 0. */
+  /** As in etcd, the response for an unknown or expired lease has a TTL of 0. */
   async #renew(ID: bigint, context: KeyspaceContext): Promise<LeaseKeepAliveResponse> {
     const { router } = this.#options;
     try {

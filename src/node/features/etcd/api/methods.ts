@@ -1,5 +1,6 @@
 // The methods of the etcd API, with their paths in the JSON gateway.
 
+import { must } from '../../../../lib/kernel/assert.ts';
 import { Election } from '../../../../lib/wire/gen/etcd/election_pb.ts';
 import { Lock } from '../../../../lib/wire/gen/etcd/lock_pb.ts';
 import {
@@ -35,6 +36,41 @@ export const ETCD_SERVICES: readonly Service[] = [
   Election,
 ];
 
+/** The methods of etcd that a keyspace does not have, by service, with their paths below `/v3`. */
+export const MISSING_METHODS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  [Auth.typeName]: {
+    AuthDisable: 'auth/disable',
+    AuthEnable: 'auth/enable',
+    RoleAdd: 'auth/role/add',
+    RoleDelete: 'auth/role/delete',
+    RoleGet: 'auth/role/get',
+    RoleGrantPermission: 'auth/role/grant',
+    RoleList: 'auth/role/list',
+    RoleRevokePermission: 'auth/role/revoke',
+    UserAdd: 'auth/user/add',
+    UserChangePassword: 'auth/user/changepw',
+    UserDelete: 'auth/user/delete',
+    UserGet: 'auth/user/get',
+    UserGrantRole: 'auth/user/grant',
+    UserList: 'auth/user/list',
+    UserRevokeRole: 'auth/user/revoke',
+  },
+  [Cluster.typeName]: {
+    MemberAdd: 'cluster/member/add',
+    MemberPromote: 'cluster/member/promote',
+    MemberRemove: 'cluster/member/remove',
+    MemberUpdate: 'cluster/member/update',
+  },
+  [Maintenance.typeName]: {
+    Downgrade: 'maintenance/downgrade',
+    Hash: 'maintenance/hash',
+    HashKV: 'maintenance/hashkv',
+    Snapshot: 'maintenance/snapshot',
+    MoveLeader: 'maintenance/transfer-leadership',
+  },
+};
+
+type Paths = readonly string[];
 type Typed<Request> = Method & { readonly request: MessageCodec<never, Request> };
 type Unary<Request> = (request: Request, call: UnaryEtcdCall) => Promise<object>;
 type Stream<Input> = (input: Input, sink: ResponseSink<object>, call: EtcdCall) => Promise<void>;
@@ -92,25 +128,17 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
   ];
 }
 
-function read<Request>(
-  method: Typed<Request>,
-  paths: readonly string[],
-  run: Unary<Request>,
-): EtcdMethod {
+function read<Request>(method: Typed<Request>, paths: Paths, run: Unary<Request>): EtcdMethod {
   return { ...describe(method, paths), kind: 'read', run };
 }
 
-function write<Request>(
-  method: Typed<Request>,
-  paths: readonly string[],
-  run: Unary<Request>,
-): EtcdMethod {
+function write<Request>(method: Typed<Request>, paths: Paths, run: Unary<Request>): EtcdMethod {
   return { ...describe(method, paths), kind: 'write', run };
 }
 
 function stream<Request>(
   method: Typed<Request>,
-  paths: readonly string[],
+  paths: Paths,
   run: Stream<AsyncIterable<Request>>,
 ): EtcdMethod {
   return { ...describe(method, paths), kind: 'stream', run };
@@ -118,7 +146,7 @@ function stream<Request>(
 
 function serverStream<Request>(
   method: Typed<Request>,
-  paths: readonly string[],
+  paths: Paths,
   run: Stream<Request>,
 ): EtcdMethod {
   return stream(method, paths, async (requests, sink, call) => {
@@ -133,7 +161,7 @@ function serverStream<Request>(
 /** A unary call that waits for other clients. */
 function waiting<Request>(
   method: Typed<Request>,
-  paths: readonly string[],
+  paths: Paths,
   run: (request: Request, call: EtcdCall) => Promise<object>,
 ): EtcdMethod {
   return serverStream(method, paths, async (request, sink, call) =>
@@ -141,15 +169,13 @@ function waiting<Request>(
   );
 }
 
-function describe(
-  method: Method,
-  paths: readonly string[],
-): Pick<EtcdMethod, 'service' | 'method' | 'paths'> {
+function describe(method: Method, paths: Paths): Pick<EtcdMethod, 'service' | 'method' | 'paths'> {
   const service = ETCD_SERVICES.find(({ methods }) => Object.values(methods).includes(method));
-  return { service: service?.typeName ?? '', method, paths: paths.map((path) => `/v3/${path}`) };
+  const { typeName } = must(service, `Method ${method.name} must belong to a service of etcd`);
+  return { service: typeName, method, paths: paths.map((path) => `/v3/${path}`) };
 }
 
 /** APISIX uses the older paths below `kv`. */
-function leasePaths(name: string): readonly string[] {
+function leasePaths(name: string): Paths {
   return [`lease/${name}`, `kv/lease/${name}`];
 }

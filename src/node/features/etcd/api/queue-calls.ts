@@ -1,6 +1,7 @@
 // etcd's Lock and Election services. Both are a queue of keys `NAME/LEASE`, in the order of their
 // creation. etcd's client libraries build the same keys, so they share a lock with these calls.
 
+import { must } from '../../../../lib/kernel/assert.ts';
 import { concatBytes, EMPTY, equalBytes, prefixEnd, utf8 } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type {
@@ -55,7 +56,7 @@ interface Headed {
 type Watched = Pick<RangeRequest, 'key' | 'rangeEnd'> & Headed;
 type Operation = RequestOp['request'];
 
-/** For a caller without a lease. Nobody renews it. */
+/** The TTL of the lease that a caller without one gets. Nobody renews that lease. */
 const DEFAULT_TTL_SECONDS = 60;
 const LEAVE_MS = 5000;
 
@@ -87,15 +88,13 @@ export class QueueCalls {
         if (call.signal.aborted) throw etcdError('stopped');
         ahead = await this.#keyAhead(leader, call);
       }
-      const { header, kvs } = await kv.range(
-        rangeRequest({ key: leader.key }),
-        stepOf(call, clock),
-      );
+      const own = rangeRequest({ key: leader.key });
+      const { header, kvs } = await kv.range(own, stepOf(call, clock));
       if (kvs[0]?.createRevision !== leader.rev) throw etcdError('sessionExpired');
       return { header, leader };
     } catch (error) {
       if (mayHold) throw error;
-      // The key would block the others until its lease ends.
+      // Leave the queue, or the key would block later waiters until its lease ends.
       const context = { keyspace: call.keyspace, deadline: clock.now() + LEAVE_MS };
       await this.resign({ leader }, context).catch(() => undefined);
       throw error;
@@ -112,11 +111,8 @@ export class QueueCalls {
   async resign({ leader }: ResignRequest, context: KeyspaceContext): Promise<Headed> {
     if (leader === undefined) throw etcdError('leaderMissing');
     const value = { key: leader.key, rangeEnd: EMPTY, prevKv: false };
-    return await this.#ifCreatedAt(
-      leader,
-      { success: { case: 'requestDeleteRange', value } },
-      context,
-    );
+    const success = { case: 'requestDeleteRange', value } as const;
+    return await this.#ifCreatedAt(leader, { success }, context);
   }
 
   async leader({ name }: LeaderRequest, context: KeyspaceContext): Promise<LeaderResponse> {
@@ -139,7 +135,7 @@ export class QueueCalls {
         const { header, kvs } = await new RangeCollector(router, context).read(queue);
         const [first] = kvs;
         if (first !== undefined) sink.send({ header, kv: first });
-        // A view of the key could retain the value for as long as the watch lasts.
+        // The key is copied, because a view would keep the value's buffer alive during the watch.
         return { header, key: first && Uint8Array.from(first.key) };
       });
       const keys = key === undefined ? queue : { key, rangeEnd: EMPTY };
@@ -162,19 +158,16 @@ export class QueueCalls {
     const key = concatBytes(name, utf8(`/${lease.toString(16)}`));
     const absent = { name, key, lease, rev: 0 };
     const failure = { case: 'requestRange', value: rangeRequest({ key }) } as const;
-    const { header, responses } = await this.#ifCreatedAt(
-      absent,
-      { success: put(absent, value), failure },
-      context,
-    );
+    const branches = { success: put(absent, value), failure };
+    const { header, responses } = await this.#ifCreatedAt(absent, branches, context);
     const found = responses[0]?.response;
     const old = found?.case === 'responseRange' ? found.value.kvs[0] : undefined;
-    const leader = { ...absent, rev: old?.createRevision ?? header?.revision ?? 0 };
+    const leader = { ...absent, rev: old?.createRevision ?? revisionOf(header) };
     if (old && !equalBytes(old.value, value)) await this.proclaim({ leader, value }, context);
     return { leader, isNew: old === undefined };
   }
 
-  /** A waiter watches only this key, so a release wakes one waiter. */
+  /** The previous key in the queue. A waiter watches only that, so a release wakes one waiter. */
   async #keyAhead({ name, rev }: LeaderKey, call: EtcdCall): Promise<Watched | undefined> {
     const { clock, kv } = this.#options;
     const ahead = { ...queueOf(name, Order.DESCEND), maxCreateRevision: rev - 1 };
@@ -196,7 +189,7 @@ export class QueueCalls {
       if (ended.signal.aborted) return;
       if (canceled || events.some((event) => isLast(event, event.kv?.modRevision ?? 0))) end();
     };
-    const startRevision = (header?.revision ?? 0) + 1;
+    const startRevision = revisionOf(header) + 1;
     const value = { ...WatchCreateRequest.decode(EMPTY), key, rangeEnd, startRevision };
     const stream = new WatchStream({
       ...this.#options,
@@ -242,6 +235,10 @@ function queueOf(name: Uint8Array, sortOrder: Order): RangeRequest {
   const key = concatBytes(name, utf8('/'));
   const sortTarget = RangeRequest_SortTarget.CREATE;
   return rangeRequest({ key, rangeEnd: prefixEnd(key), sortTarget, sortOrder, limit: 1 });
+}
+
+function revisionOf(header: ResponseHeader | undefined): number {
+  return must(header, 'A response of the KV service must have a header').revision;
 }
 
 function put({ key, lease }: LeaderKey, value: Uint8Array): Operation {

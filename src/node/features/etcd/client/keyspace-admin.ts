@@ -66,7 +66,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     this.#gate = new VersionGate(FEATURES, options);
   }
 
-  /** Each shard names its keyspace, so the walk needs no catalog, and skips nothing. */
+  /** Visits the keyspaces' shards in key order. Each knows its name, so there is no catalog. */
   async list(limit: WaitLimit): Promise<readonly KeyspaceStatus[]> {
     const found: KeyspaceStatus[] = [];
     try {
@@ -115,13 +115,13 @@ export class KeyspaceAdmin implements KeyspaceService {
     return await this.#statusAfter('changed', request.name, limit);
   }
 
-  /** It waits for half of the time, so that the name is usually free afterwards. */
+  /** Waits for the purge for up to half the timeout, so that the name is usually free again. */
   async delete(name: string, limit: WaitLimit): Promise<void> {
     const { clock } = this.#options;
     await this.#command(name, { case: 'delete', value: true }, limit);
     const untilMs = (clock.now() + limit.deadline) / 2;
     while (clock.now() < untilMs) {
-      // The deletion is decided, so a failed look must not report the call as failed.
+      // The deletion is committed, so a failed poll must not fail the call.
       const status = await this.#find(contextOf(name, limit)).catch(() => undefined);
       if (status?.phase !== 'deleting') return;
       await sleep(clock, DELETION_POLL_MS, limit.signal);
@@ -138,11 +138,8 @@ export class KeyspaceAdmin implements KeyspaceService {
       };
       const call = { case: 'range', value: query } as const;
       const { header, value } = await this.#options.router.read(call, 'range', context);
-      return {
-        revision: cursor?.revision ?? header.revision,
-        keys: value.kvs,
-        isLast: value.isLast,
-      };
+      const { kvs: keys, isLast } = value;
+      return { revision: cursor?.revision ?? header.revision, keys, isLast };
     });
   }
 
@@ -165,7 +162,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     await this.#command(name, { case: 'open', value: checkSource(source) }, limit);
   }
 
-  /** The error of the read would say that nothing was applied. */
+  /** Replaces the error of a failed read, which would claim that the change was not applied. */
   #statusAfter(
     change: 'created' | 'changed',
     name: string,

@@ -33,15 +33,15 @@ type Call = KeyspaceRequest['call'];
 type Result = KeyspaceResponse['result'];
 type ValueOf<Type> = Extract<Result, { case: Type }>['value'];
 
-const NO_HEADER: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
+export const NO_HEADER: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
 const ADDRESSES_MAX = 1024;
-/** Smaller requests are limited only by their number. */
+/** The router limits smaller requests only by their number, and larger ones also by size. */
 const SMALL_REQUEST_BYTES = 1024;
 
 export class KeyspaceRouter {
   readonly #router: Router;
   readonly #memberId: () => bigint;
-  /** Cached, because a reserved key has kilobytes. */
+  /** The range of each keyspace, cached because each bound has over 4 KiB. */
   readonly #addresses = new Map<string, KeyRange>();
 
   constructor(router: Router, memberId: () => bigint) {
@@ -71,12 +71,12 @@ export class KeyspaceRouter {
     context: KeyspaceContext,
   ): Promise<Reply<ValueOf<Type>>> {
     const run = (): Promise<KeyspaceResponse> => this.#attempts(call, context).run();
-    // The servers limit watchers separately.
+    // Watches bypass the router's admission, because the servers limit them.
     const response = await (call.case === 'history' ? promised(run) : this.#router.admit(run));
     return this.#open(response, type, context);
   }
 
-  /** Describes the shard that holds the keyspace's key, which may belong to another one. */
+  /** Describes the shard that holds the keyspace's key, which may be another keyspace's shard. */
   describe(context: KeyspaceContext): Promise<Reply<KeyspaceDescription>> {
     return this.read({ case: 'describe', value: true }, 'description', context);
   }

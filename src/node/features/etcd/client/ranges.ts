@@ -21,8 +21,7 @@ export class RangeCursor {
   readonly #router: KeyspaceRouter;
   readonly #request: RangeRequest;
   #position: Position | undefined;
-  #offset = 0;
-  #lastKey = EMPTY;
+  #progress = { offset: 0, lastKey: EMPTY };
 
   /** Without a position, the read is linearizable. */
   constructor(router: KeyspaceRouter, request: RangeRequest, position?: Position) {
@@ -33,17 +32,11 @@ export class RangeCursor {
 
   async next(context: KeyspaceContext): Promise<Reply<KeyspaceRangePage>> {
     const request = this.#request;
-    const query = {
-      request,
-      position: this.#position,
-      offset: this.#offset,
-      lastKey: this.#lastKey,
-    };
+    const query = { request, position: this.#position, ...this.#progress };
     const reply = await this.#router.read({ case: 'range', value: query }, 'range', context);
     const { kvs, isLast } = reply.value;
     this.#position ??= after(request.revision > 0 ? request.revision : reply.header.revision);
-    this.#offset += kvs.length;
-    this.#lastKey = kvs.at(-1)?.key ?? EMPTY;
+    this.#progress = { offset: query.offset + kvs.length, lastKey: kvs.at(-1)?.key ?? EMPTY };
     this.isDone = isLast;
     return reply;
   }

@@ -3,12 +3,7 @@
 
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
-import {
-  type ResponseHeader,
-  type ResponseOp,
-  TxnRequest,
-  TxnResponse,
-} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { type ResponseOp, TxnRequest, TxnResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceOutcome } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { CODE, EtcdError, etcdError, failureOf } from '../etcd-error.ts';
 import { revisionAfter } from '../state/commands.ts';
@@ -20,10 +15,13 @@ import {
   parseTransaction,
   type Transaction,
 } from '../state/transaction.ts';
-import { budgeted, type KeyspaceContext, type KeyspaceRouter } from './keyspace-router.ts';
+import {
+  budgeted,
+  type KeyspaceContext,
+  type KeyspaceRouter,
+  NO_HEADER,
+} from './keyspace-router.ts';
 import { RangeCollector, rangeRequest } from './ranges.ts';
-
-const NO_HEADER: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
 
 export async function runTransaction(
   router: KeyspaceRouter,
@@ -43,7 +41,7 @@ export async function runTransaction(
   try {
     return { ...(await (reads ? budgeted(context, build) : build())), header };
   } catch (error) {
-    // The revisions that the request names were valid, so only the response has lost its history.
+    // The transaction was valid, so `compacted` means that a trim has overtaken these reads.
     const isLate = failureOf(error) === 'compacted';
     throw isLate || header.revision > outcome.revision ? afterWrite(error) : error;
   }
@@ -86,7 +84,7 @@ class ResponseBuilder {
     const { revision, changes } = this.#outcome;
     const number = this.#operations;
     this.#operations += 1;
-    const position = { revision: revision + 1, step: changes[number - 1] ?? 0 };
+    const position = { revision: revision + 1, subRevision: changes[number - 1] ?? 0 };
     const header = { ...NO_HEADER, revision: revisionAfter(this.#outcome, number + 1) };
     if (type === 'requestRange') {
       const at = value.revision > 0 ? after(value.revision) : position;
@@ -95,12 +93,12 @@ class ResponseBuilder {
     let previous: KeyValue[] = [];
     if (value.prevKv) {
       const range = type === 'requestPut' ? {} : { rangeEnd: value.rangeEnd };
-      previous = (await this.#ranges.read(rangeRequest({ key: value.key, ...range }), position))
-        .kvs;
+      const request = rangeRequest({ key: value.key, ...range });
+      previous = (await this.#ranges.read(request, position)).kvs;
     }
     if (type === 'requestPut')
       return { case: 'responsePut', value: { header, prevKv: previous[0] } };
-    const deleted = (changes[number] ?? 0) - position.step;
+    const deleted = (changes[number] ?? 0) - position.subRevision;
     return { case: 'responseDeleteRange', value: { header, deleted, prevKvs: previous } };
   }
 }

@@ -1,15 +1,11 @@
-// Reads the events after a position. A page ends inside a revision only if that one alone fills it.
+// Reads a page of watch events. It ends inside a revision only if that revision alone fills it.
 
-import {
-  type Event,
-  Event_EventType,
-  type KeyValue,
-} from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
+import { type Event, Event_EventType } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { PAGE_BYTES, PAGE_KEYS } from '../etcd-limits.ts';
 import { filterOf, sizeOfEvent } from '../events.ts';
-import { after, type Head, liveOrNone, type Position } from '../state/key-index.ts';
+import { after, type Change, liveOrNone, type Position } from '../state/key-index.ts';
 import { toKeyValue } from '../state/revisions.ts';
 import type { Source } from './range-page.ts';
 
@@ -20,7 +16,7 @@ export interface HistoryQuery {
   readonly watch: WatchCreateRequest | undefined;
 }
 
-/** Including those of other keys. */
+/** The changes that one page examines, including those that the watch does not want. */
 const VISITED_CHANGES_MAX = 50_000;
 
 export function readHistoryPage(
@@ -28,22 +24,23 @@ export function readHistoryPage(
   { revisions, flushed }: Source,
 ): KeyspaceHistoryPage {
   const isWanted = watch && filterOf(watch);
-  const read = (head: Head): KeyValue => toKeyValue(head, revisions.valueOf(head, flushed));
+  const read = (change: Change) => toKeyValue(change, revisions.valueOf(change, flushed));
   const events: Event[] = [];
   let [bytes, visited, earlierEvents] = [0, 0, 0];
-  for (const head of revisions.changesFrom(from)) {
-    const { key, revision, step } = head;
+  for (const change of revisions.changesFrom(from)) {
+    const { key, revision, subRevision } = change;
     if (revision > lastRevision) break;
-    if (step === 0) earlierEvents = events.length;
+    if (subRevision === 0) earlierEvents = events.length;
     if (bytes >= PAGE_BYTES || events.length >= PAGE_KEYS || visited >= VISITED_CHANGES_MAX) {
-      if (revision === from.revision) return { events, next: { revision, step }, compacted: 0 };
-      return { events: events.slice(0, earlierEvents), next: { revision, step: 0 }, compacted: 0 };
+      if (revision !== from.revision)
+        return { events: events.slice(0, earlierEvents), next: after(revision - 1), compacted: 0 };
+      return { events, next: { revision, subRevision }, compacted: 0 };
     }
     visited += 1;
-    const type = head.version === 0 ? Event_EventType.DELETE : Event_EventType.PUT;
+    const type = change.version === 0 ? Event_EventType.DELETE : Event_EventType.PUT;
     if (isWanted?.(key, type) === false) continue;
-    const previous = watch?.prevKv === false ? undefined : replacedBy(head);
-    const event = { type, kv: read(head), prevKv: previous && read(previous) };
+    const previous = watch?.prevKv === false ? undefined : replacedBy(change);
+    const event = { type, kv: read(change), prevKv: previous && read(previous) };
     events.push(event);
     bytes += sizeOfEvent(event);
   }
@@ -51,9 +48,9 @@ export function readHistoryPage(
 }
 
 /** The key as it was before the revision, even if a transaction puts it and then deletes it. */
-function replacedBy({ revision, version, previous }: Head): Head | undefined {
+function replacedBy({ revision, version, previous }: Change): Change | undefined {
   if (version === 1) return undefined;
-  let head = previous;
-  while (head?.revision === revision) head = head.previous;
-  return liveOrNone(head);
+  let change = previous;
+  while (change?.revision === revision) change = change.previous;
+  return liveOrNone(change);
 }

@@ -1,8 +1,9 @@
 // The commands that a keyspace's leader proposes by itself: it expires leases, compacts and trims
-// the history, and purges a deleted keyspace. The next step follows from the replicated state, so
-// a new leader continues the work.
+// the history, and purges a deleted keyspace. The next command follows from the replicated state,
+// so a new leader continues the work.
 
 import { take } from '../../../../lib/collections/take.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
@@ -11,6 +12,7 @@ import type { Action } from '../state/commands.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Lease } from '../state/leases.ts';
 
+/** A revision, and when this replica observed it. */
 interface Mark {
   readonly revision: number;
   /** On the node's clock. */
@@ -19,25 +21,25 @@ interface Mark {
 
 const LEASES_PER_COMMAND = 1000;
 const EXPIRED_KEYS_PER_COMMAND = 2000;
-/** A restart of all replicas extends a lease by at most this much. */
+/** How often the time is logged. A restart of all replicas extends a lease by at most this. */
 const TIMESTAMP_EVERY_MS = 60_000;
-/** After a compaction, responses and watches that are under way can still read the history. */
+/** The delay between `compact` and `trim`, in which responses and watches can finish reading. */
 const TRIM_DELAY_MS = 2000;
 /** How long a revision is kept for the next page of a range. */
 const HOLD_MS = 60_000;
 const MARKS_PER_RETENTION = 10;
-/** From this share of the quota on, a compaction is due if it can free the second share. */
-const SHARE = { crowded: 0.8, freed: 0.1 };
+/** A keyspace that uses 80 % of its quota is compacted early if its history takes 10 %. */
+const EARLY_COMPACTION = { usedMin: 0.8, historyMin: 0.1 };
 
 /** One for each replica, because a follower must know the age of revisions when it is elected. */
 export class Housekeeping {
   readonly #replica: Replica<KeyspaceMachine>;
   readonly #clock: Clock;
-  /** The newest revision at some earlier times, oldest first. */
+  /** Periodic samples of the current revision, oldest first. They give the age of a revision. */
   #marks: Mark[] = [];
   /** The compaction that is trimmed next. */
   #compaction: Mark | undefined;
-  /** For each revision that a reader needs, when it may be trimmed. */
+  /** The revisions that paged reads still need, each with the time at which its hold ends. */
   readonly #holds = new Map<number, number>();
 
   constructor(replica: Replica<KeyspaceMachine>, clock: Clock) {
@@ -45,7 +47,7 @@ export class Housekeeping {
     this.#clock = clock;
   }
 
-  /** True if work is due without another request. An idle history does not grow, so it can wait. */
+  /** Prevents hibernation. Automatic compaction does not, because an idle history does not grow. */
   get isBusy(): boolean {
     const { state, leases } = this.#replica.machine;
     if (!this.#replica.isLeader) return false;
@@ -78,7 +80,7 @@ export class Housekeeping {
     const now = clock.leaderTime(term);
     if (leases.size === 0) return undefined;
     const since = clock.leaderSince(term);
-    // No client could renew its lease during the election. A later renewal has had its full TTL.
+    // Nobody could renew during the election, so leases last renewed before it get a grace period.
     const mayExpire = ({ deadline, ttlSeconds }: Lease): boolean =>
       now - since >= LEASE_GRACE_MS || deadline - ttlSeconds * 1000 >= since;
     const overdue = firstBatch(leases.overdue(now, state.openedAt).filter(mayExpire));
@@ -92,10 +94,8 @@ export class Housekeeping {
     if (this.#compaction === undefined || this.#compaction.revision <= trimmed)
       this.#compaction = { revision: compacted, at: now };
     if (now - this.#compaction.at < TRIM_DELAY_MS) return undefined;
-    const revision = [...this.#holds.keys()].reduce(
-      (a, b) => Math.min(a, b),
-      this.#compaction.revision,
-    );
+    let { revision } = this.#compaction;
+    for (const held of this.#holds.keys()) revision = Math.min(revision, held);
     return revision > trimmed ? { case: 'trim', value: revision } : undefined;
   }
 
@@ -104,9 +104,9 @@ export class Housekeeping {
     const { state, revisions } = machine;
     if (state.retentionMs === 0) return undefined;
     const share = machine.shareOf(revisions.charged);
-    const isCrowded =
-      share >= SHARE.crowded && share - machine.shareOf(revisions.live) >= SHARE.freed;
-    const early = isCrowded && state.trimmed >= state.compacted ? revisions.middleRevision : 0;
+    const { usedMin, historyMin } = EARLY_COMPACTION;
+    const isEarly = share >= usedMin && share - machine.shareOf(revisions.live) >= historyMin;
+    const early = isEarly && state.trimmed >= state.compacted ? revisions.middleRevision : 0;
     const revision = Math.max(expired, early ?? 0);
     return revision > state.compacted ? { case: 'compact', value: revision } : undefined;
   }
@@ -120,11 +120,11 @@ export class Housekeeping {
       this.#marks.push({ revision, at: now });
     const newest = this.#marks.findLastIndex(({ at }) => now - at >= retentionMs);
     if (newest > 0) this.#marks = this.#marks.slice(newest);
-    return newest < 0 ? 0 : (this.#marks[0]?.revision ?? 0);
+    return newest < 0 ? 0 : must(this.#marks[0], 'The expired mark must remain').revision;
   }
 }
 
-/** Every replica deletes their keys without yielding. */
+/** Limits an `expire` command, because every replica deletes its keys without yielding. */
 function firstBatch(leases: readonly Lease[]): Lease[] {
   const batch: Lease[] = [];
   let keys = 0;

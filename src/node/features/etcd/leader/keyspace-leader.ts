@@ -2,7 +2,6 @@
 // housekeeping.
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
-import { must } from '../../../../lib/kernel/assert.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { mapKeyBytes, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
@@ -45,7 +44,7 @@ export interface KeyspaceLeaderOptions extends StoreContext {
 }
 
 export interface KeyspaceCall extends KeyspaceRequest, Pick<Address, 'range'> {
-  /** Charged as the result is read, because one turn may release thousands of reads. */
+  /** Each result is counted immediately, because one turn may release thousands of reads. */
   readonly budget?: ReadBudget | undefined;
 }
 
@@ -53,11 +52,12 @@ export interface KeyspaceCall extends KeyspaceRequest, Pick<Address, 'range'> {
 export const HISTORY_WAIT_MS = 2000;
 
 type Leader = Replica<KeyspaceMachine>;
+type ReadOptions = { readonly position?: Position | undefined; readonly wantsEngine?: boolean };
 type Result = KeyspaceResponse['result'];
 type Call = KeyspaceCall & ShardAddress & { readonly deadline: number };
 
 const HOUSEKEEPING_MS = 10_000;
-/** From this size on, a retry joins its earlier attempt instead of adding to the log. */
+/** From this size on, a retry waits for its earlier attempt instead of appending a copy. */
 const LARGE_COMMAND_BYTES = 1024;
 const LEASE_KEYS_BYTES_MAX = 4 * PAGE_BYTES;
 
@@ -66,7 +66,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   readonly #options: KeyspaceLeaderOptions;
   readonly #shards: ShardAccess<KeyspaceMachine>;
   readonly #housekeeping = new WeakMap<Leader, Housekeeping>();
-  /** The shards with a command of the housekeeping in flight. */
+  /** The shards with a housekeeping command in flight. */
   readonly #working = new Set<ShardId>();
   readonly #polls = new Map<ShardId, Set<() => void>>();
 
@@ -168,7 +168,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     }
   }
 
-  /** The keyspace has no shard. Only a read proves that, because this leader may miss a split. */
+  /** For a keyspace without a shard. It confirms the leadership first, or it could miss a split. */
   async #executeAtNeighbour(call: Call): Promise<KeyspaceResponse> {
     const { host, kindOf } = this.#options;
     const meta = host.userShard(call.shardId)?.meta;
@@ -200,10 +200,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     return respond(leader, resultOf(KeyspaceOutcome.decode(result), leader));
   }
 
-  #range(
-    { request, position, offset, lastKey }: KeyspaceRange,
-    call: Call,
-  ): Promise<KeyspaceResponse> {
+  #range(query: KeyspaceRange, call: Call): Promise<KeyspaceResponse> {
+    const { request, position, offset, lastKey } = query;
     if (request === undefined) throw invalid('Field request is missing');
     const read = (leader: Leader): Result => {
       const { state, revisions } = leader.machine;
@@ -219,10 +217,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     return this.#read(call, read, { position });
   }
 
-  async #history(
-    { from, lastRevision, watch }: KeyspaceHistory,
-    call: Call,
-  ): Promise<KeyspaceResponse> {
+  async #history(query: KeyspaceHistory, call: Call): Promise<KeyspaceResponse> {
+    const { from, lastRevision, watch } = query;
     if (from === undefined) throw invalid('Field from is missing');
     const position = after(lastRevision || from.revision);
     if (lastRevision === 0 && !hasReached(this.#shards.leaderAt(call), position))
@@ -232,10 +228,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
         return { case: 'history', value: { events: [], next: from, compacted: state.compacted } };
       const last = Math.min(lastRevision || state.revision, state.revision);
       const source = { revisions, flushed: this.#options.flushed };
-      return {
-        case: 'history',
-        value: readHistoryPage({ from, lastRevision: last, watch }, source),
-      };
+      const value = readHistoryPage({ from, lastRevision: last, watch }, source);
+      return { case: 'history', value };
     };
     return await this.#read(call, read, { position });
   }
@@ -244,23 +238,18 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   async #read(
     call: Call,
     read: (leader: Leader) => Result,
-    {
-      position,
-      wantsEngine = false,
-    }: { position?: Position | undefined; wantsEngine?: boolean } = {},
+    { position, wantsEngine = false }: ReadOptions = {},
   ): Promise<KeyspaceResponse> {
     const { shardId, deadline, budget } = call;
     const readNow = (leader: Leader): KeyspaceResponse => {
       leader.machine.requireOpen();
       budget?.check();
-      const response = respond(
-        leader,
-        this.#shards.checked(shardId, () => read(leader)),
-      );
+      const result = this.#shards.checked(shardId, () => read(leader));
+      const response = respond(leader, result);
       budget?.claim(response.sizeBytes);
       return response;
     };
-    // A local caller would otherwise read all its pages without a single Raft heartbeat.
+    // Otherwise a local caller would read page after page, and block Raft's heartbeats.
     if (position !== undefined) await yieldToEventLoop(this.#options.clock);
     const leader = this.#shards.leaderAt(call);
     if (position !== undefined && hasReached(leader, position) && leader.hasAppliedOwnTerm)
@@ -302,9 +291,11 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   }
 
   #housekeepingOf(replica: Leader): Housekeeping {
-    if (!this.#housekeeping.has(replica))
-      this.#housekeeping.set(replica, new Housekeeping(replica, this.#options.clock));
-    return must(this.#housekeeping.get(replica), 'It was just set');
+    const known = this.#housekeeping.get(replica);
+    if (known !== undefined) return known;
+    const created = new Housekeeping(replica, this.#options.clock);
+    this.#housekeeping.set(replica, created);
+    return created;
   }
 }
 
@@ -313,8 +304,9 @@ function encode({ machine, term }: Leader, command: KeyspaceCommand): Uint8Array
   return encodeKeyspaceCommand({ ...command, timestamp });
 }
 
-function hasReached({ machine }: Leader, { revision, step }: Position): boolean {
-  return machine.state.revision >= (step === 0 ? revision - 1 : revision);
+/** True if all changes before the position are applied. */
+function hasReached({ machine }: Leader, { revision, subRevision }: Position): boolean {
+  return machine.state.revision >= (subRevision === 0 ? revision - 1 : revision);
 }
 
 function respond({ machine, term }: Leader, result: Result): KeyspaceResponse {

@@ -14,7 +14,7 @@ import type { KeyspaceCall, KeyspaceLeader } from './keyspace-leader.ts';
 type Name = 'keyspace' | 'keyspaceRead';
 
 export const KEYSPACE = operation('keyspace');
-/** For the calls with large results. It must not carry a write, because the budget repeats it. */
+/** For large results. Never for a write, because a call runs again if its result does not fit. */
 export const KEYSPACE_READ = operation('keyspaceRead');
 
 export function addressOfKeyspace(name: string): KeyRange {
@@ -34,7 +34,7 @@ function operation(
     run: (leader, request, deadline) => leader.run(request, deadline),
     encodeRequest: ({ name, call }) => ({ value: { name, call } }),
     decodeRequest: (request, { budget }) => {
-      // A listing describes the key after each name.
+      // A listing appends a zero byte to each name to find the next, so it sends invalid names.
       if (request.call.case !== 'describe') checkKeyspaceName(request.name);
       else if (request.name.length > KEYSPACE_NAME_LENGTH_MAX + 1) throw invalid('Invalid name');
       const range = addressOfKeyspace(request.name);

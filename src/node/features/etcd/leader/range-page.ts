@@ -12,7 +12,7 @@ import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/key
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { etcdError } from '../etcd-error.ts';
 import { ITEM_BYTES, PAGE_BYTES, PAGE_KEYS, VISITED_KEYS_MAX } from '../etcd-limits.ts';
-import { type Head, type Position, rangeOf } from '../state/key-index.ts';
+import { type Change, type Position, rangeOf } from '../state/key-index.ts';
 import { type Revisions, sizeOf, toKeyValue } from '../state/revisions.ts';
 
 export interface PageQuery {
@@ -36,19 +36,19 @@ export function readRangePage(query: PageQuery, source: Source): KeyspaceRangePa
   const kvs: KeyValue[] = [];
   const page = { kvs, isLast: true, count, more: false, totalBytes: 0 };
   if (countOnly) return page;
-  // etcd reads keys without values from its index, which has no leases.
+  // etcd serves `keysOnly` from its index, and so reports no leases.
   const hidesLease = keysOnly && request.sortTarget !== Target.VALUE;
   let left = limit > 0 ? limit - offset : Number.POSITIVE_INFINITY;
-  for (const head of remainingKeys(query, source)) {
+  for (const change of remainingKeys(query, source)) {
     page.more = left <= 0;
     if (page.more) break;
     left -= 1;
     page.isLast &&= page.totalBytes < PAGE_BYTES && kvs.length < PAGE_KEYS;
-    // Only the first page goes on, to measure the whole result.
+    // The first page keeps iterating when it is full, to measure the size of the complete result.
     if (!page.isLast && offset > 0) break;
-    page.totalBytes += ITEM_BYTES + (keysOnly ? head.key.length : sizeOf(head));
+    page.totalBytes += ITEM_BYTES + (keysOnly ? change.key.length : sizeOf(change));
     if (!page.isLast) continue;
-    const kv = toKeyValue(head, keysOnly ? EMPTY : revisions.valueOf(head, flushed));
+    const kv = toKeyValue(change, keysOnly ? EMPTY : revisions.valueOf(change, flushed));
     kvs.push(hidesLease ? { ...kv, lease: 0n } : kv);
   }
   return page;
@@ -63,44 +63,45 @@ export function isInKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {
   return sortTarget === Target.KEY && sortOrder !== Order.DESCEND;
 }
 
-function remainingKeys(query: PageQuery, source: Source): Iterable<Head> {
+function remainingKeys(query: PageQuery, source: Source): Iterable<Change> {
   const { request, position, offset, lastKey } = query;
   const range = rangeOf(request);
   const isResumed = offset > 0 && isInKeyOrder(request);
   const start = isResumed ? `${toMapKey(lastKey)}\0` : range.start;
   const all = source.revisions.index.keys({ ...range, start }, position);
-  const heads = isFiltered(request) ? filtered(all, request) : all;
-  if (isInKeyOrder(request)) return heads;
-  // Without an order, etcd sorts only the keys that it has read up to the limit.
-  const isCut = request.sortOrder === Order.NONE && request.limit > 0 && !isFiltered(request);
-  return sorted(isCut ? take(heads, request.limit + 1) : [...heads], request, source).slice(offset);
+  const changes = isFiltered(request) ? filtered(all, request) : all;
+  if (isInKeyOrder(request)) return changes;
+  // With a sort target but no sort order, etcd applies the limit before it sorts.
+  const { sortOrder, limit } = request;
+  const isCut = sortOrder === Order.NONE && limit > 0 && !isFiltered(request);
+  return sorted(isCut ? take(changes, limit + 1) : [...changes], request, source).slice(offset);
 }
 
-function* filtered(heads: Iterable<Head>, request: RangeRequest): Generator<Head> {
+function* filtered(changes: Iterable<Change>, request: RangeRequest): Generator<Change> {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   const isWithin = (value: number, min: number, max: number): boolean =>
     value >= min && (max === 0 || value <= max);
-  for (const head of heads) {
-    if (!isWithin(head.revision, minModRevision, maxModRevision)) continue;
-    if (isWithin(head.createRevision, minCreateRevision, maxCreateRevision)) yield head;
+  for (const change of changes) {
+    if (!isWithin(change.revision, minModRevision, maxModRevision)) continue;
+    if (isWithin(change.createRevision, minCreateRevision, maxCreateRevision)) yield change;
   }
 }
 
 /** Keys that compare equal stay in ascending order. */
-function sorted(heads: Head[], request: RangeRequest, { revisions, flushed }: Source): Head[] {
+function sorted(changes: Change[], request: RangeRequest, source: Source): Change[] {
   const { sortTarget, sortOrder } = request;
-  if (sortTarget === Target.KEY) return heads.reverse();
+  if (sortTarget === Target.KEY) return changes.reverse();
   const sign = sortOrder === Order.DESCEND ? -1 : 1;
   const isByValue = sortTarget === Target.VALUE;
-  const visits = heads.reduce((sum, head) => sum + 1 + (isByValue ? head.valueBytes >> 10 : 0), 0);
+  const visits = changes.reduce((sum, one) => sum + 1 + (isByValue ? one.valueBytes >> 10 : 0), 0);
   if (visits > VISITED_KEYS_MAX) throw etcdError('tooManyKeys');
   if (isByValue) {
-    return heads
-      .map((head) => ({ head, value: revisions.valueOf(head, flushed) }))
+    return changes
+      .map((change) => ({ change, value: source.revisions.valueOf(change, source.flushed) }))
       .sort((a, b) => sign * compareBytes(a.value, b.value))
-      .map(({ head }) => head);
+      .map(({ change }) => change);
   }
   const byNumber = sortTarget === Target.MOD ? 'revision' : 'createRevision';
   const field = sortTarget === Target.VERSION ? 'version' : byNumber;
-  return heads.sort((a, b) => sign * (a[field] - b[field]));
+  return changes.sort((a, b) => sign * (a[field] - b[field]));
 }

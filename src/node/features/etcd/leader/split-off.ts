@@ -15,7 +15,7 @@ export interface SplitOffOptions extends Pick<StoreContext, 'allocateIds' | 'enq
   readonly deadline: number;
 }
 
-/** It always rejects, so that the caller tries again and finds out what has happened. */
+/** Always rejects, so that the router retries with the new routes, whatever the split did. */
 export async function splitOff(leader: Replica, options: SplitOffOptions): Promise<never> {
   const { name, deadline, allocateIds, enqueue } = options;
   const { id, start, epoch, replicas } = leader.meta;

@@ -7,7 +7,6 @@ import type { Credential } from '../../../../lib/auth/credential.ts';
 import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
 import { view } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
-import { Auth, Cluster, Maintenance } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { CallGuard, NewCall, ServiceHost } from '../../../../lib/wire/grpc/grpc-host.ts';
 import type { Account, Admission } from '../../../server/admission.ts';
 import { waitAtMost } from '../../../server/failure.ts';
@@ -18,6 +17,7 @@ import { UnaryRunner, type UnaryRunnerOptions } from '../../../server/grpc/unary
 import type { KvOperation } from '../../../server/operations.ts';
 import type { RequestMetrics } from '../../../server/request-metrics.ts';
 import { notImplemented } from '../api/cluster-calls.ts';
+import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError } from '../etcd-error.ts';
 import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
@@ -43,28 +43,6 @@ interface Services extends EtcdServicesOptions {
   readonly widened: WeakSet<Http2Session>;
 }
 
-const MISSING_METHODS: Readonly<Record<string, readonly string[]>> = {
-  [Cluster.typeName]: ['MemberAdd', 'MemberRemove', 'MemberUpdate', 'MemberPromote'],
-  [Maintenance.typeName]: ['Hash', 'HashKV', 'Snapshot', 'MoveLeader', 'Downgrade'],
-  [Auth.typeName]: [
-    'AuthEnable',
-    'AuthDisable',
-    'UserAdd',
-    'UserGet',
-    'UserList',
-    'UserDelete',
-    'UserChangePassword',
-    'UserGrantRole',
-    'UserRevokeRole',
-    'RoleAdd',
-    'RoleGet',
-    'RoleList',
-    'RoleDelete',
-    'RoleGrantPermission',
-    'RoleRevokePermission',
-  ],
-};
-
 /** The methods that count in the request metrics. */
 const OPERATIONS: Readonly<Record<string, KvOperation>> = {
   Range: 'get',
@@ -76,7 +54,7 @@ const OPERATIONS: Readonly<Record<string, KvOperation>> = {
 };
 const UNMETERED: Meter = { rejected: () => {}, finished: () => {} };
 
-/** A token and a user name. */
+/** Enough for `Authenticate`, which carries a token and a user name. */
 const PUBLIC_REQUEST_BYTES_MAX = TOKEN_LENGTH_MAX + 1024;
 
 /** `close` ends the streams, and waits up to `closeGraceMs` for the calls in flight. */
@@ -100,8 +78,8 @@ export function addEtcdServices(
     server.addService({ method: definitionOf(path) }, {}, guard);
   for (const one of options.methods)
     add(`/${one.service}/${one.method.name}`, guardOf(one, services));
-  for (const [service, names] of Object.entries(MISSING_METHODS)) {
-    for (const name of names)
+  for (const [service, paths] of Object.entries(MISSING_METHODS)) {
+    for (const name of Object.keys(paths))
       add(`/${service}/${name}`, (call) => deny(call, notImplemented(name)));
   }
   return {
@@ -113,7 +91,7 @@ export function addEtcdServices(
   };
 }
 
-/** The stream flags would only select a handler, and none is ever started. */
+/** The stream flags do not matter: grpc-js uses them to select a handler, and none ever runs. */
 function definitionOf(path: string): MethodDefinition<Uint8Array, Uint8Array> {
   return {
     path,

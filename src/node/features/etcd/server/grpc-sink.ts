@@ -21,7 +21,7 @@ export interface GrpcSinkOptions {
 }
 
 const UNSENT_BYTES_MAX = 64 * 1024;
-/** Streams that are all ready and then read at once may exceed the budget by this much. */
+/** Many streams can pass `ready` before any sends, so together they may exceed the budget. */
 const EXCESS_BYTES_MAX = 2 * RESPONSE_BYTES_MAX;
 
 export class GrpcSink implements ResponseSink<object> {
@@ -29,7 +29,7 @@ export class GrpcSink implements ResponseSink<object> {
   #ready: PromiseWithResolvers<void> | undefined;
   /** The estimate for the next response. */
   #lastBytes = 0;
-  /** Taken from the share for the next response, so that not all waiting streams wake at once. */
+  /** Reserved for the next response, so that freed memory does not wake all waiting streams. */
   #reservedBytes: number | undefined;
   #isClosed = false;
   readonly #waiter: QueuedSink = {
@@ -70,7 +70,7 @@ export class GrpcSink implements ResponseSink<object> {
   }
 
   async withBudget<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result> {
-    // Streams that kept this while they wait for more would block each other.
+    // Streams would deadlock if each kept its reservation while it waits for more memory.
     this.#unreserve();
     const budget = new Reservation(this.#options.account);
     try {

@@ -76,9 +76,9 @@ async function run(
   ports.sinkQueues.set(account, queue);
   const reader = new RequestReader(call, { account, limit, fail });
   const sink = new GrpcSink({ codec: method.method.response, writer, account, queue, fail });
-  // Each step that is in flight listens, such as the renewals of many leases.
+  // Each request in flight adds a listener, and a stream may renew many leases at once.
   setMaxListeners(0, signal);
-  // Only a shutdown aborts a call whose client can still read the status.
+  // If the client can still read the status, the abort comes from a shutdown.
   signal.addEventListener('abort', () => end(statusOf(etcdError('stopped'))));
   let ticket: Ticket | undefined;
   try {
@@ -115,8 +115,8 @@ async function* requestsOf(reader: RequestReader, method: Method): AsyncIterable
 }
 
 /**
- * The status follows the last response, which a client that does not read never takes. The Go
- * client resumes a watch after INTERNAL_ERROR, and would give up after CANCEL.
+ * Resets the stream if its client does not read up to the status. The code is INTERNAL_ERROR,
+ * after which the Go client resumes a watch. After CANCEL it would give up.
  */
 function resetLater(stream: ServerHttp2Stream, clock: Clock): void {
   if (stream.closed || stream.destroyed) return;

@@ -87,7 +87,7 @@ export function serveUnary(newCall: NewCall, options: UnaryOptions): ServerListe
   };
 }
 
-/** An EtcdError is a result, because the runner takes any error but a MatrixError for a bug. */
+/** Returns an EtcdError as a result, because the runner treats all but MatrixErrors as bugs. */
 function rpcOf({ method, opened }: UnaryOptions): Rpc {
   return {
     method: method.method,

@@ -1,5 +1,5 @@
 // Writes the responses and the status of a gRPC call, and counts them until they have left the
-// socket. A large response goes out in slices, or the budget would take its reader for stalled.
+// socket. A large response is written in slices, so that the budget sees its client's progress.
 
 import { Metadata } from '@grpc/grpc-js';
 import { must } from '../../../../lib/kernel/assert.ts';
@@ -54,7 +54,7 @@ export class ResponseWriter {
     return bytes;
   }
 
-  /** The status follows the responses. Only the first one counts. */
+  /** Sends the status after the queued responses. Later calls do nothing. */
   end(status: Status): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;

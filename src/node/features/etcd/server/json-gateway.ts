@@ -16,6 +16,7 @@ import {
   streamResponse,
 } from '../../../server/routes/route.ts';
 import { ETCD_VERSION, notImplemented } from '../api/cluster-calls.ts';
+import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { CODE, EtcdError, toEtcdError } from '../etcd-error.ts';
 import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
@@ -45,34 +46,6 @@ const PUBLIC_BODY_BYTES_MAX = 64 * 1024;
 const PREFIXES = ['/v3/', '/v3beta/'];
 const JSON_HEADERS = { 'content-type': 'application/json' };
 
-/** etcd's other methods, by path. */
-const NOT_IMPLEMENTED: Readonly<Record<string, string>> = {
-  '/v3/auth/disable': 'AuthDisable',
-  '/v3/auth/enable': 'AuthEnable',
-  '/v3/auth/role/add': 'RoleAdd',
-  '/v3/auth/role/delete': 'RoleDelete',
-  '/v3/auth/role/get': 'RoleGet',
-  '/v3/auth/role/grant': 'RoleGrantPermission',
-  '/v3/auth/role/list': 'RoleList',
-  '/v3/auth/role/revoke': 'RoleRevokePermission',
-  '/v3/auth/user/add': 'UserAdd',
-  '/v3/auth/user/changepw': 'UserChangePassword',
-  '/v3/auth/user/delete': 'UserDelete',
-  '/v3/auth/user/get': 'UserGet',
-  '/v3/auth/user/grant': 'UserGrantRole',
-  '/v3/auth/user/list': 'UserList',
-  '/v3/auth/user/revoke': 'UserRevokeRole',
-  '/v3/cluster/member/add': 'MemberAdd',
-  '/v3/cluster/member/promote': 'MemberPromote',
-  '/v3/cluster/member/remove': 'MemberRemove',
-  '/v3/cluster/member/update': 'MemberUpdate',
-  '/v3/maintenance/downgrade': 'Downgrade',
-  '/v3/maintenance/hash': 'Hash',
-  '/v3/maintenance/hashkv': 'HashKV',
-  '/v3/maintenance/snapshot': 'Snapshot',
-  '/v3/maintenance/transfer-leadership': 'MoveLeader',
-};
-
 export function gatewayRoutes(options: GatewayOptions): Route[] {
   let transcoder: Promise<JsonTranscoder> | undefined;
   const loadTranscoder = (): Promise<JsonTranscoder> => {
@@ -82,7 +55,7 @@ export function gatewayRoutes(options: GatewayOptions): Route[] {
   const gateway = { ...options, loadTranscoder };
   const calls = [
     ...options.methods.flatMap((method) => methodRoutes(method, gateway)),
-    ...Object.entries(NOT_IMPLEMENTED).map(([path, name]) => missingRoute({ path, name })),
+    ...Object.values(MISSING_METHODS).flatMap((paths) => Object.entries(paths).map(missingRoute)),
   ].flatMap((route) =>
     PREFIXES.map((prefix) => ({ ...route, path: route.path.replace('/v3/', prefix) })),
   );
@@ -144,10 +117,10 @@ function onlyRequest(body: Uint8Array): string {
   return json;
 }
 
-function missingRoute({ path, name }: { readonly path: string; readonly name: string }): Route {
+function missingRoute([name, path]: readonly [string, string]): Route {
   return {
     method: 'POST',
-    path,
+    path: `/v3/${path}`,
     permission: 'none',
     summary: `${name} is not implemented`,
     kind: 'read',
@@ -158,7 +131,7 @@ function missingRoute({ path, name }: { readonly path: string; readonly name: st
   };
 }
 
-/** They need no credentials, so they describe the node and tell nothing about a keyspace. */
+/** The probes need no credentials, so they describe only the node and never a keyspace. */
 function probeRoutes({ admin }: GatewayOptions): Route[] {
   const probe = { ...PROBE, permission: 'none', allowsAnyOrigin: true } as const;
   const { server, cluster } = ETCD_VERSION;

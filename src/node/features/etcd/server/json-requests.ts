@@ -11,7 +11,7 @@ export const JSON_DEPTH_MAX = 400;
 const TOKENS_MAX = 65_536;
 /** JSON.parse rounds these, so they become strings, which protobuf accepts for any integer. */
 const LONG_INTEGER = /^-?[1-9]\d{15,19}$/;
-/** Only these fields may have longer strings, because a megabyte of digits takes long to parse. */
+/** Only `BYTES_FIELDS` may be longer, because a megabyte of digits takes long to parse. */
 const STRING_LENGTH_MAX = 16 * 1024;
 const BYTES_FIELDS = ['"key"', '"value"', '"name"', '"range_end"', '"rangeEnd"'];
 

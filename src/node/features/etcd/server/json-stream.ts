@@ -25,9 +25,9 @@ export interface JsonStreamOptions {
 const UNSENT_BYTES_MAX = 32 * 1024;
 /** A stream ends if the budget has no memory for a response in this time. */
 const MEMORY_WAIT_MS = 30_000;
-/** Some clients, such as etcd3gw, parse each HTTP chunk by itself. A larger copy takes too long. */
+/** A response up to this size is one HTTP chunk, because etcd3gw parses each chunk separately. */
 const JOINED_BYTES_MAX = 8 * 1024 * 1024;
-/** The names and numbers of a message as JSON. */
+/** The estimated size of a message as JSON, without its keys and values. */
 const MESSAGE_BYTES = 128;
 
 /** Responses are encoded and written one at a time, in order. */
@@ -39,7 +39,7 @@ export class JsonStream implements ResponseSink<object> {
   #sent = Promise.resolve();
   #unsentBytes = 0;
   #hasWritten = false;
-  /** The step that sends the responses holds their memory. */
+  /** True while `withBudget` has already reserved the memory of the responses. */
   #isBudgeted = false;
   #onSent: () => void = () => {};
   /** Why a response could not be sent. */
@@ -70,7 +70,7 @@ export class JsonStream implements ResponseSink<object> {
     failure = this.#failure ?? failure;
     const error = failure === undefined ? undefined : this.#toEtcdError(failure);
     if (this.#hasWritten && !etcdMethod.method.isResponseStream) return '';
-    // Only a shutdown aborts a call whose client still listens.
+    // If the client still listens, the abort comes from a shutdown.
     if (call.signal.aborted) return this.#endWith(etcdError('stopped'));
     return error === undefined ? '' : this.#endWith(error);
   }

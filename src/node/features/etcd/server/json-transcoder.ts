@@ -1,5 +1,5 @@
 // Converts etcd's messages from and to protobuf's JSON mapping, with the options of etcd's gateway.
-// The gateway loads this file at its first call, so other nodes do not pay for the library.
+// The gateway loads this file at its first call, so a node that gets none never loads the library.
 
 import {
   create,
@@ -35,7 +35,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const READ_OPTIONS = { ignoreUnknownFields: true, recursionLimit: JSON_DEPTH_MAX };
 const WRITE_OPTIONS = { useProtoFieldName: true };
-/** The text of one turn. A single key and its value can exceed it. */
+/** The text that is encoded without yielding. A single key and its value can exceed it. */
 const CHUNK_LENGTH = 128 * 1024;
 /** The library's message can quote any amount of the input. */
 const REASON_LENGTH_MAX = 256;
@@ -134,7 +134,7 @@ function jsonOf(schema: DescMessage, message: Fields): string {
   return toJsonString(schema, create(schema, message), WRITE_OPTIONS);
 }
 
-/** It ends, because each of etcd's recursive messages contains itself through a list. */
+/** The recursion ends, because each of etcd's recursive messages contains itself through a list. */
 function hasLists({ fields }: DescMessage): boolean {
   return fields.some(
     ({ fieldKind, message }) =>

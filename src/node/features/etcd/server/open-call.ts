@@ -101,8 +101,8 @@ function authorizationOf(headers: Headers): string | undefined {
 }
 
 /**
- * The only check of a public method. It keeps its own text, because the Go client would answer
- * `invalid auth token` with another `Authenticate`, endlessly.
+ * Rejects an API token on an unencrypted connection, which is the only check of a public method.
+ * The text is not `invalid auth token`, after which the Go client would authenticate endlessly.
  */
 export function rejectExposed(credential: Credential): void {
   try {

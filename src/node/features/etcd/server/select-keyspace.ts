@@ -1,4 +1,4 @@
-// Finds the keyspace that an etcd call means. etcd's clients know nothing of keyspaces, so the
+// Finds the keyspace that an etcd call addresses. etcd's clients know nothing of keyspaces, so the
 // address that they dial can select one.
 
 import {

@@ -12,10 +12,10 @@ import { START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 
 export type Action = KeyspaceCommand['action'];
 
-/** The commands of the core and of native shards start with 1. */
+/** The first byte of a keyspace command. Those of the core and of native shards start with 1. */
 const MARK = Uint8Array.of(2);
 
-/** The results of a command that its session does not admit. They are not stored. */
+/** The failures of a command that the session table rejects. The session does not store them. */
 export const SESSION_FAILURES = {
   expired: 'writeSessionExpired',
   full: 'writeSessionFull',
@@ -49,7 +49,7 @@ export function revisionAfter(
   return revision + Math.sign(changes[operations - 1] ?? 0);
 }
 
-/** Only a faulty peer exceeds them, and it must not crash every replica with an overflow. */
+/** Rejects values that only a faulty peer can send, whose overflow would crash every replica. */
 function isWithinLimits({ session, timestamp = 0, action }: KeyspaceCommand): boolean {
   if (session !== undefined && session.clientId.length !== CLIENT_ID_BYTES) return false;
   if (timestamp > START_MAX) return false;

@@ -1,14 +1,12 @@
 // The kind of shard that holds one keyspace.
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
-import { TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
 import { historyRange, machineRange } from '../../../core/storage/keys.ts';
 import { EtcdError } from '../etcd-error.ts';
 import { type Action, decodeKeyspaceCommand } from './commands.ts';
 import { KeyspaceMachine } from './keyspace-machine.ts';
-import { hasOperation, parseTransaction } from './transaction.ts';
+import { decodeTransaction, hasOperation } from './transaction.ts';
 
 /**
  * A keyspace uses only storage ranges that a native shard with the same id would also use, so the
@@ -27,10 +25,9 @@ export function keyspaceKind(clock: Pick<Clock, 'now'>): ShardKind<KeyspaceMachi
 export function addsData(action: Action): boolean {
   if (action.case !== 'txn') return action.case === 'grant' || action.case === 'load';
   try {
-    const transaction = parseTransaction(TxnRequest.decode(action.value));
-    return hasOperation(transaction, (operation) => operation.case === 'requestPut');
+    return hasOperation(decodeTransaction(action.value), (one) => one.case === 'requestPut');
   } catch (error) {
-    if (error instanceof EtcdError || error instanceof MatrixError) return false;
+    if (error instanceof EtcdError) return false;
     throw error;
   }
 }

@@ -3,17 +3,16 @@
 //   vacant ─create─► open ─delete─► deleting ─purge─► vacant
 //     └─create─► loading ─open─► open
 //
-// A command is validated completely before it writes. Its result says only what it did, and the
-// caller reads the response from the history, also after a retry. The revision never decreases,
+// A command is validated completely before it writes. Its result holds no keys or values: the
+// caller reads those from the history, also after a retry. The revision never decreases,
 // even if the keyspace is deleted and created again.
 
+import { assert } from '../../../../lib/kernel/assert.ts';
 import { tryDecode } from '../../../../lib/kernel/byte-codec.ts';
 import { EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { EntryId, ShardId, Term } from '../../../../lib/kernel/ids.ts';
 import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
-import { TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import {
   type KeyspaceLease,
   type KeyspaceLoad,
@@ -41,12 +40,12 @@ import {
   encodeKeyspaceCommand,
   SESSION_FAILURES,
 } from './commands.ts';
-import { after, type Head, liveOrNone, rangeOf } from './key-index.ts';
+import { after, liveOrNone, type Position, rangeOf } from './key-index.ts';
 import { deadlineOf, type Lease, Leases } from './leases.ts';
 import { checkRevision, type KeyspaceView, planTransaction } from './plan-transaction.ts';
 import { Records } from './records.ts';
-import { type Change, Revisions, type Usage } from './revisions.ts';
-import { type KeyOperation, parseTransaction, type Transaction } from './transaction.ts';
+import { type NewChange, Revisions, type Usage } from './revisions.ts';
+import { decodeTransaction, type KeyOperation } from './transaction.ts';
 
 type Result = Omit<KeyspaceOutcomeInit, 'revision'>;
 
@@ -54,7 +53,7 @@ const RECORD_VERSION = 1;
 const DONE: Result = {};
 const CATCH_UP_BYTES_MAX = 512 * 1024 * 1024;
 
-/** The keyspace is the last key of its shard, so every part that is split off is empty. */
+/** A keyspace has the last key of its shard, so a split moves none of its state. */
 const RESIZING: Resizing = {
   isFrozen: false,
   handles: isSplit,
@@ -76,8 +75,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   readonly #shardId: ShardId;
   readonly #sessions: SessionTable;
   #records: Records;
-  /** The number of changes in the revision that is being written. */
-  #step = 0;
+  /** The sub-revision of the next change. It is 0 between commands. */
+  #subRevision = 0;
   #isDirty = false;
   #hasChanged = false;
 
@@ -99,7 +98,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return this.#records.unflushedBytes;
   }
 
-  /** It suffices while a snapshot is sent four times as fast as clients write. */
+  /** Enough log to catch up after a snapshot that is sent four times as fast as clients write. */
   get catchUpBytesMax(): number {
     return Math.min(this.revisions.stored.sizeBytes / 4, CATCH_UP_BYTES_MAX);
   }
@@ -116,7 +115,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return this.#sessions.floor;
   }
 
-  /** The fraction of the quota, or of the memory that comes with it, that the usage takes. */
+  /** The used fraction of the quota or of the index's memory limit, whichever is higher. */
   shareOf({ sizeBytes, indexBytes }: Usage): number {
     const { quotaBytes } = this.state;
     const memoryBytes = indexBytes + this.leases.size * INDEX_ENTRY_BYTES;
@@ -143,7 +142,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     this.clock.load(this.#shardId, reader);
     this.#sessions.load(await reader.list(sessionRange(this.#shardId)), floor);
     await leases.load(reader);
-    await revisions.load(reader, state.trimmed, (head) => leases.follow(head));
+    await revisions.load(reader, state.trimmed, (change) => leases.follow(change));
   }
 
   apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
@@ -177,7 +176,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     this.#sessions.unload();
   }
 
-  /** One event if a watch has something to learn. */
+  /** Returns one event if a key has changed or the keyspace was deleted, which wakes the polls. */
   takeEvents(): readonly 'changed'[] {
     const hasChanged = this.#hasChanged;
     this.#hasChanged = false;
@@ -190,7 +189,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return deletedBytes;
   }
 
-  /** A timestamp, because a replica that loads the clock loses the time since the last one. */
+  /** Logs the current time, because a restart would lose the time since the last timestamp. */
   leaderState(term: Term): Uint8Array | undefined {
     if (this.leases.size === 0) return undefined;
     const action = { case: 'expire', value: {} } as const;
@@ -205,18 +204,20 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     const { state } = this;
     state.revision = Math.max(state.revision, revision) + 2;
     state.compacted = state.revision;
-    // Loaded keys are not changes, and a restart must not take them for such.
+    // Keeps restored keys below `trimmed`, so that a restart does not load them as watch events.
     if (this.isBulkLoading) state.trimmed = state.compacted;
     state.id = id;
     this.#isDirty = true;
   }
 
+  /** Only an EtcdError is a result, because a failed read would differ between replicas. */
   #attempt(action: Action, batch: ApplyBatch): Result {
     try {
       return this.#execute(action, batch);
     } catch (error) {
       const failure = failureOf(error);
       if (failure === undefined) throw error;
+      assert(this.#subRevision === 0, `A command has failed with ${failure} after a write`);
       return { failure };
     }
   }
@@ -281,7 +282,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     if (added.sizeBytes > 0) this.#requireSpace(added);
     const changes = operations.map((operation) => {
       this.#write(operation, batch);
-      return this.#step;
+      return this.#subRevision;
     });
     this.#endRevision();
     return { branches, changes };
@@ -291,10 +292,11 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     const { state, revisions } = this;
     const revision = state.revision + 1;
     if (type === 'requestDeleteRange') {
-      const heads = [...revisions.index.keys(rangeOf(request), after(revision))];
-      for (const { key } of heads) this.#delete(key);
+      const deleted = [...revisions.index.keys(rangeOf(request), after(revision))];
+      for (const { key } of deleted) this.#delete(key);
     } else if (type === 'requestPut') {
       const key = toMapKey(request.key);
+      // Even with `ignoreLease` or `ignoreValue`, an earlier operation may have deleted the key.
       const old = liveOrNone(revisions.index.latest(key));
       const change = {
         key,
@@ -310,31 +312,25 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     this.#add({ key, createRevision: 0, version: 0, lease: 0n }, EMPTY);
   }
 
-  #add(
-    change: Pick<Head, 'key' | 'createRevision' | 'version' | 'lease'>,
-    value: Uint8Array,
-  ): void {
-    const placed: Change = { ...change, revision: this.state.revision + 1, step: this.#step };
+  #add(change: Omit<NewChange, keyof Position>, value: Uint8Array): void {
+    const placed = { ...change, revision: this.state.revision + 1, subRevision: this.#subRevision };
     this.leases.follow(this.revisions.add(placed, value));
-    this.#step += 1;
+    this.#subRevision += 1;
   }
 
   /** The revision grows only if a key has changed. Returns the number of changes. */
   #endRevision(): number {
-    const changes = this.#step;
-    this.#step = 0;
+    const changes = this.#subRevision;
+    this.#subRevision = 0;
     this.state.revision += Math.sign(changes);
     this.#hasChanged ||= changes > 0;
     return changes;
   }
 
-  #requireSpace(added: Usage): void {
+  #requireSpace(more: Usage): void {
     const { sizeBytes, indexBytes } = this.revisions.charged;
-    const total = {
-      sizeBytes: sizeBytes + added.sizeBytes,
-      indexBytes: indexBytes + added.indexBytes,
-    };
-    if (this.shareOf(total) > 1) throw etcdError('noSpace');
+    const sum = { sizeBytes: sizeBytes + more.sizeBytes, indexBytes: indexBytes + more.indexBytes };
+    if (this.shareOf(sum) > 1) throw etcdError('noSpace');
   }
 
   #requireLease(id: bigint): Lease {
@@ -380,7 +376,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
       const key = toMapKey(kv.key);
       const hasEnded = lease !== 0n && this.leases.get(lease) === undefined;
       if (hasEnded || revisions.index.latest(key) !== undefined) continue;
-      const position = { revision: modRevision, step: state.loaded };
+      const position = { revision: modRevision, subRevision: state.loaded };
       const change = { ...position, key, createRevision, version, lease };
       this.leases.follow(revisions.add(change, value, { isLoaded: true }));
       state.loaded += 1;
@@ -405,7 +401,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return DONE;
   }
 
-  /** One step of the deletion. The leader names the leases, because replicas order them apart. */
+  /** Deletes one batch. The command lists the leases, because their order differs by replica. */
   #purge(leases: readonly KeyspaceLease[]): Result {
     const { state, revisions } = this;
     if (state.phase !== KeyspacePhase.DELETING) return DONE;
@@ -415,14 +411,5 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     if (revisions.stored.sizeBytes + this.leases.size === 0)
       this.state = { ...KeyspaceState.decode(EMPTY), revision: state.revision };
     return DONE;
-  }
-}
-
-/** Only this MatrixError is a result. That of a failed read would differ between replicas. */
-function decodeTransaction(request: Uint8Array): Transaction {
-  try {
-    return parseTransaction(TxnRequest.decode(request));
-  } catch (error) {
-    throw error instanceof MatrixError ? etcdError('badCommand') : error;
   }
 }

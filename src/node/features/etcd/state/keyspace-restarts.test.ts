@@ -68,7 +68,7 @@ function randomAction(random: SeededRandom, { state }: KeyspaceMachine): Action 
 }
 
 function memoryOf({ state, revisions, leases }: KeyspaceMachine) {
-  const changes = [...revisions.changesFrom({ revision: 0, step: 0 })];
+  const changes = [...revisions.changesFrom({ revision: 0, subRevision: 0 })];
   const all = Array.from(leases.all(), ({ id, deadline, keys }) => {
     // No command reads the keys of a lease while they are purged.
     const names = state.phase === KeyspacePhase.DELETING ? [] : [...keys].sort();
@@ -76,7 +76,7 @@ function memoryOf({ state, revisions, leases }: KeyspaceMachine) {
   });
   return {
     usage: [revisions.stored, revisions.charged, revisions.live, revisions.keys],
-    log: changes.map(({ revision, step }) => [revision, step]),
+    log: changes.map(({ revision, subRevision }) => [revision, subRevision]),
     leases: all.sort(),
   };
 }

@@ -1,9 +1,9 @@
-// The leases of a keyspace. A record holds the TTL and the deadline, and the heads name the keys.
+// The leases of a keyspace (etcd: lessor). A lease's keys are not stored: `follow` derives them.
 
 import { KeyspaceLease } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { StateReader } from '../../../core/shard/model/state-machine.ts';
 import { openRecord } from '../../../core/storage/checksum.ts';
-import type { Head } from './key-index.ts';
+import type { Change } from './key-index.ts';
 import { LEASE, type Records } from './records.ts';
 
 export interface Lease extends Readonly<KeyspaceLease> {
@@ -12,9 +12,9 @@ export interface Lease extends Readonly<KeyspaceLease> {
 
 export class Leases {
   readonly #records: Records;
-  /** Its order differs between replicas, so no command may depend on it. */
+  /** The iteration order differs between replicas, so no command may depend on it. */
   readonly #leases = new Map<bigint, Lease>();
-  /** No deadline is earlier. It saves the leader most scans. */
+  /** A lower bound of all deadlines, which lets `overdue` skip most scans. */
   #earliest = 0;
 
   constructor(records: Records) {
@@ -55,8 +55,8 @@ export class Leases {
     if (this.#leases.delete(id)) this.#records.delete(this.#records.leaseKey(id));
   }
 
-  /** Moves the key from the lease of its previous change to that of this one. */
-  follow({ key, lease, previous }: Head): void {
+  /** Moves the key to the change's lease. At a restart, old changes may name revoked leases. */
+  follow({ key, lease, previous }: Change): void {
     if (previous !== undefined && previous.lease !== 0n) this.get(previous.lease)?.keys.delete(key);
     if (lease !== 0n) this.get(lease)?.keys.add(key);
   }
@@ -74,7 +74,7 @@ export class Leases {
   }
 }
 
-/** No client could renew a loaded lease before its keyspace was opened. */
+/** A restored lease gets its full TTL from the opening, because nobody could renew it before. */
 export function deadlineOf({ deadline, ttlSeconds }: Lease, openedAt: number): number {
   return Math.max(deadline, openedAt + ttlSeconds * 1000);
 }

@@ -15,8 +15,8 @@ function plan(machine: KeyspaceMachine, request: TxnRequestInit) {
 test('the deleted keys that comparisons and deletes step over count against the limit', () => {
   const machine = new KeyspaceMachine(1, { now: () => 0 });
   const deleted = { revision: 2, createRevision: 0, version: 0, lease: 0n };
-  for (let step = 0; step < 16_000; step += 1)
-    machine.revisions.add({ ...deleted, step, key: `k${step}` }, EMPTY);
+  for (let subRevision = 0; subRevision < 16_000; subRevision += 1)
+    machine.revisions.add({ ...deleted, subRevision, key: `k${subRevision}` }, EMPTY);
   machine.state.revision = 2;
   const range = { key: utf8('k'), rangeEnd: utf8('l') };
   const remove = { request: { case: 'requestDeleteRange', value: range } } as const;

@@ -12,7 +12,7 @@ import type { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspac
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { etcdError } from '../etcd-error.ts';
 import { INDEX_ENTRY_BYTES, VISITED_KEYS_MAX } from '../etcd-limits.ts';
-import { after, type Head, type IndexRange, liveOrNone, rangeOf } from './key-index.ts';
+import { after, type Change, type IndexRange, liveOrNone, rangeOf } from './key-index.ts';
 import type { Lease, Leases } from './leases.ts';
 import type { Revisions, Usage } from './revisions.ts';
 import type { KeyOperation, Transaction } from './transaction.ts';
@@ -27,11 +27,11 @@ export interface Plan {
   /** Whether the comparisons held, for the transaction and each nested one that runs. */
   readonly branches: boolean[];
   readonly operations: KeyOperation[];
-  /** What its puts add. */
+  /** The usage that its puts add. */
   readonly added: Usage;
 }
 
-const DELETED_KEYS_PER_VISIT = 16;
+const TOMBSTONES_PER_VISIT = 16;
 
 /** Throws EtcdError or CorruptRecordError. */
 export function planTransaction(
@@ -75,10 +75,10 @@ class Planner {
     this.plan.operations.push(operation);
     if (operation.case === 'requestRange') {
       checkRevision(operation.value.revision, state);
-      // Only in a transaction, etcd compares a negative revision with its floor, at first -1.
+      // In a transaction, etcd also checks a negative revision. Its compacted one starts at -1.
       if (operation.value.revision < (state.compacted > 0 ? 0 : -1)) throw etcdError('compacted');
     } else if (operation.case === 'requestDeleteRange') {
-      this.#visit(this.#visitDeleted(rangeOf(operation.value)));
+      this.#visit(this.#visitTombstones(rangeOf(operation.value)));
     } else {
       const { key, value, lease, ignoreValue, ignoreLease } = operation.value;
       if (lease !== 0n) checkLease(leases.get(lease), key);
@@ -93,50 +93,50 @@ class Planner {
     }
   }
 
-  /** A range without keys compares like one key whose numbers are 0, and that has no value. */
+  /** As in etcd, an empty range fails a comparison of values, and has 0 in all other fields. */
   #holds(compare: Compare): boolean {
     const { state, revisions } = this.#keyspace;
     let isEmpty = true;
-    if (compare.rangeEnd.length > 0) this.#visitDeleted(rangeOf(compare));
-    for (const head of revisions.index.keys(rangeOf(compare), after(state.revision))) {
+    if (compare.rangeEnd.length > 0) this.#visitTombstones(rangeOf(compare));
+    for (const change of revisions.index.keys(rangeOf(compare), after(state.revision))) {
       isEmpty = false;
       this.#visit(1);
-      if (!isMet(compare, this.#order(compare, head))) return false;
+      if (!isMet(compare, this.#order(compare, change))) return false;
     }
     if (!isEmpty) return true;
     return compare.target !== Compare_CompareTarget.VALUE && isMet(compare, this.#order(compare));
   }
 
-  #order({ target, targetUnion: operand }: Compare, head?: Head): number {
+  #order({ target, targetUnion: operand }: Compare, change?: Change): number {
     const orderOf = (own: number | bigint = 0, field: typeof operand.case): number => {
       const other = operand.case === field && operand.case !== 'value' ? (operand.value ?? 0) : 0;
       return own < other ? -1 : Number(own > other);
     };
     switch (target) {
       case Compare_CompareTarget.VERSION:
-        return orderOf(head?.version, 'version');
+        return orderOf(change?.version, 'version');
       case Compare_CompareTarget.CREATE:
-        return orderOf(head?.createRevision, 'createRevision');
+        return orderOf(change?.createRevision, 'createRevision');
       case Compare_CompareTarget.MOD:
-        return orderOf(head?.revision, 'modRevision');
+        return orderOf(change?.revision, 'modRevision');
       case Compare_CompareTarget.LEASE:
-        return orderOf(head?.lease, 'lease');
+        return orderOf(change?.lease, 'lease');
     }
-    if (target !== Compare_CompareTarget.VALUE || head === undefined) return 0;
-    this.#visitValue(head);
-    const value = this.#keyspace.revisions.valueOf(head, this.#flushed);
+    if (target !== Compare_CompareTarget.VALUE || change === undefined) return 0;
+    this.#visitValue(change);
+    const value = this.#keyspace.revisions.valueOf(change, this.#flushed);
     return compareBytes(value, operand.case === 'value' ? operand.value : EMPTY);
   }
 
-  /** Returns the number of keys that exist in the range. */
-  #visitDeleted(range: IndexRange): number {
+  /** Counts the range's tombstones against the visit limit. Returns the number of live keys. */
+  #visitTombstones(range: IndexRange): number {
     const { state, revisions } = this.#keyspace;
     const { live, absent } = revisions.index.count(range, after(state.revision));
-    this.#visit(Math.floor(absent / DELETED_KEYS_PER_VISIT));
+    this.#visit(Math.floor(absent / TOMBSTONES_PER_VISIT));
     return live;
   }
 
-  #visitValue({ valueBytes }: Head): number {
+  #visitValue({ valueBytes }: Change): number {
     this.#visit(valueBytes >> 10);
     return valueBytes;
   }
@@ -147,7 +147,7 @@ class Planner {
   }
 }
 
-/** A revocation deletes all keys of the lease in one command. */
+/** The keys of a lease are limited, because one command deletes them all when it is revoked. */
 function checkLease(lease: Lease | undefined, key: Uint8Array): void {
   if (lease === undefined) throw etcdError('leaseNotFound');
   const { keys } = lease;

@@ -1,4 +1,4 @@
-// The records of a keyspace. Heads and values are apart, so that loading the index reads no value.
+// The records of a keyspace. Values have their own records, so that loading the index reads none.
 
 import { readU64, writeU64 } from '../../../../lib/kernel/byte-codec.ts';
 import { type KeyRange, view } from '../../../../lib/kernel/bytes.ts';
@@ -13,7 +13,7 @@ import { historyRange } from '../../../core/storage/keys.ts';
 import { type RecordReader, WriteBuffer } from '../../../core/storage/write-buffer.ts';
 import type { Position } from './key-index.ts';
 
-export const HEAD = 0x68;
+export const CHANGE = 0x68;
 export const LEASE = 0x6c;
 export const VALUE = 0x76;
 
@@ -21,7 +21,7 @@ const RECORD_VERSION = 1;
 /** The approximate memory of a buffered write, without its key and record. */
 const WRITE_OVERHEAD_BYTES = 135;
 
-/** Names the records, and buffers their writes until the state machine flushes. */
+/** Builds the keys of the records, and buffers their writes until the state machine flushes. */
 export class Records {
   readonly #prefix: Uint8Array;
   readonly #buffer = new WriteBuffer();
@@ -34,9 +34,9 @@ export class Records {
     return this.#buffer.bytes + this.#buffer.size * WRITE_OVERHEAD_BYTES;
   }
 
-  changeKey(kind: typeof HEAD | typeof VALUE, { revision, step }: Position): Uint8Array {
+  changeKey(kind: typeof CHANGE | typeof VALUE, { revision, subRevision }: Position): Uint8Array {
     const key = this.#key(kind, 16);
-    writeU64(key, step, writeU64(key, revision, key.length - 16));
+    writeU64(key, subRevision, writeU64(key, revision, key.length - 16));
     return key;
   }
 
@@ -83,5 +83,5 @@ export class Records {
 /** The inverse of `changeKey`. */
 export function positionOf(key: Uint8Array): Position {
   const bytes = view(key);
-  return { revision: readU64(bytes, key.length - 16), step: readU64(bytes, key.length - 8) };
+  return { revision: readU64(bytes, key.length - 16), subRevision: readU64(bytes, key.length - 8) };
 }

@@ -1,35 +1,40 @@
-// The stored changes of a keyspace: by key for reads, and by revision for watches and compaction.
+// The stored changes of a keyspace (etcd: mvcc.store): in an index by key for reads, and in a log
+// by revision for watches and compaction.
+//
+// A compaction has two steps. `compact` only raises `state.compacted`, below which new reads fail.
+// The leader proposes `trim` later, so that reads in progress can finish. It deletes the data and
+// raises `state.trimmed` (etcd: physical compaction). For the example in key-index.ts:
+//
+//                key a                   key b         log
+//   compact 4    4.0(t) ─► 3.0 ─► 2.0    5.0 ─► 3.1    2.0 3.0 3.1 4.0 5.0
+//   trim 4       4.0(t) ─► 3.0           5.0 ─► 3.1    4.0 5.0
+//
+// A watch from revision 4 must still see the delete (etcd#18089), so the tombstone and the change
+// that it replaced stay until a trim passes revision 4.
 
 import { search } from '../../../../lib/collections/binary-search.ts';
 import { take } from '../../../../lib/collections/take.ts';
 import { EMPTY, mapKeyBytes, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
-import { KeyspaceHead } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { KeyspaceChange } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { StateReader } from '../../../core/shard/model/state-machine.ts';
 import { openRecord } from '../../../core/storage/checksum.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { INDEX_ENTRY_BYTES } from '../etcd-limits.ts';
-import {
-  ALL_KEYS,
-  after,
-  type Head,
-  isBefore,
-  KeyIndex,
-  liveOrNone,
-  type Position,
-} from './key-index.ts';
-import { HEAD, positionOf, type Records, VALUE } from './records.ts';
+import type { Change, Position } from './key-index.ts';
+import { ALL_KEYS, after, changeAt, isBefore, KeyIndex, liveOrNone } from './key-index.ts';
+import { CHANGE, positionOf, type Records, VALUE } from './records.ts';
 
-export type Change = Omit<Head, 'previous' | 'valueBytes'>;
+export type NewChange = Omit<Change, 'previous' | 'valueBytes'>;
 
-/** The size of keys and values, and the memory of their heads. */
+/** The size of keys and values on disk, and the memory of their entries in the index. */
 export interface Usage {
   sizeBytes: number;
   indexBytes: number;
 }
 
-/** One command deletes about this many changes. */
-const STEP_CHANGES = 2000;
+/** One `trim` or `purge` command deletes about this many changes. */
+const BATCH_CHANGES = 2000;
 
 /** Invariant: the usage depends only on the stored records, so a restart does not change it. */
 export class Revisions {
@@ -38,61 +43,59 @@ export class Revisions {
   /** The part of `stored` that belongs to the current keys. */
   readonly live: Usage = { sizeBytes: 0, indexBytes: 0 };
   keys = 0;
-  /** What the changes of the trimmed revision have replaced or deleted. Only watches need it. */
+  /** The tombstones of the trimmed revision and the changes that it replaced, kept for watches. */
   #retained: Usage = { sizeBytes: 0, indexBytes: 0 };
-  /** Since the last `takeDeletedBytes` of the state machine. */
+  /** The bytes deleted since the state machine's last `takeDeletedBytes`. */
   deletedBytes = 0;
   readonly #records: Records;
   /** The changes from the trimmed revision on, in order. */
-  readonly #log: Head[] = [];
+  readonly #log: Change[] = [];
 
   constructor(records: Records) {
     this.#records = records;
   }
 
-  /** What counts against the quota. A client cannot compact past the newest revision. */
+  /** Counts against the quota. It excludes `#retained`, which a client may be unable to free. */
   get charged(): Usage {
-    const [stored, retained] = [this.stored, this.#retained];
-    return {
-      sizeBytes: stored.sizeBytes - retained.sizeBytes,
-      indexBytes: stored.indexBytes - retained.indexBytes,
-    };
+    const { sizeBytes, indexBytes } = this.stored;
+    const kept = this.#retained;
+    return { sizeBytes: sizeBytes - kept.sizeBytes, indexBytes: indexBytes - kept.indexBytes };
   }
 
-  /** Reports each head in order. Throws CorruptRecordError. */
-  async load(reader: StateReader, trimmed: number, onHead: (head: Head) => void): Promise<void> {
-    for await (const page of reader.pages(this.#records.range(HEAD))) {
+  /** Rebuilds the index and the log, and visits each change in order. Throws CorruptRecordError. */
+  async load(reader: StateReader, trimmed: number, visit: (change: Change) => void): Promise<void> {
+    for await (const page of reader.pages(this.#records.range(CHANGE))) {
       for (const record of page) {
-        const stored = KeyspaceHead.decode(openRecord(record.key, record.value).payload);
+        const stored = KeyspaceChange.decode(openRecord(record.key, record.value).payload);
         const change = { ...stored, ...positionOf(record.key), key: toMapKey(stored.key) };
-        onHead(this.#link(change, stored.valueBytes, change.revision >= trimmed));
+        visit(this.#link(change, stored.valueBytes, change.revision >= trimmed));
       }
     }
     this.#measureRetained(trimmed);
   }
 
-  /** The change must be the newest of its key. Watches see it unless it is `isLoaded`. */
-  add(change: Change, value: Uint8Array, { isLoaded } = { isLoaded: false }): Head {
+  /** Stores the newest change of a key. A key from a restore (`isLoaded`) is not a watch event. */
+  add(change: NewChange, value: Uint8Array, { isLoaded } = { isLoaded: false }): Change {
     const records = this.#records;
     const { key, createRevision, version, lease } = change;
     const valueBytes = value.length;
     const stored = { key: mapKeyBytes(key), createRevision, version, lease, valueBytes };
-    records.put(records.changeKey(HEAD, change), KeyspaceHead.encode(stored));
+    records.put(records.changeKey(CHANGE, change), KeyspaceChange.encode(stored));
     if (valueBytes > 0) records.put(records.changeKey(VALUE, change), value);
     return this.#link(change, valueBytes, !isLoaded);
   }
 
   /** Throws CorruptRecordError. */
-  valueOf(head: Head, flushed: RecordReader): Uint8Array {
-    if (head.valueBytes === 0) return EMPTY;
-    return this.#records.get(this.#records.changeKey(VALUE, head), flushed);
+  valueOf(change: Change, flushed: RecordReader): Uint8Array {
+    if (change.valueBytes === 0) return EMPTY;
+    return this.#records.get(this.#records.changeKey(VALUE, change), flushed);
   }
 
   /** The log must not change meanwhile. */
-  *changesFrom(position: Position): Generator<Head> {
+  *changesFrom(position: Position): Generator<Change> {
     const log = this.#log;
-    const first = search(log.length, (at) => isBefore(log[at] ?? position, position));
-    for (let at = first, head = log[at]; head !== undefined; at += 1, head = log[at]) yield head;
+    const first = search(log.length, (at) => isBefore(changeAt(log, at), position));
+    for (let at = first; at < log.length; at += 1) yield changeAt(log, at);
   }
 
   /** The revision that divides the history into halves. */
@@ -100,90 +103,87 @@ export class Revisions {
     return this.#log[this.#log.length >> 1]?.revision;
   }
 
-  /**
-   * Deletes some of what only a read below `revision` could see, and returns the revision that it
-   * has reached. The changes of that revision stay for watches, even deletes (etcd#18089).
-   */
+  /** Trims one batch of the history below `revision`. Returns the new trimmed revision. */
   trim(revision: number): number {
     const log = this.#log;
-    const reached = Math.min(revision, (log[STEP_CHANGES]?.revision ?? revision) + 1);
-    const count = search(log.length, (at) => (log[at]?.revision ?? 0) < reached);
-    for (const head of log.splice(0, count)) {
-      // A delete was dropped when the trim passed it.
-      const replaced = liveOrNone(head.previous);
+    const reached = Math.min(revision, (log[BATCH_CHANGES]?.revision ?? revision) + 1);
+    const length = search(log.length, (at) => changeAt(log, at).revision < reached);
+    for (const change of log.splice(0, length)) {
+      // A previous tombstone is already gone: it was dropped when it left the log.
+      const replaced = liveOrNone(change.previous);
       if (replaced !== undefined) this.#drop(replaced);
-      head.previous = undefined;
-      if (head.version === 0) this.#drop(head);
+      change.previous = undefined;
+      if (change.version === 0) this.#drop(change);
     }
     this.#measureRetained(reached);
     return reached;
   }
 
-  /** Deletes some keys without a trace. All changes up to `revision` must be trimmed. */
+  /** Erases one batch of keys, without tombstones. The history must be trimmed past `revision`. */
   purge(revision: number): void {
-    for (const head of take(this.index.keys(ALL_KEYS, after(revision)), STEP_CHANGES)) {
-      this.#countLive(head, -1);
-      this.#drop(head);
+    for (const change of take(this.index.keys(ALL_KEYS, after(revision)), BATCH_CHANGES)) {
+      this.#countLive(change, -1);
+      this.#drop(change);
     }
   }
 
   #measureRetained(trimmed: number): void {
     this.#retained = { sizeBytes: 0, indexBytes: 0 };
-    for (const head of this.#log) {
-      if (head.revision !== trimmed) break;
-      const replaced = liveOrNone(head.previous);
+    for (const change of this.#log) {
+      if (change.revision !== trimmed) break;
+      const replaced = liveOrNone(change.previous);
       if (replaced !== undefined) count(this.#retained, replaced, 1);
-      if (head.version === 0) count(this.#retained, head, 1);
+      if (change.version === 0) count(this.#retained, change, 1);
     }
   }
 
-  #link(change: Change, valueBytes: number, isLogged: boolean): Head {
-    const previous = this.index.latest(change.key);
-    const head: Head = {
-      // The changes of a key share one string.
-      key: previous?.key ?? change.key,
-      revision: change.revision,
-      step: change.step,
-      createRevision: change.createRevision,
-      version: change.version,
-      lease: change.lease === 0n ? 0n : change.lease,
+  #link(fields: NewChange, valueBytes: number, isLogged: boolean): Change {
+    const previous = this.index.latest(fields.key);
+    const change: Change = {
+      // To save memory, the changes of a key share one string, and those without a lease one 0n.
+      key: previous?.key ?? fields.key,
+      revision: fields.revision,
+      subRevision: fields.subRevision,
+      createRevision: fields.createRevision,
+      version: fields.version,
+      lease: fields.lease === 0n ? 0n : fields.lease,
       valueBytes,
       previous,
     };
-    this.index.set(head);
-    if (isLogged) this.#log.push(head);
-    count(this.stored, head, 1);
+    this.index.set(change);
+    if (isLogged) this.#log.push(change);
+    count(this.stored, change, 1);
     this.#countLive(previous, -1);
-    this.#countLive(head, 1);
-    return head;
+    this.#countLive(change, 1);
+    return change;
   }
 
-  #drop(head: Head): void {
+  #drop(change: Change): void {
     const records = this.#records;
-    records.delete(records.changeKey(HEAD, head));
-    if (head.valueBytes > 0) records.delete(records.changeKey(VALUE, head));
-    this.index.remove(head);
-    count(this.stored, head, -1);
-    this.deletedBytes += sizeOf(head);
+    records.delete(records.changeKey(CHANGE, change));
+    if (change.valueBytes > 0) records.delete(records.changeKey(VALUE, change));
+    this.index.remove(change);
+    count(this.stored, change, -1);
+    this.deletedBytes += sizeOf(change);
   }
 
-  #countLive(head: Head | undefined, sign: 1 | -1): void {
-    if (head === undefined || head.version === 0) return;
-    count(this.live, head, sign);
+  #countLive(change: Change | undefined, sign: 1 | -1): void {
+    if (change === undefined || change.version === 0) return;
+    count(this.live, change, sign);
     this.keys += sign;
   }
 }
 
-export function sizeOf({ key, valueBytes }: Head): number {
+export function sizeOf({ key, valueBytes }: Change): number {
   return key.length + valueBytes;
 }
 
-export function toKeyValue(head: Head, value: Uint8Array): KeyValue {
-  const { createRevision, revision: modRevision, version, lease } = head;
-  return { key: mapKeyBytes(head.key), createRevision, modRevision, version, value, lease };
+export function toKeyValue(change: Change, value: Uint8Array): KeyValue {
+  const { createRevision, revision: modRevision, version, lease } = change;
+  return { key: mapKeyBytes(change.key), createRevision, modRevision, version, value, lease };
 }
 
-function count(usage: Usage, head: Head, sign: 1 | -1): void {
-  usage.sizeBytes += sign * sizeOf(head);
-  usage.indexBytes += sign * (INDEX_ENTRY_BYTES + head.key.length);
+function count(usage: Usage, change: Change, sign: 1 | -1): void {
+  usage.sizeBytes += sign * sizeOf(change);
+  usage.indexBytes += sign * (INDEX_ENTRY_BYTES + change.key.length);
 }

@@ -1,5 +1,6 @@
 // Decodes and validates a transaction. A put and a delete are transactions of one operation.
 
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import {
   type Compare,
   type DeleteRangeRequest,
@@ -36,7 +37,7 @@ interface Writes {
 /** Throws EtcdError, or a MatrixError for a malformed nested transaction. */
 export function parseTransaction(request: TxnRequest): Transaction {
   let total = 0;
-  // A nested transaction has what its parents leave of the limit, which also bounds the depth.
+  // A nested transaction gets the part of the limit that its parents left, which bounds the depth.
   const parse = ({ compare, success, failure }: TxnRequest, limit: number): Transaction => {
     const used = Math.max(compare.length, success.length, failure.length);
     total += compare.length + success.length + failure.length;
@@ -51,6 +52,15 @@ export function parseTransaction(request: TxnRequest): Transaction {
     return { compare, success: success.map(parseOne), failure: failure.map(parseOne) };
   };
   return parse(request, TXN_OPERATIONS_MAX);
+}
+
+/** For a transaction in the log. Malformed bytes are an EtcdError, and so a replicated result. */
+export function decodeTransaction(bytes: Uint8Array): Transaction {
+  try {
+    return parseTransaction(TxnRequest.decode(bytes));
+  } catch (error) {
+    throw error instanceof MatrixError ? etcdError('badCommand') : error;
+  }
 }
 
 export function checkRange(request: RangeRequest): void {
@@ -90,7 +100,7 @@ function checkKey({ key }: { readonly key: Uint8Array }): void {
   if (key.length === 0) throw etcdError('emptyKey');
 }
 
-/** It accepts what etcd accepts, such as a put that precedes the delete of another nested one. */
+/** Has the gaps of etcd's check: one nested transaction may put a key that a later one deletes. */
 function writesOf(branch: readonly Operation[]): Writes {
   const puts = new Set<string>();
   const deletes: IndexRange[] = [];
@@ -100,7 +110,7 @@ function writesOf(branch: readonly Operation[]): Writes {
     puts.add(key);
   };
   for (const { case: type, value } of branch) {
-    // etcd overlooks a delete without an end here.
+    // etcd's check also misses a delete of all keys from one key on.
     if (type === 'requestDeleteRange' && !isZero(value.rangeEnd)) deletes.push(rangeOf(value));
   }
   for (const { case: type, value } of branch) {

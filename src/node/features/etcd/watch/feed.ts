@@ -1,7 +1,8 @@
 // A node's copy of the newest events of one keyspace, which all its watches share. One poll at the
-// leader fills it. The feed only holds whole revisions.
+// leader fills it. The feed holds only complete revisions.
 
 import { search } from '../../../../lib/collections/binary-search.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
 import { toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -19,7 +20,7 @@ export interface FeedOptions {
   readonly keyspace: string;
   /** The feed starts after its revision. */
   readonly header: ResponseHeader;
-  /** The size of the events that it keeps. */
+  /** The limit on the size of the events that the feed keeps. */
   readonly bytesMax: () => number;
 }
 
@@ -46,11 +47,8 @@ export class Feed {
   readonly #closed = new AbortController();
   #events: FeedEvent[] = [];
   #bytes = 0;
-  /** The sorted keys of all events from a revision on. */
-  #newest: { revision: number; keys: readonly string[] } = {
-    revision: Number.POSITIVE_INFINITY,
-    keys: [],
-  };
+  /** The sorted keys of the last poll, which are those of all events from its revision on. */
+  #newest = { revision: Number.POSITIVE_INFINITY, keys: [] as string[] };
 
   constructor(options: FeedOptions) {
     this.#options = options;
@@ -70,16 +68,16 @@ export class Feed {
 
   /** The feed must not change meanwhile. */
   *eventsFrom(revision: number): Generator<FeedEvent> {
-    const events = this.#events;
-    const first = search(events.length, (at) => (events[at]?.revision ?? 0) < revision);
-    for (let at = first, one = events[at]; one !== undefined; at += 1, one = events[at]) yield one;
+    const first = search(this.#events.length, (at) => this.#eventAt(at).revision < revision);
+    for (let at = first; at < this.#events.length; at += 1) yield this.#eventAt(at);
   }
 
-  /** False if the range has no event from the revision on. Quick for a watch that keeps up. */
+  /** A fast test for watches that keep up. False means no event in the range from `revision` on. */
   mayConcern({ start, end }: IndexRange, revision: number): boolean {
     const { keys } = this.#newest;
     if (revision < this.#newest.revision) return true;
-    return (keys[search(keys.length, (at) => (keys[at] ?? '') < start)] ?? end) < end;
+    const first = keys[search(keys.length, (at) => must(keys[at], 'A key must exist') < start)];
+    return first !== undefined && first < end;
   }
 
   async #follow(): Promise<void> {
@@ -102,15 +100,15 @@ export class Feed {
   }
 
   #add({ header, value: { events, next, compacted } }: Reply<KeyspaceHistoryPage>): void {
-    if (compacted > 0 || next?.step !== 0) {
-      // The feed has fallen behind, or the revision is too large. Each watch reads it by itself.
+    if (compacted > 0 || next?.subRevision !== 0) {
+      // The next revision is trimmed or exceeds a page. Skip it: each watch then asks the leader.
       this.header = compacted > 0 ? header : { ...header, revision: this.header.revision + 1 };
       this.#dropBefore(this.header.revision + 1);
       return;
     }
     if (events.length === 0) this.#dropBefore(this.header.revision + 1);
     const excess = this.#bytes - this.#options.bytesMax();
-    if (excess > 0) this.#dropBefore((this.#events[this.#events.length >> 1]?.revision ?? 0) + 1);
+    if (excess > 0) this.#dropBefore(this.#eventAt(this.#events.length >> 1).revision + 1);
     const keys: string[] = [];
     for (const event of events) {
       if (event.kv === undefined) throw new MatrixError('INTERNAL', 'An event has no key');
@@ -121,6 +119,10 @@ export class Feed {
     }
     this.#newest = { revision: this.header.revision + 1, keys: keys.sort() };
     this.header = { ...header, revision: Math.max(this.header.revision, next.revision - 1) };
+  }
+
+  #eventAt(at: number): FeedEvent {
+    return must(this.#events[at], 'The index of an event must be within the feed');
   }
 
   #dropBefore(revision: number): void {

@@ -1,5 +1,5 @@
-// The feeds of a node, and what its watches share besides: their memory, and the reads of those
-// that are behind their feed.
+// The feeds of a node, and the limits that all its watches share: on their memory, and on the
+// reads of watches that have fallen behind their feed (etcd: unsynced watchers).
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
@@ -17,7 +17,7 @@ export interface FeedsOptions {
   readonly router: KeyspaceRouter;
 }
 
-/** The events of one watch, for whole revisions. */
+/** The events of one watch, for complete revisions. */
 export interface Batch {
   readonly events: readonly Event[];
   readonly lastRevision: number;
@@ -32,7 +32,7 @@ export interface Backlog {
 }
 
 const MIB = 1024 * 1024;
-/** All feeds share the first size, and none takes more than the second. */
+/** The memory for the events of all feeds together, and of a single feed. */
 const FEEDS_BYTES = 16 * MIB;
 const FEED_BYTES_MAX = 4 * MIB;
 const WATCHES_BYTES_MAX = 64 * MIB;
@@ -51,7 +51,7 @@ export class Feeds {
     this.#reads = new Semaphore({ clock: options.clock, callsMax: BACKLOG_READS_MAX });
   }
 
-  /** `header` must be a recent one of the keyspace. */
+  /** A new feed starts after the revision of `header`, which must be recent. */
   join(keyspace: string, header: ResponseHeader, listener: () => void): Feed {
     let feed = this.#feeds.get(keyspace);
     if (feed === undefined || feed.failure !== undefined) {
@@ -86,14 +86,14 @@ export class Feeds {
     this.#watchBytes -= sizeOfWatch(watch);
   }
 
-  /** Reads from the leader, at least one revision. With a budget, it runs inside `budget.run`. */
+  /** Reads at least one revision from the leader. With a budget, call it inside `budget.run`. */
   async readBacklog(backlog: Backlog, { budget, ...context }: KeyspaceContext): Promise<Batch> {
     const { watch, firstRevision, lastRevision } = backlog;
     await this.#reads.acquire(context.deadline);
     try {
       const events: Event[] = [];
       let bytes = 0;
-      for (let from: Position = { revision: firstRevision, step: 0 }; ; ) {
+      for (let from: Position = { revision: firstRevision, subRevision: 0 }; ; ) {
         const call = { case: 'history', value: { from, lastRevision, watch } } as const;
         const { value: page } = await this.#options.router.read(call, 'history', context);
         if (page.compacted > 0) return { events: [], lastRevision: 0, compacted: page.compacted };
@@ -101,7 +101,7 @@ export class Feeds {
         bytes = page.events.reduce((sum, event) => sum + sizeOfEvent(event), bytes);
         if (bytes > RESPONSE_BYTES_MAX) throw etcdError('responseTooLarge');
         from = page.next ?? from;
-        if (from.step !== 0) continue;
+        if (from.subRevision !== 0) continue;
         budget?.claim(bytes);
         return { events, lastRevision: from.revision - 1 };
       }

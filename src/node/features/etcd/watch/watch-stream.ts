@@ -2,6 +2,7 @@
 // their progress. So a watch never goes back in time (etcd#15271), and progress never overtakes an
 // event (etcd#15220).
 
+import { must } from '../../../../lib/kernel/assert.ts';
 import { type Clock, every, sleep } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
@@ -34,14 +35,16 @@ interface Watch {
   readonly request: WatchCreateRequest;
   readonly range: IndexRange;
   readonly isWanted: EventFilter;
-  /** The compacted and the newest revision when it was created. */
-  readonly floor: number;
+  /** The keyspace's compacted revision and current revision when the watch was created. */
+  readonly compacted: number;
   readonly createdAt: number;
-  /** The first revision that it has not been sent. */
+  /** The first revision that has not been sent yet. */
   next: number;
-  /** It has had no event since the last periodic progress. */
+  /** No event was sent since the last periodic progress notification. */
   isQuiet: boolean;
 }
+
+type CancelReason = Pick<WatchResponseInit, 'compactRevision' | 'cancelReason'>;
 
 /** The id in a response that concerns all watches of the stream, or none. */
 const NO_WATCH = -1n;
@@ -101,7 +104,7 @@ export class WatchStream {
   async #receive(requests: AsyncIterable<WatchRequest> | Iterable<WatchRequest>): Promise<void> {
     const { call, sink } = this.#options;
     for await (const { requestUnion: request } of requests) {
-      // The read makes a watch start, and a progress arrive, after all acknowledged writes.
+      // A linearizable read puts a new watch or a progress report after all acknowledged writes.
       const isRead = request.case === 'createRequest' || request.case === 'progressRequest';
       const status = isRead ? await this.#status() : undefined;
       await sink.ready();
@@ -142,16 +145,15 @@ export class WatchStream {
     }
     const id = request.watchId || this.#freeId();
     const next = request.startRevision || header.revision + 1;
-    const range = rangeOf(request);
-    const isWanted = filterOf(request, range);
-    const revisions = { floor: compacted, createdAt: header.revision, next };
+    const [range, isWanted] = [rangeOf(request), filterOf(request)];
+    const revisions = { compacted, createdAt: header.revision, next };
     this.#watches.set(id, { id, request, range, isWanted, ...revisions, isQuiet: true });
     this.#feed ??= feeds.join(call.keyspace, header, this.#wake);
     sink.send({ header, watchId: id, created: true });
     if (next < compacted) this.#cancel(id, { compactRevision: compacted });
   }
 
-  /** The texts are etcd's. It takes the memory of a watch that it accepts. */
+  /** Returns etcd's reason for a rejection, or else reserves the memory of the watch. */
   #rejectionOf(request: WatchCreateRequest): string | undefined {
     const { start, end } = rangeOf(request);
     if (request.startRevision < 0) return etcdError('compacted').message;
@@ -167,15 +169,13 @@ export class WatchStream {
     return this.#nextId - 1n;
   }
 
-  #cancel(
-    watchId: bigint,
-    reason: Pick<WatchResponseInit, 'compactRevision' | 'cancelReason'>,
-  ): void {
+  #cancel(watchId: bigint, reason: CancelReason): void {
     const watch = this.#watches.get(watchId);
     if (watch === undefined) return;
     this.#remove(watch);
-    // As in etcd, a compacted watch gets no revision, from which a client might resume.
-    const header = { ...this.#feed?.header, ...(reason.compactRevision ? { revision: 0 } : {}) };
+    const feed = must(this.#feed, 'A stream with a watch must have a feed');
+    // As in etcd, a compacted watch gets revision 0, so that its client does not resume from it.
+    const header = { ...feed.header, ...(reason.compactRevision ? { revision: 0 } : {}) };
     this.#options.sink.send({ header, watchId, canceled: true, ...reason });
     this.#wake();
   }
@@ -187,7 +187,7 @@ export class WatchStream {
 
   // ---- events and progress ---------------------------------------------------------------------
 
-  /** Gives each watch that is behind one batch. */
+  /** Sends one batch of events to each watch that is behind the feed. */
   async #sendEvents(feed: Feed): Promise<void> {
     const { call, sink } = this.#options;
     if (feed.failure !== undefined) throw feed.failure;
@@ -206,7 +206,7 @@ export class WatchStream {
       }
       if (watch.next <= feed.header.revision) this.#wake();
     }
-    // A client that does not read must not collect progress without bound.
+    // Progress notifications must not pile up for a client that does not read.
     await sink.ready();
     this.#sendProgress(feed.header);
   }
@@ -239,9 +239,9 @@ export class WatchStream {
     watch.isQuiet = false;
     // Some clients resume after the revision of the header, so it must not be ahead of the events.
     const header = { ...feed.header, revision: lastRevision };
-    // Kubernetes detects by the missing previous value that a watch has started too early.
+    // As in etcd, events of the compacted revision have no `prevKv`. Kubernetes relies on that.
     const sent = events.map((event) =>
-      event.kv?.modRevision === watch.floor ? { ...event, prevKv: undefined } : event,
+      event.kv?.modRevision === watch.compacted ? { ...event, prevKv: undefined } : event,
     );
     const parts = request.fragment ? fragmentsOf(sent) : [sent];
     for (const part of parts) {
@@ -297,7 +297,7 @@ function fragmentsOf(events: readonly Event[]): readonly (readonly Event[])[] {
       parts.push([]);
       bytes = sizeOfEvent(event);
     }
-    parts.at(-1)?.push(event);
+    must(parts.at(-1), 'The first event must start a fragment').push(event);
   }
   return parts;
 }

@@ -343,15 +343,15 @@ export function readKeyspaceResponse(
   return message;
 }
 
-/** The changes of one revision are numbered by their step. A position is just before this change. */
+/** The point just before this change. Sub-revisions number the changes of a revision from 0. */
 export interface KeyspacePosition {
   revision: number;
-  step: number;
+  subRevision: number;
 }
 
 export interface KeyspacePositionInit {
   readonly revision?: number | undefined;
-  readonly step?: number | undefined;
+  readonly subRevision?: number | undefined;
 }
 
 export const KeyspacePosition: MessageCodec<KeyspacePositionInit, KeyspacePosition> = messageCodec(
@@ -360,14 +360,14 @@ export const KeyspacePosition: MessageCodec<KeyspacePositionInit, KeyspacePositi
 );
 
 export function writeKeyspacePosition(writer: MessageWriter, message: KeyspacePositionInit): void {
-  writer.uint64(2, message.step);
+  writer.uint64(2, message.subRevision);
   writer.uint64(1, message.revision);
 }
 
 export function readKeyspacePosition(
   reader: MessageReader,
   end: number,
-  message: KeyspacePosition = { revision: 0, step: 0 },
+  message: KeyspacePosition = { revision: 0, subRevision: 0 },
 ): KeyspacePosition {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -375,7 +375,7 @@ export function readKeyspacePosition(
         message.revision = reader.uint64();
         break;
       case 2:
-        message.step = reader.uint64();
+        message.subRevision = reader.uint64();
         break;
       default:
         reader.skip();
@@ -737,13 +737,14 @@ export interface KeyspaceCommand {
   timestamp: number | undefined;
   action: /** A TxnRequest. */
     | { case: 'txn'; value: Uint8Array }
+    /** The first step of a compaction: clients can no longer read below this revision. */
     | { case: 'compact'; value: number }
     | { case: 'grant'; value: KeyspaceLease }
     | { case: 'renew'; value: bigint }
     | { case: 'revoke'; value: bigint }
     /** Revokes those of the leases that are overdue. */
     | { case: 'expire'; value: KeyspaceLeases }
-    /** Deletes some of the history below this revision. */
+    /** The second step of a compaction: deletes the next batch of the history below this revision. */
     | { case: 'trim'; value: number }
     /** Sets the id, the source, the settings and the lowest revision. */
     | { case: 'create'; value: KeyspaceState }
@@ -1097,7 +1098,7 @@ export interface KeyspaceState {
   compacted: number;
   /** The history below this revision is deleted. */
   trimmed: number;
-  /** The number of keys that were loaded, which gives each its step. */
+  /** The number of keys that were loaded, which gives each its sub-revision. */
   loaded: number;
   /** The time on the shard's clock at which the TTLs of the loaded leases started. */
   openedAt: number;
@@ -1196,8 +1197,8 @@ export function readKeyspaceState(
   return message;
 }
 
-/** One change of a key, without its value. The version of a delete is 0. */
-export interface KeyspaceHead {
+/** One change of a key, without its value. The version of a tombstone is 0. */
+export interface KeyspaceChange {
   key: Uint8Array;
   createRevision: number;
   version: number;
@@ -1205,7 +1206,7 @@ export interface KeyspaceHead {
   valueBytes: number;
 }
 
-export interface KeyspaceHeadInit {
+export interface KeyspaceChangeInit {
   readonly key?: Uint8Array | undefined;
   readonly createRevision?: number | undefined;
   readonly version?: number | undefined;
@@ -1213,12 +1214,12 @@ export interface KeyspaceHeadInit {
   readonly valueBytes?: number | undefined;
 }
 
-export const KeyspaceHead: MessageCodec<KeyspaceHeadInit, KeyspaceHead> = messageCodec(
-  'matrixkv.v1.KeyspaceHead',
-  { write: writeKeyspaceHead, read: readKeyspaceHead },
+export const KeyspaceChange: MessageCodec<KeyspaceChangeInit, KeyspaceChange> = messageCodec(
+  'matrixkv.v1.KeyspaceChange',
+  { write: writeKeyspaceChange, read: readKeyspaceChange },
 );
 
-export function writeKeyspaceHead(writer: MessageWriter, message: KeyspaceHeadInit): void {
+export function writeKeyspaceChange(writer: MessageWriter, message: KeyspaceChangeInit): void {
   writer.uint64(5, message.valueBytes);
   writer.bigInt64(4, message.lease);
   writer.uint64(3, message.version);
@@ -1226,11 +1227,11 @@ export function writeKeyspaceHead(writer: MessageWriter, message: KeyspaceHeadIn
   writer.bytes(1, message.key);
 }
 
-export function readKeyspaceHead(
+export function readKeyspaceChange(
   reader: MessageReader,
   end: number,
-  message: KeyspaceHead = { key: EMPTY, createRevision: 0, version: 0, lease: 0n, valueBytes: 0 },
-): KeyspaceHead {
+  message: KeyspaceChange = { key: EMPTY, createRevision: 0, version: 0, lease: 0n, valueBytes: 0 },
+): KeyspaceChange {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
       case 1:
@@ -1304,6 +1305,6 @@ export function readKeyspaceLease(
 
 export const KEYSPACE_PROTO: ProtoFile = {
   descriptor:
-    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIoEDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXRCBgoEY2FsbCL5AwoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbkIICgZyZXN1bHQiQgoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SEgoEc3RlcBgCIAEoBFIEc3RlcCKzAQoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5IpsBChFLZXlzcGFjZVJhbmdlUGFnZRIiCgNrdnMYASADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cxIXCgdpc19sYXN0GAIgASgIUgZpc0xhc3QSFAoFY291bnQYAyABKARSBWNvdW50EhIKBG1vcmUYBCABKAhSBG1vcmUSHwoLdG90YWxfYnl0ZXMYBSABKARSCnRvdGFsQnl0ZXMioQEKD0tleXNwYWNlSGlzdG9yeRIxCgRmcm9tGAEgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VQb3NpdGlvblIEZnJvbRIjCg1sYXN0X3JldmlzaW9uGAIgASgEUgxsYXN0UmV2aXNpb24SNgoFd2F0Y2gYAyABKAsyIC5ldGNkc2VydmVycGIuV2F0Y2hDcmVhdGVSZXF1ZXN0UgV3YXRjaCKNAQoTS2V5c3BhY2VIaXN0b3J5UGFnZRIlCgZldmVudHMYASADKAsyDS5tdmNjcGIuRXZlbnRSBmV2ZW50cxIxCgRuZXh0GAIgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VQb3NpdGlvblIEbmV4dBIcCgljb21wYWN0ZWQYAyABKARSCWNvbXBhY3RlZCJECg5LZXlzcGFjZUxlYXNlcxIyCgZsZWFzZXMYASADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMirQIKE0tleXNwYWNlRGVzY3JpcHRpb24SEgoEbmFtZRgBIAEoCVIEbmFtZRIwCgVzdGF0ZRgCIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3RhdGVSBXN0YXRlEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxIdCgpsaXZlX2J5dGVzGAQgASgEUglsaXZlQnl0ZXMSEgoEa2V5cxgFIAEoBFIEa2V5cxIWCgZsZWFzZXMYBiABKARSBmxlYXNlcxIZCghzaGFyZF9pZBgHIAEoBFIHc2hhcmRJZBImCg9sZWFkZXJfc3RvcmVfaWQYCCABKARSDWxlYWRlclN0b3JlSWQSIwoNYXBwbGllZF9pbmRleBgJIAEoBFIMYXBwbGllZEluZGV4IvIECg9LZXlzcGFjZUNvbW1hbmQSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SIQoJdGltZXN0YW1wGAIgASgESAFSCXRpbWVzdGFtcIgBARISCgN0eG4YAyABKAxIAFIDdHhuEhoKB2NvbXBhY3QYBCABKANIAFIHY29tcGFjdBIyCgVncmFudBgFIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VIAFIFZ3JhbnQSGgoFcmVuZXcYBiABKANCAjABSABSBXJlbmV3EhwKBnJldm9rZRgHIAEoA0ICMAFIAFIGcmV2b2tlEjUKBmV4cGlyZRgIIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBmV4cGlyZRIUCgR0cmltGAkgASgESABSBHRyaW0SNAoGY3JlYXRlGAogASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZUgAUgZjcmVhdGUSPQoJY29uZmlndXJlGAsgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VTZXR0aW5nc0gAUgljb25maWd1cmUSLwoEbG9hZBgMIAEoCzIZLm1hdHJpeGt2LnYxLktleXNwYWNlTG9hZEgAUgRsb2FkEhQKBG9wZW4YDSABKAlIAFIEb3BlbhIYCgZkZWxldGUYDiABKAhIAFIGZGVsZXRlEjMKBXB1cmdlGA8gASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIFcHVyZ2VCCAoGYWN0aW9uQgwKCl90aW1lc3RhbXAingEKD0tleXNwYWNlT3V0Y29tZRIYCgdmYWlsdXJlGAEgASgJUgdmYWlsdXJlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhIaCghicmFuY2hlcxgDIAMoCFIIYnJhbmNoZXMSGAoHY2hhbmdlcxgEIAMoBFIHY2hhbmdlcxIfCgt0dGxfc2Vjb25kcxgFIAEoBFIKdHRsU2Vjb25kcyKBAQoQS2V5c3BhY2VTZXR0aW5ncxIkCgtxdW90YV9ieXRlcxgBIAEoBEgAUgpxdW90YUJ5dGVziAEBEiYKDHJldGVudGlvbl9tcxgCIAEoBEgBUgtyZXRlbnRpb25Nc4gBAUIOCgxfcXVvdGFfYnl0ZXNCDwoNX3JldGVudGlvbl9tcyJ+CgxLZXlzcGFjZUxvYWQSFgoGc291cmNlGAEgASgJUgZzb3VyY2USMgoGbGVhc2VzGAIgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZVIGbGVhc2VzEiIKA2t2cxgDIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZVIDa3ZzIt8CCg1LZXlzcGFjZVN0YXRlEjAKBXBoYXNlGAEgASgOMhoubWF0cml4a3YudjEuS2V5c3BhY2VQaGFzZVIFcGhhc2USEgoCaWQYAiABKARCAjABUgJpZBIWCgZzb3VyY2UYAyABKAlSBnNvdXJjZRIfCgtxdW90YV9ieXRlcxgEIAEoBFIKcXVvdGFCeXRlcxIhCgxyZXRlbnRpb25fbXMYBSABKARSC3JldGVudGlvbk1zEhoKCHJldmlzaW9uGAYgASgEUghyZXZpc2lvbhIcCgljb21wYWN0ZWQYByABKARSCWNvbXBhY3RlZBIYCgd0cmltbWVkGAggASgEUgd0cmltbWVkEhYKBmxvYWRlZBgJIAEoBFIGbG9hZGVkEhsKCW9wZW5lZF9hdBgKIAEoBFIIb3BlbmVkQXQSIwoNc2Vzc2lvbl9mbG9vchgLIAEoDFIMc2Vzc2lvbkZsb29yIp4BCgxLZXlzcGFjZUhlYWQSEAoDa2V5GAEgASgMUgNrZXkSJwoPY3JlYXRlX3JldmlzaW9uGAIgASgEUg5jcmVhdGVSZXZpc2lvbhIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhgKBWxlYXNlGAQgASgDQgIwAVIFbGVhc2USHwoLdmFsdWVfYnl0ZXMYBSABKARSCnZhbHVlQnl0ZXMiYAoNS2V5c3BhY2VMZWFzZRISCgJpZBgBIAEoA0ICMAFSAmlkEh8KC3R0bF9zZWNvbmRzGAIgASgEUgp0dGxTZWNvbmRzEhoKCGRlYWRsaW5lGAMgASgEUghkZWFkbGluZSqBAQoNS2V5c3BhY2VQaGFzZRIeChpLRVlTUEFDRV9QSEFTRV9VTlNQRUNJRklFRBAAEhoKFktFWVNQQUNFX1BIQVNFX0xPQURJTkcQARIXChNLRVlTUEFDRV9QSEFTRV9PUEVOEAISGwoXS0VZU1BBQ0VfUEhBU0VfREVMRVRJTkcQA0IYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
+    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIoEDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXRCBgoEY2FsbCL5AwoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbkIICgZyZXN1bHQiUQoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SIQoMc3ViX3JldmlzaW9uGAIgASgEUgtzdWJSZXZpc2lvbiKzAQoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5IpsBChFLZXlzcGFjZVJhbmdlUGFnZRIiCgNrdnMYASADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cxIXCgdpc19sYXN0GAIgASgIUgZpc0xhc3QSFAoFY291bnQYAyABKARSBWNvdW50EhIKBG1vcmUYBCABKAhSBG1vcmUSHwoLdG90YWxfYnl0ZXMYBSABKARSCnRvdGFsQnl0ZXMioQEKD0tleXNwYWNlSGlzdG9yeRIxCgRmcm9tGAEgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VQb3NpdGlvblIEZnJvbRIjCg1sYXN0X3JldmlzaW9uGAIgASgEUgxsYXN0UmV2aXNpb24SNgoFd2F0Y2gYAyABKAsyIC5ldGNkc2VydmVycGIuV2F0Y2hDcmVhdGVSZXF1ZXN0UgV3YXRjaCKNAQoTS2V5c3BhY2VIaXN0b3J5UGFnZRIlCgZldmVudHMYASADKAsyDS5tdmNjcGIuRXZlbnRSBmV2ZW50cxIxCgRuZXh0GAIgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VQb3NpdGlvblIEbmV4dBIcCgljb21wYWN0ZWQYAyABKARSCWNvbXBhY3RlZCJECg5LZXlzcGFjZUxlYXNlcxIyCgZsZWFzZXMYASADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMirQIKE0tleXNwYWNlRGVzY3JpcHRpb24SEgoEbmFtZRgBIAEoCVIEbmFtZRIwCgVzdGF0ZRgCIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3RhdGVSBXN0YXRlEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxIdCgpsaXZlX2J5dGVzGAQgASgEUglsaXZlQnl0ZXMSEgoEa2V5cxgFIAEoBFIEa2V5cxIWCgZsZWFzZXMYBiABKARSBmxlYXNlcxIZCghzaGFyZF9pZBgHIAEoBFIHc2hhcmRJZBImCg9sZWFkZXJfc3RvcmVfaWQYCCABKARSDWxlYWRlclN0b3JlSWQSIwoNYXBwbGllZF9pbmRleBgJIAEoBFIMYXBwbGllZEluZGV4IvIECg9LZXlzcGFjZUNvbW1hbmQSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SIQoJdGltZXN0YW1wGAIgASgESAFSCXRpbWVzdGFtcIgBARISCgN0eG4YAyABKAxIAFIDdHhuEhoKB2NvbXBhY3QYBCABKANIAFIHY29tcGFjdBIyCgVncmFudBgFIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VIAFIFZ3JhbnQSGgoFcmVuZXcYBiABKANCAjABSABSBXJlbmV3EhwKBnJldm9rZRgHIAEoA0ICMAFIAFIGcmV2b2tlEjUKBmV4cGlyZRgIIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBmV4cGlyZRIUCgR0cmltGAkgASgESABSBHRyaW0SNAoGY3JlYXRlGAogASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZUgAUgZjcmVhdGUSPQoJY29uZmlndXJlGAsgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VTZXR0aW5nc0gAUgljb25maWd1cmUSLwoEbG9hZBgMIAEoCzIZLm1hdHJpeGt2LnYxLktleXNwYWNlTG9hZEgAUgRsb2FkEhQKBG9wZW4YDSABKAlIAFIEb3BlbhIYCgZkZWxldGUYDiABKAhIAFIGZGVsZXRlEjMKBXB1cmdlGA8gASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIFcHVyZ2VCCAoGYWN0aW9uQgwKCl90aW1lc3RhbXAingEKD0tleXNwYWNlT3V0Y29tZRIYCgdmYWlsdXJlGAEgASgJUgdmYWlsdXJlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhIaCghicmFuY2hlcxgDIAMoCFIIYnJhbmNoZXMSGAoHY2hhbmdlcxgEIAMoBFIHY2hhbmdlcxIfCgt0dGxfc2Vjb25kcxgFIAEoBFIKdHRsU2Vjb25kcyKBAQoQS2V5c3BhY2VTZXR0aW5ncxIkCgtxdW90YV9ieXRlcxgBIAEoBEgAUgpxdW90YUJ5dGVziAEBEiYKDHJldGVudGlvbl9tcxgCIAEoBEgBUgtyZXRlbnRpb25Nc4gBAUIOCgxfcXVvdGFfYnl0ZXNCDwoNX3JldGVudGlvbl9tcyJ+CgxLZXlzcGFjZUxvYWQSFgoGc291cmNlGAEgASgJUgZzb3VyY2USMgoGbGVhc2VzGAIgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZVIGbGVhc2VzEiIKA2t2cxgDIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZVIDa3ZzIt8CCg1LZXlzcGFjZVN0YXRlEjAKBXBoYXNlGAEgASgOMhoubWF0cml4a3YudjEuS2V5c3BhY2VQaGFzZVIFcGhhc2USEgoCaWQYAiABKARCAjABUgJpZBIWCgZzb3VyY2UYAyABKAlSBnNvdXJjZRIfCgtxdW90YV9ieXRlcxgEIAEoBFIKcXVvdGFCeXRlcxIhCgxyZXRlbnRpb25fbXMYBSABKARSC3JldGVudGlvbk1zEhoKCHJldmlzaW9uGAYgASgEUghyZXZpc2lvbhIcCgljb21wYWN0ZWQYByABKARSCWNvbXBhY3RlZBIYCgd0cmltbWVkGAggASgEUgd0cmltbWVkEhYKBmxvYWRlZBgJIAEoBFIGbG9hZGVkEhsKCW9wZW5lZF9hdBgKIAEoBFIIb3BlbmVkQXQSIwoNc2Vzc2lvbl9mbG9vchgLIAEoDFIMc2Vzc2lvbkZsb29yIqABCg5LZXlzcGFjZUNoYW5nZRIQCgNrZXkYASABKAxSA2tleRInCg9jcmVhdGVfcmV2aXNpb24YAiABKARSDmNyZWF0ZVJldmlzaW9uEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SGAoFbGVhc2UYBCABKANCAjABUgVsZWFzZRIfCgt2YWx1ZV9ieXRlcxgFIAEoBFIKdmFsdWVCeXRlcyJgCg1LZXlzcGFjZUxlYXNlEhIKAmlkGAEgASgDQgIwAVICaWQSHwoLdHRsX3NlY29uZHMYAiABKARSCnR0bFNlY29uZHMSGgoIZGVhZGxpbmUYAyABKARSCGRlYWRsaW5lKoEBCg1LZXlzcGFjZVBoYXNlEh4KGktFWVNQQUNFX1BIQVNFX1VOU1BFQ0lGSUVEEAASGgoWS0VZU1BBQ0VfUEhBU0VfTE9BRElORxABEhcKE0tFWVNQQUNFX1BIQVNFX09QRU4QAhIbChdLRVlTUEFDRV9QSEFTRV9ERUxFVElORxADQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
   imports: [MVCC_PROTO, RPC_PROTO, SHARD_PROTO],
 };
