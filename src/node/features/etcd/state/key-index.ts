@@ -158,7 +158,8 @@ export class KeyIndex {
 
   /** The number of the first chunk that does not end before the key, or else of the last one. */
   #findChunk(key: string): number {
-    return search(this.#chunks.length - 1, (at) => lastKeyOf(this.#chunkAt(at)) < key);
+    const chunks = this.#chunks;
+    return search(chunks.length - 1, (at) => lastKeyOf(chunks[at]) < key);
   }
 
   #chunkAt(number: number): Chunk {
@@ -170,8 +171,8 @@ function findKey(changes: readonly Change[], key: string): number {
   return search(changes.length, (at) => changeAt(changes, at).key < key);
 }
 
-function lastKeyOf({ changes }: Chunk): string {
-  return must(changes.at(-1), 'A chunk of the index must not be empty').key;
+function lastKeyOf(chunk: Chunk | undefined): string {
+  return must(chunk?.changes[chunk.changes.length - 1], 'A chunk must exist and have a key').key;
 }
 
 function visibleAt(newest: Change | undefined, position: Position): Change | undefined {
