@@ -1,7 +1,6 @@
 // Builds the request of each operation and converts its response for the application.
 
-import { bytesOf } from '../lib/api/kv/batches.ts';
-import { sessionWeightOf } from '../lib/api/kv/counters.ts';
+import { bytesOf, sessionWeightOf } from '../lib/api/kv/batches.ts';
 import type {
   BatchEntry,
   BatchResult,

@@ -2,7 +2,7 @@
 // and denies a call without a credential. It also removes what would reveal other users' data:
 // shard boundaries are keys, and whoever knows a session id can interfere with its writes.
 
-import { describeKey, describeKeyRange, leaseOf } from '../../lib/api/kv/batches.ts';
+import { describeKey, describeKeyRange, kindOf, leaseOf } from '../../lib/api/kv/batches.ts';
 import type { BatchEntry, ScanRequest } from '../../lib/api/kv/kv-types.ts';
 import { type LeaseId, withoutSecret } from '../../lib/api/kv/lease-id.ts';
 import type { WatchRequest } from '../../lib/api/kv/watch-types.ts';
@@ -133,9 +133,7 @@ function authenticate(action: string, { credential }: KvContext): Call {
 
 function checkBatch(call: Call, writes: readonly BatchEntry[]): void {
   for (const write of writes) {
-    checkKey(call, { access: write.type === 'check' ? 'read' : 'write', key: write.key });
-    // Its result is the value.
-    if (write.type === 'increment') checkRead(call, write.key);
+    for (const access of kindOf(write).access) checkKey(call, { access, key: write.key });
   }
   // The servers have rejected a batch with more than one lease.
   const lease = leaseOf(writes);

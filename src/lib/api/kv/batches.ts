@@ -15,6 +15,71 @@ import { isSameLease, type LeaseId } from './lease-id.ts';
 export const BATCH_WRITES_MAX = 1024;
 const KEY_BYTES_SHOWN = 64;
 
+/** What a type of entry needs and costs. A type without its row in `KINDS` does not compile. */
+interface EntryKind<Entry> {
+  /** The permissions that the caller needs on the key. */
+  readonly access: readonly ('read' | 'write')[];
+  readonly writesValue: boolean;
+  /** What its result adds to the weight of the batch in a session, where a write weighs 1. */
+  readonly resultWeight: number;
+  /** The size without the key. */
+  bytes(entry: Entry): number;
+  /** Names the cluster version that it needs. Undefined if every version applies it. */
+  feature(entry: Entry): EntryFeature | undefined;
+}
+
+/** Features of the version gate, from the highest cluster version to the lowest. */
+const FEATURES = ['update', 'lifetime', 'check'] as const;
+
+type EntryFeature = (typeof FEATURES)[number];
+
+const WRITE = { access: ['write'], writesValue: true, resultWeight: 0 } as const;
+
+const KINDS: { readonly [Entry in BatchEntry as Entry['type']]: EntryKind<Entry> } = {
+  put: {
+    ...WRITE,
+    bytes: ({ value, lease }) => value.length + (lease?.name.length ?? 0),
+    feature: ({ ttlMs, lease, keepTtl }) => {
+      if (keepTtl === true) return 'update';
+      return ttlMs === undefined && lease === undefined ? undefined : 'lifetime';
+    },
+  },
+  delete: { ...WRITE, writesValue: false, bytes: () => 0, feature: () => undefined },
+  check: { ...WRITE, access: ['read'], writesValue: false, bytes: () => 0, feature: () => 'check' },
+  touch: { ...WRITE, bytes: ({ padding = 0 }) => padding, feature: () => 'update' },
+  increment: {
+    // Its result is the value.
+    access: ['write', 'read'],
+    writesValue: true,
+    resultWeight: 1 / 4,
+    bytes: () => 0,
+    feature: () => 'update',
+  },
+};
+
+export function kindOf({ type }: BatchEntry): EntryKind<BatchEntry> {
+  return KINDS[type];
+}
+
+/** Total size of the keys, values and lease names. */
+export function bytesOf(writes: readonly BatchEntry[]): number {
+  return writes.reduce((sum, write) => sum + write.key.length + kindOf(write).bytes(write), 0);
+}
+
+export function writesValue(write: BatchEntry): boolean {
+  return kindOf(write).writesValue;
+}
+
+/** A batch with large results counts as several writes of a session. */
+export function sessionWeightOf(writes: readonly BatchEntry[]): number {
+  return Math.floor(writes.reduce((sum, write) => sum + kindOf(write).resultWeight, 1));
+}
+
+/** The feature with the highest cluster version that any of the entries needs. */
+export function featureOf(writes: readonly BatchEntry[]): EntryFeature | undefined {
+  return FEATURES.find((name) => writes.some((write) => kindOf(write).feature(write) === name));
+}
+
 /** The first key that occurs twice. */
 export function repeatedKey(writes: readonly Pick<BatchEntry, 'key'>[]): Uint8Array | undefined {
   const seen = new BytesMap<true>();
@@ -51,29 +116,10 @@ export function onlyResult({ applied, results }: BatchResult): WriteResult {
   return { applied, existed: only.existed, version: only.version };
 }
 
-/** Total size of the keys, values and lease names. */
-export function bytesOf(writes: readonly BatchEntry[]): number {
-  return writes.reduce((sum, write) => {
-    if (write.type === 'touch') return sum + write.key.length + (write.padding ?? 0);
-    if (write.type !== 'put') return sum + write.key.length;
-    return sum + write.key.length + write.value.length + (write.lease?.name.length ?? 0);
-  }, 0);
-}
-
-/** Whether the entry is a put with a TTL or a lease. */
-export function hasLifetime(write: BatchEntry): boolean {
-  return write.type === 'put' && (write.ttlMs !== undefined || write.lease !== undefined);
-}
-
 /** Whether the entry's effect depends on what the key holds: its value, or its lifetime. */
 export function isUpdate(write: BatchEntry): boolean {
   if (write.type === 'put') return write.keepTtl === true;
   return write.type === 'increment' || write.type === 'touch';
-}
-
-/** Whether the entry stores a value. */
-export function writesValue({ type }: BatchEntry): boolean {
-  return type !== 'delete' && type !== 'check';
 }
 
 /** A batch entry, or whatever stands for one. */

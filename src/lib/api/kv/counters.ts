@@ -45,11 +45,6 @@ export function onlyIncrement({ results }: BatchResult): IncrementResult {
   return { value: only.value, existed: only.existed, version: only.version };
 }
 
-/** Increments have large results, so a batch of them counts as several writes of a session. */
-export function sessionWeightOf(writes: readonly BatchEntry[]): number {
-  return 1 + Math.floor(writes.filter(({ type }) => type === 'increment').length / 4);
-}
-
 /** A client chooses its stamps, and a repeated one gets the result of the first request. */
 function reusedStamp(): MatrixError {
   return invalid('The session and sequence number were already used for another request');

@@ -1,7 +1,13 @@
 // Implements `KvService` on the node that a client has called, by sending operations to leaders.
 
-import { bytesOf, hasLifetime, isUpdate, onlyResult } from '../../../lib/api/kv/batches.ts';
-import { checkIncrements, sessionWeightOf } from '../../../lib/api/kv/counters.ts';
+import {
+  bytesOf,
+  featureOf,
+  isUpdate,
+  onlyResult,
+  sessionWeightOf,
+} from '../../../lib/api/kv/batches.ts';
+import { checkIncrements } from '../../../lib/api/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -46,7 +52,7 @@ import { LockResolver } from './transactions/lock-resolver.ts';
 import { PriorityClock } from './transactions/priority-clock.ts';
 import { TRANSACT, type Unaddressed } from './transactions/transact-operation.ts';
 import type { TransactionContext } from './transactions/transaction-context.ts';
-import { FEATURES } from './version-gate.ts';
+import { FEATURES, type Feature } from './version-gate.ts';
 import { Watches } from './watch/watches.ts';
 
 export interface KvRouterOptions extends VersionGateOptions {
@@ -59,6 +65,19 @@ export interface KvRouterOptions extends VersionGateOptions {
 }
 
 const SMALL_REQUEST_BYTES = 1024;
+
+/** The calls that every cluster version serves, and those that check the version themselves. */
+type UngatedCall = 'get' | 'put' | 'delete' | 'scan' | 'count' | 'batch' | 'deleteRange';
+
+/** The feature, and so the cluster version, that each other call waits for. */
+const GATES = {
+  grant: 'lifetime',
+  renew: 'lifetime',
+  revoke: 'lifetime',
+  listLeases: 'inspection',
+  showLease: 'inspection',
+  watch: 'watch',
+} as const satisfies Record<Exclude<keyof KvService, UngatedCall>, Feature>;
 
 export class KvRouter implements KvService, PlaceService {
   /** For the local leaders, which finish transactions and end leases. */
@@ -119,7 +138,7 @@ export class KvRouter implements KvService, PlaceService {
     const router = this.#router;
     const { budget } = context;
     const read = () => router.admit(() => router.attempts(GET, { key, budget }, context).run());
-    return budget?.run(read, context) ?? read();
+    return withinBudget(context, read);
   }
 
   put(request: PutRequest, context: CallContext): Promise<WriteResult> {
@@ -148,39 +167,36 @@ export class KvRouter implements KvService, PlaceService {
         : this.#router.attempts(BATCH, { type: 'batch', writes, session: stamp }, call);
     const write = (): Promise<BatchResult> =>
       this.#router.write(attemptsWith, call, sessionWeightOf(writes));
-    if (writes.some(isUpdate)) {
-      const written = this.#router.admit(() => this.#gate.run('update', call, write));
-      return written.then((result) => checkIncrements(writes, result));
-    }
-    if (writes.some(hasLifetime))
-      return this.#router.admit(() => this.#gate.run('lifetime', call, write));
-    const hasCheck = writes.some(({ type }) => type === 'check');
-    return this.#router.admit(() => (hasCheck ? this.#gate.run('check', call, write) : write()));
+    const feature = featureOf(writes);
+    const written = feature ? this.#gated(feature, call, write) : this.#router.admit(write);
+    return writes.some(isUpdate) ? written.then((all) => checkIncrements(writes, all)) : written;
   }
 
   grant(request: GrantRequest, context: CallContext): Promise<Lease> {
-    return this.#leaseCall(context, () => this.leases.grant(request, context));
+    return this.#gated(GATES.grant, context, () => this.leases.grant(request, context));
   }
 
   renew(id: LeaseId, context: CallContext): Promise<Lease> {
-    return this.#leaseCall(context, () => this.leases.renew(id, context));
+    return this.#gated(GATES.renew, context, () => this.leases.renew(id, context));
   }
 
   revoke(id: LeaseId, context: KvContext): Promise<void> {
-    return this.#leaseCall(context, () => this.leases.revoke(id, context));
+    return this.#gated(GATES.revoke, context, () => this.leases.revoke(id, context));
   }
 
   listLeases(request: ListLeasesRequest, context: CallContext): Promise<LeasePage> {
-    return this.#inspect(context, () => this.#inspector.list(request, context));
+    const list = () => this.#inspector.list(request, context);
+    return withinBudget(context, () => this.#gated(GATES.listLeases, context, list));
   }
 
   showLease(id: LeaseId, context: KvContext): Promise<LeaseKeys> {
-    return this.#inspect(context, () => this.#inspector.show(id, context));
+    const show = () => this.#inspector.show(id, context);
+    return withinBudget(context, () => this.#gated(GATES.showLease, context, show));
   }
 
   /** Bypasses the limit on requests in flight, because the servers limit watchers separately. */
   watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
-    return this.#gate.run('watch', context, () => this.#watches.poll(request, context));
+    return this.#gate.run(GATES.watch, context, () => this.#watches.poll(request, context));
   }
 
   /** Ends all watches. */
@@ -190,7 +206,7 @@ export class KvRouter implements KvService, PlaceService {
 
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
     const read = () => this.#router.admit(() => this.#ranges.scan(request, context));
-    return context.budget?.run(read, context) ?? read();
+    return withinBudget(context, read);
   }
 
   count(range: KeyRange, context: CallContext): Promise<CountResult> {
@@ -238,13 +254,8 @@ export class KvRouter implements KvService, PlaceService {
     return new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call, prune });
   }
 
-  #leaseCall<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {
-    return this.#router.admit(() => this.#gate.run('lifetime', context, call));
-  }
-
-  #inspect<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {
-    const read = () => this.#router.admit(() => this.#gate.run('inspection', context, call));
-    return context.budget?.run(read, context) ?? read();
+  #gated<Value>(feature: Feature, context: CallContext, run: () => Promise<Value>): Promise<Value> {
+    return this.#router.admit(() => this.#gate.run(feature, context, run));
   }
 
   #delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
@@ -254,6 +265,10 @@ export class KvRouter implements KvService, PlaceService {
       context,
     );
   }
+}
+
+function withinBudget<Result>(context: CallContext, read: () => Promise<Result>): Promise<Result> {
+  return context.budget?.run(read, context) ?? read();
 }
 
 /** Small requests are limited only by their number, which saves them the copy. */

@@ -13,3 +13,5 @@ export const FEATURES = {
   update: { subject: 'An increment, a touch or keeping a TTL', version: UPDATE_VERSION },
   inspection: { subject: 'Listing or showing leases', version: UPDATE_VERSION },
 } as const;
+
+export type Feature = keyof typeof FEATURES;

@@ -1,6 +1,6 @@
 // The shard operations on plain keys.
 
-import { hasLifetime, isUpdate } from '../../../../lib/api/kv/batches.ts';
+import { featureOf } from '../../../../lib/api/kv/batches.ts';
 import type {
   BatchResult,
   CountResult,
@@ -97,7 +97,8 @@ export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, Bat
   decodeRequest: (batch, { message }) => {
     const writes = fromBatchRequest(batch);
     for (const { key } of writes) checkedKey(key);
-    if (writes.some(hasLifetime) || writes.some(isUpdate)) {
+    const feature = featureOf(writes);
+    if (feature !== undefined && feature !== 'check') {
       throw new MatrixError('INVALID_ARGUMENT', 'A TTL, lease or update needs `transact`');
     }
     return { type: 'batch', session: fromSession(message.session), writes };
