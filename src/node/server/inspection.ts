@@ -19,62 +19,57 @@ import type {
 } from '../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { isTicket, queuePrefix, TICKET_VALUE_BYTES_MAX } from '../../lib/wire/lock-tickets.ts';
 import type { KvContext, KvService, LiveLease } from '../features/kv/kv-service.ts';
-import {
-  checkBound,
-  checkKey,
-  checkScanLimit,
-  SCAN_LIMIT_DEFAULT,
-  SCAN_LIMIT_MAX,
-} from './limits.ts';
+import { checkBound, checkKey, pageLimit, SCAN_LIMIT_MAX } from './limits.ts';
 
-export class Inspection {
-  readonly #kv: KvService;
+export async function listLeases(
+  kv: KvService,
+  request: ListLeasesRequest,
+  context: KvContext,
+): Promise<ListLeasesResponse> {
+  const { prefix, cursor } = request;
+  checkBound(prefix);
+  const limit = pageLimit(request.limit);
+  const from = cursor === undefined ? undefined : parseCursor(cursor, prefix);
+  const { leases, next } = await kv.listLeases({ prefix, from, limit }, context);
+  return { leases: leases.map(statusOf), next: next && formatCursor(next) };
+}
 
-  constructor(kv: KvService) {
-    this.#kv = kv;
-  }
+export async function showLease(
+  kv: KvService,
+  { lease }: ShowLeaseRequest,
+  context: KvContext,
+): Promise<{ lease: LeaseStatus; keys: Uint8Array[] }> {
+  const found = await kv.showLease(parseLeaseId(lease), context);
+  return { lease: statusOf(found), keys: [...found.keys] };
+}
 
-  async listLeases(request: ListLeasesRequest, context: KvContext): Promise<ListLeasesResponse> {
-    const { prefix, cursor } = request;
-    const limit = request.limit === 0 ? SCAN_LIMIT_DEFAULT : request.limit;
-    checkBound(prefix);
-    checkScanLimit(limit);
-    const from = cursor === undefined ? undefined : parseCursor(cursor, prefix);
-    const { leases, next } = await this.#kv.listLeases({ prefix, from, limit }, context);
-    return { leases: leases.map(statusOf), next: next && formatCursor(next) };
-  }
+/** Reads the holder last, so that a waiter that takes the lock meanwhile is not missed. */
+export async function showLock(
+  kv: KvService,
+  { name }: ShowLockRequest,
+  context: KvContext,
+): Promise<ShowLockResponse> {
+  checkKey(name);
+  const queue = await readQueue(kv, name, context);
+  const key = await kv.get(name, context);
+  if (!key.found) return { ...queue, holder: undefined };
+  const holder = { value: key.value, fencingToken: key.version, leased: key.isLeased === true };
+  return { ...queue, holder };
+}
 
-  async showLease(
-    { lease }: ShowLeaseRequest,
-    context: KvContext,
-  ): Promise<{ lease: LeaseStatus; keys: Uint8Array[] }> {
-    const found = await this.#kv.showLease(parseLeaseId(lease), context);
-    return { lease: statusOf(found), keys: [...found.keys] };
-  }
-
-  /** Reads the holder last, so that a waiter that takes the lock meanwhile is not missed. */
-  async showLock({ name }: ShowLockRequest, context: KvContext): Promise<ShowLockResponse> {
-    checkKey(name);
-    const queue = await this.#readQueue(name, context);
-    const key = await this.#kv.get(name, context);
-    if (!key.found) return { ...queue, holder: undefined };
-    const holder = { value: key.value, fencingToken: key.version, leased: key.isLeased === true };
-    return { ...queue, holder };
-  }
-
-  /** Copies the values, because the memory budget stops counting the page at the next read. */
-  async #readQueue(
-    name: Uint8Array,
-    context: KvContext,
-  ): Promise<Omit<ShowLockResponse, 'holder'>> {
-    const start = queuePrefix(name);
-    const scan = { start, end: prefixEnd(start), reverse: false, keysOnly: false };
-    const { items, next } = await this.#kv.scan({ ...scan, limit: SCAN_LIMIT_MAX }, context);
-    const waiters = items
-      .filter((item) => isTicket(start, item))
-      .map(({ value }) => ({ value: Uint8Array.from(value.subarray(0, TICKET_VALUE_BYTES_MAX)) }));
-    return { waiters, hasMoreWaiters: next !== undefined };
-  }
+/** Copies the values, because the memory budget stops counting the page at the next read. */
+async function readQueue(
+  kv: KvService,
+  name: Uint8Array,
+  context: KvContext,
+): Promise<Omit<ShowLockResponse, 'holder'>> {
+  const start = queuePrefix(name);
+  const scan = { start, end: prefixEnd(start), reverse: false, keysOnly: false };
+  const { items, next } = await kv.scan({ ...scan, limit: SCAN_LIMIT_MAX }, context);
+  const waiters = items
+    .filter((item) => isTicket(start, item))
+    .map(({ value }) => ({ value: Uint8Array.from(value.subarray(0, TICKET_VALUE_BYTES_MAX)) }));
+  return { waiters, hasMoreWaiters: next !== undefined };
 }
 
 function statusOf({ id, ttlMs, remainingMs, hasSecret }: LiveLease): LeaseStatus {

@@ -21,7 +21,7 @@ import type { BatchEntry, Lifetime } from '../../lib/api/kv/kv-types.ts';
 import { isSameLease } from '../../lib/api/kv/lease-id.ts';
 import type { WatchRequest } from '../../lib/api/kv/watch-types.ts';
 import { assert } from '../../lib/kernel/assert.ts';
-import { isEmptyRange } from '../../lib/kernel/bytes.ts';
+import { isEmptyRange, type KeyRange } from '../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
 import type { GrantRequest } from '../features/kv/kv-service.ts';
 
@@ -175,6 +175,12 @@ export function checkBound(bound: Uint8Array): void {
   if (bound.length > KEY_BYTES_MAX + 1) throw tooLarge('Bound', bound.length, KEY_BYTES_MAX + 1);
 }
 
+export function checkedRange<Range extends KeyRange>(range: Range): Range {
+  checkBound(range.start);
+  checkBound(range.end);
+  return range;
+}
+
 export function checkValue(value: Uint8Array, limits: ServerLimits): void {
   if (value.length > limits.valueBytesMax) {
     throw tooLarge('Value', value.length, limits.valueBytesMax);
@@ -218,6 +224,13 @@ export function checkScanLimit(limit: number): void {
   }
 }
 
+/** In protobuf, a limit of 0 means the default. */
+export function pageLimit(limit: number): number {
+  if (limit === 0) return SCAN_LIMIT_DEFAULT;
+  checkScanLimit(limit);
+  return limit;
+}
+
 export function checkLifetime({ ttlMs, lease, keepTtl }: Lifetime): void {
   if (keepTtl === true && (ttlMs !== undefined || lease !== undefined))
     throw invalid('A put that keeps its TTL or lease cannot set a new one');
@@ -232,9 +245,7 @@ export function checkGrant({ name, ttlMs }: GrantRequest): void {
 }
 
 export function checkWatch(request: Omit<WatchRequest, 'waitMs'>): void {
-  const { start, end, token = '' } = request;
-  checkBound(start);
-  checkBound(end);
+  const { token = '' } = checkedRange(request);
   if (isEmptyRange(request)) throw invalid('The range to watch is empty: start must be before end');
   // An unset variable must not start a new watch, which would skip changes.
   if (request.token === '') throw invalid('Watch token is empty: omit it to start a new watch');

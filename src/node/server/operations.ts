@@ -1,32 +1,214 @@
-// The key-value operations of the public APIs. The request metrics, the unary gRPC calls and the
-// client streams all follow from this table. Each name is a method of `GrpcKv` and of kv.proto.
+// The key-value operations of the public APIs, on the messages of kv.proto. The unary gRPC calls,
+// the client streams, the permissions of the HTTP routes and the request metrics follow from this
+// table. A method of kv.proto without its row does not compile.
+
+import { onlyResult } from '../../lib/api/kv/batches.ts';
+import { onlyIncrement } from '../../lib/api/kv/counters.ts';
+import type { BatchEntry, BatchResult } from '../../lib/api/kv/kv-types.ts';
+import { formatLeaseId, parseLeaseId } from '../../lib/api/kv/lease-id.ts';
+import type { Requirement } from '../../lib/auth/policy.ts';
+import { KV, type ScanItemInit } from '../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import type {
+  OperationAnswerInit,
+  Operation as OperationMessage,
+} from '../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
+import {
+  fromBatchWrite,
+  fromIncrementRequest,
+  fromPutRequest,
+  fromTouchRequest,
+  fromWriteRequest,
+  toGetResponse,
+  toScanResponse,
+} from '../../lib/wire/protobuf/kv-codec.ts';
+import type { KvContext, KvService, Lease } from '../features/kv/kv-service.ts';
+import { listLeases, showLease, showLock } from './inspection.ts';
+import {
+  BATCH_WRITE_BYTES,
+  checkBatch,
+  checkedRange,
+  checkGrant,
+  checkKey,
+  checkLifetime,
+  checkValue,
+  pageLimit,
+  type ServerLimits,
+} from './limits.ts';
 
 /** Watches are not among them, because their duration says nothing about the node's latency. */
-const ACCESS = {
-  get: 'read',
-  put: 'write',
-  delete: 'write',
-  increment: 'write',
-  touch: 'write',
-  batch: 'write',
-  scan: 'read',
-  count: 'read',
-  grant: 'write',
-  renew: 'write',
-  revoke: 'write',
-  listLeases: 'read',
-  showLease: 'read',
-  showLock: 'read',
-} as const;
+export type KvOperation = Exclude<keyof typeof KV.methods, 'watch'>;
 
-export type KvOperation = keyof typeof ACCESS;
+/** Only the client streams have `deleteRange`, which counts as a `batch` in the metrics. */
+export type StreamOperation = KvOperation | 'deleteRange';
+
+export interface Backend {
+  /** Behind `authorizedKv`, which checks the permissions on the keys. */
+  readonly kv: KvService;
+  readonly limits: ServerLimits;
+}
+
+export interface Operation<Request = unknown, Response = object> {
+  readonly isWrite: boolean;
+  /** With `--auth`, a caller needs this on some key before a server reads its request. */
+  readonly permission: Requirement;
+  /** Validates the request, and may throw synchronously. */
+  run(backend: Backend, request: Request, context: KvContext): Promise<Response>;
+  /** The approximate size of the response beyond `RESPONSE_BYTES`, for the memory budget. */
+  responseBytes(response: Response): number;
+}
+
+type Table = {
+  readonly [Name in StreamOperation]: Operation<
+    Extract<OperationMessage['request'], { case: Name }>['value'],
+    Extract<OperationAnswerInit['result'], { case: Name }>['value']
+  >;
+};
+
+/** The approximate size of a response, or of an item in it, without keys and values. */
+export const RESPONSE_BYTES = 16;
+
+const READ = { isWrite: false, permission: 'read' } as const;
+const WRITE = { isWrite: true, permission: 'write' } as const;
+const SMALL_RESPONSE = { responseBytes: () => 0 };
+
+export const OPERATIONS: Table = {
+  get: {
+    ...READ,
+    run({ kv }, { key }, context) {
+      checkKey(key);
+      return kv.get(key, context).then(toGetResponse);
+    },
+    responseBytes: ({ value }) => value?.length ?? 0,
+  },
+  put: {
+    ...WRITE,
+    ...SMALL_RESPONSE,
+    run({ kv, limits }, request, context) {
+      checkKey(request.key);
+      checkValue(request.value, limits);
+      const put = fromPutRequest(request);
+      checkLifetime(put);
+      return kv.put(put, context);
+    },
+  },
+  delete: {
+    ...WRITE,
+    ...SMALL_RESPONSE,
+    run({ kv }, request, context) {
+      checkKey(request.key);
+      return kv.delete(fromWriteRequest(request), context);
+    },
+  },
+  increment: {
+    ...WRITE,
+    ...SMALL_RESPONSE,
+    run: (backend, request, context) =>
+      runUpdate(backend, fromIncrementRequest(request), context).then(onlyIncrement),
+  },
+  touch: {
+    ...WRITE,
+    ...SMALL_RESPONSE,
+    run: (backend, request, context) =>
+      runUpdate(backend, fromTouchRequest(request), context).then(onlyResult),
+  },
+  batch: {
+    isWrite: true,
+    permission: 'read-or-write',
+    run: (backend, { writes }, context) => runBatch(backend, writes.map(fromBatchWrite), context),
+    responseBytes: ({ results }) => RESPONSE_BYTES * (results?.length ?? 0),
+  },
+  scan: {
+    ...READ,
+    run({ kv }, request, context) {
+      const { start, end, reverse, keysOnly } = checkedRange(request);
+      const scan = { start, end, limit: pageLimit(request.limit), reverse, keysOnly };
+      return kv.scan(scan, context).then(toScanResponse);
+    },
+    responseBytes: ({ items }) => itemBytes(items),
+  },
+  count: {
+    ...READ,
+    ...SMALL_RESPONSE,
+    run: ({ kv }, range, context) => kv.count(checkedRange(range), context),
+  },
+  deleteRange: {
+    ...WRITE,
+    ...SMALL_RESPONSE,
+    run: ({ kv }, range, context) => kv.deleteRange(checkedRange(range), context),
+  },
+  grant: {
+    ...WRITE,
+    run({ kv }, request, context) {
+      checkGrant(request);
+      return kv.grant(request, context).then(toLeaseResponse);
+    },
+    responseBytes: ({ lease }) => lease?.length ?? 0,
+  },
+  renew: {
+    ...WRITE,
+    ...SMALL_RESPONSE,
+    run: ({ kv }, { lease }, context) =>
+      kv.renew(parseLeaseId(lease), context).then(({ ttlMs }) => ({ ttlMs })),
+  },
+  revoke: {
+    ...WRITE,
+    ...SMALL_RESPONSE,
+    run: ({ kv }, { lease }, context) => kv.revoke(parseLeaseId(lease), context).then(() => ({})),
+  },
+  listLeases: {
+    isWrite: false,
+    permission: 'write',
+    run: ({ kv }, request, context) => listLeases(kv, request, context),
+    responseBytes: (response) => KV.methods.listLeases.response.encode(response).length,
+  },
+  showLease: {
+    isWrite: false,
+    permission: 'write',
+    run: ({ kv }, request, context) => showLease(kv, request, context),
+    responseBytes: (response) => KV.methods.showLease.response.encode(response).length,
+  },
+  showLock: {
+    ...READ,
+    run: ({ kv }, request, context) => showLock(kv, request, context),
+    responseBytes: (response) => KV.methods.showLock.response.encode(response).length,
+  },
+};
 
 // The keys of the table are its operations.
-export const OPERATIONS = Object.keys(ACCESS) as readonly KvOperation[];
+export const KV_OPERATIONS = Object.keys(OPERATIONS).filter(
+  (name) => name !== 'deleteRange',
+) as readonly KvOperation[];
 
 export function mapOperations<Value>(
-  create: (name: KvOperation, isWrite: boolean) => Value,
+  create: (name: KvOperation) => Value,
 ): Record<KvOperation, Value> {
-  const entries = OPERATIONS.map((name) => [name, create(name, ACCESS[name] === 'write')]);
+  const entries = KV_OPERATIONS.map((name) => [name, create(name)]);
   return Object.fromEntries(entries);
+}
+
+export function runBatch(
+  { kv, limits }: Backend,
+  writes: readonly BatchEntry[],
+  context: KvContext,
+): Promise<BatchResult> {
+  checkBatch(writes, limits);
+  context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);
+  return kv.batch(writes, context);
+}
+
+/** An increment or a touch is a batch of one. */
+export function runUpdate({ kv, limits }: Backend, write: BatchEntry, context: KvContext) {
+  checkBatch([write], limits);
+  return kv.batch([write], context);
+}
+
+export function toLeaseResponse({ id, ttlMs }: Lease): { lease: string; ttlMs: number } {
+  return { lease: formatLeaseId(id), ttlMs };
+}
+
+export function itemBytes(items: readonly Pick<ScanItemInit, 'key' | 'value'>[] = []): number {
+  return items.reduce(
+    (sum, { key, value }) => sum + RESPONSE_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
+    0,
+  );
 }

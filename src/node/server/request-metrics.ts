@@ -6,7 +6,7 @@ import { countInBucket, doubling } from '../../lib/kernel/buckets.ts';
 import type { ErrorCode } from '../../lib/kernel/errors.ts';
 import type { Metrics, Series } from '../../lib/kernel/observer.ts';
 import type { RequestTotals } from './admin/admin-service.ts';
-import { type KvOperation, mapOperations } from './operations.ts';
+import { type KvOperation, mapOperations, OPERATIONS } from './operations.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
 /** From 62.5 µs to 33 s. */
@@ -60,8 +60,8 @@ export class RequestMetrics {
 
   #metersOf(protocol: Protocol): Meters {
     const metrics = this.#metrics;
-    const meter = (operation: KvOperation, isWrite: boolean): RequestMeter => {
-      const totals = isWrite ? this.#writes : this.#reads;
+    const meter = (operation: KvOperation): RequestMeter => {
+      const totals = OPERATIONS[operation].isWrite ? this.#writes : this.#reads;
       return new RequestMeter({ metrics, labels: { protocol, operation }, totals });
     };
     return {

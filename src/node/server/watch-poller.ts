@@ -1,9 +1,10 @@
-// Runs one poll of a watch for any protocol, and counts its events.
+// Validates and runs one poll of a watch for any protocol, and counts its events.
 
 import type { WatchRequest, WatchResult } from '../../lib/api/kv/watch-types.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Metrics, Series } from '../../lib/kernel/observer.ts';
 import type { KvContext, KvService } from '../features/kv/kv-service.ts';
+import { checkWatch } from './limits.ts';
 
 export class WatchPoller {
   readonly #kv: Pick<KvService, 'watch'>;
@@ -19,6 +20,7 @@ export class WatchPoller {
     const { signal } = context;
     let result: WatchResult;
     try {
+      checkWatch(request);
       result = await this.#kv.watch(request, context);
     } catch (error) {
       throw signal?.aborted === true && error instanceof MatrixError ? abortReason(signal) : error;

@@ -40,7 +40,6 @@ import { AuthReports } from '../server/auth/auth-reports.ts';
 import { PolicyAdmin } from '../server/auth/policy-admin.ts';
 import { PolicyCache } from '../server/auth/policy-cache.ts';
 import { ClientStream, type ClientStreamOptions } from '../server/grpc/client-stream.ts';
-import { GrpcKv } from '../server/grpc/grpc-kv.ts';
 import { serverLimits } from '../server/limits.ts';
 import { RequestMetrics } from '../server/request-metrics.ts';
 import { DataRole } from './data-role.ts';
@@ -465,7 +464,7 @@ export class Node {
       observer,
       limits,
       clusterId: this.#config.clusterId,
-      kv: new GrpcKv({ kv: this.kv, access: this.access, clock, limits }),
+      kv: this.kv,
       access: this.access,
       places: this.kv,
       admission: this.admission,

@@ -54,6 +54,8 @@ export interface PutFields extends WriteFields, Lifetime {
   readonly value: Uint8Array;
 }
 
+type PutCase = 'put' | 'expiringPut' | 'keepingPut';
+
 /** Higher than the limit of any API, so only a faulty peer exceeds it. */
 const SCAN_LIMIT_CEILING = 100_000;
 
@@ -73,13 +75,13 @@ export function toPutRequest(write: PutFields): PutRequestInit {
 }
 
 /** An older node rejects a case that it does not know, but would ignore the fields of a `put`. */
-export function putCaseOf({
-  ttlMs,
-  lease,
-  keepTtl,
-}: Lifetime): 'put' | 'expiringPut' | 'keepingPut' {
+export function putCaseOf({ ttlMs, lease, keepTtl }: Lifetime): PutCase {
   if (keepTtl === true) return 'keepingPut';
   return ttlMs === undefined && lease === undefined ? 'put' : 'expiringPut';
+}
+
+export function isPutCase(name: string | undefined): name is PutCase {
+  return name === 'put' || name === 'expiringPut' || name === 'keepingPut';
 }
 
 export function toDeleteRequest({ key, precondition }: WriteFields): DeleteRequestInit {

@@ -8,38 +8,33 @@ import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Place } from '../../../lib/kernel/place.ts';
-import {
-  ListLeasesResponse,
-  type ScanItemInit,
-  ShowLeaseResponse,
-  ShowLockResponse,
-} from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
   OperateResponseInit,
   Operation,
   OperationAnswerInit,
 } from '../../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import { toErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
-import { fromSession } from '../../../lib/wire/protobuf/kv-codec.ts';
+import { fromSession, isPutCase } from '../../../lib/wire/protobuf/kv-codec.ts';
 import type { OperationSlice, ReadOperation } from '../../../lib/wire/protobuf/operation-slices.ts';
 import { toWatchResponse } from '../../../lib/wire/protobuf/watch-codec.ts';
 import type { ClientLink, LinkEvents } from '../../../lib/wire/streams/link.ts';
 import { ResponseQueue } from '../../../lib/wire/streams/response-queue.ts';
 import type { PlaceService } from '../../core/routing/router.ts';
-import type { KvContext } from '../../features/kv/kv-service.ts';
+import type { KvContext, KvService } from '../../features/kv/kv-service.ts';
 import type { Admission, Ticket } from '../admission.ts';
-import { authorizedPlaces } from '../authorized-kv.ts';
+import { authorizedKv, authorizedPlaces } from '../authorized-kv.ts';
 import { toFailure } from '../failure.ts';
-import { checkBound, type ServerLimits } from '../limits.ts';
-import type { KvOperation } from '../operations.ts';
+import { checkedRange, type ServerLimits } from '../limits.ts';
 import {
-  codeOfResult,
-  type Meters,
-  type RequestCode,
-  type RequestMetrics,
-} from '../request-metrics.ts';
+  type Backend,
+  itemBytes,
+  OPERATIONS,
+  RESPONSE_BYTES,
+  type StreamOperation,
+  type Operation as TableRow,
+} from '../operations.ts';
+import { codeOfResult, type Meters, type RequestMetrics } from '../request-metrics.ts';
 import { WatchPoller } from '../watch-poller.ts';
-import { callKv, type GrpcKv } from './grpc-kv.ts';
 import { OperationFeed } from './operation-feed.ts';
 import { StreamAccount } from './stream-account.ts';
 import { StreamIntake } from './stream-intake.ts';
@@ -47,7 +42,7 @@ import { StreamPolls } from './stream-polls.ts';
 
 export interface ClientStreamOptions {
   readonly clusterId: string;
-  readonly kv: GrpcKv;
+  readonly kv: KvService;
   readonly places: PlaceService;
   readonly access: AccessControl;
   readonly admission: Admission;
@@ -62,24 +57,18 @@ export interface ClientStreamOptions {
  */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 const FRAME_BYTES = 1024 * 1024;
-const RESPONSE_BYTES = 16;
 /** The heap size of a queued error. A request of two bytes can cause one. */
 const ERROR_BYTES = 512;
 
 type Request = Operation['request'];
 type Result = NonNullable<OperationAnswerInit['result']>;
 
-interface Completion {
-  readonly code: RequestCode;
-  readonly startedAt: number;
-  readonly sentBytes: number;
-}
-
 export class ClientStream implements LinkEvents<Uint8Array> {
   readonly intake: StreamIntake;
   readonly #options: ClientStreamOptions;
   readonly #link: ClientLink<OperateResponseInit>;
   readonly #connection: ClientConnection;
+  readonly #backend: Backend;
   readonly #places: PlaceService;
   readonly #feed: OperationFeed;
   readonly #account: StreamAccount;
@@ -109,6 +98,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#connection = options.access.connect(link.socket);
     this.#credential = this.#connection.credentialOf(link.authorization);
     this.#checkPermissions();
+    this.#backend = { kv: authorizedKv(options), limits: options.limits };
     this.#places = authorizedPlaces(options.places, options.access);
     this.#meters = options.requests.of(link.isGrpc === true ? 'grpc' : 'native');
     this.#feed = new OperationFeed({
@@ -127,11 +117,15 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     // first.
     this.#responses.hold();
     this.#polls = new StreamPolls({
-      poller: new WatchPoller(options.kv, options.observer.metrics),
+      poller: new WatchPoller(this.#backend.kv, options.observer.metrics),
       credential: () => this.#credential,
       respond: (id, found) => {
-        const result = { case: 'poll', value: toWatchResponse(found) } as const;
-        this.#respond({ id }, result, responseBytes(result));
+        const value = toWatchResponse(found);
+        this.#respond(
+          { id },
+          { case: 'poll', value },
+          itemBytes(found.events) + found.token.length,
+        );
       },
       fail: (id, error) => {
         if (this.#isClosed && error instanceof MatrixError) return;
@@ -242,37 +236,34 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 
   #take(operation: ReadOperation, startedAt: number): void {
     const { clock, observer } = this.#options;
-    const { request } = operation;
+    const { request, bytes: receivedBytes } = operation;
     // It needs no ticket, because it must work on an overloaded node.
     if (request.case === 'cancelPoll') {
       this.#polls.cancel(request.value.id);
       return;
     }
+    const name = operationOf(request);
+    const row: TableRow | undefined = name && OPERATIONS[name];
+    const meter = name && this.#meters[name === 'deleteRange' ? 'batch' : name];
     let ticket: Ticket | undefined;
     const fail = (error: unknown): void => {
       const route = `operation ${request.case ?? 'unknown'}`;
       const failure = toFailure(error, { clock, observer, route });
-      const { code, text } = failure;
+      const { code } = failure;
+      const sentBytes = failure.text.length;
       this.#reject(operation, failure);
-      const name = meterNameOf(request);
-      if (ticket !== undefined)
-        this.#measure(operation, { code, startedAt, sentBytes: text.length });
-      else if (name !== undefined) this.#meters[name].rejected(code);
+      if (request.case === undefined) this.#meters.unknown.rejected(ticket ? 'UNSUPPORTED' : code);
+      else if (ticket === undefined) meter?.rejected(code);
+      else meter?.finished({ code, elapsedMs: this.#msSince(startedAt), receivedBytes, sentBytes });
       ticket?.release();
     };
-    const respond = (value: Result['value']): void => {
-      // Every other result uses the same oneof case as its request.
-      const result = {
-        case: isPut(request.case) ? 'put' : request.case,
-        value,
-      } as Result;
-      const bytes = responseBytes(result);
-      this.#respond(operation, result, bytes);
-      this.#measure(operation, {
-        code: codeOfResult(value),
-        startedAt,
-        sentBytes: RESPONSE_BYTES + bytes,
-      });
+    const respond = (value: object): void => {
+      const bytes = row?.responseBytes(value) ?? 0;
+      // The table ties each response to the oneof case of its name.
+      this.#respond(operation, { case: name ?? request.case, value } as Result, bytes);
+      const code = codeOfResult(value);
+      const sentBytes = RESPONSE_BYTES + bytes;
+      meter?.finished({ code, elapsedMs: this.#msSince(startedAt), receivedBytes, sentBytes });
       ticket?.release();
     };
     try {
@@ -283,46 +274,28 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         this.#credential.authorize('authenticated', request.case);
       }
       if (operation.error !== undefined) throw operation.error;
-      ticket = account.enter(operation.bytes);
+      ticket = account.enter(receivedBytes);
       const deadline = startedAt + this.#timeoutOf(operation);
       if (request.case === 'poll') {
         this.#polls.start(request.value, { id: operation.id, deadline, ticket });
         return;
       }
-      this.#perform(request, this.#contextOf(operation, { ticket, deadline })).then(respond, fail);
+      const context = this.#contextOf(operation, { ticket, deadline });
+      const response = row?.run(this.#backend, request.value, context);
+      (response ?? this.#performOwn(request, context)).then(respond, fail);
     } catch (error) {
       fail(error);
     }
   }
 
-  /** Throws synchronously if the request is invalid. */
-  #perform(
-    request: Exclude<Request, { case: 'poll' | 'cancelPoll' }>,
-    context: KvContext,
-  ): Promise<Result['value']> {
-    const { kv } = this.#options;
-    switch (request.case) {
-      case 'get':
-        return kv.get(request.value, context);
-      case 'put':
-      case 'expiringPut':
-      case 'keepingPut':
-        return kv.put(request.value, context);
-      case 'deleteRange':
-        return kv.deleteRange(request.value, context);
-      case 'places':
-        checkBound(request.value.start);
-        checkBound(request.value.end);
-        return this.#places
-          .places(request.value, context)
-          .then((found) => ({ places: [...found] }));
-      case 'authenticate':
-        return Promise.resolve({});
-      case undefined:
-        throw new MatrixError('UNSUPPORTED', 'This node does not support the operation type');
-      default:
-        return callKv(kv, request.case, request.value, context);
+  /** Serves a request that is not in the table of operations. It may throw synchronously. */
+  #performOwn(request: Request, context: KvContext): Promise<object> {
+    if (request.case === 'authenticate') return Promise.resolve({});
+    if (request.case !== 'places') {
+      throw new MatrixError('UNSUPPORTED', 'This node does not support the operation type');
     }
+    const found = this.#places.places(checkedRange(request.value), context);
+    return found.then((places) => ({ places: [...places] }));
   }
 
   #timeoutOf({ timeoutMs }: Operation): number {
@@ -344,29 +317,18 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     };
   }
 
-  #measure({ request, bytes }: ReadOperation, { code, startedAt, sentBytes }: Completion): void {
-    const name = meterNameOf(request);
-    if (name === undefined) return;
-    if (name === 'unknown') {
-      this.#meters.unknown.rejected('UNSUPPORTED');
-      return;
-    }
-    const elapsedMs = this.#completionTime() - startedAt;
-    this.#meters[name].finished({ code, elapsedMs, receivedBytes: bytes, sentBytes });
-  }
-
   /**
    * One read round or commit completes many operations in consecutive microtasks. They share one
    * reading of the clock, which would otherwise take 1 % of the CPU time of a read.
    */
-  #completionTime(): number {
+  #msSince(startedAt: number): number {
     if (this.#completedAt === undefined) {
       this.#completedAt = this.#options.clock.now();
       void Promise.resolve().then(() => {
         this.#completedAt = undefined;
       });
     }
-    return this.#completedAt;
+    return this.#completedAt - startedAt;
   }
 
   #reject(operation: Pick<Operation, 'id'>, error: MatrixError): void {
@@ -394,44 +356,9 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   }
 }
 
-/** Polls and the library's own requests do not count in the request metrics. */
-function meterNameOf({ case: name }: Request): KvOperation | 'unknown' | undefined {
+/** Polls and the library's own requests are not in the table, and do not count in the metrics. */
+function operationOf({ case: name }: Request): StreamOperation | undefined {
   if (name === 'poll' || name === 'cancelPoll') return undefined;
   if (name === 'places' || name === 'authenticate') return undefined;
-  if (name === 'deleteRange') return 'batch';
-  return isPut(name) ? 'put' : (name ?? 'unknown');
-}
-
-function isPut(name: Request['case']): name is 'put' | 'expiringPut' | 'keepingPut' {
-  return name === 'put' || name === 'expiringPut' || name === 'keepingPut';
-}
-
-function responseBytes(result: Result): number {
-  switch (result.case) {
-    case 'get':
-      return result.value.value?.length ?? 0;
-    case 'batch':
-      return RESPONSE_BYTES * (result.value.results?.length ?? 0);
-    case 'scan':
-      return itemBytes(result.value.items);
-    case 'grant':
-      return result.value.lease?.length ?? 0;
-    case 'listLeases':
-      return ListLeasesResponse.encode(result.value).length;
-    case 'showLease':
-      return ShowLeaseResponse.encode(result.value).length;
-    case 'showLock':
-      return ShowLockResponse.encode(result.value).length;
-    case 'poll':
-      return itemBytes(result.value.events) + (result.value.token?.length ?? 0);
-    default:
-      return 0;
-  }
-}
-
-function itemBytes(items: readonly Pick<ScanItemInit, 'key' | 'value'>[] = []): number {
-  return items.reduce(
-    (sum, { key, value }) => sum + RESPONSE_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
-    0,
-  );
+  return isPutCase(name) ? 'put' : name;
 }

@@ -15,7 +15,6 @@ import { ReflectionService } from '@grpc/reflection';
 import { HealthImplementation, service as healthService } from 'grpc-health-check';
 import type { AccessControl } from '../../../lib/auth/access-control.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
-import type { Requirement } from '../../../lib/auth/policy.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import { view } from '../../../lib/kernel/bytes.ts';
 import { type Clock, every } from '../../../lib/kernel/clock.ts';
@@ -24,13 +23,21 @@ import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { toServiceError, toServiceOfBytes } from '../../../lib/wire/grpc/grpc.ts';
 import type { CallGuard, ServiceHost } from '../../../lib/wire/grpc/grpc-host.ts';
 import { allowSmallMessages } from '../../../lib/wire/grpc/grpc-intake.ts';
-import { fileDescriptorsOf } from '../../../lib/wire/protobuf/service.ts';
+import { fileDescriptorsOf, type Method } from '../../../lib/wire/protobuf/service.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
 import type { AdminService } from '../admin/admin-service.ts';
 import { type Account, Admission } from '../admission.ts';
+import { authorizedKv } from '../authorized-kv.ts';
 import { waitAtMost } from '../failure.ts';
 import { assertLimits, type ServerLimits } from '../limits.ts';
-import { type KvOperation, mapOperations, OPERATIONS } from '../operations.ts';
+import {
+  type Backend,
+  KV_OPERATIONS,
+  type KvOperation,
+  mapOperations,
+  OPERATIONS,
+  type Operation,
+} from '../operations.ts';
 import {
   codeOfResult,
   type Meters,
@@ -40,7 +47,6 @@ import {
 } from '../request-metrics.ts';
 import { WatchPoller } from '../watch-poller.ts';
 import { CallAuthorizer, denialOf } from './call-authorizer.ts';
-import { callKv, GrpcKv } from './grpc-kv.ts';
 import { OpenStreams } from './open-streams.ts';
 import { kvMessageLimit } from './request-message.ts';
 import { UnaryIntake } from './unary-intake.ts';
@@ -68,9 +74,7 @@ interface AdmittedCall {
 }
 
 /** What the guard and the handlers of the KV service share. */
-interface Service extends Omit<KvServiceOptions, 'kv'> {
-  readonly kv: GrpcKv;
-  readonly rpcs: Readonly<Record<KvOperation, Rpc>>;
+interface Service extends KvServiceOptions {
   readonly runner: UnaryRunner;
   readonly streams: OpenStreams;
   readonly authorizer: CallAuthorizer;
@@ -97,32 +101,24 @@ const HEALTH_INTERVAL_MS = 1000;
 const HEALTH_NAMES: readonly string[] = ['', KV.typeName];
 /** Watches do not count in the request metrics. */
 const UNMETERED: Pick<RequestMeter, 'rejected'> = { rejected: () => {} };
-/** The calls whose permission does not follow from whether they write. */
-const REQUIREMENTS: Partial<Record<KvOperation | 'watch', Requirement>> = {
-  batch: 'read-or-write',
-  listLeases: 'write',
-  showLease: 'write',
-};
 const DEADLINE_EXCEEDED = { code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' };
 
 export function addKvService(server: ServiceHost, options: KvServiceOptions): KvServiceHandle {
   const { clock, limits } = options;
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
-  const kv = new GrpcKv(options);
   const runner = new UnaryRunner(options);
   const streams = new OpenStreams(admission);
   const service: Service = {
     ...options,
-    kv,
+    kv: authorizedKv(options),
     runner,
     streams,
-    rpcs: rpcsOf(kv),
     intakes: new WeakMap(),
     meters: (options.requests ?? new RequestMetrics(options.observer.metrics)).of('grpc'),
     authorizer: new CallAuthorizer(options.access),
   };
-  const handlers = Object.fromEntries(OPERATIONS.map((name) => [name, unary(name, service)]));
+  const handlers = mapOperations((name) => unary(name, service));
   const watch = watchHandler(service);
   server.addService(kvServiceOfBytes(), { ...handlers, watch }, kvGuard(service));
   addReflection(server, reflectionGuard(service.authorizer));
@@ -166,13 +162,12 @@ function addHealth(server: ServiceHost): HealthImplementation {
   return health;
 }
 
-function rpcsOf(kv: GrpcKv): Record<KvOperation, Rpc> {
-  return mapOperations((name, isWrite) => {
-    const method = KV.methods[name];
-    const run: Rpc['run'] = (bytes, context) =>
-      callKv(kv, name, method.request.decodeRequest(bytes), context);
-    return { method, isWrite, run };
-  });
+function rpcOf(name: KvOperation, backend: Backend): Rpc {
+  const method: Method = KV.methods[name];
+  const { isWrite, run }: Operation = OPERATIONS[name];
+  const decodeAndRun: Rpc['run'] = (bytes, context) =>
+    run(backend, method.request.decodeRequest(bytes), context);
+  return { method, isWrite, run: decodeAndRun };
 }
 
 /** The handlers also encode their responses, because the budget needs the encoded size. */
@@ -183,9 +178,9 @@ function kvServiceOfBytes(): ServiceDefinition {
   );
 }
 
-function kvGuard({ authorizer, rpcs, streams, intakes, limits, meters }: Service): CallGuard {
+function kvGuard({ authorizer, streams, intakes, limits, meters }: Service): CallGuard {
   const service = kvServiceOfBytes();
-  const names = [...OPERATIONS, 'watch'] as const;
+  const names = [...KV_OPERATIONS, 'watch'] as const;
   const rules = { limit: kvMessageLimit(limits), statusOf: toServiceError };
   const nameByPath = new Map(names.map((name) => [service[name]?.path, name]));
   return (call) => {
@@ -204,9 +199,8 @@ function kvGuard({ authorizer, rpcs, streams, intakes, limits, meters }: Service
         onCancel: () => intake.release(),
       };
     };
-    const access = name !== 'watch' && rpcs[name].isWrite ? 'write' : 'read';
     return authorizer.guard(call, {
-      requirement: REQUIREMENTS[name] ?? access,
+      requirement: name === 'watch' ? 'read' : OPERATIONS[name].permission,
       admit,
       onDenied: ({ code }) => meter.rejected(code),
     });
@@ -230,11 +224,9 @@ function reflectionGuard(authorizer: CallAuthorizer): CallGuard {
     });
 }
 
-function unary(
-  name: KvOperation,
-  { rpcs, meters, runner, intakes, clock }: Service,
-): handleUnaryCall<Uint8Array, Uint8Array> {
-  const [rpc, meter] = [rpcs[name], meters[name]];
+function unary(name: KvOperation, service: Service): handleUnaryCall<Uint8Array, Uint8Array> {
+  const { meters, runner, intakes, clock } = service;
+  const [rpc, meter] = [rpcOf(name, service), meters[name]];
   return (call, respond) => {
     const { intake, credential } = intakes.get(call.metadata) ?? {};
     // grpc-js reports the deadline in wall-clock time, or as Infinity. Its timer can fire late.

@@ -3,27 +3,23 @@
 import { describeRejection } from '../../../lib/api/kv/batches.ts';
 import type { BatchResult } from '../../../lib/api/kv/kv-types.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
-import type { KvService } from '../../features/kv/kv-service.ts';
-import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
+import { batchBodyBytesMax } from '../limits.ts';
+import { type Backend, runBatch } from '../operations.ts';
 import { errorResponse } from './http-errors.ts';
 import { batchResultToJson, parseBatch } from './input/batch-json.ts';
-import { jsonResponse, POST, type Route, type RouteResponse } from './route.ts';
+import { jsonResponse, POST, type Route, type RouteResponse, serving } from './route.ts';
 
-export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
+export function batchRoutes(backend: Backend): Route[] {
   return [
     {
       ...POST,
+      ...serving('batch'),
       path: '/v1/batch',
-      permission: 'read-or-write',
       summary:
         'Applies several writes atomically: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
-      operation: 'batch',
-      bodyBytesMax: batchBodyBytesMax(limits),
+      bodyBytesMax: batchBodyBytesMax(backend.limits),
       handle: async ({ body, context }) => {
-        const writes = parseBatch(body);
-        checkBatch(writes, limits);
-        context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);
-        const result = await kv.batch(writes, context);
+        const result = await runBatch(backend, parseBatch(body), context);
         return result.applied
           ? jsonResponse(batchResultToJson(result))
           : preconditionFailed(result);

@@ -27,6 +27,7 @@ import {
   type Route,
   type RouteRequest,
   type RouteResponse,
+  serving,
 } from './route.ts';
 import { boundsToJson } from './shard-bounds.ts';
 import { allShardsResponse } from './shard-list.ts';
@@ -41,10 +42,9 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
   return [
     {
       ...POST,
+      ...serving('put'),
       path: '/set',
-      permission: 'write',
       summary: 'Writes a key: {"key":"k","value":"v"}',
-      operation: 'put',
       isConditional: true,
       bodyBytesMax: setBodyBytesMax(limits),
       query: 'any',
@@ -53,10 +53,9 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     },
     {
       ...POST,
+      ...serving('delete'),
       path: '/delete',
-      permission: 'write',
       summary: 'Deletes a key: {"key":"k"}',
-      operation: 'delete',
       isConditional: true,
       bodyBytesMax: KEY_BODY_BYTES_MAX,
       query: 'any',
@@ -65,10 +64,9 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     },
     {
       ...GET,
+      ...serving('get'),
       path: '/get',
-      permission: 'read',
       summary: 'Reads a key: /get?key=k',
-      operation: 'get',
       query: 'any',
       handle: (request) => get(kv, request),
       errorFields: keyOfQuery,

@@ -4,41 +4,38 @@ import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { invalid } from '../../../lib/kernel/errors.ts';
 import type { LeaseStatus } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
-import { Inspection } from '../inspection.ts';
+import { listLeases, showLease, showLock } from '../inspection.ts';
 import { checkScanLimit, SCAN_LIMIT_DEFAULT } from '../limits.ts';
 import { bytesToJson, type Encoding, encodingIn } from './input/byte-text.ts';
-import { GET, jsonResponse, type Route } from './route.ts';
+import { GET, jsonResponse, type Route, serving } from './route.ts';
 
 export function inspectionRoutes(kv: KvService): Route[] {
-  const inspection = new Inspection(kv);
   return [
     {
       ...GET,
+      ...serving('listLeases'),
       path: '/v1/leases',
-      permission: 'write',
       summary: 'Lists leases by name: ?prefix=&limit=&encoding=&continue=',
-      operation: 'listLeases',
       query: ['prefix', 'limit', 'encoding', 'continue'],
       handle: async ({ query, context }) => {
         const encoding = encodingIn(query);
         const limit = query.integer('limit') ?? SCAN_LIMIT_DEFAULT;
         checkScanLimit(limit);
         const [prefix, cursor] = [query.bytes('prefix') ?? EMPTY, query.text('continue')];
-        const { leases, next } = await inspection.listLeases({ prefix, limit, cursor }, context);
+        const { leases, next } = await listLeases(kv, { prefix, limit, cursor }, context);
         return jsonResponse({ leases: leases.map((one) => leaseToJson(one, encoding)), next });
       },
     },
     {
       ...GET,
+      ...serving('showLease'),
       path: '/v1/leases/{id}',
-      permission: 'write',
       summary: 'Shows a lease with its remaining time and its keys: ?encoding=',
-      operation: 'showLease',
       query: ['encoding'],
       hasLongParams: true,
       handle: async ({ params, query, context }) => {
         const encoding = encodingIn(query);
-        const { lease, keys } = await inspection.showLease({ lease: params['id'] ?? '' }, context);
+        const { lease, keys } = await showLease(kv, { lease: params['id'] ?? '' }, context);
         return jsonResponse({
           ...leaseToJson(lease, encoding),
           keys: keys.map((key) => bytesToJson({ key }, encoding)),
@@ -47,15 +44,14 @@ export function inspectionRoutes(kv: KvService): Route[] {
     },
     {
       ...GET,
+      ...serving('showLock'),
       path: '/v1/lock',
-      permission: 'read',
       summary: 'Shows the holder and the waiters of a lock: ?name=&encoding=',
-      operation: 'showLock',
       query: ['name', 'encoding'],
       handle: async ({ query, context }) => {
         const [name, encoding] = [query.bytes('name'), encodingIn(query)];
         if (name === undefined) throw invalid('Parameter name is missing');
-        const { holder, waiters, hasMoreWaiters } = await inspection.showLock({ name }, context);
+        const { holder, waiters, hasMoreWaiters } = await showLock(kv, { name }, context);
         return jsonResponse({
           holder: holder ? { ...holder, ...bytesToJson({ value: holder.value }, encoding) } : null,
           waiters: waiters.map(({ value }) => bytesToJson({ value }, encoding)),

@@ -24,6 +24,7 @@ import {
   type RouteRequest,
   type RouteResponse,
   rawResponse,
+  serving,
 } from './route.ts';
 
 export const KV_PREFIX = '/v1/kv/';
@@ -33,20 +34,18 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
   return [
     {
       ...GET,
+      ...serving('get'),
       path: KEY_PATH,
-      permission: 'read',
       summary: 'Reads a key: the body is the raw value, and the ETag is its version',
-      operation: 'get',
       isRaw: true,
       handle: (request) => get(kv, request),
     },
     {
       ...PUT,
+      ...serving('put'),
       path: KEY_PATH,
-      permission: 'write',
       summary:
         'Writes the body as the value: ?ttl=&lease=&keepTtl=; use If-Match or If-None-Match for compare-and-set',
-      operation: 'put',
       isConditional: true,
       bodyBytesMax: limits.valueBytesMax,
       query: ['ttl', 'lease', 'keepTtl'],
@@ -54,10 +53,9 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     },
     {
       ...DELETE,
+      ...serving('delete'),
       path: KEY_PATH,
-      permission: 'write',
       summary: 'Deletes a key; succeeds even if the key does not exist',
-      operation: 'delete',
       isConditional: true,
       handle: (request) => remove(kv, request),
     },

@@ -1,48 +1,53 @@
 // `/v1/leases`: grants, renews and revokes leases. The name is encoded as in `byte-text.ts`.
 
-import { formatLeaseId, type LeaseId, parseLeaseId } from '../../../lib/api/kv/lease-id.ts';
-import type { KvService, Lease } from '../../features/kv/kv-service.ts';
+import { type LeaseId, parseLeaseId } from '../../../lib/api/kv/lease-id.ts';
+import type { KvService } from '../../features/kv/kv-service.ts';
 import { checkGrant, KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { toLeaseResponse } from '../operations.ts';
 import { bytesFromJson } from './input/byte-text.ts';
 import { allowFields, idField, parseJsonObject } from './input/json-body.ts';
-import { emptyResponse, jsonResponse, type Route, type RouteRequest } from './route.ts';
+import {
+  emptyResponse,
+  jsonResponse,
+  POST,
+  type Route,
+  type RouteRequest,
+  serving,
+} from './route.ts';
 
-const WRITE = { permission: 'write', kind: 'write', query: [] } as const;
 /** These routes take no parameters, but many HTTP clients send `{}`. */
-const WRITE_BY_ID = { ...WRITE, bodyBytesMax: 1024, hasLongParams: true } as const;
+const WRITE_BY_ID = { ...POST, bodyBytesMax: 1024, hasLongParams: true } as const;
 
 export function leaseRoutes(kv: KvService): Route[] {
   return [
     {
-      ...WRITE,
-      method: 'POST',
+      ...POST,
+      ...serving('grant'),
       path: '/v1/leases',
       summary: 'Grants a lease: {"name":"workers/1","ttlMs":10000}',
-      operation: 'grant',
       bodyBytesMax: KEY_BODY_BYTES_MAX,
       handle: async ({ body, context }) => {
         const json = parseJsonObject(body);
         allowFields(json, ['name', 'ttlMs', 'encoding']);
         const request = { ...bytesFromJson(json, ['name']), ttlMs: idField(json, 'ttlMs') };
         checkGrant(request);
-        return jsonResponse(leaseToJson(await kv.grant(request, context)), 201);
+        return jsonResponse(toLeaseResponse(await kv.grant(request, context)), 201);
       },
     },
     {
       ...WRITE_BY_ID,
-      method: 'POST',
+      ...serving('renew'),
       path: '/v1/leases/{id}/renew',
       summary: 'Starts the TTL of a lease again',
-      operation: 'renew',
       handle: async (request) =>
-        jsonResponse(leaseToJson(await kv.renew(idOf(request), request.context))),
+        jsonResponse(toLeaseResponse(await kv.renew(idOf(request), request.context))),
     },
     {
       ...WRITE_BY_ID,
       method: 'DELETE',
+      ...serving('revoke'),
       path: '/v1/leases/{id}',
       summary: 'Ends a lease and deletes its keys; succeeds even if it has already ended',
-      operation: 'revoke',
       handle: async (request) => {
         await kv.revoke(idOf(request), request.context);
         return emptyResponse(204);
@@ -54,8 +59,4 @@ export function leaseRoutes(kv: KvService): Route[] {
 function idOf({ params, body }: RouteRequest): LeaseId {
   if (body.length > 0) allowFields(parseJsonObject(body), []);
   return parseLeaseId(params['id'] ?? '');
-}
-
-function leaseToJson({ id, ttlMs }: Lease): object {
-  return { lease: formatLeaseId(id), ttlMs };
 }

@@ -54,8 +54,8 @@ export function allRoutes(options: RouteOptions): Route[] {
   const routes = [
     ...compatRoutes(options),
     ...kvRoutes(kv, limits),
-    ...updateRoutes(kv),
-    ...batchRoutes(kv, limits),
+    ...updateRoutes(options),
+    ...batchRoutes(options),
     ...scanRoutes(kv, options.clock),
     ...inspectionRoutes(kv),
     ...leaseRoutes(kv),

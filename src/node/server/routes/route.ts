@@ -7,7 +7,7 @@ import type { Requirement } from '../../../lib/auth/policy.ts';
 import type { ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Account, Ticket } from '../admission.ts';
-import type { KvOperation } from '../operations.ts';
+import { type KvOperation, OPERATIONS } from '../operations.ts';
 import type { Query } from './input/query.ts';
 
 /**
@@ -63,6 +63,11 @@ export const PUT = { ...GET, method: 'PUT', kind: 'write' } as const;
 export const POST = { ...PUT, method: 'POST' } as const;
 export const DELETE = { ...PUT, method: 'DELETE' } as const;
 export const PROBE = { ...GET, kind: 'probe', query: 'any' } as const;
+
+/** The fields of a route that serves a key-value operation. */
+export function serving(operation: KvOperation): Pick<Route, 'operation' | 'permission'> {
+  return { operation, permission: OPERATIONS[operation].permission };
+}
 
 export interface RouteRequest {
   /** The path, still percent-encoded, without the query. */

@@ -27,6 +27,7 @@ import {
   type Route,
   type RouteRequest,
   type RouteResponse,
+  serving,
 } from './route.ts';
 
 /** A step covers at most one shard, so a request reaches as far as a scan. */
@@ -48,19 +49,17 @@ export function scanRoutes(kv: KvService, clock: Clock): Route[] {
   return [
     {
       ...GET,
+      ...serving('scan'),
       path: '/v1/kv',
-      permission: 'read',
       summary: 'Scans keys: ?prefix=&start=&end=&limit=&reverse=&keysOnly=&encoding=&continue=',
-      operation: 'scan',
       query: ['prefix', 'start', 'end', 'limit', 'reverse', 'keysOnly', 'encoding', 'continue'],
       handle: (request) => scan(kv, request),
     },
     {
       ...GET,
+      ...serving('count'),
       path: '/v1/count',
-      permission: 'read',
       summary: 'Counts keys: ?prefix=&start=&end=&continue=',
-      operation: 'count',
       query: ['prefix', 'start', 'end', 'continue'],
       handle: (request) => count(kv, request),
     },

@@ -3,38 +3,36 @@
 import { onlyResult } from '../../../lib/api/kv/batches.ts';
 import { onlyIncrement } from '../../../lib/api/kv/counters.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
-import type { KvService } from '../../features/kv/kv-service.ts';
-import { checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { type Backend, runUpdate } from '../operations.ts';
 import { parseIncrement, parseTouch } from './input/batch-json.ts';
 import { parseJsonObject } from './input/json-body.ts';
 import { preconditionFailed } from './kv-routes.ts';
-import { jsonResponse, POST, type Route } from './route.ts';
+import { jsonResponse, POST, type Route, serving } from './route.ts';
 
-const UPDATE = { ...POST, permission: 'write', bodyBytesMax: KEY_BODY_BYTES_MAX } as const;
+const UPDATE = { ...POST, bodyBytesMax: KEY_BODY_BYTES_MAX } as const;
 
-export function updateRoutes(kv: KvService): Route[] {
+export function updateRoutes(backend: Backend): Route[] {
   return [
     {
       ...UPDATE,
+      ...serving('increment'),
       path: '/v1/increment',
       summary: 'Adds to a counter atomically: {"key":"visits","by":1,"ttlMs":60000}',
-      operation: 'increment',
       handle: async ({ body, context }) => {
         const increment = parseIncrement(parseJsonObject(body));
-        checkKey(increment.key);
-        const result = onlyIncrement(await kv.batch([increment], context));
+        const result = onlyIncrement(await runUpdate(backend, increment, context));
         return jsonResponse({ ...result, value: String(result.value) });
       },
     },
     {
       ...UPDATE,
+      ...serving('touch'),
       path: '/v1/touch',
       summary: 'Sets the TTL of a key, or removes it with null: {"key":"session/1","ttlMs":60000}',
-      operation: 'touch',
       handle: async ({ body, context }) => {
         const touch = parseTouch(parseJsonObject(body));
-        checkKey(touch.key);
-        const { applied, existed, version } = onlyResult(await kv.batch([touch], context));
+        const { applied, existed, version } = onlyResult(await runUpdate(backend, touch, context));
         if (!existed) throw new MatrixError('NOT_FOUND', 'Key not found');
         return applied ? jsonResponse({ version }) : preconditionFailed(version);
       },

@@ -20,7 +20,6 @@ import { TcpWire } from '../../core/transport/tcp-wire.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
 import { Admission } from '../admission.ts';
 import { ClientStream } from '../grpc/client-stream.ts';
-import { GrpcKv } from '../grpc/grpc-kv.ts';
 import { addKvService } from '../grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
@@ -107,7 +106,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     limits,
     admission,
     requests,
-    kv: new GrpcKv(services),
+    kv: services.kv,
     access,
     // One shard with an unknown leader.
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
