@@ -16,9 +16,9 @@ import { MESSAGE_BYTES_MAX } from '../lib/wire/streams/frame-reader.ts';
 import type { CredentialCache } from './credentials.ts';
 import type { CallOptions } from './item.ts';
 import { type ClientLimits, deadlineAfter } from './limits.ts';
-import type { NodeStream, Request, Result } from './node-stream.ts';
+import type { NodeStream, Result } from './node-stream.ts';
 import type { Nodes } from './nodes.ts';
-import type { TypedRequest } from './requests.ts';
+import { readResponse, type TypedRequest } from './requests.ts';
 import { abortedBy, Task, type Timing } from './task.ts';
 
 interface CallContext {
@@ -32,12 +32,8 @@ interface CallContext {
   readonly waitForReady: boolean;
 }
 
-interface Operation {
-  /** Any key in the target shard. */
-  readonly key: Uint8Array;
-  readonly request: Request;
-  /** The approximate size of the keys and values. */
-  readonly bytes: number;
+interface Operation<Value = unknown> {
+  readonly typed: TypedRequest<Value>;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
 }
@@ -78,13 +74,12 @@ export class Calls {
     const { clock, limits } = this.#context;
     const { timeoutMs = limits.timeoutMs, signal } = options;
     const deadline = deadlineAfter(clock, timeoutMs);
-    const { key, request, bytes } = typed;
-    const operation = { key, request, bytes, deadline, signal };
+    const operation = { typed, deadline, signal };
     const slot = this.#semaphore.acquire(deadline);
     const response =
       slot === undefined
-        ? this.#run(typed, operation, isWrite)
-        : slot.then(() => this.#run(typed, operation, isWrite));
+        ? this.#run(operation, isWrite)
+        : slot.then(() => this.#run(operation, isWrite));
     if (signal === undefined) return response;
     // A call whose signal is already aborted is never sent.
     const outcome = isWrite && !signal.aborted ? 'unknown' : 'not-applied';
@@ -118,7 +113,6 @@ export class Calls {
     options: Required<Timing> & { readonly signal: AbortSignal },
   ): Retry<NodeStream, Result> {
     checkFitsInFrame(typed);
-    const { key, request, bytes } = typed;
     const { deadline, attemptTimeoutMs, signal } = options;
     const { clock, random, limits } = this.#context;
     const { backoffMs, backoffMsMax } = limits;
@@ -126,28 +120,24 @@ export class Calls {
     const retryLimits = { attemptTimeoutMs, attemptTimeoutMsMax, backoffMs, backoffMsMax };
     return new Retry(
       { clock, timers: this.#taskTimers, random, limits: retryLimits },
-      new NodeSearch(this.#context, { key, request, bytes, deadline, signal }),
+      new NodeSearch(this.#context, { typed, deadline, signal }),
     );
   }
 
-  #run<Value>(
-    { read, weight }: TypedRequest<Value>,
-    operation: Operation,
-    isWrite: boolean,
-  ): Promise<Value> {
+  #run<Value>(operation: Operation<Value>, isWrite: boolean): Promise<Value> {
     const context = this.#context;
     const result = isWrite
       ? promised(() =>
           this.#session.write(
             (stamp) => new Retry(context, new NodeSearch(context, operation, stamp)),
-            weight,
+            operation.typed.weight,
           ),
         )
       : new Retry(context, new NodeSearch(context, operation)).run();
     return result.then(
       (value) => {
         this.#semaphore.release();
-        return read(value);
+        return readResponse(operation.typed, value);
       },
       (error: unknown) => {
         this.#semaphore.release();
@@ -162,9 +152,9 @@ function closedError(): MatrixError {
 }
 
 /** Nodes enforce their own, smaller limits. A call above this one would break each connection. */
-function checkFitsInFrame({ request, bytes }: TypedRequest<unknown>): void {
+function checkFitsInFrame(request: TypedRequest<unknown>): void {
   const writes = request.case === 'batch' ? (request.value.writes?.length ?? 0) : 0;
-  const callBytes = bytes + CALL_OVERHEAD_BYTES + writes * BATCH_WRITE_OVERHEAD_BYTES;
+  const callBytes = request.bytes + CALL_OVERHEAD_BYTES + writes * BATCH_WRITE_OVERHEAD_BYTES;
   if (callBytes <= MESSAGE_BYTES_MAX) return;
   const text = `Request has about ${callBytes} bytes, more than any node accepts`;
   throw new MatrixError('TOO_LARGE', text);
@@ -190,13 +180,13 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   }
 
   choose(): NodeStream | undefined {
-    return this.#context.nodes.choose(this.request.key, this.#tried);
+    return this.#context.nodes.choose(this.request.typed.key, this.#tried);
   }
 
   attempt(stream: NodeStream, attempt: Attempt): Promise<Result> {
-    const { request, bytes } = this.request;
+    const { typed } = this.request;
     const { credentials, nodes } = this.#context;
-    const response = stream.call(request, { bytes, attempt, session: this.#session });
+    const response = stream.call(typed, { bytes: typed.bytes, attempt, session: this.#session });
     if (credentials === undefined) return response;
     const sent = stream.credentialsGeneration;
     return response.catch(async (error: unknown) => {

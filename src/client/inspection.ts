@@ -3,10 +3,14 @@
 import { formatLeaseId } from '../lib/api/kv/lease-id.ts';
 import { EMPTY, view } from '../lib/kernel/bytes.ts';
 import { invalid } from '../lib/kernel/errors.ts';
-import type { LeaseStatus as StatusMessage } from '../lib/wire/gen/matrixkv/v1/kv_pb.ts';
+import type {
+  ListLeasesResponse,
+  ShowLockResponse,
+  LeaseStatus as StatusMessage,
+} from '../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { type Bytes, type CallOptions, ownCopy, toBytes, toLeaseId, toNumber } from './item.ts';
 import type { Lease, LeasePorts } from './lease.ts';
-import { type TypedRequest, unexpected } from './requests.ts';
+import { atKey, type TypedRequest, unexpected } from './requests.ts';
 
 export interface ListLeasesOptions extends CallOptions {
   /** Selects the leases whose names start with it. */
@@ -64,16 +68,10 @@ export async function* listLeases(
   let left = Math.floor(toNumber('limit', options.limit ?? Number.POSITIVE_INFINITY));
   let cursor: string | undefined;
   while (left >= 1) {
-    const { leases, next } = await send(
-      {
-        key: prefix,
-        request: {
-          case: 'listLeases',
-          value: { prefix, cursor, limit: Math.min(left, PAGE_LEASES) },
-        },
-        bytes: prefix.length + (cursor?.length ?? 0),
-        read: (result) => (result.case === 'listLeases' ? result.value : unexpected(result)),
-      },
+    const value = { prefix, cursor, limit: Math.min(left, PAGE_LEASES) };
+    const bytes = prefix.length + (cursor?.length ?? 0);
+    const { leases, next } = await send<ListLeasesResponse>(
+      { case: 'listLeases', value, key: prefix, bytes, read: (page) => page },
       options,
     );
     yield* leases.map(statusOf);
@@ -87,35 +85,28 @@ export async function* listLeases(
 export function showLeaseRequest(lease: Pick<Lease, 'id'> | string): TypedRequest<LeaseDetails> {
   const id = toLeaseId(lease);
   return {
-    key: id.name,
-    request: { case: 'showLease', value: { lease: formatLeaseId(id) } },
-    bytes: id.name.length,
-    read: (result) =>
-      result.case === 'showLease' && result.value.lease !== undefined
-        ? { ...statusOf(result.value.lease), keys: result.value.keys.map(ownCopy) }
-        : unexpected(result),
+    case: 'showLease',
+    value: { lease: formatLeaseId(id) },
+    ...atKey(id.name),
+    read: ({ lease: status, keys }) =>
+      status ? { ...statusOf(status), keys: keys.map(ownCopy) } : unexpected('showLease'),
   };
 }
 
 /** @internal */
 export function showLockRequest(name: Uint8Array): TypedRequest<LockStatus> {
+  return { case: 'showLock', value: { name }, ...atKey(name), read: lockStatusOf };
+}
+
+function lockStatusOf({ holder, waiters, hasMoreWaiters }: ShowLockResponse): LockStatus {
   return {
-    key: name,
-    request: { case: 'showLock', value: { name } },
-    bytes: name.length,
-    read: (result) => {
-      if (result.case !== 'showLock') return unexpected(result);
-      const { holder, waiters, hasMoreWaiters } = result.value;
-      return {
-        holder: holder && {
-          ...waiterOf(holder),
-          fencingToken: holder.fencingToken,
-          isLeased: holder.leased,
-        },
-        waiters: waiters.map(waiterOf),
-        hasMoreWaiters,
-      };
+    holder: holder && {
+      ...waiterOf(holder),
+      fencingToken: holder.fencingToken,
+      isLeased: holder.leased,
     },
+    waiters: waiters.map(waiterOf),
+    hasMoreWaiters,
   };
 }
 

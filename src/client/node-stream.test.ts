@@ -36,7 +36,7 @@ function greetedStream() {
   stream.onFrame({ clusterId: 'cluster', answers: [], places: [], receivingAfter: undefined });
   const call = (kind: 'read' | 'write', times: number): void => {
     const isRead = kind === 'read';
-    const { request } = isRead ? getRequest(KEY) : writeRequest({ type: 'delete', key: KEY });
+    const request = isRead ? getRequest(KEY) : writeRequest({ type: 'delete', key: KEY });
     const options = {
       attempt: { deadline: clock.now() + 60_000, call: undefined, interrupt() {} },
       bytes: 0,

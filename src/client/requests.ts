@@ -23,6 +23,7 @@ import {
   fromCountResponse,
   fromGetResponse,
   fromScanResponse,
+  isPutCase,
   putCaseOf,
   toBatchRequest,
   toDeleteRequest,
@@ -33,157 +34,117 @@ import { fromWatchResponse } from '../lib/wire/protobuf/watch-codec.ts';
 import { Item } from './item.ts';
 import type { Request, Result } from './node-stream.ts';
 
-export interface TypedRequest<Value> {
+/** A request of the stream, with what the client needs to send it and to read its response. */
+export type TypedRequest<Value> = { [Name in Case]: RequestOf<Name, Value> }[Case];
+
+type Case = Exclude<Request['case'], 'cancelPoll' | undefined>;
+type Responses = { [One in Result as NonNullable<One['case']>]: One['value'] };
+
+interface RequestOf<Name extends Case, Value> {
+  readonly case: Name;
+  readonly value: Extract<Request, { case: Name }>['value'];
   /** Any key in the target shard. */
   readonly key: Uint8Array;
-  readonly request: Request;
   /** The approximate size of the keys and values. */
   readonly bytes: number;
   /** As in `WriteSession.begin`. */
   readonly weight?: number;
-  /** Throws if the response belongs to another kind of request. */
-  readonly read: (result: Result) => Value;
+  readonly read: (response: Responses[Name extends keyof Responses ? Name : 'put']) => Value;
+}
+
+/** Throws if the response belongs to another kind of request. */
+export function readResponse<Value>(request: TypedRequest<Value>, result: Result): Value {
+  if (result.case !== (isPutCase(request.case) ? 'put' : request.case)) unexpected(result.case);
+  // The case of the result is the one that `read` takes.
+  return request.read(result.value as never);
 }
 
 export function getRequest(key: Uint8Array): TypedRequest<Item | undefined> {
-  return {
-    key,
-    request: { case: 'get', value: { key } },
-    bytes: key.length,
-    read: (result) => {
-      if (result.case !== 'get') return unexpected(result);
-      const response = fromGetResponse(result.value);
-      return response.found ? new Item({ ...response, key }) : undefined;
-    },
+  const read = (message: Responses['get']): Item | undefined => {
+    const response = fromGetResponse(message);
+    return response.found ? new Item({ ...response, key }) : undefined;
   };
+  return { case: 'get', value: { key }, key, bytes: key.length, read };
 }
 
 export function writeRequest(write: KeyWrite): TypedRequest<WriteResult> {
-  const request: Request =
-    write.type === 'put'
-      ? { case: putCaseOf(write), value: toPutRequest(write) }
-      : { case: 'delete', value: toDeleteRequest(write) };
-  return {
-    key: write.key,
-    request,
-    bytes: bytesOf([write]),
-    read: (result) =>
-      result.case === 'put' || result.case === 'delete' ? result.value : unexpected(result),
-  };
+  const { key } = write;
+  const bytes = bytesOf([write]);
+  return write.type === 'put'
+    ? { case: putCaseOf(write), value: toPutRequest(write), key, bytes, read: unchanged }
+    : { case: 'delete', value: toDeleteRequest(write), key, bytes, read: unchanged };
 }
 
-export function incrementRequest(increment: KeyIncrement): TypedRequest<IncrementResult> {
-  return {
-    key: increment.key,
-    request: { case: 'increment', value: increment },
-    bytes: increment.key.length,
-    read: (result) => (result.case === 'increment' ? result.value : unexpected(result)),
-  };
+export function incrementRequest(value: KeyIncrement): TypedRequest<IncrementResult> {
+  return { case: 'increment', value, ...atKey(value.key), read: unchanged };
 }
 
 export function touchRequest(touch: KeyTouch): TypedRequest<WriteResult> {
-  return {
-    key: touch.key,
-    request: { case: 'touch', value: toTouchRequest(touch) },
-    bytes: touch.key.length,
-    read: (result) => (result.case === 'touch' ? result.value : unexpected(result)),
-  };
+  return { case: 'touch', value: toTouchRequest(touch), ...atKey(touch.key), read: unchanged };
 }
 
 export function batchRequest(writes: readonly BatchEntry[]): TypedRequest<BatchResult> {
   return {
+    case: 'batch',
+    value: toBatchRequest(writes),
     key: writes[0]?.key ?? EMPTY,
-    request: { case: 'batch', value: toBatchRequest(writes) },
     bytes: bytesOf(writes),
     weight: sessionWeightOf(writes),
-    read: (result) =>
-      result.case === 'batch' ? fromBatchResponse(result.value) : unexpected(result),
+    read: fromBatchResponse,
   };
 }
 
 export function scanRequest(scan: ScanRequest): TypedRequest<ScanResult> {
-  return {
-    key: scan.reverse ? scan.end : scan.start,
-    request: { case: 'scan', value: scan },
-    bytes: scan.start.length + scan.end.length,
-    read: (result) =>
-      result.case === 'scan' ? fromScanResponse(result.value) : unexpected(result),
-  };
+  const key = scan.reverse ? scan.end : scan.start;
+  return { case: 'scan', value: scan, ...atRange(scan), key, read: fromScanResponse };
 }
 
 export function countRequest(range: KeyRange): TypedRequest<CountResult> {
-  return {
-    key: range.start,
-    request: { case: 'count', value: range },
-    bytes: range.start.length + range.end.length,
-    read: (result) =>
-      result.case === 'count' ? fromCountResponse(result.value) : unexpected(result),
-  };
+  return { case: 'count', value: range, ...atRange(range), read: fromCountResponse };
 }
 
 export function deleteRangeRequest(range: KeyRange): TypedRequest<CountResult> {
-  return {
-    ...countRequest(range),
-    request: { case: 'deleteRange', value: range },
-    read: (result) =>
-      result.case === 'deleteRange' ? fromCountResponse(result.value) : unexpected(result),
-  };
+  return { case: 'deleteRange', value: range, ...atRange(range), read: fromCountResponse };
 }
 
 export function placesRequest(range: KeyRange, limit: number): TypedRequest<readonly Place[]> {
-  return {
-    key: range.start,
-    request: { case: 'places', value: { ...range, limit } },
-    bytes: range.start.length + range.end.length,
-    read: (result) => (result.case === 'places' ? result.value.places : unexpected(result)),
-  };
+  const value = { ...range, limit };
+  return { case: 'places', value, ...atRange(range), read: ({ places }) => places };
 }
 
-export function grantRequest(grant: {
-  readonly name: Uint8Array;
-  readonly ttlMs: number;
-}): TypedRequest<LeaseId> {
-  return {
-    key: grant.name,
-    request: { case: 'grant', value: grant },
-    bytes: grant.name.length,
-    read: (result) =>
-      result.case === 'grant' ? parseLeaseId(result.value.lease) : unexpected(result),
-  };
+export function grantRequest(value: { name: Uint8Array; ttlMs: number }): TypedRequest<LeaseId> {
+  return { case: 'grant', value, ...atKey(value.name), read: ({ lease }) => parseLeaseId(lease) };
 }
 
 export function renewRequest(id: LeaseId): TypedRequest<{ readonly ttlMs: number }> {
   const lease = formatLeaseId(id);
-  return {
-    key: id.name,
-    request: { case: 'renew', value: { lease } },
-    bytes: lease.length,
-    read: (result) => (result.case === 'renew' ? result.value : unexpected(result)),
-  };
+  return { case: 'renew', value: { lease }, key: id.name, bytes: lease.length, read: unchanged };
 }
 
 export function revokeRequest(id: LeaseId): TypedRequest<void> {
   const lease = formatLeaseId(id);
-  return {
-    key: id.name,
-    request: { case: 'revoke', value: { lease } },
-    bytes: lease.length,
-    read: (result) => (result.case === 'revoke' ? undefined : unexpected(result)),
-  };
+  return { case: 'revoke', value: { lease }, key: id.name, bytes: lease.length, read: () => {} };
 }
 
 export function pollRequest(watch: WatchRequest): TypedRequest<WatchResult> {
   const { start, end, token = '', waitMs } = watch;
-  return {
-    key: start,
-    request: { case: 'poll', value: { watch, waitMs } },
-    bytes: start.length + end.length + token.length,
-    read: (result) =>
-      result.case === 'poll' ? fromWatchResponse(result.value) : unexpected(result),
-  };
+  const bytes = start.length + end.length + token.length;
+  return { case: 'poll', value: { watch, waitMs }, key: start, bytes, read: fromWatchResponse };
 }
 
-export function unexpected({ case: kind }: Result): never {
+export function unexpected(kind: Result['case']): never {
   const text = `The node sent an unexpected response of kind ${kind ?? 'unknown'}`;
   throw new MatrixError('UNSUPPORTED', text, { outcome: 'unknown' });
+}
+
+export function atKey(key: Uint8Array): { key: Uint8Array; bytes: number } {
+  return { key, bytes: key.length };
+}
+
+function atRange({ start, end }: KeyRange): { key: Uint8Array; bytes: number } {
+  return { key: start, bytes: start.length + end.length };
+}
+
+function unchanged<Response>(response: Response): Response {
+  return response;
 }

@@ -9,7 +9,7 @@ import type { Random } from '../lib/kernel/random.ts';
 import { nextBackoffMs } from '../lib/retry/backoff.ts';
 import type { ClientLimits } from './limits.ts';
 import type { Result } from './node-stream.ts';
-import type { TypedRequest } from './requests.ts';
+import { readResponse, type TypedRequest } from './requests.ts';
 
 export interface Timing {
   readonly deadline: number;
@@ -59,7 +59,7 @@ export class Task {
     const { deadline, attemptTimeoutMs = this.#options.limits.attemptTimeoutMs } = timing;
     this.#call = this.#options.call(typed, { deadline, attemptTimeoutMs, signal: this.signal });
     try {
-      return typed.read(await this.#call.run());
+      return readResponse(typed, await this.#call.run());
     } finally {
       this.#call = undefined;
     }
