@@ -142,7 +142,7 @@ const RESULTS: readonly CommandResult[] = [
   { type: 'session-expired', floor: new Uint8Array(16).fill(2) },
   { type: 'split-done' },
   { type: 'value-grown' },
-  { type: 'lease-expired', bindings: [{ key: utf8('key'), version: 2 }] },
+  { type: 'lease-ended', isExpired: true, bindings: [{ key: utf8('key'), version: 2 }] },
   {
     type: 'batch-written',
     applied: false,

@@ -55,8 +55,8 @@ export const UPDATES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/kv/state/shard-values.ts',
-        replace: 'this.#read(write.key, batch)?.boundVersion ?? current.version',
-        by: 'current.version',
+        replace: 'this.#read(write.key, batch)?.boundVersion === boundVersion',
+        by: 'false',
       },
     ],
     scenario: 'updates',
@@ -68,8 +68,8 @@ export const UPDATES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/kv/expiry/leases.ts',
-        replace: "isExpired: type === 'lease-expired'",
-        by: 'isExpired: true',
+        replace: 'binding, { isExpired, next })',
+        by: 'binding, { isExpired: true, next })',
       },
     ],
     scenario: 'updates',

@@ -18,6 +18,7 @@ import type {
 } from '../../../lib/api/kv/kv-types.ts';
 import { formatLeaseId, isSameLease, type LeaseId } from '../../../lib/api/kv/lease-id.ts';
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
+import { must } from '../../../lib/kernel/assert.ts';
 import {
   compareBytes,
   EMPTY,
@@ -242,7 +243,8 @@ export class MemoryKv implements KvService {
       const stored = this.#keys.get(toMapKey(key));
       const conditionHeld = holds(precondition, stored) && (type !== 'touch' || !!stored);
       const version = stored?.version ?? 0;
-      return { conditionHeld, existed: stored !== undefined, version, ...updates[at]?.counter };
+      const { write: _, kept: __, ...outcome } = must(updates[at], 'Each entry is evaluated');
+      return { conditionHeld, existed: stored !== undefined, version, ...outcome };
     });
     if (found.some(({ conditionHeld, failure }) => !conditionHeld || failure))
       return checkIncrements(entries, { applied: false, results: found });

@@ -53,7 +53,7 @@ export class LeaseEnder {
     // Not routed, because a new leader must have its own grace period.
     const command = { type: 'expire-lease', generation, lease, isMarked } as const;
     const result = await writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
-    if (result.type !== 'lease-ended' && result.type !== 'lease-expired') return;
+    if (result.type !== 'lease-ended') return;
     await leases?.sweep(lease, result);
     observer.metrics.count('matrixkv_leases_expired_total');
   }

@@ -17,7 +17,7 @@ import type { CallContext } from '../../../core/routing/call-context.ts';
 import { visitAll } from '../../../core/routing/visit-all.ts';
 import type { DeleteRequest, GrantRequest, KvContext, Lease } from '../kv-service.ts';
 import { type Binding, PENDING_VERSION } from '../state/expiry/expiry-commands.ts';
-import type { CommandResult } from '../state/results.ts';
+import type { CommandResult, LeaseEnd } from '../state/results.ts';
 import { leaseNotFound, unexpected } from '../transactions/transact-operation.ts';
 import { groupByShard, type TransactionContext } from '../transactions/transaction-context.ts';
 
@@ -28,8 +28,6 @@ export interface LeasesOptions
   batch(writes: readonly BatchEntry[], call: CallContext): Promise<unknown>;
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
 }
-
-type LeaseEnd = Extract<CommandResult, { readonly type: 'lease-ended' | 'lease-expired' }>;
 
 /** The timeout of each background command. The lease's leader starts over after a failure. */
 const COMMAND_MS = 5000;
@@ -61,21 +59,25 @@ export class Leases {
     const result = await this.#end(lease, call);
     // A lease is dropped only after its keys.
     if (result.type === 'lease-not-found') return;
-    if (result.type !== 'lease-ended' && result.type !== 'lease-expired') throw unexpected(result);
+    if (result.type !== 'lease-ended') throw unexpected(result);
     await this.sweep(lease, result, ownCall(call)).catch((error: unknown) => {
       throw error instanceof MatrixError ? inPart(error) : error;
     });
   }
 
   /** An unavailable shard or a stuck lock keeps only its own keys. `call` is that of a client. */
-  async sweep(lease: LeaseId, { type, bindings }: LeaseEnd, call?: CallContext): Promise<void> {
+  async sweep(
+    lease: LeaseId,
+    { isExpired, bindings }: LeaseEnd,
+    call?: CallContext,
+  ): Promise<void> {
     const { clock, send, known } = this.#options;
     const next = (): CallContext =>
       call ?? { deadline: clock.now() + COMMAND_MS, whenStalled: 'fail' };
     let failure: MatrixError | undefined;
     const remove = async (binding: Binding): Promise<void> => {
       try {
-        await this.#delete(binding, { isExpired: type === 'lease-expired', next });
+        await this.#delete(binding, { isExpired, next });
       } catch (error) {
         if (!isStuck(error)) throw error;
         failure = error;

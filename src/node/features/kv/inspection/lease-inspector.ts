@@ -2,7 +2,7 @@
 // linearizable, but several of them are not a snapshot.
 
 import { isSameLease, type LeaseId } from '../../../../lib/api/kv/lease-id.ts';
-import { compareBytes, keyAfter, prefixEnd, toMapKey } from '../../../../lib/kernel/bytes.ts';
+import { compareBytes, keyAfter, prefixEnd } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Router } from '../../../core/routing/router.ts';
@@ -10,7 +10,7 @@ import { visitAll } from '../../../core/routing/visit-all.ts';
 import { type Leases, ownCall } from '../expiry/leases.ts';
 import { RANGE_LIMITS } from '../keys/range-requests.ts';
 import type { KvContext, LeaseKeys, LeasePage, ListLeasesRequest } from '../kv-service.ts';
-import type { Binding } from '../state/expiry/expiry-commands.ts';
+import { exactly } from '../state/expiry/lease-table.ts';
 import { leaseNotFound } from '../transactions/transact-operation.ts';
 import {
   bytesOf,
@@ -60,13 +60,13 @@ export class LeaseInspector {
     const readable = bindings.filter(({ key }) => call.mayRead?.(key) ?? true);
     const stale = new Set<string>();
     await visitAll(readable, async (binding) => {
-      if (await this.#ports.leases.isStale(binding, ownCall(call))) stale.add(nameOf(binding));
+      if (await this.#ports.leases.isStale(binding, ownCall(call))) stale.add(exactly(binding));
     });
     // A key also looks stale if it was put under this lease again meanwhile. It then has a new
     // binding.
     const latest = stale.size === 0 ? bindings : (await this.#read(id, call)).bindings;
     const keys = latest
-      .filter((binding) => !stale.has(nameOf(binding)))
+      .filter((binding) => !stale.has(exactly(binding)))
       .map(({ key }) => key)
       .filter((key) => call.mayRead?.(key) ?? true);
     return { ...lease, keys: keys.sort(compareBytes) };
@@ -79,8 +79,4 @@ export class LeaseInspector {
     if (lease === undefined || !isSameLease(lease.id, id)) throw leaseNotFound();
     return lease;
   }
-}
-
-function nameOf({ key, version }: Binding): string {
-  return `${version}/${toMapKey(key)}`;
 }

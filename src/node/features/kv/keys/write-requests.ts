@@ -69,7 +69,6 @@ const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
   'lease',
   'lease-not-found',
   'lease-ended',
-  'lease-expired',
   'lease-full',
   'lease-forbidden',
 ]);

@@ -65,14 +65,19 @@ export type CommandResult =
   | { readonly type: 'lease'; readonly version: number; readonly ttlMs: number }
   /** The lease has ended, or never existed. */
   | { readonly type: 'lease-not-found' }
-  /** The bindings are final. The caller deletes their keys, and then drops the lease. */
-  | { readonly type: 'lease-ended'; readonly bindings: readonly Binding[] }
-  /** Like `lease-ended`, if the lease is marked as expired. */
-  | { readonly type: 'lease-expired'; readonly bindings: readonly Binding[] }
+  | LeaseEnd
   /** The leader has not proposed a revocation, because its caller may not write these keys. */
   | { readonly type: 'lease-forbidden'; readonly bindings: readonly Binding[] }
   /** The lease cannot take the keys of the batch. */
   | { readonly type: 'lease-full'; readonly bindings: readonly Binding[] };
+
+/** The bindings are final. The caller deletes their keys, and then drops the lease. */
+export interface LeaseEnd {
+  readonly type: 'lease-ended';
+  readonly bindings: readonly Binding[];
+  /** A marked expiry has ended the lease. It is stored as the kind `lease-expired`. */
+  readonly isExpired: boolean;
+}
 
 /** The position in this list is stored, so new entries go at the end. */
 const KINDS = [
@@ -128,7 +133,8 @@ export function encodeWritten({ applied, existed, version }: WriteResult): Uint8
 
 export function encodeResult(result: CommandResult): Uint8Array {
   if (result.type === 'written') return encodeWritten(result);
-  const writer = new ByteWriter().u8(KINDS.indexOf(result.type));
+  const kind = result.type === 'lease-ended' && result.isExpired ? 'lease-expired' : result.type;
+  const writer = new ByteWriter().u8(KINDS.indexOf(kind));
   switch (result.type) {
     case 'batch-written':
     case 'committed':
@@ -158,7 +164,6 @@ export function encodeResult(result: CommandResult): Uint8Array {
       break;
     case 'lease-ended':
     case 'lease-forbidden':
-    case 'lease-expired':
     case 'lease-full':
       writeBindings(writer, result.bindings);
       break;
@@ -199,8 +204,13 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
     case 'lease':
       return { type: kind, version: reader.u64(), ttlMs: reader.u64() };
     case 'lease-ended':
-    case 'lease-forbidden':
     case 'lease-expired':
+      return {
+        type: 'lease-ended',
+        isExpired: kind !== 'lease-ended',
+        bindings: readBindings(reader),
+      };
+    case 'lease-forbidden':
     case 'lease-full':
       return { type: kind, bindings: readBindings(reader) };
     default:

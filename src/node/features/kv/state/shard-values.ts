@@ -17,12 +17,7 @@ import type { History } from './history/history.ts';
 import { decodeValue, encodeValue, type StoredValue } from './record.ts';
 import type { MovedKey } from './resizing/moved-keys.ts';
 import { ShardCounters, type ShardSize } from './shard-counters.ts';
-import {
-  type Evaluated,
-  evaluateUpdate,
-  isTooLongToIncrement,
-  notANumber,
-} from './updates/updates.ts';
+import { type Evaluated, evaluateUpdate, isTooLongToIncrement } from './updates/updates.ts';
 import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The replicated counters of a shard. All parts of a split inherit the version counter. */
@@ -111,14 +106,17 @@ export class ShardValues {
     return writes.map((write): FoundKey => {
       const current = this.metadataOf(write.key, batch);
       if (write.type === 'delete' && write.sweep !== undefined) {
-        const boundVersion =
-          current && (this.#read(write.key, batch)?.boundVersion ?? current.version);
-        return { write, current, conditionHeld: boundVersion === write.sweep.boundVersion };
+        const { boundVersion } = write.sweep;
+        // Only a key that was written again stores the version under which its lease lists it.
+        const isBound =
+          current?.version === boundVersion ||
+          (current !== undefined && this.#read(write.key, batch)?.boundVersion === boundVersion);
+        return { write, current, conditionHeld: isBound };
       }
       const conditionHeld = holds(write.precondition, current);
       if (!isUpdate(write)) return { write, current, conditionHeld };
       const update = isTooLongToIncrement(write, current?.valueBytes ?? 0)
-        ? notANumber(write)
+        ? ({ write, failure: 'not-a-number' } as const)
         : evaluateUpdate(write, current && this.#read(write.key, batch));
       const isAbsentTouch = write.type === 'touch' && current === undefined;
       return { ...update, current, conditionHeld: conditionHeld && !isAbsentTouch };
@@ -209,19 +207,20 @@ export class ShardValues {
 
 /** `version` is that of the batch, or undefined if the batch has not been applied. */
 export function resultOfKey(found: FoundKey, version: number | undefined): BatchedResult {
-  const { write, current, conditionHeld, counter } = found;
+  const { write, current, conditionHeld, value, failure } = found;
   const written = write.type === 'check' ? undefined : version;
   const result = {
     conditionHeld,
     existed: current !== undefined,
     version: written ?? current?.version ?? 0,
   };
-  return counter === undefined ? result : { ...result, ...counter };
+  if (failure !== undefined) return { ...result, failure };
+  return value === undefined ? result : { ...result, value };
 }
 
 /** Whether the entry lets its batch be applied. */
-export function isApplicable({ conditionHeld, counter }: FoundKey): boolean {
-  return conditionHeld && counter?.failure === undefined;
+export function isApplicable(entry: Pick<BatchedResult, 'conditionHeld' | 'failure'>): boolean {
+  return entry.conditionHeld && entry.failure === undefined;
 }
 
 /** Whether the precondition holds for the current value. */

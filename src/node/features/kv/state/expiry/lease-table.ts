@@ -113,7 +113,7 @@ export class LeaseTable {
       isEnded: true,
       deadline: this.#options.clock.timestamp + SWEEP_MS,
     });
-    return { type: state.isExpired ? 'lease-expired' : 'lease-ended', bindings: state.bindings };
+    return { type: 'lease-ended', isExpired: state.isExpired === true, bindings: state.bindings };
   }
 
   #read(id: LeaseId, flushed: RecordReader): LeaseState | undefined {
@@ -157,7 +157,7 @@ function without(
   return bindings.filter((binding) => !names.has(nameOf(binding)));
 }
 
-/** The key may have been bound again since the caller found it stale. */
-function exactly({ key, version }: Binding): string {
+/** Includes the version, because the key may be bound again after it was found stale. */
+export function exactly({ key, version }: Binding): string {
   return `${version}/${toMapKey(key)}`;
 }

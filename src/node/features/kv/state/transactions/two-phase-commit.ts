@@ -9,6 +9,7 @@
 //
 // Every change of the locks raises the version counter, by which a backup identifies the state.
 
+import { isUpdate } from '../../../../../lib/api/kv/batches.ts';
 import type { KeyRange } from '../../../../../lib/kernel/bytes.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
 import type { SessionTable } from '../../../machine/sessions.ts';
@@ -62,9 +63,7 @@ export class TwoPhaseCommit {
     const { values, table } = this.#options;
     const { transaction, prepared } = command;
     const found = values.find(command.writes, batch);
-    const applied =
-      found.every(isApplicable) &&
-      prepared.every(({ conditionHeld, failure }) => conditionHeld && failure === undefined);
+    const applied = found.every(isApplicable) && prepared.every(isApplicable);
     let version: number | undefined;
     if (applied) {
       values.raiseVersion(command.versionFloor);
@@ -116,8 +115,9 @@ export class TwoPhaseCommit {
     const locks = table.unlock(transaction);
     if (locks === undefined) return;
     values.nextVersion();
-    const found = values.find(locks.writes, batch);
-    if (version !== NOT_COMMITTED) {
+    const isCommitted = version !== NOT_COMMITTED;
+    const found = values.find(isCommitted ? locks.writes : locks.writes.filter(isUpdate), batch);
+    if (isCommitted) {
       values.raiseVersion(version);
       values.writeAll(found, version);
     }

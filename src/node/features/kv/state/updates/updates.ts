@@ -11,12 +11,12 @@ import { utf8, view } from '../../../../../lib/kernel/bytes.ts';
 import type { StoredLifetime, StoredValue } from '../record.ts';
 import type { CounterOutcome } from './counter-codec.ts';
 
-export interface Evaluated {
+/** An increment also has its outcome. */
+export interface Evaluated extends CounterOutcome {
   /** A put, unless the update cannot be applied. */
   readonly write: BatchEntry;
   /** What a put with `keepTtl` keeps. */
   readonly kept?: StoredLifetime;
-  readonly counter?: CounterOutcome;
 }
 
 /** A touch may rewrite this many bytes more than its padding. */
@@ -36,10 +36,6 @@ export function isTooLongToIncrement({ type }: BatchEntry, valueBytes: number): 
   return type === 'increment' && valueBytes > COUNTER_BYTES_MAX;
 }
 
-export function notANumber(write: BatchEntry): Evaluated {
-  return { write, counter: { failure: 'not-a-number' } };
-}
-
 /**
  * The log entry of a touch is about as large as the value that it rewrites. All limits on memory
  * and disk count log bytes, so a short log could otherwise make a replica write gigabytes at once.
@@ -54,13 +50,13 @@ export function isPaddedFor(padding: number, valueBytes: number): boolean {
 
 function increment(write: KeyIncrement, stored: StoredValue | undefined): Evaluated {
   const before = stored === undefined ? 0n : parseCounter(view(stored.value).toString());
-  if (before === undefined) return notANumber(write);
+  if (before === undefined) return { write, failure: 'not-a-number' };
   const { key, by, ttlMs } = write;
-  const counter = { value: before + by };
-  if (!isInCounterRange(counter.value)) return { write, counter: { failure: 'overflow' } };
-  const put = { type: 'put', key, value: utf8(String(counter.value)) } as const;
-  if (stored === undefined) return { write: ttlMs ? { ...put, ttlMs } : put, counter };
-  return { ...keepLifetime(put, stored), counter };
+  const value = before + by;
+  if (!isInCounterRange(value)) return { write, failure: 'overflow' };
+  const put = { type: 'put', key, value: utf8(String(value)) } as const;
+  if (stored === undefined) return { write: ttlMs ? { ...put, ttlMs } : put, value };
+  return { ...keepLifetime(put, stored), value };
 }
 
 /** The put has `keepTtl` only if there is something to keep. */
