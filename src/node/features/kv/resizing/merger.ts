@@ -23,14 +23,13 @@ import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import type { MergeCommand } from '../state/resizing/maintenance-commands.ts';
 import type { ShardSize } from '../state/shard-counters.ts';
-import { ColdShards, type ColdShardsOptions } from './cold-shards.ts';
-import { EmptyShards } from './empty-shards.ts';
+import { IdleShards, type IdleShardsOptions } from './idle-shards.ts';
 import type { LocalMerges, MergeProbe, MergeReadiness } from './local-merges.ts';
 import { TailPlanner } from './split-planners.ts';
 import type { Splitter } from './splitter.ts';
 import type { TailSplit } from './tail-splits.ts';
 
-export interface MergerOptions extends ProbeOptions, ColdShardsOptions {
+export interface MergerOptions extends ProbeOptions, IdleShardsOptions {
   readonly observer: Observer;
   readonly localStore: () => LocalStore | undefined;
   readonly merges: LocalMerges;
@@ -53,8 +52,7 @@ const MOVED_MAX: ShardSize = { sizeBytes: 2 * 1024 * 1024, keys: 10_000 };
 
 export class Merger {
   readonly #options: MergerOptions;
-  readonly #empty: EmptyShards;
-  readonly #cold: ColdShards;
+  readonly #idle: IdleShards;
   readonly #movedMax: ShardSize;
   /** Frozen shards whose merge is committed. They stay for as long as Prophet is unavailable. */
   readonly #handedOver = new WeakSet<KvReplica>();
@@ -68,8 +66,7 @@ export class Merger {
 
   constructor(options: MergerOptions) {
     this.#options = options;
-    this.#empty = new EmptyShards(options);
-    this.#cold = new ColdShards(options, options.merges.tailSplits);
+    this.#idle = new IdleShards(options);
     const sizeBytes = Math.min(MOVED_MAX.sizeBytes, options.mergedBytesMax / 4);
     this.#movedMax = { ...MOVED_MAX, sizeBytes };
   }
@@ -88,7 +85,7 @@ export class Merger {
     const { merges, stale } = this.#options;
     const due: KvReplica[] = [];
     for (const replica of merges.replicas()) {
-      const isDue = this.#isDue(replica);
+      const isDue = this.#idle.isDue(replica);
       const { phase } = replica.machine.merges;
       if (phase === 'frozen') stale.suspect(replica.shardId);
       if (!replica.isLeader) continue;
@@ -98,11 +95,6 @@ export class Merger {
     }
     if (this.#queue.length === 0) this.#queue = due;
     if (!this.#isMerging) void this.#mergeQueued();
-  }
-
-  #isDue(replica: KvReplica): boolean {
-    const [isEmpty, isCold] = [this.#empty.isDue(replica), this.#cold.isDue(replica)];
-    return isEmpty || isCold;
   }
 
   #isLarge({ machine: { counters } }: KvReplica): boolean {
@@ -116,7 +108,7 @@ export class Merger {
     for (let failures = 0; failures < FAILURES_MAX; ) {
       const replica = this.#queue.shift();
       if (replica === undefined) break;
-      if (!replica.isLeader || !this.#isDue(replica)) continue;
+      if (!replica.isLeader || !this.#idle.isDue(replica)) continue;
       await this.#run(replica, () => this.#merge(replica));
       if (!replica.isFrozen) failures += 1;
     }
@@ -151,13 +143,13 @@ export class Merger {
     if (keys > 0 && route.leader === undefined) return;
     const { reads, writes } = route.load ?? NO_LOAD;
     const fits = sizeBytes + route.sizeBytes <= mergedBytesMax && reads + writes < TARGET_RATE_MAX;
-    if (keys > 0 && !fits) return this.#postpone(replica);
+    if (keys > 0 && !fits) return this.#idle.postpone(replica);
     const probed = await Promise.all([this.#probe(meta), this.#probe(route.shard)]);
     if (probed.includes('lagging') || probed.includes('busy')) return;
-    if (keys > 0 && probed[1] === 'crowded') return this.#postpone(replica);
+    if (keys > 0 && probed[1] === 'crowded') return this.#idle.postpone(replica);
     if (isLarge) return await this.#splitOffTail(replica, lastVersion);
     await merges.freeze(meta, lastVersion, clock.now() + COMMAND_MS);
-    if (!replica.isFrozen) return this.#postpone(replica);
+    if (!replica.isFrozen) return this.#idle.postpone(replica);
     observer.log.info({ shard: meta.id, target: route.shard.id, keys }, 'Merging a shard');
     observer.metrics.count('matrixkv_shard_merges_total');
     await this.#handOver(replica);
@@ -167,17 +159,12 @@ export class Merger {
   async #splitOffTail(replica: KvReplica, lastVersion: number): Promise<void> {
     const { clock, merges, splitter } = this.#options;
     if (await merges.hasLease(replica.meta, clock.now() + COMMAND_MS))
-      return this.#postpone(replica);
+      return this.#idle.postpone(replica);
     const planner = new TailPlanner(replica.machine.counters, this.#movedMax);
     const attempt = await splitter.splitBy(replica, planner);
     const [rest] = attempt.type === 'done' ? attempt.created : [];
-    if (rest === undefined) return this.#postpone(replica);
+    if (rest === undefined) return this.#idle.postpone(replica);
     await this.#probe(replica.meta, { tail: replica.shardId, rest, lastVersion });
-  }
-
-  #postpone(replica: KvReplica): void {
-    this.#empty.postpone(replica);
-    this.#cold.postpone(replica);
   }
 
   /** Stores learn a version before Prophet commits it, and only then can it delete a shard. */
