@@ -69,7 +69,8 @@ export const RESPONSE_BYTES = 16;
 
 const READ = { isWrite: false, permission: 'read' } as const;
 const WRITE = { isWrite: true, permission: 'write' } as const;
-const SMALL_RESPONSE = { responseBytes: () => 0 };
+/** A write whose response has a fixed size. */
+const SMALL_WRITE = { ...WRITE, responseBytes: () => 0 } as const;
 
 export const OPERATIONS: Table = {
   get: {
@@ -81,8 +82,7 @@ export const OPERATIONS: Table = {
     responseBytes: ({ value }) => value?.length ?? 0,
   },
   put: {
-    ...WRITE,
-    ...SMALL_RESPONSE,
+    ...SMALL_WRITE,
     run({ kv, limits }, request, context) {
       checkKey(request.key);
       checkValue(request.value, limits);
@@ -92,22 +92,19 @@ export const OPERATIONS: Table = {
     },
   },
   delete: {
-    ...WRITE,
-    ...SMALL_RESPONSE,
+    ...SMALL_WRITE,
     run({ kv }, request, context) {
       checkKey(request.key);
       return kv.delete(fromWriteRequest(request), context);
     },
   },
   increment: {
-    ...WRITE,
-    ...SMALL_RESPONSE,
+    ...SMALL_WRITE,
     run: (backend, request, context) =>
       runUpdate(backend, fromIncrementRequest(request), context).then(onlyIncrement),
   },
   touch: {
-    ...WRITE,
-    ...SMALL_RESPONSE,
+    ...SMALL_WRITE,
     run: (backend, request, context) =>
       runUpdate(backend, fromTouchRequest(request), context).then(onlyResult),
   },
@@ -128,13 +125,13 @@ export const OPERATIONS: Table = {
   },
   count: {
     ...READ,
-    ...SMALL_RESPONSE,
     run: ({ kv }, range, context) => kv.count(checkedRange(range), context),
+    responseBytes: () => 0,
   },
   deleteRange: {
     ...WRITE,
-    ...SMALL_RESPONSE,
     run: ({ kv }, range, context) => kv.deleteRange(checkedRange(range), context),
+    responseBytes: () => 0,
   },
   grant: {
     ...WRITE,
@@ -145,14 +142,12 @@ export const OPERATIONS: Table = {
     responseBytes: ({ lease }) => lease?.length ?? 0,
   },
   renew: {
-    ...WRITE,
-    ...SMALL_RESPONSE,
+    ...SMALL_WRITE,
     run: ({ kv }, { lease }, context) =>
       kv.renew(parseLeaseId(lease), context).then(({ ttlMs }) => ({ ttlMs })),
   },
   revoke: {
-    ...WRITE,
-    ...SMALL_RESPONSE,
+    ...SMALL_WRITE,
     run: ({ kv }, { lease }, context) => kv.revoke(parseLeaseId(lease), context).then(() => ({})),
   },
   listLeases: {
@@ -197,7 +192,11 @@ export function runBatch(
 }
 
 /** An increment or a touch is a batch of one. */
-export function runUpdate({ kv, limits }: Backend, write: BatchEntry, context: KvContext) {
+export function runUpdate(
+  { kv, limits }: Backend,
+  write: BatchEntry,
+  context: KvContext,
+): Promise<BatchResult> {
   checkBatch([write], limits);
   return kv.batch([write], context);
 }

@@ -207,8 +207,8 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
     case 'lease-expired':
       return {
         type: 'lease-ended',
-        isExpired: kind !== 'lease-ended',
         bindings: readBindings(reader),
+        isExpired: kind !== 'lease-ended',
       };
     case 'lease-forbidden':
     case 'lease-full':
