@@ -60,19 +60,27 @@ export const REQUESTS: readonly KvRequest[] = [
   },
 ];
 
-/** Resolves when the response has arrived, whatever it says. */
-export async function send(url: string, way: Way, request: KvRequest): Promise<void> {
+/** Resolves with the error code of the response, or `OK`. */
+export async function send(
+  url: string,
+  way: Way,
+  request: Omit<KvRequest, 'counted'>,
+): Promise<string> {
   const { message } = request;
-  if (way === 'http') {
-    await http(url, ...request.http);
-  } else if (way === 'unary gRPC') {
+  if (way === 'http') return (await http(url, ...request.http)).replace(/^\d+ /, '');
+  if (way === 'unary gRPC') {
     const method: Method = KV.methods[message.case];
     const connection = new GrpcConnection(url);
-    await connection
+    return await connection
       .call(`/${KV.typeName}/${method.name}`, method.request.encode(message.value))
       .finally(() => connection.close());
-  } else {
-    const frames = [OperateRequest.encode({ operations: [{ id: 1, request: message }] })];
-    await operate({ address: new URL(url).host, carrier: way, frames, answerCount: 1 });
   }
+  const frames = [OperateRequest.encode({ operations: [{ id: 1, request: message }] })];
+  const counts = await operate({
+    address: new URL(url).host,
+    carrier: way,
+    frames,
+    answerCount: 1,
+  });
+  return Object.keys(counts).join().replace(/^1 /, '');
 }
