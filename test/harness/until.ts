@@ -36,6 +36,16 @@ export async function until(
   }
 }
 
+/** Waits up to a minute. An asynchronous condition does I/O, so it is polled less often. */
+export function eventually(what: string, holds: () => Promise<boolean> | boolean): Promise<number> {
+  return until({ what, withinMs: 60_000, pollMs: 2 }, async () => {
+    const result = holds();
+    if (await result) return '';
+    if (result instanceof Promise) await pause(POLL_MS);
+    return 'not yet';
+  });
+}
+
 async function missingBy(probe: () => Promise<string> | string): Promise<string> {
   try {
     return await probe();

@@ -29,7 +29,7 @@ import {
 } from '../../../src/lib/wire/streams/frame-reader.ts';
 import { FRAMES_PREFACE } from '../../../src/lib/wire/tcp/first-bytes.ts';
 import { encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
-import { until } from '../../harness/until.ts';
+import { eventually } from '../../harness/until.ts';
 import {
   ACCOUNT,
   AUDIENCE,
@@ -88,10 +88,6 @@ function connectAll(node: AuthNode, presented: Presented): () => Promise<string[
 
 async function assertAll(write: () => Promise<string[]>, expected: RegExp): Promise<void> {
   for (const result of await write()) assert.match(result, expected);
-}
-
-function eventually(what: string, holds: () => boolean): Promise<number> {
-  return until({ what, withinMs: 60_000, pollMs: 2 }, () => (holds() ? '' : 'not yet'));
 }
 
 test('a wrong token is rejected in every protocol, even with a valid certificate', async () => {

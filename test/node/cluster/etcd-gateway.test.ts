@@ -17,7 +17,7 @@ import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { MemoryPolicy } from '../../../src/node/server/testing/memory-policy.ts';
 import { startTestServer } from '../../../src/node/server/testing/memory-services.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
-import { pause, until } from '../../harness/until.ts';
+import { eventually, pause, until } from '../../harness/until.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 type HeaderInit = Record<string, string>;
@@ -94,9 +94,6 @@ async function startGateway({ access = openAccess(), watchersMax = 100 } = {}) {
   };
   return { ...served, admission, post, call, failure, stream };
 }
-
-const eventually = (what: string, condition: () => boolean) =>
-  until({ what, withinMs: 60_000, pollMs: 2 }, () => (condition() ? '' : what));
 
 const gateway = await startGateway();
 const { post, call, failure, stream, admission } = gateway;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { DAY_MS } from '../../../src/lib/tls/testing/test-authority.ts';
-import { eventually } from '../../../src/node/server/testing/watch-clients.ts';
+import { eventually } from '../../harness/until.ts';
 import { onPrefix, openStream, startAuthNode } from './auth-node.ts';
 import { authenticate, type StreamRequest } from './operation-stream.ts';
 
@@ -26,7 +26,7 @@ async function start() {
   const park = async (count: number): Promise<() => Promise<string[]>> => {
     const polls = stream.operate(...Array.from({ length: count }, () => POLL));
     polls.catch(() => {});
-    await eventually(() => node.kv.history.waiting === count);
+    await eventually('the polls wait', () => node.kv.history.waiting === count);
     return async () => [
       ...new Set(
         (await polls).map((one) => (one.case === 'error' ? one.value.code : `${one.case}`)),
@@ -96,7 +96,10 @@ test('waiting polls end with their stream', async () => {
   const { node, stream, park } = await start();
   await park(3);
   stream.close();
-  await eventually(() => node.kv.history.waiting === 0 && node.admission.watchers === 0);
+  await eventually(
+    'the watch is released',
+    () => node.kv.history.waiting === 0 && node.admission.watchers === 0,
+  );
 });
 
 test('a shutdown ends waiting polls, and rejects new ones', async () => {

@@ -42,7 +42,7 @@ import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts
 import { ManualClock } from '../../../src/node/server/testing/memory-services.ts';
 import { NodeTls } from '../../../src/node/server/tls/node-tls.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
-import { until } from '../../harness/until.ts';
+import { eventually } from '../../harness/until.ts';
 
 const URI = 'matrixkv://demo/node';
 const TLS_REQUIRED = /This port accepts only TLS: use https:\/\/.*--tls-dir for mkv/;
@@ -163,10 +163,6 @@ async function openTls(address: string, options: ConnectionOptions = {}): Promis
   after(() => socket.destroy());
   await once(socket, 'secureConnect');
   return socket.on('error', () => {});
-}
-
-function eventually(what: string, holds: () => boolean): Promise<number> {
-  return until({ what, withinMs: 60_000, pollMs: 2 }, () => (holds() ? '' : 'not yet'));
 }
 
 test('HTTPS carries large values on the fast path and in node:http, and frees the budget', async () => {

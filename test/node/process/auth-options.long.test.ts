@@ -12,14 +12,10 @@ import { TestAuthority, writeTlsDirectory } from '../../../src/lib/tls/testing/t
 import { samplesIn, sumOf } from '../../harness/metric-samples.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
-import { until } from '../../harness/until.ts';
+import { eventually } from '../../harness/until.ts';
 
 const ISSUER = 'https://kubernetes.example';
 const ACCOUNT = 'system:serviceaccount:shop:app';
-
-function eventually(what: string, holds: () => Promise<boolean> | boolean): Promise<number> {
-  return until({ what, withinMs: 60_000 }, async () => ((await holds()) ? '' : 'not yet'));
-}
 
 test('a node that listens beyond loopback without --auth starts, is ready, and warns', async (t) => {
   const nodes = await PlainNodes.prepare({ nodes: 1 });

@@ -18,7 +18,7 @@ import { samplesIn, sumOf } from '../../harness/metric-samples.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import type { Started } from '../../harness/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
-import { pause, until } from '../../harness/until.ts';
+import { eventually, pause } from '../../harness/until.ts';
 
 type Mode = 'off' | 'prefer' | 'require';
 
@@ -59,12 +59,6 @@ async function curl(index: number, path: string, ...options: string[]): Promise<
 
 async function metric(index: number, name: string, labels = {}): Promise<number> {
   return sumOf(samplesIn(await curl(index, '/metrics')), name, labels);
-}
-
-function eventually(what: string, holds: () => Promise<boolean> | boolean): Promise<number> {
-  return until({ what, withinMs: WITHIN_MS, pollMs: 100 }, async () =>
-    (await holds()) ? '' : 'not yet',
-  );
 }
 
 async function start(index: number, mode: Mode): Promise<void> {

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Client, credentials, status } from '@grpc/grpc-js';
+import { eventually } from '../../../../test/harness/until.ts';
 import { WATCH_TOKEN_LENGTH_MAX } from '../../../lib/api/kv/kv-limits.ts';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
 import type { ServerLimits } from '../limits.ts';
 import { startMemoryNode } from '../testing/memory-node.ts';
-import { eventually, openGrpcWatch } from '../testing/watch-clients.ts';
+import { openGrpcWatch } from '../testing/watch-clients.ts';
 
 const key = utf8('a');
 
@@ -32,7 +33,10 @@ test('Watch streams changes, resumes at a token, and frees its slot when cancell
   assert.equal((await second.next()).events[0]?.version, 1);
   assert.deepEqual([admission.watchers, admission.requestsInFlight], [2, 0]);
   for (const { call } of [first, second]) call.cancel();
-  await eventually(() => admission.watchers === 0 && admission.requestBytes === 0);
+  await eventually(
+    'the watch is released',
+    () => admission.watchers === 0 && admission.requestBytes === 0,
+  );
   assert.equal(requests.totals().reads.requests, 0);
 });
 
@@ -59,7 +63,7 @@ test('a shutdown ends all watches, and does not wait for one that is not read', 
   for (let version = 1; version <= 200; version += 1) change(version, value);
   let polls = 0;
   let quietRounds = 0;
-  await eventually(() => {
+  await eventually('the watch stalls', () => {
     quietRounds = polls === kv.calls.length ? quietRounds + 1 : 0;
     polls = kv.calls.length;
     return quietRounds > 50;

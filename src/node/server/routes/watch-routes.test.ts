@@ -4,6 +4,7 @@ import { Agent, type RequestOptions, request } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
+import { eventually } from '../../../../test/harness/until.ts';
 import { WATCH_TOKEN_LENGTH_MAX } from '../../../lib/api/kv/kv-limits.ts';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
@@ -12,7 +13,7 @@ import { PartialOutageError } from '../../features/kv/watch/partial-outage.ts';
 import { Admission } from '../admission.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
-import { eventually, openHttpWatch } from '../testing/watch-clients.ts';
+import { openHttpWatch } from '../testing/watch-clients.ts';
 
 /** The clock is manual, so a stream that ends or a server that closes has waited for no timer. */
 async function start(changes: Partial<ServerLimits> = {}) {
@@ -32,7 +33,8 @@ async function start(changes: Partial<ServerLimits> = {}) {
     open,
     post: (body: object) => open('', { method: 'POST' }, JSON.stringify(body)),
     put: (key: string, body = 'v') => server.fetch(`/v1/kv/${key}`, { method: 'PUT', body }),
-    waiting: (polls: number) => eventually(() => server.kv.history.waiting === polls),
+    waiting: (polls: number) =>
+      eventually('the polls wait', () => server.kv.history.waiting === polls),
   };
 }
 
@@ -107,7 +109,10 @@ test('an error before the first line is an ordinary response', async () => {
     assert.match(`${response.status} ${(await response.json()).error}`, expected);
   }
   assert.equal((await fetch('/v1/watch', { method: 'HEAD' })).status, 200);
-  await eventually(() => admission.watchers === 0 && admission.requestBytes === 0);
+  await eventually(
+    'the watch is released',
+    () => admission.watchers === 0 && admission.requestBytes === 0,
+  );
 });
 
 test('an established watch outlasts a short outage, and reports a long one', async () => {
@@ -121,10 +126,10 @@ test('an established watch outlasts a short outage, and reports a long one', asy
     clock.advance(10_000);
     await watch.json();
     for (let polls = 1; polls <= retries; polls += 1) {
-      await eventually(() => kv.calls.length === before + polls);
+      await eventually('the watch polls', () => kv.calls.length === before + polls);
       clock.advance(2000);
     }
-    await eventually(() => kv.calls.length === before + retries + 1);
+    await eventually('the watch polls', () => kv.calls.length === before + retries + 1);
   };
   await failFor(3);
   kv.failure = undefined;
@@ -155,7 +160,7 @@ test('watchers have their own limit, and a disconnect frees the slot', async () 
   await waiting(2);
   first?.close();
   await waiting(1);
-  await eventually(() => admission.watchers === 1);
+  await eventually('the watch is admitted', () => admission.watchers === 1);
   assert.equal((await open('')).response.statusCode, 200);
 });
 
@@ -167,14 +172,14 @@ test('a watcher that does not read holds one response, and misses nothing', asyn
   for (let version = 1; version <= count; version += 1) {
     kv.history.add({ type: 'put', key: utf8('a'), value, version });
   }
-  await eventually(() => admission.responseBytes > value.length);
+  await eventually('a response is queued', () => admission.responseBytes > value.length);
   assert.ok(admission.responseBytes < 2 * value.length);
   assert.ok(kv.calls.length < count, `${kv.calls.length} polls`);
   await watch.json();
   for (let version = 1; version <= count; version += 1) {
     assert.equal((await watch.json()).events?.[0]?.['version'], version);
   }
-  await eventually(() => admission.responseBytes === 0);
+  await eventually('the response is released', () => admission.responseBytes === 0);
 });
 
 test('a shutdown ends a watch with a retryable error', async () => {
@@ -196,7 +201,7 @@ test('malformed bytes after the request do not corrupt the stream', async () => 
   await once(socket, 'readable');
   socket.write('not HTTP\r\n\r\n');
   assert.deepEqual((await text(socket)).match(/HTTP\/1.1 \d+/g), ['HTTP/1.1 200']);
-  await eventually(() => admission.watchers === 0);
+  await eventually('the watch is released', () => admission.watchers === 0);
 });
 
 test('a transient error reaches an EventSource as a stream, and others as a status', async () => {
@@ -239,8 +244,8 @@ test('a client that disconnects before the first line frees its slot', async (t)
   t.after(() => resolve());
   const socket = connect(server.port, '127.0.0.1');
   socket.write('GET /v1/watch HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n');
-  await eventually(() => admission.watchers === 1);
+  await eventually('the watch is admitted', () => admission.watchers === 1);
   socket.destroy();
-  await eventually(() => admission.watchers === 0);
+  await eventually('the watch is released', () => admission.watchers === 0);
   resolve();
 });

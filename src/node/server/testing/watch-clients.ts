@@ -2,7 +2,6 @@
 
 import { once } from 'node:events';
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
 import {
   KV,
@@ -82,12 +81,4 @@ export function openGrpcWatch(
   );
   const responses = call.on('error', () => {})[Symbol.asyncIterator]();
   return { call, next: async () => (await responses.next()).value };
-}
-
-/** Waits for the server to reach a state, such as a waiting poll. */
-export async function eventually(holds: () => boolean): Promise<void> {
-  for (let round = 0; !holds(); round += 1) {
-    if (round === 5000) throw new Error(`The condition never held: ${holds}`);
-    await pause(2);
-  }
 }
