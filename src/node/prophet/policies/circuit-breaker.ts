@@ -3,7 +3,7 @@
 // onto the few remaining stores would overload them too.
 
 import { LIMITS } from '../prophet-config.ts';
-import type { ClusterInfo } from '../view/cluster-info.ts';
+import { type ClusterInfo, isGone } from '../view/cluster-info.ts';
 
 export interface CircuitBreakerState {
   /** When the mass failure began, or undefined if there is none. */
@@ -29,17 +29,10 @@ export function isCircuitOpen(
   return breaker.since !== undefined && at.now - breaker.since < at.circuitBreakerMs;
 }
 
-/**
- * Ignores down stores that hold no replicas, which were emptied but never removed. Also ignores
- * stores whose disk was replaced, because they are not expected to return.
- */
-function isMassFailure({ stores, shards }: ClusterInfo): boolean {
-  const present = [...stores.values()].filter(
-    (store) => store.state !== 'removed' && !store.isReplaced,
+function isMassFailure(cluster: ClusterInfo): boolean {
+  const all = [...cluster.stores.values()].filter(
+    (store) => store.state !== 'removed' && !isGone(cluster, store),
   );
-  const downStores = present.filter((store) => store.liveness === 'down');
-  if (downStores.length < LIMITS.massFailureStoresMin) return false;
-  const down = downStores.filter(({ id }) => shards.heldBy(id).size > 0).length;
-  const all = present.length - downStores.length + down;
-  return down >= LIMITS.massFailureStoresMin && down * 100 > all * LIMITS.massFailurePercent;
+  const down = all.filter(({ liveness }) => liveness === 'down').length;
+  return down >= LIMITS.massFailureStoresMin && down * 100 > all.length * LIMITS.massFailurePercent;
 }

@@ -71,8 +71,9 @@ function moveReplica(
   { isEvicted, reason }: Eviction,
 ): Verdict {
   const { cluster, isCircuitOpen } = context;
-  if (isCircuitOpen || !hasQuorum(cluster, shard, votersOf(shard))) return undefined;
-  const evicted = votersOf(shard).filter((voter) => isOn(cluster, voter, isEvicted));
+  const voters = votersOf(shard);
+  const evicted = voters.filter((voter) => isOn(cluster, voter, isEvicted));
+  if (isCircuitOpen || evicted.length === 0 || !hasQuorum(cluster, shard, voters)) return undefined;
   const chosen = chooseReplacement(shard, context, evicted);
   if (chosen === undefined) return undefined;
   const { leaving, store } = chosen;

@@ -11,7 +11,7 @@ import {
   replicaById,
   replicaOn,
 } from '../../core/shard/model/shard-meta.ts';
-import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-info.ts';
+import { type ClusterInfo, isGone, type ShardInfo, type StoreInfo } from '../view/cluster-info.ts';
 import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
@@ -105,12 +105,11 @@ export function hasTarget(cluster: ClusterInfo, shard: ShardInfo, leavingId?: Re
  * A host that is down counts while it holds replicas. Otherwise a repair would put a quorum on one
  * of the remaining hosts, and that host alone could then acknowledge writes and lose them.
  */
-function hasEnoughHosts({ stores, shards, maxReplicas }: ClusterInfo): boolean {
+function hasEnoughHosts(cluster: ClusterInfo): boolean {
   const hosts = new Set<string | StoreId>();
-  for (const { id, host, state, isReplaced, liveness } of stores.values()) {
-    const isGone = isReplaced || (liveness === 'down' && shards.heldBy(id).size === 0);
-    if (state === 'serving' && !isGone) hosts.add(host || id);
-    if (hosts.size >= maxReplicas) return true;
+  for (const store of cluster.stores.values()) {
+    if (store.state === 'serving' && !isGone(cluster, store)) hosts.add(store.host || store.id);
+    if (hosts.size >= cluster.maxReplicas) return true;
   }
   return false;
 }

@@ -67,3 +67,8 @@ export type ShardCondition =
 export function shardsOf({ shards }: ClusterInfo, ids: Iterable<ShardId>): ShardInfo[] {
   return Array.from(ids, (id) => must(shards.get(id), 'An indexed shard must exist'));
 }
+
+/** True if the store is not expected to return: its disk was replaced, or it is down and empty. */
+export function isGone({ shards }: ClusterInfo, { id, isReplaced, liveness }: StoreInfo): boolean {
+  return isReplaced || (liveness === 'down' && shards.heldBy(id).size === 0);
+}
