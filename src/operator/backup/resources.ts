@@ -91,10 +91,6 @@ export interface RestoreStatus extends TransferStatus {
   readonly restored?: Success;
 }
 
-export function clusterNameOf({ spec = {} }: Resource): string {
-  return text(spec, 'cluster') ?? '';
-}
-
 /** Throws an Error that names the field if the spec is invalid. */
 export function readBackupSpec({ spec = {} }: MatrixKVBackup): BackupSpec {
   return {

@@ -3,6 +3,7 @@
 // backup, or run a restore again. These resources change rarely, so the reads cost little.
 
 import type { Clock } from '../../lib/kernel/clock.ts';
+import { clusterNameOf } from '../cluster/spec-fields.ts';
 import { deleteObject, writeObject } from '../execute/object-writer.ts';
 import {
   KINDS,
@@ -20,7 +21,7 @@ import { isWorkloadOf, labelsOf, workloadName } from './names.ts';
 import { nodeImageOf, pullSecretsIn } from './node-image.ts';
 import { planBackup } from './plan-backup.ts';
 import { planRestore } from './plan-restore.ts';
-import { clusterNameOf, type Resource } from './resources.ts';
+import type { Resource } from './resources.ts';
 import { eventsOf } from './transfer-events.ts';
 import type { TransferPlan, TransferWorld } from './transfer-world.ts';
 

@@ -12,7 +12,6 @@ import { WorkQueue } from '../runtime/work-queue.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
 import { backupGaugesOf } from './backup-gauges.ts';
 import { ALL_TRANSFERS, RESOURCE_KINDS } from './names.ts';
-import { clusterNameOf } from './resources.ts';
 import { reconcileTransfer, type TransferControllerOptions } from './transfer-controller.ts';
 
 export interface TransferOperatorOptions
@@ -56,11 +55,9 @@ export class TransferOperator {
   }
 
   /** The pods follow the cluster's image and TLS mode, and a restore waits for the cluster. */
-  clusterChanged({ namespace, name }: ObjectKey): void {
+  clusterChanged(cluster: ObjectKey): void {
     for (const kind of RESOURCE_KINDS.values()) {
-      for (const resource of this.#watches.list(kind, namespace)) {
-        if (clusterNameOf(resource) === name) this.#add(kind, keyOf(resource));
-      }
+      for (const key of this.#watches.keysOf(kind, cluster)) this.#add(kind, key);
     }
   }
 

@@ -4,10 +4,11 @@
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { controllerOf, referenceTo } from '../cluster/ownership.ts';
+import { clusterNameOf } from '../cluster/spec-fields.ts';
 import type { Job, KubeObject, ObjectMeta, Pod } from '../kube/objects.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { isWorkloadOf } from './names.ts';
-import { clusterNameOf, type Resource } from './resources.ts';
+import type { Resource } from './resources.ts';
 
 export interface TransferWorld<R extends Resource = Resource> {
   readonly resource: R;

@@ -1,6 +1,7 @@
 // Reads single fields of a spec. A field that is absent or has another type is undefined.
 
 import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
+import type { KubeObject } from '../kube/objects.ts';
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
@@ -20,6 +21,11 @@ export function list(object: JsonObject, name: string): readonly unknown[] {
 export function text(object: JsonObject, name: string): string | undefined {
   const value = object[name];
   return typeof value === 'string' && value !== '' ? value : undefined;
+}
+
+/** The MatrixKVCluster that a keyspace, backup or restore belongs to. */
+export function clusterNameOf({ spec = {} }: KubeObject & { readonly spec?: JsonObject }): string {
+  return text(spec, 'cluster') ?? '';
 }
 
 /** An integer is also a valid quantity, in bytes. */

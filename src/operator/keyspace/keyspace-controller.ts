@@ -2,7 +2,7 @@
 
 import { AssertionError, must, unreachable } from '../../lib/kernel/assert.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
-import { MINUTE_MS } from '../cluster/spec-fields.ts';
+import { clusterNameOf, MINUTE_MS } from '../cluster/spec-fields.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
 import { signCertificate } from '../execute/certificates.ts';
@@ -30,14 +30,7 @@ import { withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceAction } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
 import { describeForeign, planKeyspace } from './plan-keyspace.ts';
-import {
-  clusterNameOf,
-  FINALIZER,
-  isObjectOf,
-  type MatrixKVKeyspace,
-  newUserOf,
-  objectName,
-} from './resource.ts';
+import { FINALIZER, isObjectOf, type MatrixKVKeyspace, newUserOf, objectName } from './resource.ts';
 
 export interface KeyspaceControllerOptions {
   readonly clock: Clock;

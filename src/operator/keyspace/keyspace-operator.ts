@@ -8,7 +8,7 @@ import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
 import { type KeyspaceControllerOptions, reconcileKeyspace } from './keyspace-controller.ts';
-import { ALL_KEYSPACES, clusterNameOf } from './resource.ts';
+import { ALL_KEYSPACES } from './resource.ts';
 
 export type KeyspaceOperatorOptions = Omit<KeyspaceControllerOptions, 'kube'> &
   OptionalWatchesOptions;
@@ -42,10 +42,8 @@ export class KeyspaceOperator {
   }
 
   /** A cluster's status shows every change of its availability, TLS mode and authorities. */
-  clusterChanged({ namespace, name }: ObjectKey): void {
-    for (const resource of this.#watches.list(KINDS.keyspace, namespace)) {
-      if (clusterNameOf(resource) === name) this.#add(keyOf(resource));
-    }
+  clusterChanged(cluster: ObjectKey): void {
+    for (const key of this.#watches.keysOf(KINDS.keyspace, cluster)) this.#add(key);
   }
 
   async close(): Promise<void> {

@@ -7,7 +7,7 @@ import type { ClusterCondition } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { belongsTo } from '../cluster/ownership.ts';
 import { quantityOf } from '../cluster/quantity.ts';
-import { duration, quantity, text } from '../cluster/spec-fields.ts';
+import { duration, quantity } from '../cluster/spec-fields.ts';
 import { KEYSPACE_APPLICATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
@@ -24,10 +24,6 @@ export const FINALIZER = 'matrixkv.io/revoke-access';
 
 /** The label selector that matches the objects of all keyspaces. */
 export const ALL_KEYSPACES = `${LABELS.name}=${KEYSPACE_APPLICATION}`;
-
-export function clusterNameOf({ spec = {} }: MatrixKVKeyspace): string {
-  return text(spec, 'cluster') ?? '';
-}
 
 /** Only the settings that the spec has, so that an existing keyspace keeps the others. */
 export function settingsOf({ spec = {} }: MatrixKVKeyspace): Partial<KeyspaceSettings> {

@@ -191,10 +191,14 @@ export function overlay(base: JsonObject, over: JsonObject): JsonObject {
   return strategicMerge(base, over, MERGE_KEYS);
 }
 
+export function nodeOfTemplate(template: JsonObject): JsonObject | undefined {
+  const containers = list(part(template, 'spec'), 'containers').filter(isObject);
+  return containers.find(({ name }) => name === CONTAINER);
+}
+
 /** `envFrom` is an atomic list, but no node starts without its ConfigMap. The last source wins. */
 function withSettings(template: JsonObject, source: SettingsSource): JsonObject {
-  const containers = list(part(template, 'spec'), 'containers').filter(isObject);
-  const node = containers.find(({ name }) => name === CONTAINER);
+  const node = nodeOfTemplate(template);
   const sources = list(node ?? {}, 'envFrom').filter(isObject);
   const isListed = sources.some(
     (one) => part(one, 'configMapRef')['name'] === source.configMapRef.name && !one['prefix'],

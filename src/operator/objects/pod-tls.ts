@@ -3,13 +3,13 @@
 // The options are flags and not part of the ConfigMap. An image that lacks them then fails to start
 // instead of serving unprotected, and a container that restarts in an old pod keeps its mode.
 
-import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT, LABELS } from '../cluster/names.ts';
 import { list, part } from '../cluster/spec-fields.ts';
 import { audienceOf, secretName, TLS_KEYS, trustName } from '../cluster/tls-names.ts';
 import type { TlsMode } from '../cluster/tls-spec.ts';
-import { CONTAINER, overlay } from './pod-template.ts';
+import { CONTAINER, nodeOfTemplate, overlay } from './pod-template.ts';
 
 export interface PodTls {
   readonly mode: TlsMode;
@@ -26,8 +26,7 @@ const PROBES = ['startupProbe', 'livenessProbe', 'readinessProbe'] as const;
 export function withTls(template: JsonObject, input: Input): JsonObject {
   const { cluster, mode } = input;
   if (mode === 'Off') return template;
-  const containers = list(part(template, 'spec'), 'containers').filter(isObject);
-  const node = containers.find(({ name }) => name === CONTAINER) ?? {};
+  const node = nodeOfTemplate(template) ?? {};
   const probes = PROBES.filter((name) => isNodeProbe(part(node, name)));
   const container = {
     name: CONTAINER,

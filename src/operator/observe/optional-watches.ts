@@ -4,9 +4,11 @@
 import { type Clock, sleep } from '../../lib/kernel/clock.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 import type { Random } from '../../lib/kernel/random.ts';
+import { clusterNameOf } from '../cluster/spec-fields.ts';
 import type { ApiServer } from '../kube/api-server.ts';
-import { type Kind, KubeError, type Where } from '../kube/kube-client.ts';
+import { type Kind, KubeError, type ObjectKey, type Where } from '../kube/kube-client.ts';
 import { ObjectCache } from '../kube/object-cache.ts';
+import { keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
 export interface OptionalWatchesOptions {
@@ -52,9 +54,10 @@ export class OptionalWatches {
     }
   }
 
-  /** The objects that are known so far. */
-  list(kind: Kind, namespace: string | undefined): readonly KubeObject[] {
-    return this.#caches.flatMap((cache) => (cache.kind === kind ? cache.list(namespace) : []));
+  /** The resources of the cluster that are known so far. */
+  keysOf(kind: Kind, { namespace, name }: ObjectKey): readonly ObjectKey[] {
+    const all = this.#caches.flatMap((cache) => (cache.kind === kind ? cache.list(namespace) : []));
+    return all.filter((resource) => clusterNameOf(resource) === name).map(keyOf);
   }
 
   async close(): Promise<void> {

@@ -9,11 +9,11 @@ import {
   PEER_PORT,
   selectorOf,
 } from '../cluster/names.ts';
-import { list, part } from '../cluster/spec-fields.ts';
+import { part } from '../cluster/spec-fields.ts';
 import type { Container, PodTemplate } from '../kube/objects.ts';
 import { setOf, type World } from '../model/world.ts';
 import { dataDirectoryOf, nodeIn, optionOf, pathOnClaim } from '../objects/data-location.ts';
-import { CONTAINER } from '../objects/pod-template.ts';
+import { CONTAINER, nodeOfTemplate } from '../objects/pod-template.ts';
 import { desiredOf } from './object-changes.ts';
 
 /** With another value, a node would not find its cluster, or would start a second one. */
@@ -47,8 +47,7 @@ function describeMalformed(template: JsonObject): string {
     value === undefined || value === null || (Array.isArray(value) && value.every(isItem));
   const spec = part(template, 'spec');
   if (!isListOf(spec['containers'], isObject)) return 'needs a list of objects in spec.containers';
-  const containers = list(spec, 'containers').filter(isObject);
-  const node = containers.find(({ name }) => name === CONTAINER) ?? {};
+  const node = nodeOfTemplate(template) ?? {};
   const field = ['env', 'envFrom', 'ports', 'volumeMounts'].find(
     (name) => !isListOf(node[name], isObject),
   );
