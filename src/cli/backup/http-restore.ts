@@ -11,23 +11,11 @@ import type { Clock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { type JsonObject, numberIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
 import type { Target } from '../http/endpoints.ts';
-import type { ApiRequest } from '../http/http-attempt.ts';
-import { HttpCaller } from '../http/http-caller.ts';
+import { stickyCaller } from '../http/http-caller.ts';
 
 /** The deadlines of the calls refer to `clock`. */
 export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): RestoreService {
-  let endpoints = target.endpoints;
-  const call = async (request: ApiRequest, { deadline, signal }: CallOptions): Promise<string> => {
-    const caller = new HttpCaller({
-      ...target,
-      endpoints,
-      timeoutMs: Math.ceil(deadline - clock.now()),
-    });
-    const { body } = await caller.call({ ...request, signal });
-    // The next call starts where this one succeeded, so that a hanging node delays only one.
-    endpoints = [...new Set([caller.lastResponder ?? [], endpoints].flat())];
-    return view(body).toString('utf8');
-  };
+  const call = stickyCaller(target, clock);
   const post = async (path: string, body: string | Uint8Array, options: CallOptions) => {
     await call({ method: 'POST', path, body, isIdempotent: true }, options);
   };
@@ -86,9 +74,9 @@ function readCount(json: JsonObject): CountResult {
     : { count };
 }
 
-function decode<Value>(text: string, read: (json: JsonObject) => Value): Value {
+function decode<Value>(body: Uint8Array, read: (json: JsonObject) => Value): Value {
   try {
-    return read(parseObject(text));
+    return read(parseObject(view(body).toString('utf8')));
   } catch (error) {
     const reason = MatrixError.from(error).text;
     throw new MatrixError('INTERNAL', `The node's response is invalid: ${reason}`, {

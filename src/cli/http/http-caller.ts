@@ -2,6 +2,8 @@
 // retried only if it is idempotent or certainly had no effect: the node reported that, or the
 // connection was never established.
 
+import type { WaitLimit } from '../../lib/kernel/budget.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../lib/kernel/errors.ts';
 import { type Security, type Target, unreachableError } from './endpoints.ts';
 import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
@@ -75,6 +77,18 @@ export class HttpCaller {
       signal,
     });
   }
+}
+
+/** Starts each call where the previous one succeeded, so that a hanging node delays only one. */
+export function stickyCaller(target: Target, clock: Pick<Clock, 'now'>) {
+  let { endpoints } = target;
+  return async (request: ApiRequest, { deadline, signal }: WaitLimit): Promise<Uint8Array> => {
+    const timeoutMs = Math.ceil(deadline - clock.now());
+    const caller = new HttpCaller({ ...target, endpoints, timeoutMs });
+    const { body } = await caller.call({ ...request, signal });
+    endpoints = [...new Set([caller.lastResponder ?? [], endpoints].flat())];
+    return body;
+  };
 }
 
 /** Every reachable node advised trying another node, so a further round would not help. */

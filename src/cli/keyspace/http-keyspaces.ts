@@ -17,7 +17,7 @@ import { type JsonObject, objectsIn, parseObject } from '../../lib/kernel/json-r
 import { decode } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
 import { type ApiRequest, explainMissingRoute } from '../http/http-attempt.ts';
-import { HttpCaller } from '../http/http-caller.ts';
+import { stickyCaller } from '../http/http-caller.ts';
 
 const PATH = '/v1/keyspaces';
 const IDEMPOTENT_POST = { method: 'POST', isIdempotent: true } as const;
@@ -29,17 +29,9 @@ export function httpKeyspaceService(
   target: Target,
   clock: Pick<Clock, 'now'> = new SystemClock(),
 ): KeyspaceService {
-  let endpoints = target.endpoints;
-  const call = async (request: ApiRequest, limit: WaitLimit): Promise<Uint8Array> => {
-    const timeoutMs = Math.ceil(limit.deadline - clock.now());
-    const caller = new HttpCaller({ ...target, endpoints, timeoutMs });
-    const { body } = await caller
-      .call({ ...request, signal: limit.signal })
-      .catch(explainMissingRoute('UNSUPPORTED', OLDER_RELEASE));
-    // The next call starts where this one succeeded, so that a hanging node delays only one.
-    endpoints = [...new Set([caller.lastResponder ?? [], endpoints].flat())];
-    return body;
-  };
+  const send = stickyCaller(target, clock);
+  const call = (request: ApiRequest, limit: WaitLimit): Promise<Uint8Array> =>
+    send(request, limit).catch(explainMissingRoute('UNSUPPORTED', OLDER_RELEASE));
   return {
     list: async (limit) => {
       try {
