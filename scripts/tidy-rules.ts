@@ -152,6 +152,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/server/admin': [
     'lib/kernel',
+    'lib/api',
     'lib/wire',
     'node/core/shard/model/shard-meta.ts',
     'node/core/store/local-store.ts',
@@ -164,6 +165,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/server/auth': [
     'lib/kernel',
+    'lib/api',
     'lib/auth',
     'lib/collections',
     'lib/tls',
@@ -298,7 +300,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/wiring/shard-kinds.ts',
     'lib/telemetry/signals.ts',
   ],
-  console: ['lib/kernel/cluster/disk-level.ts', 'lib/kernel/quantity.ts'],
+  console: ['lib/api', 'lib/kernel/cluster/disk-level.ts', 'lib/kernel/quantity.ts'],
   operator: ['lib/kernel', 'lib/api', 'lib/retry', 'lib/telemetry', 'lib/tls'],
 };
 

@@ -497,7 +497,12 @@ test('formatTable() keeps each cell on one line, and replaces control characters
 });
 
 test('events are a table with reasons, and missing members are noted', async () => {
-  const event = { id: '4-2', time: '2026-01-02T03:04:05.678Z', severity: 'warning' };
+  const event = {
+    id: '4-2',
+    type: 'store-down',
+    time: '2026-01-02T03:04:05.678Z',
+    severity: 'warning',
+  };
   const events = [{ ...event, message: 'Store 7 (node1) is down', reason: 'No heartbeat' }];
   respond(200, { events, unreachable: ['node1'] });
   const table = await mkv(['events', '--limit', '5', '--after', '4-1']);

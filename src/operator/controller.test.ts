@@ -12,6 +12,7 @@ import { KINDS, type Kind } from './kube/kube-client.ts';
 import type { KubeObject, Pod } from './kube/objects.ts';
 import { liveSource, type ObjectSource } from './observe/cluster-objects.ts';
 import type { EventInput } from './runtime/event-recorder.ts';
+import { clusterJson, storeJson } from './testing/node-responses.ts';
 import { asStored, claimFor, clusterOf, podOf, TLS_OPTIONS } from './testing/test-world.ts';
 
 const KEY = { namespace: 'kv', name: 'demo' };
@@ -27,25 +28,8 @@ const RETAIN = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' }
 type Answers = Readonly<Record<string, unknown>>;
 
 const HEALTHY: Answers = {
-  '/v1/cluster': {
-    clusterId: 'demo-0a1b2c3d',
-    bootstrapped: true,
-    prophet: { leader: 'demo-prophet-0', members: [] },
-    shards: 1,
-    shardsUnderReplicated: 0,
-    shardsWithoutLeader: 0,
-  },
-  '/v1/stores': {
-    stores: [0, 1, 2, 3].map((n) => ({
-      id: n + 1,
-      name: `demo-data-${n}`,
-      state: 'up',
-      leaders: n,
-      blockedBy: '',
-      damagedReplicas: 0,
-      address: 'somewhere:9080',
-    })),
-  },
+  '/v1/cluster': clusterJson({ clusterId: 'demo-0a1b2c3d' }),
+  '/v1/stores': { stores: [0, 1, 2, 3].map((n) => storeJson(n, { leaders: n })) },
 };
 
 interface Stage {
@@ -205,10 +189,7 @@ test('a PVC is deleted before its pod, each by its uid', async (t) => {
     exitCode: 3,
   });
   place(stage.fake, pod);
-  const stores = [{ id: 4, name: 'demo-data-3', state: 'removed', leaders: 0, blockedBy: '' }];
-  const answer = {
-    stores: stores.map((store) => ({ ...store, damagedReplicas: 0, address: 'somewhere:9080' })),
-  };
+  const answer = { stores: [storeJson(3, { state: 'removed' })] };
   await stage.controllerWith({ ...HEALTHY, '/v1/stores': answer }).reconcile(KEY);
   assert.deepEqual(deletionsIn(stage), [
     'DELETE /api/v1/namespaces/kv/persistentvolumeclaims/data-demo-data-3',

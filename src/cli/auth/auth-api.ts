@@ -1,14 +1,28 @@
 // The routes under /v1/auth.
 
+import {
+  CALLER,
+  CHANGE,
+  type ChangeResult,
+  type Identity,
+  type ListedToken,
+  NEW_TOKEN,
+  type NewToken,
+  ROLE,
+  TOKEN,
+  USER,
+} from '../../lib/api/admin/auth.ts';
 import type { Policy, Role, User } from '../../lib/auth/policy.ts';
 import { hasOwnRole, type UserGrants } from '../../lib/auth/user-changes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { type JsonObject, objectsIn, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
+import { booleanIn } from '../../lib/kernel/json-reader.ts';
+import { checked, type JsonOf, listOf, type Shape } from '../../lib/kernel/json-shape.ts';
 import { type CommandContext, callerOf, type GlobalOptions } from '../command-context.ts';
 import { callJson, decode } from '../http/api.ts';
-import type { ApiRequest } from '../http/http-attempt.ts';
 import type { HttpCaller } from '../http/http-caller.ts';
 import { permissionsIn, permissionToJson } from './permissions.ts';
+
+const PATH = '/v1/auth';
 
 type Collection = 'users' | 'roles' | 'tokens';
 export type Action = 'grant' | 'revoke';
@@ -17,7 +31,6 @@ export async function authApiOf(options: GlobalOptions, context: CommandContext)
   return new AuthApi(await callerOf(options, context));
 }
 
-/** Every change resolves with the node's response, which has `revision` and `pendingNodes`. */
 export class AuthApi {
   readonly #caller: HttpCaller;
 
@@ -25,26 +38,27 @@ export class AuthApi {
     this.#caller = caller;
   }
 
-  whoami(): Promise<JsonObject> {
-    return this.#call({ method: 'GET', path: 'whoami' });
+  async whoami(): Promise<Identity> {
+    const json = await this.#get('whoami', { authEnabled: booleanIn });
+    if (!json.authEnabled) return { ...json, authEnabled: false };
+    return { ...decode(() => checked(json, CALLER)), authEnabled: true };
   }
 
   async users(): Promise<readonly User[]> {
-    const users = await this.#list('users');
-    return decode(() =>
-      users.map((user) => ({ name: stringIn(user, 'name'), roles: stringsIn(user, 'roles') })),
-    );
+    const { users } = await this.#get('users', { users: listOf(USER) });
+    return users.map(({ name, roles }) => ({ name, roles }));
   }
 
   async roles(): Promise<readonly Role[]> {
-    const roles = await this.#list('roles');
+    const { roles } = await this.#get('roles', { roles: listOf(ROLE) });
     return decode(() =>
-      roles.map((role) => ({ name: stringIn(role, 'name'), permissions: permissionsIn(role) })),
+      roles.map((role) => ({ name: role.name, permissions: permissionsIn(role) })),
     );
   }
 
-  tokens(user: string | undefined): Promise<readonly JsonObject[]> {
-    return this.#list('tokens', user === undefined ? '' : `?user=${encodeURIComponent(user)}`);
+  async tokens(user: string | undefined): Promise<readonly ListedToken[]> {
+    const query = user === undefined ? '' : `?user=${encodeURIComponent(user)}`;
+    return (await this.#get(`tokens${query}`, { tokens: listOf(TOKEN) })).tokens;
   }
 
   /** A token's id stands in for its hash, which starts with it. */
@@ -54,30 +68,24 @@ export class AuthApi {
       this.roles(),
       this.tokens(undefined),
     ]);
-    const tokens = decode(() =>
-      listed.map((token) => ({
-        hash: stringIn(token, 'id'),
-        user: stringIn(token, 'user'),
-        description: stringIn(token, 'description'),
-        createdAt: Date.parse(stringIn(token, 'createdAt')),
-        expiresAt: Date.parse(stringIn(token, 'expiresAt')),
-      })),
-    );
+    const tokens = listed.map(({ id: hash, user, description, createdAt, expiresAt }) => {
+      const times = { createdAt: Date.parse(createdAt), expiresAt: Date.parse(expiresAt) };
+      return { hash, user, description, ...times };
+    });
     return { revision: 0, users, roles, tokens };
   }
 
   /** Also deletes the user's own role. */
-  deleteUser(name: string, policy: Policy): Promise<JsonObject> {
+  deleteUser(name: string, policy: Policy): Promise<ChangeResult> {
     if (!hasOwnRole(policy, name)) return this.delete('users', name);
-    const path = `users/${encodeURIComponent(name)}?ownRole=true`;
-    return this.#call({ method: 'DELETE', path, isIdempotent: true }).catch(async (error) => {
+    return this.#change(`users/${encodeURIComponent(name)}?ownRole=true`).catch(async (error) => {
       if (!isUnknownField(error)) throw error;
       await this.delete('roles', name);
       return this.delete('users', name);
     });
   }
 
-  revokeFromUser(grants: UserGrants): Promise<JsonObject> {
+  revokeFromUser(grants: UserGrants): Promise<ChangeResult> {
     const { name, roles, permissions } = grants;
     if (permissions.length === 0) return this.changeUser('revoke', grants);
     if (roles.length === 0) return this.changeRole('revoke', grants);
@@ -89,11 +97,11 @@ export class AuthApi {
     });
   }
 
-  changeUser(action: Action, { name, roles }: User): Promise<JsonObject> {
+  changeUser(action: Action, { name, roles }: User): Promise<ChangeResult> {
     return this.#change(`users/${encodeURIComponent(name)}/${action}`, { roles });
   }
 
-  changeRole(action: Action, { name, permissions }: Role): Promise<JsonObject> {
+  changeRole(action: Action, { name, permissions }: Role): Promise<ChangeResult> {
     const body = { permissions: permissions.map(permissionToJson) };
     return this.#change(`roles/${encodeURIComponent(name)}/${action}`, body);
   }
@@ -103,26 +111,24 @@ export class AuthApi {
     readonly user: string;
     readonly description: string | undefined;
     readonly ttlSeconds: number | undefined;
-  }): Promise<JsonObject> {
-    return this.#call({ method: 'POST', path: 'tokens', body: JSON.stringify(request) });
+  }): Promise<NewToken> {
+    const [path, body] = [`${PATH}/tokens`, JSON.stringify(request)];
+    return callJson(this.#caller, { method: 'POST', path, body, shape: NEW_TOKEN });
   }
 
-  delete(collection: Collection, name: string): Promise<JsonObject> {
-    const path = `${collection}/${encodeURIComponent(name)}`;
-    return this.#call({ method: 'DELETE', path, isIdempotent: true });
+  delete(collection: Collection, name: string): Promise<ChangeResult> {
+    return this.#change(`${collection}/${encodeURIComponent(name)}`);
   }
 
-  async #list(collection: Collection, query = ''): Promise<readonly JsonObject[]> {
-    const json = await this.#call({ method: 'GET', path: `${collection}${query}` });
-    return decode(() => objectsIn(json, collection));
+  #get<S extends Shape>(path: string, shape: S): Promise<JsonOf<S>> {
+    return callJson(this.#caller, { method: 'GET', path: `${PATH}/${path}`, shape });
   }
 
-  #change(path: string, body: JsonObject): Promise<JsonObject> {
-    return this.#call({ method: 'POST', path, body: JSON.stringify(body), isIdempotent: true });
-  }
-
-  #call(request: ApiRequest): Promise<JsonObject> {
-    return callJson(this.#caller, { ...request, path: `/v1/auth/${request.path}` });
+  /** Posts the body, or deletes the path if there is none. */
+  #change(path: string, body?: object): Promise<ChangeResult> {
+    const request = { path: `${PATH}/${path}`, isIdempotent: true, shape: CHANGE };
+    if (body === undefined) return callJson(this.#caller, { ...request, method: 'DELETE' });
+    return callJson(this.#caller, { ...request, method: 'POST', body: JSON.stringify(body) });
   }
 }
 

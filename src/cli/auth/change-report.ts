@@ -1,13 +1,12 @@
 // Reports a change of users, roles or tokens.
 
-import { type JsonObject, stringsIn } from '../../lib/kernel/json-reader.ts';
+import type { ChangeResult } from '../../lib/api/admin/auth.ts';
 import { type GlobalOptions, printJson } from '../command-context.ts';
-import { decode } from '../http/api.ts';
 import type { Terminal } from '../output/terminal.ts';
 
 export interface ChangeReport extends Pick<GlobalOptions, 'output'> {
   /** The response to the last request of the change. Its revision includes the earlier ones. */
-  readonly response: JsonObject;
+  readonly response: ChangeResult;
   readonly text: string;
 }
 
@@ -17,11 +16,10 @@ export function reportChange(terminal: Terminal, { output, response, text }: Cha
   warnOfPendingNodes(terminal, response);
 }
 
-export function warnOfPendingNodes(terminal: Terminal, response: JsonObject): void {
-  const pending = decode(() => stringsIn(response, 'pendingNodes'));
-  if (pending.length === 0) return;
+export function warnOfPendingNodes(terminal: Terminal, { pendingNodes }: ChangeResult): void {
+  if (pendingNodes.length === 0) return;
   terminal.note(
-    `Warning: not yet confirmed by ${pending.join(', ')}. A node that cannot reach Prophet keeps ` +
+    `Warning: not yet confirmed by ${pendingNodes.join(', ')}. A node that cannot reach Prophet keeps ` +
       'the previous permissions for up to its --auth-max-age',
   );
 }

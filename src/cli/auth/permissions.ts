@@ -1,11 +1,12 @@
 // Permissions on the command line, in the JSON of the HTTP API, and in tables.
 
 import { type Command, InvalidArgumentError } from 'commander';
+import type { ListedPermission } from '../../lib/api/admin/auth.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { nameProblem, type Permission } from '../../lib/auth/policy.ts';
 import { compareBytes, describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { type JsonObject, objectsIn, stringIn } from '../../lib/kernel/json-reader.ts';
+import { stringIn } from '../../lib/kernel/json-reader.ts';
 import { bytesFromJson, bytesToJson } from '../output/byte-json.ts';
 
 export interface PermissionOptions {
@@ -65,19 +66,21 @@ export function permissionsOf(options: PermissionOptions): readonly Permission[]
   ];
 }
 
-export function permissionToJson(permission: Permission): JsonObject {
+export function permissionToJson(permission: Permission): ListedPermission {
   if (!('prefix' in permission)) return permission;
   return { type: permission.type, ...bytesToJson({ prefix: permission.prefix }) };
 }
 
 /** Reads the field `permissions`, and skips the types of newer releases. */
-export function permissionsIn(owner: JsonObject): readonly Permission[] {
-  return objectsIn(owner, 'permissions').flatMap((json): Permission[] => {
-    const type = stringIn(json, 'type');
+export function permissionsIn(
+  owner: Record<'permissions', readonly ListedPermission[]>,
+): readonly Permission[] {
+  return owner.permissions.flatMap((json): Permission[] => {
+    const { type } = json;
     if (type === 'monitor' || type === 'admin') return [{ type }];
     if (type === 'keyspace') return [{ type, name: stringIn(json, 'name') }];
     if (type !== 'read' && type !== 'write') return [];
-    return [{ type, prefix: bytesFromJson(stringIn(json, 'prefix'), json['encoding']) }];
+    return [{ type, prefix: bytesFromJson(stringIn(json, 'prefix'), json.encoding) }];
   });
 }
 

@@ -2,10 +2,9 @@
 
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { type Command, InvalidArgumentError } from 'commander';
-import { type JsonObject, stringIn } from '../../lib/kernel/json-reader.ts';
+import type { ListedToken, NewToken } from '../../lib/api/admin/auth.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { decode } from '../http/api.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { formatTable, toSeconds } from '../output/table.ts';
 import { type AuthApi, authApiOf } from './auth-api.ts';
@@ -72,18 +71,18 @@ async function runList(
   const tokens = await (await authApiOf(options, context)).tokens(user);
   if (options.output === 'json') return printJson(terminal, tokens);
   if (tokens.length === 0) return terminal.note('No tokens');
-  const rows = decode(() => tokens.map(tokenRow));
+  const rows = tokens.map(tokenRow);
   terminal.out(formatTable(['ID', 'USER', 'CREATED', 'EXPIRES', 'DESCRIPTION'], rows));
 }
 
-function tokenRow(token: JsonObject): string[] {
-  const expiresAt = stringIn(token, 'expiresAt');
+function tokenRow(token: ListedToken): string[] {
+  const { expiresAt } = token;
   return [
-    stringIn(token, 'id'),
-    stringIn(token, 'user'),
-    toSeconds(stringIn(token, 'createdAt')),
+    token.id,
+    token.user,
+    toSeconds(token.createdAt),
     `${toSeconds(expiresAt)}${Date.parse(expiresAt) <= Date.now() ? ' (expired)' : ''}`,
-    stringIn(token, 'description'),
+    token.description,
   ];
 }
 
@@ -96,14 +95,13 @@ async function runCreate(
   const { file, description, ttl: ttlSeconds } = options;
   const api = await authApiOf(options, context);
   if (file !== undefined) await checkNewFile(file);
-  let response = await api.createToken({ user, description, ttlSeconds });
-  if (file !== undefined) response = await saveToken(api, { path: file, response });
-  if (options.output === 'json') printJson(terminal, response);
+  const response = await api.createToken({ user, description, ttlSeconds });
+  const shown = file === undefined ? response : await saveToken(api, { path: file, response });
+  if (options.output === 'json') printJson(terminal, shown);
   else {
-    const field = (name: string): string => decode(() => stringIn(response, name));
-    if (file === undefined) terminal.out(`${field('token')}\n`);
+    if (file === undefined) terminal.out(`${response.token}\n`);
     terminal.note(
-      `Created token ${field('id')} for user ${user}, valid until ${toSeconds(field('expiresAt'))}. ` +
+      `Created token ${response.id} for user ${user}, valid until ${toSeconds(response.expiresAt)}. ` +
         (file === undefined ? 'The secret is not shown again' : `The secret is in ${file}`),
     );
   }
@@ -126,11 +124,9 @@ function openNew(path: string): Promise<FileHandle> {
 /** Revokes a token that it cannot save. Returns the response without the secret. */
 async function saveToken(
   api: AuthApi,
-  { path, response }: { readonly path: string; readonly response: JsonObject },
-): Promise<JsonObject> {
-  const [id, secret] = decode(
-    () => [stringIn(response, 'id'), stringIn(response, 'token')] as const,
-  );
+  { path, response }: { readonly path: string; readonly response: NewToken },
+): Promise<object> {
+  const { id, token: secret } = response;
   try {
     await writeSecret(path, `${secret}\n`);
   } catch (error) {

@@ -1,7 +1,7 @@
 // `mkv whoami`: the user and the permissions that the cluster derives from the credentials.
 
 import type { Command } from 'commander';
-import { booleanIn, type JsonObject, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
+import type { Identity } from '../../lib/api/admin/auth.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { decode } from '../http/api.ts';
 import { formatTable, toSeconds } from '../output/table.ts';
@@ -25,16 +25,16 @@ export function addWhoamiCommand(program: Command, context: CommandContext): voi
     });
 }
 
-function formatIdentity(identity: JsonObject): string {
-  if (!booleanIn(identity, 'authEnabled')) {
+function formatIdentity(identity: Identity): string {
+  if (!identity.authEnabled) {
     return 'Authentication is off on this node: it ignores credentials and allows everything\n';
   }
   const rows = [
-    ['User:', stringIn(identity, 'user')],
-    ['Method:', stringIn(identity, 'method')],
-    ['Roles:', stringsIn(identity, 'roles').join(', ')],
+    ['User:', identity.user],
+    ['Method:', identity.method],
+    ['Roles:', identity.roles.join(', ')],
     ['Permissions:', describePermissions(permissionsIn(identity))],
   ];
-  if ('expiresAt' in identity) rows.push(['Expires:', toSeconds(stringIn(identity, 'expiresAt'))]);
+  if (identity.expiresAt !== undefined) rows.push(['Expires:', toSeconds(identity.expiresAt)]);
   return formatTable([], rows);
 }

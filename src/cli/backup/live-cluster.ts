@@ -1,9 +1,7 @@
 // Identifies the live cluster, whose newest backup is the default of a partial restore.
 
-import { stringIn } from '../../lib/kernel/json-reader.ts';
 import { apiOf, type CommandContext } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { decode } from '../http/api.ts';
 import type { StorageOptions } from './storage-options.ts';
 
 /** Undefined without the permission `monitor`, which the restore itself does not need. */
@@ -12,8 +10,7 @@ export async function liveClusterId(
   context: CommandContext,
 ): Promise<string | undefined> {
   try {
-    const cluster = await (await apiOf(options, context)).cluster();
-    return decode(() => stringIn(cluster, 'clusterId'));
+    return (await (await apiOf(options, context)).cluster()).clusterId;
   } catch (error) {
     if (CliError.from(error).code === 'PERMISSION_DENIED') return undefined;
     throw error;

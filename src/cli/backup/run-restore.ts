@@ -7,10 +7,9 @@ import { defaultBackupName } from '../../lib/backup/default-backup.ts';
 import { openBackup } from '../../lib/backup/location/manifests.ts';
 import { type RestoreResult, restoreBackup } from '../../lib/backup/restore/restore-backup.ts';
 import { isFinal, MatrixError } from '../../lib/kernel/errors.ts';
-import { stringIn } from '../../lib/kernel/json-reader.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { Api, decode } from '../http/api.ts';
+import { Api } from '../http/api.ts';
 import { HttpCaller } from '../http/http-caller.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 import { httpRestoreService } from './http-restore.ts';
@@ -123,8 +122,7 @@ async function readNewClusterId(
 ): Promise<string> {
   const { clock, signal } = session;
   const { state } = await service.status({ deadline: clock.now() + options.timeout, signal });
-  const cluster = await api.cluster();
-  const clusterId = decode(() => stringIn(cluster, 'clusterId'));
+  const { clusterId } = await api.cluster();
   if (state !== 'empty') return clusterId;
   const name = options.backup ?? (await defaultBackupName(session));
   if ((await openBackup({ ...session, name })).summary.clusterId !== clusterId) return clusterId;

@@ -1,22 +1,15 @@
 // `mkv shards`, `mkv stores` and `mkv status`: inspect the cluster, split shards and drain stores.
 
 import type { Command } from 'commander';
+import type { ListedStore, Shard } from '../../lib/api/admin/cluster.ts';
 import { describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import {
-  type JsonObject,
-  numberIn,
-  objectIn,
-  objectsIn,
-  stringIn,
-} from '../../lib/kernel/json-reader.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { decode } from '../http/api.ts';
 import { bytesFromJson } from '../output/byte-json.ts';
 import { formatTable } from '../output/table.ts';
-import { corruptReplicasOn, describeDisk, findProblems, formatStatus } from './cluster-status.ts';
+import { describeDisk, findProblems, formatStatus } from './cluster-status.ts';
 import { checkRestore } from './restore-status.ts';
 import { summarizeSecurity } from './security-status.ts';
 
@@ -89,13 +82,9 @@ async function runShards(
   if (options.output === 'json') return printJson(terminal, shards);
   const heads = ['SHARD', 'START', 'END', 'LEADER', 'STORES', 'KEYS', 'SIZE', 'EPOCH'];
   // Only Prophet knows the load.
-  if (options.local === true)
-    return terminal.out(decode(() => formatTable(heads, shards.map(shardRow))));
-  const withLoad = (shard: JsonObject): (string | number)[] => [
-    ...shardRow(shard),
-    loadCell(shard),
-  ];
-  terminal.out(decode(() => formatTable([...heads, 'LOAD'], shards.map(withLoad))));
+  if (options.local === true) return terminal.out(formatTable(heads, shards.map(shardRow)));
+  const rows = shards.map((shard) => [...shardRow(shard), loadCell(shard)]);
+  terminal.out(formatTable([...heads, 'LOAD'], rows));
 }
 
 async function runSplit(
@@ -106,50 +95,43 @@ async function runSplit(
   const { terminal } = context;
   const result = await (await apiOf(options, context)).split(key);
   if (options.output === 'json') return printJson(terminal, result);
-  const shardId = decode(() => numberIn(result, 'shardId'));
+  const { shardId, leftShardId } = result;
   const at = describeBytes(utf8(key));
   terminal.out(
-    'leftShardId' in result
-      ? `OK, shard ${shardId} now starts at ${at}. Its keys before that are in the new shard ${decode(() => numberIn(result, 'leftShardId'))}\n`
+    leftShardId !== undefined
+      ? `OK, shard ${shardId} now starts at ${at}. Its keys before that are in the new shard ${leftShardId}\n`
       : `OK, shard ${shardId} already starts at ${at}\n`,
   );
 }
 
-function shardRow(shard: JsonObject): (string | number)[] {
-  const epoch = objectIn(shard, 'epoch');
-  const leader = numberIn(shard, 'leaderStoreId');
-  const stores = objectsIn(shard, 'replicas').map((replica) => {
-    const mark = stringIn(replica, 'role') === 'learner' ? ' (learner)' : '';
-    return `${numberIn(replica, 'storeId')}${mark}`;
-  });
+function shardRow(shard: Shard): (string | number)[] {
+  const { epoch, leaderStoreId: leader } = shard;
+  const stores = shard.replicas.map(
+    ({ storeId, role }) => `${storeId}${role === 'learner' ? ' (learner)' : ''}`,
+  );
   return [
-    numberIn(shard, 'id'),
+    shard.id,
     ...boundCells(shard),
     leader === 0 ? 'none' : leader,
     stores.join(','),
-    numberIn(shard, 'keys'),
-    formatSize(numberIn(shard, 'sizeBytes')),
-    `${numberIn(epoch, 'generation')}.${numberIn(epoch, 'confVersion')}`,
+    shard.keys,
+    formatSize(shard.sizeBytes),
+    `${epoch.generation}.${epoch.confVersion}`,
   ];
 }
 
-function loadCell(shard: JsonObject): string {
-  if (!('load' in shard)) return '-';
-  const load = objectIn(shard, 'load');
-  const rates = `${numberIn(load, 'readsPerSecond')} reads/s, ${numberIn(load, 'writesPerSecond')} writes/s`;
-  return load['isUnsplittable'] === true ? `${rates} (hot, cannot be split)` : rates;
+function loadCell({ load }: Shard): string {
+  if (load === undefined) return '-';
+  const rates = `${load.readsPerSecond} reads/s, ${load.writesPerSecond} writes/s`;
+  return load.isUnsplittable ? `${rates} (hot, cannot be split)` : rates;
 }
 
-function boundCells(shard: JsonObject): readonly [string, string] {
-  if ('keyspace' in shard) {
-    const name = stringIn(shard, 'keyspace');
-    return [name === '' ? '(reserved for keyspaces)' : `keyspace: ${name}`, ''];
-  }
-  const bound = (name: 'start' | 'end', none: string): string => {
-    const bytes = bytesFromJson(stringIn(shard, name), shard['encoding']);
-    return bytes.length === 0 ? none : describeBytes(bytes);
-  };
-  return [bound('start', '(first key)'), bound('end', '(no end)')];
+function boundCells({ start, end, encoding, keyspace }: Shard): readonly [string, string] {
+  if (keyspace === '') return ['(reserved for keyspaces)', ''];
+  if (keyspace !== undefined) return [`keyspace: ${keyspace}`, ''];
+  const bound = (text: string, none: string): string =>
+    text === '' ? none : describeBytes(bytesFromJson(text, encoding));
+  return [bound(start, '(first key)'), bound(end, '(no end)')];
 }
 
 async function runStores(options: GlobalOptions, context: CommandContext): Promise<void> {
@@ -169,32 +151,29 @@ async function runStores(options: GlobalOptions, context: CommandContext): Promi
     'DISK',
     'SEEN',
   ];
-  terminal.out(decode(() => formatTable(heads, stores.map(storeRow))));
-  for (const store of stores) {
-    const blockedBy = decode(() => stringIn(store, 'blockedBy'));
-    if (blockedBy !== '') terminal.note(`${String(store['name'])} cannot be drained: ${blockedBy}`);
-    const corrupt = decode(() => corruptReplicasOn(store));
+  terminal.out(formatTable(heads, stores.map(storeRow)));
+  for (const { name, blockedBy, damagedReplicas: corrupt = 0 } of stores) {
+    if (blockedBy !== '') terminal.note(`${name} cannot be drained: ${blockedBy}`);
     if (corrupt > 0) {
       const text = `has ${corrupt} corrupt replicas out of service: \`mkv status\` lists them`;
-      terminal.note(`${String(store['name'])} ${text}`);
+      terminal.note(`${name} ${text}`);
     }
   }
 }
 
-function storeRow(store: JsonObject): (string | number)[] {
-  const state = stringIn(store, 'state');
+function storeRow(store: ListedStore): (string | number)[] {
   return [
-    numberIn(store, 'id'),
-    stringIn(store, 'name'),
-    state,
-    stringIn(store, 'httpAddress'),
-    stringIn(store, 'address'),
-    numberIn(store, 'shards'),
-    numberIn(store, 'leaders'),
-    formatSize(numberIn(store, 'sizeBytes')),
+    store.id,
+    store.name,
+    store.state,
+    store.httpAddress,
+    store.address,
+    store.shards,
+    store.leaders,
+    formatSize(store.sizeBytes),
     describeDisk(store),
     // A removed store sends no heartbeats, so the age is meaningless.
-    state === 'removed' ? '' : `${formatDuration(numberIn(store, 'lastHeartbeatMs'))} ago`,
+    store.state === 'removed' ? '' : `${formatDuration(store.lastHeartbeatMs)} ago`,
   ];
 }
 
@@ -210,7 +189,7 @@ async function runDrain(
   if (found === undefined) {
     throw new CliError('notFound', `There is no store ${order.store}: \`mkv stores\` lists them`);
   }
-  const storeId = decode(() => numberIn(found, 'id'));
+  const storeId = found.id;
   await api.setDraining(storeId, order.isDraining);
   if (options.output === 'json')
     return printJson(terminal, { storeId, draining: order.isDraining });
@@ -223,7 +202,7 @@ async function runDrain(
 }
 
 /** Finds a store by id or name. A node that rejoined shares its name with its removed stores. */
-function findStore(stores: readonly JsonObject[], wanted: string): JsonObject | undefined {
+function findStore(stores: readonly ListedStore[], wanted: string): ListedStore | undefined {
   const named = stores.filter(({ name }) => name === wanted);
   return (
     stores.find(({ id }) => String(id) === wanted) ??
@@ -236,14 +215,14 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
   const { terminal } = context;
   const api = await apiOf(options, context);
   const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]).catch(explainDenial);
-  const found = decode(() => findProblems(cluster, stores));
+  const found = findProblems(cluster, stores);
   const [tlsWarning, settings, { restore, problems: closures }] = await Promise.all([
     api.tlsWarning(),
     api.authStatus(),
     checkRestore(api, { isOtherwiseHealthy: found.length === 0 }),
   ]);
   const problems = [...closures, ...found];
-  const security = settings && decode(() => summarizeSecurity(settings));
+  const security = settings && summarizeSecurity(settings);
   if (options.output === 'json') {
     printJson(terminal, {
       healthy: problems.length === 0,
@@ -254,9 +233,7 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
       ...cluster,
     });
   } else {
-    terminal.out(
-      decode(() => formatStatus({ cluster, stores, problems, tlsWarning, security, restore })),
-    );
+    terminal.out(formatStatus({ cluster, stores, problems, tlsWarning, security, restore }));
   }
   if (problems.length > 0) {
     throw new CliError(

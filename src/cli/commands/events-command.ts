@@ -1,7 +1,7 @@
 // `mkv events`: what Prophet did recently, and why.
 
 import type { Command } from 'commander';
-import { type JsonObject, objectsIn, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
+import type { ListedEvent } from '../../lib/api/admin/activity.ts';
 import {
   apiOf,
   type CommandContext,
@@ -9,7 +9,6 @@ import {
   parseInteger,
   printJson,
 } from '../command-context.ts';
-import { decode } from '../http/api.ts';
 import { formatTable, toSeconds } from '../output/table.ts';
 
 interface EventsOptions extends GlobalOptions {
@@ -42,26 +41,15 @@ export function addEventsCommand(program: Command, context: CommandContext): voi
 
 async function runEvents(options: EventsOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
-  const response = await (await apiOf(options, context)).events(options);
-  const events = decode(() => objectsIn(response, 'events'));
+  const { events, unreachable } = await (await apiOf(options, context)).events(options);
   if (options.output === 'json') printJson(terminal, events);
   else if (events.length === 0) terminal.note('No events');
-  else {
-    const rows = decode(() => events.map(eventRow));
-    terminal.out(formatTable(['ID', 'TIME', 'SEVERITY', 'EVENT'], rows));
-  }
-  const unreachable = decode(() => stringsIn(response, 'unreachable'));
+  else terminal.out(formatTable(['ID', 'TIME', 'SEVERITY', 'EVENT'], events.map(eventRow)));
   if (unreachable.length > 0) {
     terminal.note(`Events may be missing: no response from ${unreachable.join(', ')}`);
   }
 }
 
-function eventRow(event: JsonObject): string[] {
-  const message = stringIn(event, 'message');
-  return [
-    stringIn(event, 'id'),
-    toSeconds(stringIn(event, 'time')),
-    stringIn(event, 'severity'),
-    'reason' in event ? `${message}. ${stringIn(event, 'reason')}` : message,
-  ];
+function eventRow({ id, time, severity, message, reason }: ListedEvent): string[] {
+  return [id, toSeconds(time), severity, reason === undefined ? message : `${message}. ${reason}`];
 }

@@ -2,11 +2,11 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
+import type { Cluster } from '../../lib/api/admin/cluster.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { type JsonObject, stringIn } from '../../lib/kernel/json-reader.ts';
 import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { type Api, decode } from '../http/api.ts';
+import type { Api } from '../http/api.ts';
 import { type ListedMember, membersOf } from '../http/listed-members.ts';
 import { isLocalClusterId } from '../local/cluster-file.ts';
 import { formatTable } from '../output/table.ts';
@@ -72,8 +72,7 @@ export function addProphetCommands(program: Command, context: CommandContext): v
 }
 
 async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
-  const api = await apiOf(options, context);
-  const members = await readMembers(api);
+  const members = membersOf(await (await apiOf(options, context)).cluster());
   if (options.output === 'json') return printJson(context.terminal, members);
   const rows = members.map((member) => [
     member.id ?? '',
@@ -99,7 +98,7 @@ async function runAdd(
   const { terminal } = context;
   const api = await apiOf(options, context);
   const cluster = await api.cluster();
-  const members = decode(() => membersOf(cluster));
+  const members = membersOf(cluster);
   if (members.some(({ id }) => id === undefined)) throw olderRelease();
   const address = await api
     .addMember({ name, address: given, force: options.force === true })
@@ -111,7 +110,7 @@ async function runAdd(
     '--name',
     name,
     '--cluster-id',
-    decode(() => stringIn(cluster, 'clusterId')),
+    cluster.clusterId,
     '--roles',
     'prophet,data',
     '--join',
@@ -124,7 +123,7 @@ async function runAdd(
     return printJson(terminal, { action: 'add', name, address, state, nodeOptions });
   }
   if (state !== 'pending') return terminal.out(`OK, ${name} is already a ${state}\n`);
-  if (isLocal(cluster)) {
+  if (isLocalClusterId(cluster.clusterId)) {
     return terminal.out(
       `OK, ${name} was added and is waiting for its node. It joins automatically if cluster.json\n` +
         'gives it "roles": "prophet,data" and "join": true. If not, stop the local cluster, edit the\n' +
@@ -148,8 +147,7 @@ async function runRetire(
   const { terminal } = context;
   const api = await apiOf(options, context);
   const cluster = await api.cluster();
-  const before = decode(() => membersOf(cluster));
-  const { id, state } = findMember(before, name);
+  const { id, state } = findMember(membersOf(cluster), name);
   if (id === undefined) throw olderRelease();
   if (action === 'replace' && state === 'leaving') {
     throw new CliError('notFound', `${name} is being removed: add it again afterwards`);
@@ -167,7 +165,9 @@ async function runRetire(
     throw new CliError('notFound', text, 'PRECONDITION_FAILED');
   }
   if (options.output === 'json') return printJson(terminal, { action, name });
-  const start = isLocal(cluster) ? `\`mkv local start ${name}\`` : 'its usual options and --join';
+  const start = isLocalClusterId(cluster.clusterId)
+    ? `\`mkv local start ${name}\``
+    : 'its usual options and --join';
   terminal.out(
     action === 'remove'
       ? `OK, ${name} is no longer a member of Prophet. Stop its node, unless it holds a store\n`
@@ -195,7 +195,7 @@ async function waitUntilLeft(
     member.name === name && member.state === 'leaving';
   do {
     // A leader that is being removed transfers its leadership first, so a read may fail.
-    const members = await readMembers(api).catch((error: unknown) => {
+    const members = await api.cluster().then(membersOf, (error: unknown) => {
       if (!(error instanceof MatrixError)) throw error;
     });
     if (members !== undefined && !members.some(isLeaving)) return members;
@@ -207,20 +207,10 @@ async function waitUntilLeft(
   );
 }
 
-async function readMembers(api: Api): Promise<readonly ListedMember[]> {
-  const cluster = await api.cluster();
-  return decode(() => membersOf(cluster));
-}
-
-function isLocal(cluster: JsonObject): boolean {
-  return isLocalClusterId(decode(() => stringIn(cluster, 'clusterId')));
-}
-
 /** Prophet asks for `--join` on the founders, but `mkv local` controls their flags. */
-function rethrowWithLocalRemedy(error: unknown, cluster: JsonObject): never {
-  if (!(error instanceof MatrixError) || !error.text.includes('--join') || !isLocal(cluster)) {
-    throw error;
-  }
+function rethrowWithLocalRemedy(error: unknown, cluster: Cluster): never {
+  const isLocal = isLocalClusterId(cluster.clusterId);
+  if (!(error instanceof MatrixError) || !error.text.includes('--join') || !isLocal) throw error;
   const { code, retry, outcome } = error;
   const text =
     'The nodes need --join before this change, because nodes that lose their disks could otherwise ' +

@@ -1,11 +1,11 @@
 // Finds out for `mkv status` whether the cluster rejects its clients because of a restore.
 
-import type { JsonObject } from '../../lib/kernel/json-reader.ts';
+import type { Restore } from '../../lib/api/admin/activity.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Api } from '../http/api.ts';
 
 export interface RestoreCheck {
-  readonly restore: JsonObject | undefined;
+  readonly restore: Restore | undefined;
   readonly problems: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export async function checkRestore(
   }
 }
 
-function problemsOf({ state, awaited }: JsonObject): readonly string[] {
+function problemsOf({ state, awaited }: Partial<Restore>): readonly string[] {
   if (state === 'empty' && awaited === true) return ['the cluster awaits a restore'];
   if (state !== 'restoring' && state !== 'finishing') return [];
   return ['the cluster is closed for a restore'];

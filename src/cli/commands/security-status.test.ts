@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { STATUS } from '../../lib/api/admin/auth.ts';
+import { checked } from '../../lib/kernel/json-shape.ts';
 import { summarizeSecurity } from './security-status.ts';
 
 const PROTECTED = { authEnabled: true, tlsMode: 'require', isUnprotected: false, revision: 7 };
@@ -7,7 +9,7 @@ const PLAIN = { authEnabled: false, tlsMode: 'off', isUnprotected: false };
 
 function summarize(nodes: readonly object[], unreachable: readonly string[] = []) {
   const named = nodes.map((node, index) => ({ name: `n${index}`, ...node }));
-  return summarizeSecurity({ revision: 7, nodes: named, unreachable });
+  return summarizeSecurity(checked({ revision: 7, nodes: named, unreachable }, STATUS));
 }
 
 test('nodes that agree cause no warning, even next to an older release', () => {

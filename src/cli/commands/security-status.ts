@@ -1,12 +1,6 @@
 // The lines of `mkv status` about TLS and authentication, from `GET /v1/auth/status`.
 
-import {
-  booleanIn,
-  type JsonObject,
-  objectsIn,
-  stringIn,
-  stringsIn,
-} from '../../lib/kernel/json-reader.ts';
+import type { AuthStatus, NodeAuthStatus as Node } from '../../lib/api/admin/auth.ts';
 
 export interface SecurityStatus {
   /** The setting of all nodes that responded, or `mixed`. */
@@ -20,15 +14,14 @@ export interface SecurityStatus {
 
 const NAMES_MAX = 4;
 
-export function summarizeSecurity(status: JsonObject): SecurityStatus {
-  const nodes = objectsIn(status, 'nodes');
+export function summarizeSecurity(status: AuthStatus): SecurityStatus {
+  const { nodes, unreachable, revision: latest = 0 } = status;
   // Nodes of older releases do not report their TLS mode.
   const reporting = nodes.filter(({ tlsMode }) => tlsMode !== 'unknown');
-  const tls = groupNames(reporting, (node) => stringIn(node, 'tlsMode'));
-  const auth = groupNames(nodes, (node) => (booleanIn(node, 'authEnabled') ? 'on' : 'off'));
-  const unprotected = namesOf(nodes.filter((node) => booleanIn(node, 'isUnprotected')));
-  const outdated = namesOf(nodes.filter((node) => usesOldPolicy(node, status)));
-  const unreachable = stringsIn(status, 'unreachable');
+  const tls = groupNames(reporting, (node) => node.tlsMode);
+  const auth = groupNames(nodes, (node) => (node.authEnabled ? 'on' : 'off'));
+  const unprotected = namesOf(nodes.filter((node) => node.isUnprotected));
+  const outdated = namesOf(nodes.filter((one) => one.authEnabled && (one.revision ?? 0) < latest));
   const warnings: string[] = [];
   if (unprotected.length > 0) {
     warnings.push(
@@ -54,15 +47,15 @@ export function summarizeSecurity(status: JsonObject): SecurityStatus {
 }
 
 /** Nodes that share a certificate report the same text, which is shown once. */
-function describeTlsWarnings(nodes: readonly JsonObject[]): readonly string[] {
+function describeTlsWarnings(nodes: readonly Node[]): readonly string[] {
   const warning = nodes.filter(({ tlsWarning }) => tlsWarning !== undefined);
-  const groups = groupNames(warning, (node) => stringIn(node, 'tlsWarning'));
+  const groups = groupNames(warning, (node) => node.tlsWarning ?? '');
   return [...groups].map(([text, names]) => `${listNames(names)}: ${text}`);
 }
 
 type Groups = ReadonlyMap<string, readonly string[]>;
 
-function groupNames(nodes: readonly JsonObject[], read: (node: JsonObject) => string): Groups {
+function groupNames(nodes: readonly Node[], read: (node: Node) => string): Groups {
   const values = new Set(nodes.map(read));
   return new Map(
     [...values].map((value) => [value, namesOf(nodes.filter((node) => read(node) === value))]),
@@ -77,14 +70,8 @@ function describeGroups(groups: Groups): string {
   return [...groups].map(([value, names]) => `${value} (${listNames(names)})`).join(', ');
 }
 
-function usesOldPolicy({ authEnabled, revision }: JsonObject, status: JsonObject): boolean {
-  const latest = status['revision'];
-  if (authEnabled !== true || typeof latest !== 'number') return false;
-  return (typeof revision === 'number' ? revision : 0) < latest;
-}
-
-function namesOf(nodes: readonly JsonObject[]): readonly string[] {
-  return nodes.map((node) => stringIn(node, 'name'));
+function namesOf(nodes: readonly Node[]): readonly string[] {
+  return nodes.map((node) => node.name);
 }
 
 function listNames(names: readonly string[]): string {

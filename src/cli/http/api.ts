@@ -1,10 +1,30 @@
+import {
+  EVENTS,
+  type Events,
+  HEALTH,
+  RESTORE,
+  type Restore,
+} from '../../lib/api/admin/activity.ts';
+import { type AuthStatus, STATUS } from '../../lib/api/admin/auth.ts';
+import {
+  CLUSTER,
+  type Cluster,
+  type ListedStore,
+  SHARD,
+  type Shard,
+  SPLIT,
+  type Split,
+  STORE,
+} from '../../lib/api/admin/cluster.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
-import { type JsonObject, objectsIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
+import { parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
+import { checked, type JsonOf, listOf, type Shape } from '../../lib/kernel/json-shape.ts';
 import { CliError } from '../exit-codes.ts';
 import type { ApiRequest } from './http-attempt.ts';
 import type { HttpCaller } from './http-caller.ts';
 
 const MEMBERS = '/v1/prophet/members';
+const POST = { method: 'POST', isIdempotent: true } as const;
 const NO_RESPONSE: ReadonlySet<string> = new Set(['UNAVAILABLE', 'TIMEOUT', 'OVERLOADED']);
 
 export class Api {
@@ -14,32 +34,28 @@ export class Api {
     this.#caller = caller;
   }
 
-  async cluster(): Promise<JsonObject> {
-    return await this.#json({ method: 'GET', path: '/v1/cluster' });
+  cluster(): Promise<Cluster> {
+    return this.#get('/v1/cluster', CLUSTER);
   }
 
   /** The warning of the `tls` check, on the node that responded last. */
   async tlsWarning(): Promise<string | undefined> {
-    const checks = await this.#followUp('/v1/health', (json) => objectsIn(json, 'checks'));
-    const warning = checks?.find(({ name }) => name === 'tls')?.['warning'];
-    return typeof warning === 'string' ? warning : undefined;
+    const health = await this.#followUp('/v1/health', HEALTH);
+    return health?.checks.find(({ name }) => name === 'tls')?.warning;
   }
 
   /** The security settings of all nodes. Undefined if the node does not report them. */
-  authStatus(): Promise<JsonObject | undefined> {
-    return this.#followUp('/v1/auth/status', (json, status) =>
-      status === 200 && 'nodes' in json ? json : undefined,
-    );
+  authStatus(): Promise<AuthStatus | undefined> {
+    return this.#followUp('/v1/auth/status', STATUS);
   }
 
   /**
    * Undefined if the cluster does not support restores. Throws if the shards do not respond in
    * time, because a restore that keeps them busy must not go unnoticed.
    */
-  async restoreStatus(): Promise<JsonObject | undefined> {
+  async restoreStatus(): Promise<Restore | undefined> {
     try {
-      const json = await this.#json({ method: 'GET', path: '/v1/restore' });
-      return 'state' in json ? json : undefined;
+      return await this.#get('/v1/restore', RESTORE);
     } catch (error) {
       if (NO_RESPONSE.has(CliError.from(error).code)) throw error;
       return undefined;
@@ -47,35 +63,27 @@ export class Api {
   }
 
   /** Like `restoreStatus`, but undefined unless the shards respond at once. */
-  quickRestoreStatus(): Promise<JsonObject | undefined> {
-    return this.#followUp('/v1/restore', (json, status) =>
-      status === 200 && 'state' in json ? json : undefined,
-    );
+  quickRestoreStatus(): Promise<Restore | undefined> {
+    return this.#followUp('/v1/restore', RESTORE);
   }
 
-  async stores(): Promise<readonly JsonObject[]> {
-    const json = await this.#json({ method: 'GET', path: '/v1/stores' });
-    return decode(() => objectsIn(json, 'stores'));
+  async stores(): Promise<readonly ListedStore[]> {
+    return (await this.#get('/v1/stores', { stores: listOf(STORE) })).stores;
   }
 
-  async shards({ isLocal }: { readonly isLocal: boolean }): Promise<readonly JsonObject[]> {
+  async shards({ isLocal }: { readonly isLocal: boolean }): Promise<readonly Shard[]> {
     const path = isLocal ? '/v1/shards?local=true' : '/v1/shards';
-    const json = await this.#json({ method: 'GET', path });
-    return decode(() => objectsIn(json, 'shards'));
+    return (await this.#get(path, { shards: listOf(SHARD) })).shards;
   }
 
-  /** Returns the newest events, oldest first, and the members whose events are missing. */
-  async events(query: {
-    readonly limit: number;
-    readonly after?: string | undefined;
-  }): Promise<JsonObject> {
+  events(query: { readonly limit: number; readonly after?: string | undefined }): Promise<Events> {
     const after = query.after === undefined ? '' : `&after=${encodeURIComponent(query.after)}`;
-    return await this.#json({ method: 'GET', path: `/v1/events?limit=${query.limit}${after}` });
+    return this.#get(`/v1/events?limit=${query.limit}${after}`, EVENTS);
   }
 
-  async split(key: string): Promise<JsonObject> {
+  split(key: string): Promise<Split> {
     const body = JSON.stringify({ key });
-    return await this.#json({ method: 'POST', path: '/v1/shards/split', body, isIdempotent: true });
+    return callJson(this.#caller, { ...POST, path: '/v1/shards/split', body, shape: SPLIT });
   }
 
   async setDraining(storeId: number, isDraining: boolean): Promise<void> {
@@ -89,9 +97,8 @@ export class Api {
     readonly address: string;
     readonly force: boolean;
   }): Promise<string> {
-    const body = JSON.stringify(member);
-    const json = await this.#json({ method: 'POST', path: MEMBERS, body, isIdempotent: true });
-    return decode(() => stringIn(json, 'address'));
+    const request = { ...POST, path: MEMBERS, body: JSON.stringify(member) };
+    return (await callJson(this.#caller, { ...request, shape: { address: stringIn } })).address;
   }
 
   /** The id prevents a retry from affecting the member's successor. */
@@ -111,26 +118,29 @@ export class Api {
   }
 
   /** Undefined after any failure, because these are extras, and a proxy may not expose them. */
-  async #followUp<Value>(
-    path: string,
-    read: (json: JsonObject, status: number) => Value,
-  ): Promise<Value | undefined> {
+  async #followUp<S extends Shape>(path: string, shape: S): Promise<JsonOf<S> | undefined> {
     try {
       const { status, body } = await this.#caller.followUp(path);
-      return read(parseObject(Buffer.from(body).toString('utf8')), status);
+      return status === 200 ? parse(body, shape) : undefined;
     } catch {
       return undefined;
     }
   }
 
-  #json(request: ApiRequest): Promise<JsonObject> {
-    return callJson(this.#caller, request);
+  #get<S extends Shape>(path: string, shape: S): Promise<JsonOf<S>> {
+    return callJson(this.#caller, { method: 'GET', path, shape });
   }
 }
 
-export async function callJson(caller: HttpCaller, request: ApiRequest): Promise<JsonObject> {
-  const { body } = await caller.call(request);
-  return decode(() => parseObject(Buffer.from(body).toString('utf8')));
+export async function callJson<S extends Shape>(
+  caller: HttpCaller,
+  { shape, ...request }: ApiRequest & { readonly shape: S },
+): Promise<JsonOf<S>> {
+  return parse((await caller.call(request)).body, shape);
+}
+
+function parse<S extends Shape>(body: Uint8Array, shape: S): JsonOf<S> {
+  return decode(() => checked(parseObject(Buffer.from(body).toString('utf8')), shape));
 }
 
 /**

@@ -5,11 +5,10 @@
 
 import { type Client, connect } from '../../client/connect.ts';
 import { isFinal, MatrixError } from '../../lib/kernel/errors.ts';
-import { stringIn } from '../../lib/kernel/json-reader.ts';
 import type { Random } from '../../lib/kernel/random.ts';
 import type { CheckedNode, NodeSource } from '../../lib/verify/checked-node.ts';
 import { CliError } from '../exit-codes.ts';
-import { Api, decode } from '../http/api.ts';
+import { Api } from '../http/api.ts';
 import { isHttps, type Security, type Target } from '../http/endpoints.ts';
 import { HttpCaller } from '../http/http-caller.ts';
 import { toClientOptions } from '../key-client.ts';
@@ -62,8 +61,7 @@ export class LiveNodes implements NodeSource {
   /** Throws if no node responds, or if the addresses belong to different clusters. */
   static async find(request: FindNodes): Promise<LiveNodes> {
     const { endpoints, isExplicit } = request;
-    const cluster = await new Api(new HttpCaller(request)).cluster();
-    const clusterId = decode(() => stringIn(cluster, 'clusterId'));
+    const { clusterId } = await new Api(new HttpCaller(request)).cluster();
     const found = await Promise.all(endpoints.map((endpoint) => probeClusterId(endpoint, request)));
     const members = endpoints.filter((endpoint, index) => {
       const other = found[index];
@@ -105,10 +103,8 @@ export class LiveNodes implements NodeSource {
     await this.#probeUnconnected();
     try {
       const scheme = this.#tls === undefined ? 'http' : 'https';
-      const stores = await this.api().stores();
-      for (const store of stores) {
-        const address = decode(() => stringIn(store, 'httpAddress'));
-        if (store['state'] !== 'removed' && address !== '') this.#add(`${scheme}://${address}`);
+      for (const { state, httpAddress: address } of await this.api().stores()) {
+        if (state !== 'removed' && address !== '') this.#add(`${scheme}://${address}`);
       }
     } catch (error) {
       if (!(error instanceof MatrixError || error instanceof CliError)) throw error;
@@ -193,8 +189,7 @@ function allGone(clusterId: string): MatrixError {
 async function probeClusterId(endpoint: string, security: Security): Promise<string | undefined> {
   try {
     const caller = new HttpCaller({ ...security, endpoints: [endpoint], timeoutMs: PROBE_MS });
-    const cluster = await new Api(caller).cluster();
-    return decode(() => stringIn(cluster, 'clusterId'));
+    return (await new Api(caller).cluster()).clusterId;
   } catch (error) {
     if (error instanceof MatrixError || error instanceof CliError) return undefined;
     throw error;

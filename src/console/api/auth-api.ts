@@ -1,9 +1,10 @@
 // Signs in, and polls the user's permissions and the security warnings of the cluster.
 
+import type { NodeHealth } from '../../lib/api/admin/activity.ts';
+import type { AuthStatus, Identity } from '../../lib/api/admin/auth.ts';
 import { type Access, accessOf } from '../model/access.ts';
 import { securityWarnings } from '../model/health.ts';
 import type { PollSource } from '../model/poller.ts';
-import type { AuthStatus, Identity, NodeHealth } from '../model/responses.ts';
 import { hasCode, request } from './request.ts';
 import { storeToken } from './token.ts';
 

@@ -1,19 +1,12 @@
 // What the console polls about the cluster, and the administrative actions.
 
+import type { Events, ListedEvent, Restore, Stats } from '../../lib/api/admin/activity.ts';
+import type { Cluster, Safety, Shard, Split, Store } from '../../lib/api/admin/cluster.ts';
 import { type Bytes, toBase64 } from '../model/bytes.ts';
 import { mergeEvents } from '../model/events.ts';
 import { type LoadSample, recordLoad } from '../model/heat-map.ts';
 import { type Topology, topologyOf } from '../model/nodes.ts';
 import type { PollSource } from '../model/poller.ts';
-import type {
-  Cluster,
-  ClusterEvent,
-  RestoreStatus,
-  Safety,
-  Shard,
-  Stats,
-  Store,
-} from '../model/responses.ts';
 import { changesBetween, type ReplicaChange } from '../model/shards.ts';
 import { recordTraffic, type Traffic } from '../model/traffic.ts';
 import { hasCode, request } from './request.ts';
@@ -67,9 +60,9 @@ export const TRAFFIC: PollSource<Traffic> = {
   intervalMs: (traffic) => Math.max(1_000, 100 * (traffic?.stats.nodes.length ?? 0)),
 };
 
-export const EVENTS: PollSource<readonly ClusterEvent[]> = {
+export const EVENTS: PollSource<readonly ListedEvent[]> = {
   async load(known = []) {
-    const { events } = await request<{ events: ClusterEvent[] }>('events?limit=300', POLL);
+    const { events } = await request<Events>('events?limit=300', POLL);
     return mergeEvents({ known, received: events.toReversed() });
   },
   intervalMs: () => 2_000,
@@ -87,8 +80,7 @@ export async function transferLeader(to: { shardId: number; storeId: number }): 
   await request(`shards/${to.shardId}/leader`, { method: 'POST', body: { storeId: to.storeId } });
 }
 
-/** `leftShardId` is absent if a shard already started at the key. */
-export function splitAt(key: Bytes): Promise<{ shardId: number; leftShardId?: number }> {
+export function splitAt(key: Bytes): Promise<Split> {
   const body = { key: toBase64(key), encoding: 'base64' };
   return request('shards/split', { method: 'POST', body });
 }
@@ -100,7 +92,7 @@ async function restoreOf(cluster: Cluster, previous?: Topology): Promise<Topolog
   // The request would only time out, and delay the report of the outage.
   if (!cluster.bootstrapped || cluster.shardsWithoutLeader > 0) return known;
   try {
-    return await request<RestoreStatus>('restore', POLL);
+    return await request<Restore>('restore', POLL);
   } catch (error) {
     const codes = ['UNAVAILABLE', 'TIMEOUT', 'OVERLOADED', 'UNREACHABLE'];
     return codes.some((code) => hasCode(error, code)) ? 'unknown' : undefined;

@@ -1,9 +1,9 @@
 // Reads the status of keyspaces, and their keys through etcd's JSON gateway.
 
+import type { Keyspace } from '../../lib/api/admin/cluster.ts';
 import { type Bytes, base64Bytes, toBase64 } from '../model/bytes.ts';
 import { rangeOfPage } from '../model/key-range.ts';
 import type { PollSource } from '../model/poller.ts';
-import type { Keyspace } from '../model/responses.ts';
 import { type Entry, type KeyPage, PAGE_KEYS, type PageStart, pageOf } from './keys-api.ts';
 import { request } from './request.ts';
 

@@ -1,11 +1,11 @@
 // The administrative actions, each a button with its confirmation.
 
 import { useState } from 'preact/hooks';
+import type { Shard, Store } from '../../lib/api/admin/cluster.ts';
 import { setDraining, splitAt, transferLeader } from '../api/cluster-api.ts';
 import { countOf } from '../model/format.ts';
 import { parseKey } from '../model/key-notation.ts';
 import { isOffline, storeName, type Topology } from '../model/nodes.ts';
-import type { Shard, Store } from '../model/responses.ts';
 import { holdsKey, roleOf } from '../model/shards.ts';
 import { ActionDialog } from '../ui/action-dialog.tsx';
 import { Button, KeyInput } from '../ui/elements.tsx';

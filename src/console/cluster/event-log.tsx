@@ -1,9 +1,9 @@
 // The log of what Prophet did and why.
 
 import { useMemo, useState } from 'preact/hooks';
+import type { ListedEvent } from '../../lib/api/admin/activity.ts';
 import { eventKey, withoutFinishedStarts } from '../model/events.ts';
 import { formatClock } from '../model/format.ts';
-import type { ClusterEvent } from '../model/responses.ts';
 import { Card, Choice, Empty, Pending } from '../ui/elements.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';
 import { useSession } from '../ui/session.ts';
@@ -16,7 +16,7 @@ const ICONS: Readonly<Record<string, IconName>> = {
 };
 const SHOWN_MAX = 100;
 
-export function EventLog({ filter }: { filter?: (event: ClusterEvent) => boolean }) {
+export function EventLog({ filter }: { filter?: (event: ListedEvent) => boolean }) {
   const { data, error, isStale } = useSession().events;
   const [view, setView] = useState<'All' | 'Warnings'>('All');
   const items = useMemo(
@@ -40,7 +40,7 @@ export function EventLog({ filter }: { filter?: (event: ClusterEvent) => boolean
   );
 }
 
-function EventItem({ event }: { event: ClusterEvent }) {
+function EventItem({ event }: { event: ListedEvent }) {
   const { type, severity, message, reason, time, shardId, storeId } = event;
   const other = storeId ? `#/nodes/${storeId}` : '#/nodes';
   const icon = ICONS[type] ?? (type.startsWith('store-') ? 'node' : 'info');

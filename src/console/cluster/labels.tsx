@@ -1,8 +1,8 @@
 // How nodes and shards appear wherever a page mentions them.
 
+import type { Shard } from '../../lib/api/admin/cluster.ts';
 import type { Tone } from '../model/health.ts';
 import type { ClusterNode, NodeState } from '../model/nodes.ts';
-import type { Shard } from '../model/responses.ts';
 import { keyspaceLabel, rangeOf, type ShardState } from '../model/shards.ts';
 import { KeyText, Status } from '../ui/elements.tsx';
 import { useSession } from '../ui/session.ts';
@@ -57,5 +57,5 @@ export function prophetRole({ member, isProphetLeader }: ClusterNode): string {
   if (member === undefined) return '';
   if (isProphetLeader) return 'Leader';
   const roles = { voter: 'Follower', learner: 'Learner', pending: 'Pending', leaving: 'Leaving' };
-  return roles[member.state];
+  return roles[member.state ?? 'voter'];
 }

@@ -1,12 +1,13 @@
 // The list of nodes, and the page of one node.
 
 import { useMemo } from 'preact/hooks';
+import type { ListedEvent } from '../../lib/api/admin/activity.ts';
+import type { Store } from '../../lib/api/admin/cluster.ts';
 import { describeUsed, usedPercent } from '../../lib/kernel/cluster/disk-level.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { safetyOf } from '../api/cluster-api.ts';
 import { countOf, formatCount } from '../model/format.ts';
 import type { ClusterNode, Topology } from '../model/nodes.ts';
-import type { ClusterEvent, Store } from '../model/responses.ts';
 import { Card, Empty, Facts, Notice, PageHeader, Pending, Status } from '../ui/elements.tsx';
 import { usePoll } from '../ui/hooks.ts';
 import { useSession } from '../ui/session.ts';
@@ -58,7 +59,7 @@ export function NodePage({ id, topology }: { id: string; topology: Topology }) {
     replicas.some(({ storeId }) => storeId === store?.id),
   );
   // An event has the id of only one store, although a move involves two.
-  const isAboutNode = ({ storeId, message }: ClusterEvent): boolean =>
+  const isAboutNode = ({ storeId, message }: ListedEvent): boolean =>
     (store !== undefined && storeId === store.id) || message.split(/[ ()]/).includes(node.name);
   const facts = {
     Prophet: prophetRole(node) || 'Not a member',
@@ -117,7 +118,7 @@ function RestartSafety({ storeId }: { storeId: number }) {
         tone={data.canRestart ? 'good' : 'warning'}
         label={data.canRestart ? 'Safe' : 'Not safe'}
       />
-      <p class="muted">{(data.canRestart ? data.warnings : data.blockers).join('; ')}</p>
+      <p class="muted">{(data.canRestart ? data.warnings : data.blockers)?.join('; ')}</p>
     </>
   );
 }

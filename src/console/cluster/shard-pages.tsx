@@ -1,11 +1,11 @@
 // The list of shards, and the page of one shard.
 
 import { useMemo, useState } from 'preact/hooks';
+import type { Replica, Shard } from '../../lib/api/admin/cluster.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { countOf, formatCount } from '../model/format.ts';
 import { parseKey } from '../model/key-notation.ts';
 import type { Topology } from '../model/nodes.ts';
-import type { Replica, Shard } from '../model/responses.ts';
 import { holdsKey, keyspaceLabel, rangeOf, roleOf, stateOf } from '../model/shards.ts';
 import {
   Card,

@@ -1,10 +1,10 @@
 // Lists the keyspaces of the etcd API. A user without `monitor` sees only the names of their own.
 
+import type { Keyspace } from '../../lib/api/admin/cluster.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { KEYSPACES } from '../api/keyspaces-api.ts';
 import { coversKeyspace } from '../model/access.ts';
 import { formatCount } from '../model/format.ts';
-import type { Keyspace } from '../model/responses.ts';
 import { Card, Empty, PageHeader, Pending, Status } from '../ui/elements.tsx';
 import { usePoll } from '../ui/hooks.ts';
 import { keysLink } from '../ui/route.ts';

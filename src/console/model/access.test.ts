@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ListedPermission } from '../../lib/api/admin/auth.ts';
 import { type Access, accessOf, covers, coversKeyspace } from './access.ts';
 import { utf8 } from './bytes.ts';
 import { formatKey } from './key-notation.ts';
-import type { Permission } from './responses.ts';
 
-function accessWith(...permissions: readonly Permission[]): Access {
+function accessWith(...permissions: readonly ListedPermission[]): Access {
   return accessOf({
     authEnabled: true,
     user: 'alice',

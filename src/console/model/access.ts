@@ -1,7 +1,7 @@
 // What the user may do. It only decides what the console offers: the node checks every request.
 
+import type { Identity } from '../../lib/api/admin/auth.ts';
 import { type Bytes, base64Bytes, toLatin1, utf8 } from './bytes.ts';
-import type { Identity } from './responses.ts';
 
 export interface Access {
   /** Absent if authentication is off. */

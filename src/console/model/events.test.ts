@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ListedEvent } from '../../lib/api/admin/activity.ts';
 import { mergeEvents, withoutFinishedStarts } from './events.ts';
-import type { ClusterEvent } from './responses.ts';
 
-function event(second: number, type = 'store-up'): ClusterEvent {
+function event(second: number, type = 'store-up'): ListedEvent {
   const time = new Date(second * 1_000).toISOString();
   return { id: `1-${second}`, time, type, severity: 'info', message: '', shardId: 5 };
 }

@@ -1,9 +1,10 @@
 // States the health of the cluster in one sentence, and words its security warnings.
 
+import type { NodeHealth } from '../../lib/api/admin/activity.ts';
+import type { AuthStatus } from '../../lib/api/admin/auth.ts';
 import { rejectsWrites } from '../../lib/kernel/cluster/disk-level.ts';
 import { countOf, formatList } from './format.ts';
 import { type ClusterNode, isOffline, type Topology } from './nodes.ts';
-import type { AuthStatus, NodeHealth } from './responses.ts';
 
 /** `info` is planned work, and `neutral` means that the state is not known. */
 export type Tone = 'good' | 'info' | 'warning' | 'critical' | 'neutral';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Shard } from '../../lib/api/admin/cluster.ts';
 import { heatRows, recordLoad } from './heat-map.ts';
-import type { Shard } from './responses.ts';
 
 function shard(start: string, end: string, rate: number, keyspace?: string): Shard {
   const load = { readsPerSecond: rate, writesPerSecond: 0, isUnsplittable: false };

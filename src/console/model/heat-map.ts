@@ -1,7 +1,7 @@
 // Keeps the recent load of each key range, and lays it out by key range and time.
 
+import type { Shard } from '../../lib/api/admin/cluster.ts';
 import { toLatin1 } from './bytes.ts';
-import type { Shard } from './responses.ts';
 import { rangeOf } from './shards.ts';
 
 export interface LoadSample {

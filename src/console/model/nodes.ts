@@ -1,6 +1,7 @@
 // Combines the stores and Prophet's members into one list of nodes.
 
-import type { Cluster, Member, RestoreStatus, Store } from './responses.ts';
+import type { Restore } from '../../lib/api/admin/activity.ts';
+import type { Cluster, Member, Store } from '../../lib/api/admin/cluster.ts';
 
 export type NodeState = Store['state'] | 'unreachable' | 'pending' | 'unknown';
 
@@ -25,7 +26,7 @@ export interface Topology {
   /** When the console last saw Prophet's term change. */
   readonly electedAtMs?: number | undefined;
   /** `unknown` if the shards did not respond. Undefined if the cluster cannot be restored. */
-  readonly restore?: RestoreStatus | 'unknown' | undefined;
+  readonly restore?: Restore | 'unknown' | undefined;
 }
 
 /** Prophet counts a silent store as up for ten seconds. `mkv status` has the same limit as this. */

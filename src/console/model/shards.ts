@@ -1,10 +1,10 @@
 // Derives the range and the state of a shard, and the changes between two lists of shards.
 
+import type { Replica, Shard } from '../../lib/api/admin/cluster.ts';
 import { type Bytes, base64Bytes, utf8 } from './bytes.ts';
 import type { Tone } from './health.ts';
 import { contains, type KeyRange } from './key-range.ts';
 import { isOffline, type Topology } from './nodes.ts';
-import type { Replica, Shard } from './responses.ts';
 
 export type ReplicaRole = 'leader' | 'follower' | 'learner';
 

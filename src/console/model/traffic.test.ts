@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NodeStats } from './responses.ts';
+import type { NodeTotals } from '../../lib/api/admin/activity.ts';
 import { quantile, recentErrorShare, recordTraffic, type Traffic } from './traffic.ts';
 
-function node(name: string, [uptimeSeconds, requests]: readonly [number, number]): NodeStats {
+function node(name: string, [uptimeSeconds, requests]: readonly [number, number]): NodeTotals {
   const reads = { requests, errors: requests / 10, latency: [0, requests, 0] };
   return { name, uptimeSeconds, reads, writes: { requests: 0, errors: 0, latency: [0, 0, 0] } };
 }
 
-function record(responses: readonly (readonly NodeStats[])[]): Traffic | undefined {
+function record(responses: readonly (readonly NodeTotals[])[]): Traffic | undefined {
   return responses.reduce<Traffic | undefined>((traffic, nodes, at) => {
     const stats = { latencyBucketsSeconds: [1, 3], nodes, unreachable: [] };
     return recordTraffic(traffic, { stats, timeMs: at * 1_000 });

@@ -1,6 +1,6 @@
 // Turns the counters of `GET /v1/stats` into a history of rates and latency quantiles.
 
-import type { NodeStats, Stats } from './responses.ts';
+import type { NodeTotals, Stats } from '../../lib/api/admin/activity.ts';
 
 export interface Traffic {
   readonly stats: Stats;
@@ -75,8 +75,8 @@ export function quantile(
 const KINDS = ['reads', 'writes'] as const;
 
 interface Interval {
-  readonly before: NodeStats;
-  readonly after: NodeStats;
+  readonly before: NodeTotals;
+  readonly after: NodeTotals;
   readonly seconds: number;
 }
 
@@ -85,7 +85,7 @@ function loadOf(
   { kind, bounds }: { readonly kind: 'reads' | 'writes'; readonly bounds: readonly number[] },
 ): Load | undefined {
   if (intervals.length === 0) return undefined;
-  const rateOf = (counter: (node: NodeStats) => number): number =>
+  const rateOf = (counter: (node: NodeTotals) => number): number =>
     intervals.reduce(
       (sum, { before, after, seconds }) => sum + (counter(after) - counter(before)) / seconds,
       0,

@@ -1,7 +1,7 @@
 // Paints the replicas of one node. A canvas keeps thousands of cells out of the DOM.
 
+import type { Shard } from '../../lib/api/admin/cluster.ts';
 import { type Box, cellBox, type MapLayout } from '../model/map-layout.ts';
-import type { Shard } from '../model/responses.ts';
 import { type ReplicaRole, roleOf } from '../model/shards.ts';
 import { themeValue } from '../ui/hooks.ts';
 

@@ -2,13 +2,13 @@
 // elements above the canvases, so a canvas is painted only when its data changes.
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { Shard, Store } from '../../lib/api/admin/cluster.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import type { ShardList } from '../api/cluster-api.ts';
 import { NodeLink, NodeStatus, prophetRole, ShardRange } from '../cluster/labels.tsx';
 import { countOf } from '../model/format.ts';
 import { cellAt, cellBox, layoutMap, type MapLayout } from '../model/map-layout.ts';
 import { type ClusterNode, isOffline, storeName, type Topology, zonesOf } from '../model/nodes.ts';
-import type { Shard, Store } from '../model/responses.ts';
 import { roleOf, stateOf } from '../model/shards.ts';
 import { useWidth } from '../ui/hooks.ts';
 import { useSession } from '../ui/session.ts';

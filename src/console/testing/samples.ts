@@ -1,7 +1,7 @@
 // Responses of a healthy cluster of three nodes, for tests to vary.
 
+import type { Cluster, Shard, Store } from '../../lib/api/admin/cluster.ts';
 import { type Topology, topologyOf } from '../model/nodes.ts';
-import type { Cluster, Shard, Store } from '../model/responses.ts';
 
 export function sampleTopology(
   changes: { cluster?: Partial<Cluster>; stores?: readonly Partial<Store>[] } = {},
@@ -11,6 +11,8 @@ export function sampleTopology(
     version: '0.1.0',
     bootstrapped: true,
     maxReplicas: 3,
+    stores: 3,
+    storesUp: 3,
     shards: 1,
     shardsUnderReplicated: 0,
     shardsWithoutLeader: 0,
@@ -38,6 +40,7 @@ export function sampleTopology(
       capacityBytes: 100,
       freeBytes: 50,
       damagedReplicas: 0,
+      incarnation: 1,
       state: 'up',
       diskLevel: 'roomy',
       ...changes.stores?.[at],

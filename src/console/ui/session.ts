@@ -2,13 +2,13 @@
 
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
+import type { ListedEvent } from '../../lib/api/admin/activity.ts';
 import type { ShardList } from '../api/cluster-api.ts';
 import type { Entry } from '../api/keys-api.ts';
 import type { Access } from '../model/access.ts';
 import type { Draft } from '../model/draft.ts';
 import type { LifetimeDraft } from '../model/lifetime.ts';
 import type { Topology } from '../model/nodes.ts';
-import type { ClusterEvent } from '../model/responses.ts';
 import type { Traffic } from '../model/traffic.ts';
 import type { Live, Theme } from './hooks.ts';
 
@@ -17,7 +17,7 @@ export interface Session {
   readonly topology: Live<Topology>;
   readonly shards: Live<ShardList>;
   readonly traffic: Live<Traffic>;
-  readonly events: Live<readonly ClusterEvent[]>;
+  readonly events: Live<readonly ListedEvent[]>;
   /** Changes when the keys on the page must be read again. */
   readonly keysRevision: number;
   readonly reloadKeys: () => void;

@@ -1,5 +1,6 @@
 // The interface through which administrators read and change the policy. Any node serves it.
 
+import type { AuthStatus, ChangeResult } from '../api/admin/auth.ts';
 import type { Policy, Role, TokenRecord, User } from './policy.ts';
 
 export interface PolicyService {
@@ -29,13 +30,6 @@ export type PolicyChange =
   /** Adds the items of a backup's policy. Needs cluster version 4. */
   | ({ readonly type: 'merge' } & Omit<Policy, 'revision'>);
 
-export interface ChangeResult {
-  /** A revision that includes the change. */
-  readonly revision: number;
-  /** The nodes that may still use an older revision. */
-  readonly pendingNodes: readonly string[];
-}
-
 export interface TokenRequest {
   readonly user: string;
   readonly description: string;
@@ -45,23 +39,4 @@ export interface TokenRequest {
 export interface CreatedToken extends ChangeResult {
   readonly secret: string;
   readonly record: TokenRecord;
-}
-
-export interface AuthStatus {
-  /** Prophet's revision. Undefined if its leader did not respond in time. */
-  readonly revision: number | undefined;
-  readonly nodes: readonly NodeAuthStatus[];
-  readonly unreachable: readonly string[];
-}
-
-export interface NodeAuthStatus {
-  readonly name: string;
-  readonly authEnabled: boolean;
-  /** `unknown` for a release that does not support authentication. */
-  readonly tlsMode: 'off' | 'prefer' | 'require' | 'unknown';
-  readonly isUnprotected: boolean;
-  /** The revision of the node's copy. Undefined without `--auth`, and before the first load. */
-  readonly revision: number | undefined;
-  /** The warning of the node's `tls` health check. */
-  readonly tlsWarning?: string;
 }

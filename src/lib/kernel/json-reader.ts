@@ -60,3 +60,9 @@ export function stringsIn(object: JsonObject, name: string): readonly string[] {
   if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
   throw new Error(`"${name}" is not an array of strings`);
 }
+
+export function numbersIn(object: JsonObject, name: string): readonly number[] {
+  const value: unknown = object[name];
+  if (Array.isArray(value) && value.every((item) => typeof item === 'number')) return value;
+  throw new Error(`"${name}" is not an array of numbers`);
+}

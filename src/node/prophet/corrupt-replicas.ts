@@ -1,10 +1,11 @@
 // Lists the cluster's corrupt replicas for the status API: where each one is, and what blocks its
 // replacement.
 
+import type { CorruptReplicaStatus } from '../../lib/api/admin/cluster.ts';
 import { PROPHET_SHARD } from '../../lib/kernel/ids.ts';
 import { replicaById } from '../core/shard/model/shard-meta.ts';
 import { hasTarget, isServing } from './policies/placement.ts';
-import type { CorruptReplicaStatus, DamagedReplica } from './protocol.ts';
+import type { DamagedReplica } from './protocol.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';
 import { hasQuorum, votersOf } from './view/quorum.ts';
 

@@ -2,12 +2,14 @@
 // with numbers already validated during decoding. This module does not depend on protobuf:
 // `prophet-client/prophet-codec.ts` converts the messages.
 
+import type { Cluster, Safety, Store } from '../../lib/api/admin/cluster.ts';
 import type { Policy } from '../../lib/auth/policy.ts';
 import type { PolicyChange } from '../../lib/auth/policy-service.ts';
 import type { DiskLevel } from '../../lib/kernel/cluster/disk-level.ts';
 import type { MemberAddress, Membership } from '../../lib/kernel/cluster/membership.ts';
 import type { ShardLoad } from '../../lib/kernel/cluster/shard-load.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../lib/kernel/ids.ts';
+import type { Complete } from '../../lib/kernel/json-shape.ts';
 import type { Epoch, ShardMeta } from '../core/shard/model/shard-meta.ts';
 
 /** An empty request or response. */
@@ -186,39 +188,12 @@ export interface RoutesResponse {
   readonly routes: readonly Route[];
 }
 
-export type StoreStatusState = 'up' | 'disconnected' | 'down' | 'draining' | 'removed';
-
-/** A store's status. `GET /v1/stores` returns every field that is added here. */
-export interface StoreStatus extends StoreDescriptor {
-  readonly state: StoreStatusState;
-  readonly shards: number;
-  readonly leaders: number;
-  readonly sizeBytes: number;
-  /** Milliseconds since Prophet's leader received the store's last heartbeat. */
-  readonly lastHeartbeatMs: number;
-  /** A human-readable reason why the drain is blocked, or '' if it is not. */
-  readonly blockedBy: string;
-  /** The size of the data volume in the last heartbeat, or 0 before the first one. */
-  readonly capacityBytes: number;
-  readonly freeBytes: number;
-  readonly diskLevel: DiskLevel;
-  /** The number of corrupt replicas that are quarantined and not yet replaced. */
-  readonly damagedReplicas: number;
-  /** The last registered incarnation. It increases with every start of the node. */
-  readonly incarnation: number;
-}
+export type StoreStatus = Store & StoreDescriptor;
 
 export interface StoresResponse {
   readonly stores: readonly StoreStatus[];
   /** See instance-id.ts. An older release omits it. */
   readonly instanceId?: string;
-}
-
-/** The status of a replica that is quarantined because of a corrupt record (lesson 23). */
-export interface CorruptReplicaStatus extends DamagedReplica {
-  readonly storeId: StoreId;
-  /** A human-readable reason why the replacement is blocked, or '' if it is not. */
-  readonly blockedBy: string;
 }
 
 /** The health of a Prophet member, as seen by the leader. */
@@ -248,30 +223,7 @@ export interface ChangeMemberRequest {
   readonly isForced: boolean;
 }
 
-/** The cluster summary. `GET /v1/cluster` returns every field that is added here. */
-export interface ClusterStatus {
-  readonly clusterId: string;
-  readonly bootstrapped: boolean;
-  readonly maxReplicas: number;
-  readonly stores: number;
-  readonly storesUp: number;
-  readonly shards: number;
-  readonly shardsUnderReplicated: number;
-  /** The first 10 under-replicated shards. */
-  readonly underReplicatedShardIds: readonly ShardId[];
-  readonly shardsWithoutLeader: number;
-  /** The first 100 corrupt replicas. The store statuses have the full counts. */
-  readonly damagedReplicas: readonly CorruptReplicaStatus[];
-  /** The circuit breaker pauses re-replication. */
-  readonly isRepairPaused: boolean;
-  readonly clusterVersion: number;
-  /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
-  readonly clusterVersionBlockedBy: string;
-  /** Human-readable warnings about limits that are near, and options in which members differ. */
-  readonly warnings: readonly string[];
-}
-
-export interface ClusterResponse extends ClusterStatus {
+export interface ClusterResponse extends Complete<Omit<Cluster, 'version' | 'prophet'>> {
   readonly prophetLeaderReplicaId: ReplicaId;
   readonly prophetTerm: Term;
   /** Empty if the leader has no information. */
@@ -285,19 +237,9 @@ export interface SafetyRequest {
   readonly storeId: StoreId;
 }
 
-export interface SafetyResponse {
-  /**
-   * True if every shard on the store keeps a quorum without it and no other store is unavailable.
-   */
-  readonly canRestart: boolean;
-  /** True if the disk can be destroyed, because every shard on it has a quorum on other stores. */
-  readonly canForget: boolean;
+export interface SafetyResponse extends Complete<Safety> {
   /** The shards that lack a working replica because of the store's node. Absent if none do. */
   readonly missingReplicas?: number;
-  /** Human-readable reasons why either flag is false. */
-  readonly blockers: readonly string[];
-  /** Human-readable consequences of a restart that do not block it. */
-  readonly warnings: readonly string[];
 }
 
 export interface DrainRequest {

@@ -2,10 +2,10 @@
 // the response. Requests that other nodes forward do not pass through a server, so a request counts
 // only on the node that its client called.
 
+import type { RequestTotals } from '../../lib/api/admin/activity.ts';
 import { countInBucket, doubling } from '../../lib/kernel/buckets.ts';
 import type { ErrorCode } from '../../lib/kernel/errors.ts';
 import type { Metrics, Series } from '../../lib/kernel/observer.ts';
-import type { RequestTotals } from './admin/admin-service.ts';
 import { type KvOperation, mapOperations, OPERATIONS } from './operations.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;

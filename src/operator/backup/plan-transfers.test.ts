@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Restore } from '../../lib/api/admin/activity.ts';
 import { must } from '../../lib/kernel/assert.ts';
 import { formatTime } from '../../lib/kernel/clock.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
@@ -280,14 +281,14 @@ function exited(exitCode: number, result?: object): Pod {
   return podOf({ terminated: { exitCode, message: JSON.stringify(result) } });
 }
 
-function clusterIn(state: string): MatrixKVCluster {
-  return applied({ ...worldOf(), restore: { state, isAwaited: false } }).cluster;
+function clusterIn(state: Restore['state']): MatrixKVCluster {
+  return applied({ ...worldOf(), restore: { state } }).cluster;
 }
 
 interface Run {
   /** The state of the cluster before the first Job, and after the last one. */
-  readonly before: string;
-  readonly after?: string;
+  readonly before: Restore['state'];
+  readonly after?: Restore['state'];
   /** The pods that still exist, and the number that the Job has counted as failed. */
   readonly pods: readonly Pod[];
   readonly failed?: number;

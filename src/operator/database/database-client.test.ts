@@ -1,19 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ListedStore } from '../../lib/api/admin/cluster.ts';
+import { clusterJson, storeJson } from '../testing/node-responses.ts';
 import { DatabaseClient } from './database-client.ts';
 import { readDatabase } from './database-view.ts';
 
-const CLUSTER = {
-  clusterId: 'demo',
-  bootstrapped: true,
-  shards: 1,
-  shardsUnderReplicated: 0,
-  shardsWithoutLeader: 0,
-};
-
 test('the members of an older release are voters, with their positions as ids', () => {
   const members = [{ name: 'a', isUp: true }, { name: 'b' }];
-  const view = readDatabase({ ...CLUSTER, prophet: { leader: 'a', members } }, []);
+  const view = readDatabase(clusterJson({}, members), []);
   assert.equal(view.clusterVersion, undefined);
   assert.deepEqual(
     view.members.map(({ id, state }) => `${id} ${state}`),
@@ -22,10 +16,9 @@ test('the members of an older release are voters, with their positions as ids', 
 });
 
 test('the members of this release have ids and states', () => {
-  const states = ['voter', 'learner', 'pending', 'leaving'];
+  const states = ['voter', 'learner', 'pending', 'leaving'] as const;
   const members = states.map((state, n) => ({ name: 'a', id: n + 5, state }));
-  const prophet = { leader: 'a', members };
-  const view = readDatabase({ ...CLUSTER, clusterVersion: 2, prophet }, []);
+  const view = readDatabase(clusterJson({ clusterVersion: 2 }, members), []);
   assert.equal(view.clusterVersion, 2);
   assert.deepEqual(
     view.members.map(({ id, state }) => `${id} ${state}`),
@@ -50,18 +43,18 @@ test('membership changes use the documented routes', async () => {
 });
 
 test('a node with another cluster ID gives no view, and the cause names both IDs', async () => {
-  const text = JSON.stringify({ ...CLUSTER, prophet: { leader: 'a', members: [] }, stores: [] });
-  const client = new DatabaseClient(() => Promise.resolve({ status: 200, text }));
+  const client = new DatabaseClient((url) => {
+    const body = url.includes('/v1/stores') ? { stores: [] } : clusterJson({});
+    return Promise.resolve({ status: 200, text: JSON.stringify(body) });
+  });
   const { database, contactProblem } = await client.view([{ host: 'node' }], 'dmeo');
   assert.equal(database, 'unreachable');
   assert.match(contactProblem, /demo, not to dmeo.*spec.clusterID/);
 });
 
 test('a store that is up without a capacity has not reported to the new leader yet', () => {
-  const awaits = (store: object) =>
-    readDatabase({ ...CLUSTER, prophet: { leader: 'a', members: [] } }, [
-      { id: 1, name: 'a', address: 'a:1', leaders: 0, blockedBy: '', damagedReplicas: 0, ...store },
-    ]).isAwaitingReports;
+  const awaits = (store: Partial<ListedStore>) =>
+    readDatabase(clusterJson({}), [storeJson(0, store)]).isAwaitingReports;
   assert.equal(awaits({ state: 'up', capacityBytes: 0 }), true);
   assert.equal(awaits({ state: 'up', capacityBytes: 9 }), false);
   assert.equal(awaits({ state: 'down', capacityBytes: 0 }), false);

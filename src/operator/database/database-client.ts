@@ -2,8 +2,11 @@
 // response is enough. The client uses pod IPs, because a Service hides which node responded and its
 // DNS name may not resolve yet.
 
+import { HEALTH, RESTORE, type Restore } from '../../lib/api/admin/activity.ts';
+import { CLUSTER, SAFETY, type Safety, STORE } from '../../lib/api/admin/cluster.ts';
 import { excerptOf, reasonOf } from '../../lib/kernel/error-text.ts';
-import { isObject, type JsonObject, objectsIn } from '../../lib/kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
+import { checked, type JsonOf, listOf, type Shape } from '../../lib/kernel/json-shape.ts';
 import { formatHostPort } from '../../lib/kernel/quantity.ts';
 import { CLIENT_PORT } from '../cluster/names.ts';
 import {
@@ -12,12 +15,8 @@ import {
   type NodeEndpoint,
   type NodeReport,
   type NodeTls,
-  type RestoreView,
   readDatabase,
   readReport,
-  readRestore,
-  readSafety,
-  type Safety,
 } from './database-view.ts';
 
 /** Sends one HTTP request with a timeout. Production uses `httpFetch`, and tests inject a fake. */
@@ -82,11 +81,11 @@ export class DatabaseClient {
     let contactProblem = '';
     for (const node of nodes.slice(0, NODES_TRIED_MAX)) {
       try {
-        const [cluster, stores] = await Promise.all([
-          this.request(node, { method: 'GET', path: '/v1/cluster' }),
-          this.request(node, { method: 'GET', path: '/v1/stores' }),
+        const [cluster, { stores }] = await Promise.all([
+          this.get(node, { path: '/v1/cluster', shape: CLUSTER }),
+          this.get(node, { path: '/v1/stores', shape: { stores: listOf(STORE) } }),
         ]);
-        const view = { ...readDatabase(cluster, objectsIn(stores, 'stores')), source: node };
+        const view = { ...readDatabase(cluster, stores), source: node };
         if (view.clusterId === clusterId) return { database: view, contactProblem: '' };
         contactProblem ||= `a node belongs to cluster ${excerptOf(view.clusterId)}, not to ${clusterId}: if this persists, correct spec.clusterID`;
       } catch (error) {
@@ -100,19 +99,16 @@ export class DatabaseClient {
 
   /** Undefined if the node does not respond, or does not accept the operator's certificate yet. */
   report(node: NodeEndpoint): Promise<NodeReport | undefined> {
-    const health = this.request(node, { method: 'GET', path: '/v1/health' });
-    return health.then(readReport, () => undefined);
+    return this.get(node, { path: '/v1/health', shape: HEALTH }).then(readReport, () => undefined);
   }
 
   /** Undefined if the node does not respond, cannot reach every shard, or is too old. */
-  restore(node: NodeEndpoint): Promise<RestoreView | undefined> {
-    const response = this.request(node, { method: 'GET', path: '/v1/restore' });
-    return response.then(readRestore).catch(() => undefined);
+  restore(node: NodeEndpoint): Promise<Restore | undefined> {
+    return this.get(node, { path: '/v1/restore', shape: RESTORE }).catch(() => undefined);
   }
 
-  async safety(node: NodeEndpoint, storeId: number): Promise<Safety> {
-    const path = `/v1/stores/${storeId}/safety`;
-    return readSafety(await this.request(node, { method: 'GET', path }));
+  safety(node: NodeEndpoint, storeId: number): Promise<Safety> {
+    return this.get(node, { path: `/v1/stores/${storeId}/safety`, shape: SAFETY });
   }
 
   async drain(node: NodeEndpoint, storeId: number): Promise<void> {
@@ -143,6 +139,13 @@ export class DatabaseClient {
   async replaceMember(node: NodeEndpoint, { name, id }: MemberKey): Promise<void> {
     const path = `/v1/prophet/members/${name}/replace`;
     await this.request(node, { method: 'POST', path, query: { id: String(id) } });
+  }
+
+  async get<S extends Shape>(
+    node: NodeEndpoint,
+    { path, shape }: { readonly path: string; readonly shape: S },
+  ): Promise<JsonOf<S>> {
+    return checked(await this.request(node, { method: 'GET', path }), shape);
   }
 
   async request(node: NodeEndpoint, call: Call): Promise<JsonObject> {

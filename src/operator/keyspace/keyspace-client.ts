@@ -1,9 +1,9 @@
 // The requests to a cluster's nodes for one MatrixKVKeyspace.
 
+import { USER } from '../../lib/api/admin/auth.ts';
 import { readKeyspaceStatus } from '../../lib/api/keyspace/keyspace-codec.ts';
 import type { KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
-import { objectsIn, stringIn } from '../../lib/kernel/json-reader.ts';
-import { list } from '../cluster/spec-fields.ts';
+import { listOf } from '../../lib/kernel/json-shape.ts';
 import { type DatabaseClient, NotFoundError } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -31,11 +31,9 @@ export async function readUsers({
   node,
   resource,
 }: KeyspaceTarget): Promise<Stored['users']> {
-  const policy = await database.request(node, { method: 'GET', path: '/v1/auth/users' });
-  const users = objectsIn(policy, 'users').map((user) => {
-    const name = stringIn(user, 'name');
-    return { name, hasRole: list(user, 'roles').includes(name) };
-  });
+  const shape = { users: listOf(USER) };
+  const policy = await database.get(node, { path: '/v1/auth/users', shape });
+  const users = policy.users.map(({ name, roles }) => ({ name, hasRole: roles.includes(name) }));
   return users.filter(({ name }) => name.startsWith(userPrefixOf(resource)));
 }
 

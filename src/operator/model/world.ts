@@ -1,17 +1,13 @@
 // An immutable snapshot of everything that one reconcile knows about a cluster. It is the only
 // input of `plan.ts`, so every decision can be covered by a table-driven test.
 
+import type { Restore } from '../../lib/api/admin/activity.ts';
 import { parseTime } from '../../lib/kernel/clock.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { claimName, LABELS, ordinalOf, setName } from '../cluster/names.ts';
 import { isOwnPod } from '../cluster/ownership.ts';
 import type { Contact } from '../database/database-client.ts';
-import {
-  type DatabaseView,
-  type RestoreView,
-  type StoreView,
-  storeOf,
-} from '../database/database-view.ts';
+import { type DatabaseView, type StoreView, storeOf } from '../database/database-view.ts';
 import type {
   ClusterNode,
   Condition,
@@ -51,7 +47,7 @@ export interface World extends ClusterObjects, Contact {
   /** The results of recent applies, as `admissionOf` identifies them. */
   readonly admissions: ReadonlySet<string>;
   /** Undefined if the nodes did not report it, or are too old to restore. */
-  readonly restore: RestoreView | undefined;
+  readonly restore: Restore | undefined;
   /** Undefined unless the cluster has TLS, or is still giving it up. */
   readonly tls: TlsState | undefined;
   /** The default for clusters that do not set `spec.image.repository`. */

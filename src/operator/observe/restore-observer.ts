@@ -1,15 +1,16 @@
 // Observes whether a cluster awaits or undergoes a restore. The question reaches every shard and
 // wakes idle ones, so the observer remembers an answer that can no longer change.
 
+import type { Restore } from '../../lib/api/admin/activity.ts';
 import { RESTORE_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { ClusterSpec } from '../cluster/custom-resource.ts';
 import type { DatabaseClient, NoView } from '../database/database-client.ts';
-import type { DatabaseView, RestoreView } from '../database/database-view.ts';
+import type { DatabaseView } from '../database/database-view.ts';
 
 export class RestoreObserver {
   readonly #client: DatabaseClient;
   /** By cluster key. The ID reveals a new cluster with the same name. */
-  readonly #final = new Map<string, { readonly clusterId: string; readonly view: RestoreView }>();
+  readonly #final = new Map<string, { readonly clusterId: string; readonly view: Restore }>();
 
   constructor(client: DatabaseClient) {
     this.#client = client;
@@ -18,7 +19,7 @@ export class RestoreObserver {
   async observe(
     clusterKey: string,
     { database, spec }: { readonly database: DatabaseView | NoView; readonly spec: ClusterSpec },
-  ): Promise<RestoreView | undefined> {
+  ): Promise<Restore | undefined> {
     if (typeof database === 'string') return undefined;
     const { clusterId, clusterVersion = 0, isBootstrapped, source } = database;
     if (!isBootstrapped) {

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Restore } from '../../lib/api/admin/activity.ts';
 import { conditionOf, type World } from '../model/world.ts';
 import { applied, worldOf } from '../testing/test-world.ts';
 import { plan } from './plan.ts';
 
 const AWAITING = applied({ ...worldOf({ spec: { awaitRestore: true } }), owned: [] });
 const PLAIN = worldOf();
-const stateOf = (state: string, isAwaited = true): World['restore'] => ({ state, isAwaited });
+const stateOf = (state: Restore['state'], awaited = true): Restore => ({ state, awaited });
 
 const CASES: readonly (readonly [world: World, available: string])[] = [
   [{ ...AWAITING, restore: stateOf('empty') }, 'False AwaitingRestore'],
@@ -39,7 +40,7 @@ test('removing awaitRestore changes the pod template only if the nodes still rej
 
 test('Restored follows the state of the restore, and stays while the nodes do not report it', () => {
   const restoredIn = (world: World): unknown => conditionOf(plan(world), 'Restored')?.status;
-  const states = ['empty', 'restoring', 'finishing', 'restored', 'in-use'];
+  const states = ['empty', 'restoring', 'finishing', 'restored', 'in-use'] as const;
   assert.deepEqual(
     states.map((state) => restoredIn({ ...PLAIN, restore: stateOf(state) })),
     ['False', 'False', 'False', 'True', undefined],

@@ -1,29 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readDatabase } from '../database/database-view.ts';
+import { clusterJson, storeJson } from '../testing/node-responses.ts';
 import { databaseWith, worldOf } from '../testing/test-world.ts';
 import { problemsOf } from './problems.ts';
 
 /** The problems that precede those of the single stores. */
 function summaryOf(cluster: { down: number; of: number; isRepairPaused?: boolean }): string[] {
-  const stores = Array.from({ length: cluster.of }, (_, n) => ({
-    id: n + 1,
-    name: `demo-data-${n}`,
-    state: n < cluster.down ? 'down' : 'up',
-    address: 'a:1',
-    leaders: 0,
-    blockedBy: '',
-    damagedReplicas: 0,
-  }));
-  const response = {
-    clusterId: 'demo',
-    bootstrapped: true,
-    prophet: { leader: 'a', members: [] },
-    shards: 1,
-    shardsUnderReplicated: 0,
-    shardsWithoutLeader: 0,
-    isRepairPaused: cluster.isRepairPaused,
-  };
+  const stores = Array.from({ length: cluster.of }, (_, n) =>
+    storeJson(n, { state: n < cluster.down ? 'down' : 'up' }),
+  );
+  const response = clusterJson({ isRepairPaused: cluster.isRepairPaused });
   const database = databaseWith(readDatabase(response, stores));
   return problemsOf(worldOf({ database }))
     .filter(({ reason }) => reason !== 'StoreDown')

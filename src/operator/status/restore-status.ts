@@ -21,7 +21,7 @@ export function describeRestore({ cluster, spec, restore }: World): Finding | un
   if (restore.state === 'restoring' || restore.state === 'finishing') {
     return no('Restoring', 'a restore has begun: clients are rejected until it completes');
   }
-  if (restore.state !== 'empty' || !restore.isAwaited) return undefined;
+  if (restore.state !== 'empty' || restore.awaited !== true) return undefined;
   return no('AwaitingRestore', 'clients are rejected until a backup is restored');
 }
 

@@ -28,6 +28,7 @@ import { ALL_CLUSTERS } from '../../../src/operator/observe/cluster-objects.ts';
 import { Watches } from '../../../src/operator/observe/watches.ts';
 import { WorkQueue } from '../../../src/operator/runtime/work-queue.ts';
 import type { Gauge } from '../../../src/operator/status/status-gauges.ts';
+import { clusterJson, storeJson } from '../../../src/operator/testing/node-responses.ts';
 import { TLS_OPTIONS } from '../../../src/operator/testing/test-world.ts';
 import { ApiServer } from '../../harness/api-server.ts';
 import type { Program } from '../../harness/programs.ts';
@@ -90,19 +91,13 @@ export class Scenario {
   readonly admin: ReturnType<typeof connectApiServer>;
   /** Prophet's stores. Drains complete only when a test sets `removed`. */
   readonly stores = [0, 1, 2, 3].map((n) => ({
-    id: n + 1,
-    name: `demo-data-${n}`,
-    state: 'up',
-    address: `demo-data-${n}:9080`,
-    leaders: 0,
-    blockedBy: '',
-    damagedReplicas: 0,
+    ...storeJson(n, { address: `demo-data-${n}:9080` }),
   }));
   /** Prophet's members, which change only when a test changes them. */
   readonly members = [0, 1, 2].map((n) => ({
     id: n + 1,
     name: `demo-prophet-${n}`,
-    state: 'voter',
+    state: 'voter' as const,
     isUp: true,
     isCaughtUp: true,
   }));
@@ -340,17 +335,17 @@ export class Scenario {
     const [fingerprint, ...authorities] = [keyPairIn(secret).cert, trust?.data?.['ca.crt'] ?? '']
       .flatMap(certificatesIn)
       .map(({ fingerprint256 }) => fingerprint256);
-    return { auth: {}, tls: { fingerprint, authorities } };
+    return { auth: { enabled: true }, tls: { fingerprint, authorities }, checks: [] };
   }
 
   #respondAsProphet(path: string): JsonObject {
     if (path === '/v1/stores') return { stores: this.stores };
     if (path === '/v1/restore') return this.restore;
     if (path.endsWith('/safety')) return { canRestart: true, canForget: false, blockers: [] };
-    const prophet = { leader: 'demo-prophet-0', members: this.members };
-    const shards = { shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 };
-    const { clusterVersion } = this;
-    return { clusterId: CLUSTER_ID, clusterVersion, bootstrapped: true, prophet, ...shards };
+    return clusterJson(
+      { clusterId: CLUSTER_ID, clusterVersion: this.clusterVersion },
+      this.members,
+    );
   }
 
   #connect(token: string | undefined): ReturnType<typeof connectApiServer> {

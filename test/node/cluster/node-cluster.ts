@@ -4,6 +4,7 @@
 import { Client, type ClientOptions } from '../../../src/client/client.ts';
 import type { ClientLimits } from '../../../src/client/limits.ts';
 import type { Dial } from '../../../src/client/ports.ts';
+import type { Store } from '../../../src/lib/api/admin/cluster.ts';
 import type { DiskLevel } from '../../../src/lib/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NO_ID } from '../../../src/lib/kernel/ids.ts';
@@ -15,7 +16,7 @@ import { NodeTransport } from '../../../src/node/core/transport/node-transport.t
 import { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
 import type { Wire } from '../../../src/node/core/transport/wire-port.ts';
 import type { Ballast } from '../../../src/node/integrity/disk/disk-watch.ts';
-import type { ClusterView, StoreView } from '../../../src/node/server/admin/admin-service.ts';
+import type { ClusterView } from '../../../src/node/server/admin/admin-service.ts';
 import { build, type Node } from '../../../src/node/wiring/node.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
 import { Scheduler } from '../../sim/world/scheduler.ts';
@@ -173,7 +174,7 @@ export class NodeCluster {
   }
 
   /** Reads Prophet's view of all stores through this node. */
-  stores(name: string): Promise<readonly StoreView[]> {
+  stores(name: string): Promise<readonly Store[]> {
     const { node, clock } = this.member(name);
     return this.settle(node.admin.stores({ deadline: clock.now() + 5000 }));
   }

@@ -1,10 +1,9 @@
 // A cluster of whole nodes with `--auth`, for tests of the access policy. It can interfere with the
 // calls between nodes, and make a node behave like a release without a policy.
 
+import type { AuthStatus, ChangeResult } from '../../../src/lib/api/admin/auth.ts';
 import type { Policy } from '../../../src/lib/auth/policy.ts';
 import type {
-  AuthStatus,
-  ChangeResult,
   PolicyChange,
   PolicyContext,
   PolicyService,

@@ -3,7 +3,9 @@
 
 import { ByteReader, ByteWriter, readList } from '../../kernel/byte-codec.ts';
 import { view } from '../../kernel/bytes.ts';
-import { type JsonObject, numberIn, stringIn } from '../../kernel/json-reader.ts';
+import { type JsonObject, stringIn } from '../../kernel/json-reader.ts';
+import { checked } from '../../kernel/json-shape.ts';
+import { KEYSPACE } from '../admin/cluster.ts';
 import {
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
@@ -28,20 +30,8 @@ export function readKeyspaceStatus(json: JsonObject): KeyspaceStatus {
   const phase = stringIn(json, 'phase');
   if (phase !== 'loading' && phase !== 'open' && phase !== 'deleting')
     throw new Error(`"phase" is ${JSON.stringify(phase)}`);
-  return {
-    name: stringIn(json, 'name'),
-    phase,
-    source: stringIn(json, 'source'),
-    quotaBytes: numberIn(json, 'quotaBytes'),
-    retentionMs: numberIn(json, 'retentionMs'),
-    revision: numberIn(json, 'revision'),
-    compactedRevision: numberIn(json, 'compactedRevision'),
-    sizeBytes: numberIn(json, 'sizeBytes'),
-    liveBytes: numberIn(json, 'liveBytes'),
-    keys: numberIn(json, 'keys'),
-    leases: numberIn(json, 'leases'),
-    shardId: numberIn(json, 'shardId'),
-  };
+  const known = Object.keys(KEYSPACE).map((name) => [name, json[name]]);
+  return checked(Object.fromEntries(known), KEYSPACE);
 }
 
 export function encodeKeyspacePage({ revision, isLast, keys }: KeyspacePage): Uint8Array {

@@ -1,6 +1,7 @@
 // The administration of keyspaces, independent of HTTP. Failures are MatrixErrors.
 
 import type { WaitLimit } from '../../kernel/budget.ts';
+import type { Keyspace } from '../admin/cluster.ts';
 
 export interface KeyspaceSettings {
   /** The limit on the keys and values of all stored revisions. */
@@ -16,21 +17,7 @@ export const DEFAULT_KEYSPACE_SETTINGS: KeyspaceSettings = {
 export const QUOTA_BYTES_MIN = 64 * 1024;
 export const QUOTA_BYTES_MAX = 8 * 1024 ** 3;
 
-export interface KeyspaceStatus extends KeyspaceSettings {
-  readonly name: string;
-  /** Only an open keyspace serves clients. */
-  readonly phase: 'loading' | 'open' | 'deleting';
-  /** See `KeyspaceImport`. Empty if the keyspace was created empty. */
-  readonly source: string;
-  readonly revision: number;
-  readonly compactedRevision: number;
-  /** What counts against the quota, and the part of it that no compaction frees. */
-  readonly sizeBytes: number;
-  readonly liveBytes: number;
-  readonly keys: number;
-  readonly leases: number;
-  readonly shardId: number;
-}
+export type KeyspaceStatus = Keyspace;
 
 export interface KeyspaceImport {
   /** Identifies the content, such as a backup, so that only the same import can resume. */

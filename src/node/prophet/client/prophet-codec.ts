@@ -55,14 +55,19 @@ import type {
   StoreHeartbeatRequest,
   StoreHeartbeatResponse,
   StoreStatus,
-  StoreStatusState,
 } from '../protocol.ts';
 
 const UINT32_MAX = 2 ** 32 - 1;
 /** Long enough for every name and nonce that the configuration allows. */
 const MEMBER_BYTES_MAX = 256;
 const MEMBER_ACTIONS: readonly ChangeMemberRequest['action'][] = ['add', 'remove', 'replace'];
-const STATES: readonly StoreStatusState[] = ['up', 'disconnected', 'down', 'draining', 'removed'];
+const STATES: readonly StoreStatus['state'][] = [
+  'up',
+  'disconnected',
+  'down',
+  'draining',
+  'removed',
+];
 
 const WIRE_LEVELS: Readonly<Record<DiskLevel, WireLevel>> = {
   roomy: WireLevel.ROOMY,
@@ -213,7 +218,7 @@ function fromDescriptor(store: WireDescriptor | undefined): StoreDescriptor {
   return store;
 }
 
-function readState(text: string): StoreStatusState {
+function readState(text: string): StoreStatus['state'] {
   const state = STATES.find((known) => known === text);
   if (state === undefined) {
     throw new MatrixError('INVALID_ARGUMENT', `Unknown store state ${text.slice(0, 64)}`);

@@ -1,15 +1,13 @@
 // The node's service for administrators and the operator, independent of HTTP.
 
+import type { RequestTotals } from '../../../lib/api/admin/activity.ts';
+import type { Cluster, Member, Safety, Store } from '../../../lib/api/admin/cluster.ts';
+import type { Complete } from '../../../lib/kernel/json-shape.ts';
 import type { CallContext } from '../../core/routing/call-context.ts';
 import type { Epoch, ReplicaDescriptor } from '../../core/shard/model/shard-meta.ts';
 import type { SplitOutcome } from '../../features/kv/resizing/split-operation.ts';
 import type { ClusterEvent, EventQuery } from '../../prophet/events/event-log.ts';
-import type {
-  ClusterStatus,
-  LoadReport,
-  SafetyResponse,
-  StoreStatus,
-} from '../../prophet/protocol.ts';
+import type { LoadReport } from '../../prophet/protocol.ts';
 
 export interface ShardView {
   readonly id: number;
@@ -33,34 +31,11 @@ export interface ShardQuery {
   readonly limit?: number | undefined;
 }
 
-export type StoreView = Omit<StoreStatus, 'isProphetMember'>;
-
-export interface SafetyView extends SafetyResponse {
-  readonly storeId: number;
-}
-
-export interface ClusterView extends ClusterStatus {
-  /** The release of the responding node. */
-  readonly version: string;
-  readonly prophet: {
-    /** The node name of Prophet's leader, or '' if it is unknown. */
-    readonly leader: string;
-    readonly term: number;
-    readonly members: readonly MemberView[];
-  };
-}
-
-export interface MemberView {
-  readonly name: string;
-  readonly address: string;
-  /** The member's replica id in Prophet's group. A replacement gets a new one. */
-  readonly id: number;
-  /** `pending`: added, but its node has not joined yet. `leaving`: its removal is in progress. */
-  readonly state: 'voter' | 'learner' | 'pending' | 'leaving';
-  /** True if the member responds to Prophet's leader. Absent if the leader has no information. */
-  readonly isUp?: boolean;
-  /** True if the member responds and lacks at most the latest entries. */
-  readonly isCaughtUp?: boolean;
+/** This release sends the fields that older ones omit. */
+export type SafetyView = Complete<Safety> & { readonly storeId: number };
+export type MemberView = Member & Complete<Pick<Member, 'id' | 'state'>>;
+export interface ClusterView extends Complete<Cluster> {
+  readonly prophet: Omit<Cluster['prophet'], 'members'> & { members: readonly MemberView[] };
 }
 
 export type MemberChange = {
@@ -89,17 +64,6 @@ export interface NodeStats {
   readonly uptimeMs: number;
   readonly reads: RequestTotals;
   readonly writes: RequestTotals;
-}
-
-export interface RequestTotals {
-  readonly requests: number;
-  /** The requests that failed through no fault of the client. */
-  readonly errors: number;
-  /**
-   * The number of requests in each latency bucket, and finally those above the last bound. It omits
-   * the requests that were rejected on arrival.
-   */
-  readonly latency: readonly number[];
 }
 
 export interface ClusterStats {
@@ -150,7 +114,7 @@ export interface AdminService {
   readonly storeId: number;
   /** The shards that Prophet knows, or with `isLocal` the replicas on this node, in key order. */
   shards(query: ShardQuery, context: CallContext): Promise<readonly ShardView[]>;
-  stores(context: CallContext): Promise<readonly StoreView[]>;
+  stores(context: CallContext): Promise<readonly Store[]>;
   cluster(context: CallContext): Promise<ClusterView>;
   events(query: EventQuery, context: CallContext): Promise<EventsView>;
   stats(): Promise<ClusterStats>;

@@ -2,6 +2,7 @@
 // events, drains, splits and leader transfers. Any node serves it, using Prophet and its local
 // replicas.
 
+import type { Store } from '../../../lib/api/admin/cluster.ts';
 import { compareBytes, EMPTY, endsAfter } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { isClaimed, type Member, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
@@ -29,7 +30,6 @@ import type {
   SafetyView,
   ShardQuery,
   ShardView,
-  StoreView,
 } from './admin-service.ts';
 import { ClusterReports, type LocalReports } from './cluster-reports.ts';
 import { type LeaderTransfer, transferLocally } from './leader-transfer.ts';
@@ -82,7 +82,7 @@ export class Admin implements AdminService {
     return views.slice(0, limit);
   }
 
-  async stores(context: CallContext): Promise<readonly StoreView[]> {
+  async stores(context: CallContext): Promise<readonly Store[]> {
     const { stores } = await this.#query((prophet) => prophet.stores({}, context.deadline));
     return stores.map(({ isProphetMember: _, ...view }) => view);
   }

@@ -1,7 +1,7 @@
 // Asks nodes directly whether they check credentials, and which revision of the policy they use.
 // After a change, the same call makes them load the new revision first.
 
-import type { AuthStatus, NodeAuthStatus } from '../../../lib/auth/policy-service.ts';
+import type { AuthStatus, NodeAuthStatus } from '../../../lib/api/admin/auth.ts';
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { AUTH_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import type { MemberAddress } from '../../../lib/kernel/cluster/membership.ts';

@@ -1,11 +1,10 @@
 // Serves administrators' requests about the policy. It commits a change in Prophet, and then makes
 // every node load it, so that a new token works and a revoked one fails when the call returns.
 
+import type { AuthStatus, ChangeResult } from '../../../lib/api/admin/auth.ts';
 import type { Policy } from '../../../lib/auth/policy.ts';
 import { checkChange } from '../../../lib/auth/policy-limits.ts';
 import type {
-  AuthStatus,
-  ChangeResult,
   CreatedToken,
   PolicyChange,
   PolicyContext,

@@ -1,5 +1,6 @@
 // What the cluster is doing: Prophet's recent events, and the request totals of all nodes.
 
+import type { Events, ListedEvent, Stats } from '../../../lib/api/admin/activity.ts';
 import { formatTime } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
@@ -24,7 +25,7 @@ export function activityRoutes(admin: AdminService): Route[] {
       permission: 'monitor',
       summary: 'Lists what Prophet did recently, and why: ?limit=&after=',
       query: ['limit', 'after'],
-      handle: (request) => events(admin, request),
+      handle: (request) => listEvents(admin, request),
     },
     {
       ...GET,
@@ -36,13 +37,14 @@ export function activityRoutes(admin: AdminService): Route[] {
   ];
 }
 
-async function events(
+async function listEvents(
   admin: AdminService,
   { query, context }: RouteRequest,
 ): Promise<RouteResponse> {
   const limit = query.limit(EVENTS_MAX) ?? EVENTS_DEFAULT;
   const view = await admin.events({ limit, after: positionOf(query.text('after')) }, context);
-  return jsonResponse({ events: view.events.map(eventToJson), unreachable: view.unreachable });
+  const events = view.events.map(eventToJson);
+  return jsonResponse({ events, unreachable: view.unreachable } satisfies Events);
 }
 
 function positionOf(id: string | undefined): EventPosition {
@@ -53,7 +55,7 @@ function positionOf(id: string | undefined): EventPosition {
   throw new MatrixError('INVALID_ARGUMENT', text);
 }
 
-function eventToJson(event: ClusterEvent): unknown {
+function eventToJson(event: ClusterEvent): ListedEvent {
   const { reason, shardId, storeId } = event;
   return {
     id: `${event.term}-${event.sequence}`,
@@ -78,5 +80,5 @@ async function stats(admin: AdminService): Promise<RouteResponse> {
       writes,
     })),
     unreachable,
-  });
+  } satisfies Stats);
 }

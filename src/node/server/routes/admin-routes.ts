@@ -1,6 +1,7 @@
 // The admin API, for people and the Kubernetes operator: the status of the cluster, its stores and
 // shards, draining a store, splitting a shard, and transferring leadership.
 
+import type { Shard, Split } from '../../../lib/api/admin/cluster.ts';
 import { describeKey } from '../../../lib/api/kv/batches.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
@@ -129,7 +130,7 @@ async function split(admin: AdminService, request: RouteRequest): Promise<RouteR
   checkKey(key);
   request.audit({ key: describeKey(key) });
   const { shardId, leftShardId } = await admin.split(key, request.context);
-  return jsonResponse({ shardId, ...(leftShardId !== NO_ID && { leftShardId }) });
+  return jsonResponse({ shardId, ...(leftShardId !== NO_ID && { leftShardId }) } satisfies Split);
 }
 
 async function transferLeader(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
@@ -141,7 +142,7 @@ async function transferLeader(admin: AdminService, request: RouteRequest): Promi
   return jsonResponse({ shardId, storeId });
 }
 
-function shardToJson(shard: ShardView): unknown {
+function shardToJson(shard: ShardView): Shard {
   const { id, epoch, replicas, leaderStoreId, sizeBytes, keys } = shard;
   const load = shard.load && {
     readsPerSecond: shard.load.reads,

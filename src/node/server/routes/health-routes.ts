@@ -2,7 +2,9 @@
 // metrics for Prometheus. These routes are served from memory and bypass the memory budget, because
 // Kubernetes would kill an overloaded node that failed its probes.
 
+import type { NodeHealth } from '../../../lib/api/admin/activity.ts';
 import { formatTime } from '../../../lib/kernel/clock.ts';
+import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
 import type { AdminService, Health, TlsHealth } from '../admin/admin-service.ts';
 import {
   jsonResponse,
@@ -81,13 +83,13 @@ function probe(request: RouteRequest, { name, field }: Probe, health: Health): R
   return textResponse(`${lines.join('\n')}\n`, isOk ? 200 : 503);
 }
 
-function healthToJson(admin: AdminService): unknown {
+function healthToJson(admin: AdminService): NodeHealth & JsonObject {
   const { isLive, isReady, checks, tls, isAuthEnabled = false } = admin.health();
   return {
     storeId: admin.storeId,
     live: isLive,
     ready: isReady,
-    tls: tls === undefined ? { mode: 'off' } : tlsToJson(tls),
+    tls: tlsToJson(tls),
     auth: { enabled: isAuthEnabled },
     checks: checks.map(({ name, problem, warning }) => ({
       name,
@@ -98,6 +100,8 @@ function healthToJson(admin: AdminService): unknown {
   };
 }
 
-function tlsToJson({ mode, notAfter, fingerprint, authorities }: TlsHealth): unknown {
+function tlsToJson(tls: TlsHealth | undefined): NodeHealth['tls'] & JsonObject {
+  if (tls === undefined) return { mode: 'off' };
+  const { mode, notAfter, fingerprint, authorities } = tls;
   return { mode, notAfter: formatTime(notAfter), fingerprint, authorities };
 }

@@ -1,6 +1,7 @@
 // Requests that list and change roles, users and API tokens. They also work without `--auth`, so
 // that an administrator can prepare the policy before the nodes enforce it.
 
+import type { NewToken } from '../../../lib/api/admin/auth.ts';
 import { tokenId } from '../../../lib/auth/policy.ts';
 import { applyChange, requireUser } from '../../../lib/auth/policy-change.ts';
 import { checkChange, checkName } from '../../../lib/auth/policy-limits.ts';
@@ -205,7 +206,7 @@ async function createToken(service: PolicyService, request: RouteRequest): Promi
   const id = tokenId(record);
   const expiresAt = formatTime(record.expiresAt);
   request.audit({ targetToken: id, expiresAt, ...result });
-  return jsonResponse({ token: secret, id, expiresAt, ...result }, 201);
+  return jsonResponse({ token: secret, id, expiresAt, ...result } satisfies NewToken, 201);
 }
 
 /** The names differ from `user` and `token`, which identify the caller in an audit record. */

@@ -1,5 +1,6 @@
 // `/v1/restore`: the calls through which `mkv restore` fills a new cluster. All are idempotent.
 
+import type { Restore } from '../../../lib/api/admin/activity.ts';
 import type { Policy } from '../../../lib/auth/policy.ts';
 import { POLICY_LIMITS } from '../../../lib/auth/policy-limits.ts';
 import { readPolicyJson } from '../../../lib/backup/api/policy-json.ts';
@@ -28,7 +29,8 @@ export function restoreRoutes(service: RestoreService): Route[] {
       path: '/v1/restore',
       permission: 'monitor',
       summary: 'Whether the cluster is empty, in use, being restored or restored',
-      handle: async ({ context }) => jsonResponse(await service.status(context)),
+      handle: async ({ context }) =>
+        jsonResponse((await service.status(context)) satisfies Restore),
     },
     {
       ...GET,

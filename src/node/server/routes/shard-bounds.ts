@@ -1,6 +1,7 @@
 // How the lists of shards present their bounds. Those above the native keys have kilobytes and mean
 // nothing to a user, so a list names the keyspace instead (ADR 0060).
 
+import type { Shard } from '../../../lib/api/admin/cluster.ts';
 import {
   isKeyspaceName,
   keyspaceKey,
@@ -18,7 +19,7 @@ const NO_KEYS = bytesToJson({ start: Uint8Array.of(0xff), end: Uint8Array.of(0xf
 const KEYSPACE_TOKEN = 'k.';
 
 /** `keyspace` is empty for the last shard, from which later keyspaces are split. */
-export function boundsToJson(shard: KeyRange): object {
+export function boundsToJson(shard: KeyRange): Pick<Shard, 'start' | 'end' | 'keyspace'> {
   if (isReserved(shard.start)) return { ...NO_KEYS, keyspace: keyspaceOf(shard) ?? '' };
   const { start, end } = nativeRange(shard);
   return bytesToJson({ start, end });

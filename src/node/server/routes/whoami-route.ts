@@ -1,5 +1,6 @@
 // `/v1/auth/whoami`: tells a client who this node takes it for, and what it may do.
 
+import type { Identity } from '../../../lib/api/admin/auth.ts';
 import { formatTime } from '../../../lib/kernel/clock.ts';
 import { permissionToJson } from './input/policy-json.ts';
 import { jsonResponse, PROBE, type Route } from './route.ts';
@@ -23,6 +24,6 @@ export const WHOAMI_ROUTE: Route = {
       roles,
       permissions: grants.permissions.map(permissionToJson),
       expiresAt: formatTime(expiresAt),
-    });
+    } satisfies Identity);
   },
 };

@@ -1,8 +1,9 @@
 // The cluster that `MemoryAdmin` reports.
 
+import type { Store } from '../../../lib/api/admin/cluster.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import type { ClusterEvent } from '../../prophet/events/event-log.ts';
-import type { ClusterView, ShardView, StoreView } from '../admin/admin-service.ts';
+import type { ClusterView, ShardView } from '../admin/admin-service.ts';
 
 export const SHARD: ShardView = {
   id: 2,
@@ -18,7 +19,7 @@ export const SHARD: ShardView = {
   keys: 12,
 };
 
-export const STORE: Omit<StoreView, 'httpAddress'> = {
+export const STORE: Omit<Store, 'httpAddress'> = {
   id: 1,
   name: 'node0',
   address: '127.0.0.1:8081',

@@ -1,11 +1,10 @@
 // A policy in memory, for tests of the APIs. It applies changes by the same rules as Prophet, and
 // is also the source that a server checks requests against.
 
+import type { AuthStatus, ChangeResult } from '../../../lib/api/admin/auth.ts';
 import { EMPTY_POLICY, type Policy } from '../../../lib/auth/policy.ts';
 import { applyChange } from '../../../lib/auth/policy-change.ts';
 import type {
-  AuthStatus,
-  ChangeResult,
   CreatedToken,
   PolicyChange,
   PolicyService,

@@ -2,6 +2,7 @@
 // manual clock, and a real HTTP server on a free port.
 
 import { after } from 'node:test';
+import type { Store } from '../../../lib/api/admin/cluster.ts';
 import { isUpdate, leaseOf, onlyResult } from '../../../lib/api/kv/batches.ts';
 import { checkIncrements } from '../../../lib/api/kv/counters.ts';
 import type {
@@ -53,7 +54,6 @@ import type {
   SafetyView,
   ShardQuery,
   ShardView,
-  StoreView,
 } from '../admin/admin-service.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
@@ -343,7 +343,7 @@ export class MemoryAdmin implements AdminService {
     return { shardId: 5, leftShardId };
   }
 
-  async stores(): Promise<readonly StoreView[]> {
+  async stores(): Promise<readonly Store[]> {
     const store = { ...STORE, httpAddress: this.httpAddress };
     return [store, { ...store, id: 7, name: 'node1' }];
   }

@@ -1,5 +1,6 @@
 // The JSON form of permissions and tokens, and the request bodies that change the policy.
 
+import type { ListedPermission, ListedToken } from '../../../../lib/api/admin/auth.ts';
 import { type Permission, type TokenRecord, tokenId } from '../../../../lib/auth/policy.ts';
 import type { TokenRequest } from '../../../../lib/auth/policy-service.ts';
 import type { UserGrants } from '../../../../lib/auth/user-changes.ts';
@@ -20,7 +21,7 @@ const DAY_SECONDS = 24 * 3600;
 const TTL_SECONDS_DEFAULT = 90 * DAY_SECONDS;
 const TTL_DAYS_MAX = 3650;
 
-export function permissionToJson(permission: Permission): JsonObject {
+export function permissionToJson(permission: Permission): ListedPermission {
   const { type } = permission;
   if (type === 'keyspace') return { type, name: permission.name };
   return 'prefix' in permission
@@ -28,7 +29,7 @@ export function permissionToJson(permission: Permission): JsonObject {
     : { type };
 }
 
-export function tokenToJson(token: TokenRecord): JsonObject {
+export function tokenToJson(token: TokenRecord): ListedToken {
   const { user, description, createdAt, expiresAt } = token;
   const times = { createdAt: formatTime(createdAt), expiresAt: formatTime(expiresAt) };
   return { id: tokenId(token), user, description, ...times };
