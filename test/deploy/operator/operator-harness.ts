@@ -60,7 +60,7 @@ export async function startControlPlane(
     }
     await post(server, '/api/v1/namespaces', { metadata: { name: 'matrixkv-system' } });
     await post(server, `${SYSTEM}/serviceaccounts`, { metadata: { name: 'matrixkv-operator' } });
-    for (const document of parseAllDocuments(await read('golden/default.yaml'))) {
+    for (const document of parseAllDocuments(await read('../chart/golden/default.yaml'))) {
       const object = document.toJS();
       if (!object?.kind.startsWith('ClusterRole')) continue;
       await post(server, `${RBAC}/${object.kind.toLowerCase()}s`, object);
