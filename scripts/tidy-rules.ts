@@ -8,15 +8,15 @@ export const CORE = [
   'node/core/shard',
   'node/core/store',
   'node/core/routing',
+  'node/core/transport',
 ];
 
-/** What the core may import besides itself: shared code, the network, and the client for routes. */
+/** What the core may import besides itself: shared code, and the client for routes. */
 export const BELOW_CORE = [
   'lib/kernel',
   'lib/collections',
   'lib/retry',
   'lib/wire',
-  'node/core/transport',
   'node/prophet/client',
 ];
 

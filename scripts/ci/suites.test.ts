@@ -1,36 +1,33 @@
-// Every test file belongs to exactly one suite: `npm test`, `npm run test:long`,
-// `npm run test:etcd` or `npm run e2e`.
+// Nothing may drop out of the test plans.
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { CORE } from '../../test/e2e/scenarios.ts';
+import { PLANS } from './steps.ts';
 
-const ROOT = join(import.meta.dirname, '..');
-const END_TO_END = 'test/e2e/scenarios/*.test.ts';
-const QUOTED_GLOB = /"(?<glob>[^"]+\.test\.ts)"/g;
+const ROOT = join(import.meta.dirname, '../..');
+const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 
-test('every test file belongs to exactly one suite', () => {
+test('every test file runs once in the gate, or else in the release plan', () => {
   const all = globSync('**/*.test.ts', { cwd: ROOT, exclude: ['**/node_modules'] });
-  const suites = [
-    ...['test', 'test:long', 'test:etcd'].map(filesOf),
-    globSync(END_TO_END, { cwd: ROOT }),
-  ];
-  for (const files of suites) assert.notDeepEqual(files, []);
-  assert.deepEqual(suites.flat().sort(), all.sort());
+  const gate = PLANS.gate.flatMap(({ command }) => filesOf(command));
+  const release = PLANS.release.flatMap(({ command }) => filesOf(command));
+  assert.deepEqual([...gate, ...release.filter((file) => !gate.includes(file))].sort(), all.sort());
 });
 
-test('.ci/run runs the quick and the long suite', () => {
-  const lines = readFileSync(join(ROOT, '.ci/run'), 'utf8').split('\n');
-  for (const command of ['npm test', 'npm run test:long']) {
-    assert.ok(lines.includes(command), command);
+test('the gate upgrades from the last release, and runs a keyspace on Kubernetes', () => {
+  assert.ok(CORE.includes('from-release') && CORE.includes('keyspace'));
+});
+
+function filesOf(command: string): string[] {
+  const scenarios = /^npm run e2e -- (.*)/.exec(command)?.[1];
+  if (scenarios !== undefined) {
+    const names = scenarios === '--core' ? CORE : scenarios.split(' ');
+    return names.map((name) => `test/e2e/scenarios/${name}.test.ts`);
   }
-});
-
-/** The files that a script of package.json passes to the test runner. */
-function filesOf(script: string): string[] {
-  const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-  const matches = [...String(scripts[script]).matchAll(QUOTED_GLOB)];
-  const globs = matches.map(({ groups }) => groups?.['glob'] ?? '');
-  return globSync(globs, { cwd: ROOT });
+  const script = /^npm (?:run )?([\w:]+)$/.exec(command)?.[1];
+  const text: string = script === undefined ? command : scripts[script];
+  return globSync(text.match(/[^" ]+\.test\.ts/g) ?? [], { cwd: ROOT });
 }

@@ -22,7 +22,7 @@ export const HELP = `Installs the chart on Kubernetes and runs upgrade and failu
 
 ${SCENARIO_NAMES.map((name) => `  ${name.padEnd(WIDTH)}${SCENARIOS[name]}`).join('\n')}
 
-  --core          add the scenarios that CI runs: ${CORE.join(', ')}
+  --core          add the scenarios of the gate: ${CORE.join(', ')}
   --keep          keep the cluster, and print how to access it
   --reuse NAME    use a cluster from an earlier --keep, and keep it again
   --prepare       only build the cached prerequisites: the node image, kind, kubectl, helm,

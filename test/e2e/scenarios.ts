@@ -35,16 +35,8 @@ export type ScenarioName = keyof typeof SCENARIOS;
 
 export const SCENARIO_NAMES = Object.keys(SCENARIOS) as readonly ScenarioName[];
 
-/** What CI runs. Together they must take at most 10 minutes on two cores. */
-export const CORE: readonly ScenarioName[] = [
-  'install',
-  'from-release',
-  'monitoring',
-  'failover',
-  'volume',
-  'member',
-  'uninstall',
-];
+/** What the gate runs. `npm run test:release` runs the others. */
+export const CORE: readonly ScenarioName[] = ['from-release', 'monitoring', 'failover', 'keyspace'];
 
 export function fileOf(name: ScenarioName): string {
   return fileURLToPath(new URL(`scenarios/${name}.test.ts`, import.meta.url));

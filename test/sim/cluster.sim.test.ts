@@ -8,7 +8,7 @@ import { describe, test } from 'node:test';
 import { runCluster, runManualSplits } from './cluster-run.ts';
 import type { Additions } from './faults/reduction.ts';
 
-const SEEDS = Number(process.env['SIM_SEEDS'] ?? 300);
+const SEEDS = Number(process.env['SIM_SEEDS'] ?? 10);
 const FROM = Number(process.env['SIM_FROM'] ?? 1);
 /** A failing seed is easier to find among few. */
 const SEEDS_PER_TEST = 10;

@@ -10,8 +10,10 @@ import { type ShrinkOptions, shrink } from './command-line/shrink.ts';
 import { Totals } from './command-line/totals.ts';
 import type { Reduction } from './faults/reduction.ts';
 import { describeCatches } from './mutants/catches.ts';
-import { huntAll } from './mutants/hunt.ts';
+import { huntAll, seedsFrom, seedsToTry } from './mutants/hunt.ts';
 import type { Mutant } from './mutants/mutant.ts';
+import { mutantNamed } from './mutants/mutants.ts';
+import { readSeeds, writeSeeds } from './mutants/seeds.ts';
 
 const WRONG_OPTION = 2;
 
@@ -97,14 +99,18 @@ async function runMutants(mutants: readonly Mutant[], options: SimulatorOptions)
   let done = 0;
   let survivors = 0;
   const catches = await huntAll(mutants, {
-    ...(seed === undefined ? { from } : { from: seed, runsMax: 1 }),
+    seedsOf: (mutant) => {
+      if (seed !== undefined) return [seed];
+      return from === 1 ? seedsToTry(mutant) : seedsFrom(from, mutant);
+    },
     jobs,
     signal,
-    onCatch: ({ failure }) => {
+    onCatch: ({ mutant, detection, other }) => {
       done += 1;
-      if (failure === undefined) survivors += 1;
+      if (detection === undefined) survivors += 1;
+ else if (options.record) record(mutant, detection.seed);
       progress.clear();
-      if (seed !== undefined) console.log(failure?.story ?? `Seed ${seed} passed`);
+      if (seed !== undefined) console.log((detection?.failure ?? other)?.story ?? `Seed ${seed} passed`);
       progress.show(done, survivors);
     },
   });
@@ -112,6 +118,12 @@ async function runMutants(mutants: readonly Mutant[], options: SimulatorOptions)
   if (signal.aborted) console.log(`Stopped after ${done} of ${mutants.length} mutants.`);
   console.log(describeCatches(catches));
   if (survivors > 0) process.exitCode = 1;
+}
+
+/** Also drops the seeds of mutants that no longer exist. */
+function record({ name }: Mutant, seed: number): void {
+  const kept = [...readSeeds()].filter(([known]) => mutantNamed(known) !== undefined);
+  writeSeeds(new Map(kept).set(name, seed));
 }
 
 function progressOf(total: number, words: readonly [string, string]): Progress {

@@ -1,6 +1,6 @@
 // The internal types of Prophet's requests and responses. They mirror proto/matrixkv/v1/peer.proto,
 // with numbers already validated during decoding. This module does not depend on protobuf:
-// `prophet-client/prophet-codec.ts` converts the messages.
+// `prophet/client/prophet-codec.ts` converts the messages.
 
 import type { Cluster, Safety, Store } from '../../lib/api/admin/cluster.ts';
 import type { Policy } from '../../lib/auth/policy.ts';

@@ -1,5 +1,5 @@
 // The first steps of a new user: test the Helm release and create the smallest cluster. It
-// has TLS here, because the other scenarios of CI use plain text.
+// has TLS here, because most other scenarios use plain text.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

@@ -20,6 +20,8 @@ export interface SimulatorOptions extends Additions {
   readonly jobs: number;
   /** Planted bugs to search for instead of real ones. */
   readonly mutants?: readonly Mutant[];
+  /** Saves the seed that detects each planted bug. */
+  readonly record: boolean;
   readonly reduction: Reduction;
 }
 
@@ -44,7 +46,8 @@ The same seed on the same code reproduces a run event by event.
   npm run sim -- --seed 42 --keep 3,7 --without lossiness,drift
                                                 run a seed with only some of its faults
   npm run sim -- --mutants --jobs 2             plant bugs, and check that each is detected
-  npm run sim -- --mutants vote-forgotten --seed 1
+  npm run sim -- --mutants --jobs 2 --record    also save each seed, after a change to the runs
+  npm run sim -- --mutants vote-forgotten --seed 4
                                                 plant one bug, and print the trace of one run
 
 Exit codes: 0 all passed, 1 a violation or an undetected planted bug, 2 usage error.
@@ -71,6 +74,9 @@ export function readOptions(args: readonly string[]): SimulatorOptions {
       program.error('error: runs with --mutants cannot be reduced', { exitCode: 2 });
     }
   }
+  if (rest.record && mutants === undefined) {
+ program.error('error: --record needs --mutants', { exitCode: 2 });
+ }
   if (mutants === undefined) return { ...rest, reduction };
   return { ...rest, reduction, mutants: mutants === true ? MUTANTS : mutants };
 }
@@ -141,6 +147,7 @@ function command(): Command {
     'check that planted bugs are detected: all, or the named ones',
     mutants,
   );
+  program.option('--record', 'with --mutants: save the seed that detects each bug', false);
   program.option(
     '--keep <positions>',
     'with --seed: keep only these faults of the plan, or none',

@@ -1,22 +1,22 @@
-// Searches for planted bugs. Each mutant gets its own process, which runs successive seeds until
-// one fails.
+// Searches for planted bugs. Each mutant gets its own process, which runs seeds until the mutant's
+// check fails.
 
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { SeedFailure } from '../command-line/seed-outcome.ts';
 import { hear, runIn } from '../command-line/seed-process.ts';
 import type { Mutant } from './mutant.ts';
+import { readSeeds } from './seeds.ts';
 
 export interface HuntOptions {
-  /** The seed of the first run. */
-  readonly from: number;
-  /** Defaults to the mutant's own limit. */
-  readonly runsMax?: number;
+  readonly seeds: readonly number[];
   readonly signal: AbortSignal;
 }
 
-export interface HuntsOptions extends HuntOptions {
+export interface HuntsOptions {
+  readonly seedsOf: (mutant: Mutant) => readonly number[];
   readonly jobs: number;
+  readonly signal: AbortSignal;
   /** Called in order of completion. */
   readonly onCatch: (caught: Catch) => void;
 }
@@ -25,11 +25,23 @@ export interface Catch {
   readonly mutant: Mutant;
   readonly runs: number;
   readonly seconds: number;
-  /** The failure of the last run, or undefined if the mutant survived. */
-  readonly failure: SeedFailure | undefined;
+  /** Undefined if the mutant survived. */
+  readonly detection: { readonly seed: number; readonly failure: SeedFailure } | undefined;
+  /** The first failure that is not the mutant's check. */
+  readonly other: SeedFailure | undefined;
 }
 
 const HUNTER = join(import.meta.dirname, 'hunter.ts');
+
+/** The recorded seed, and then a search, in case the code has changed the course of that seed. */
+export function seedsToTry(mutant: Mutant): readonly number[] {
+  const recorded = readSeeds().get(mutant.name);
+  return [...new Set([recorded ?? 1, ...seedsFrom(1, mutant)])];
+}
+
+export function seedsFrom(first: number, { runsMax }: Mutant): readonly number[] {
+  return Array.from({ length: runsMax }, (_, at) => first + at);
+}
 
 /**
  * Searches for all mutants, `jobs` at a time, and returns the results in input order. Rejects if a
@@ -37,15 +49,14 @@ const HUNTER = join(import.meta.dirname, 'hunter.ts');
  */
 export async function huntAll(
   mutants: readonly Mutant[],
-  options: HuntsOptions,
+  { seedsOf, jobs, signal, onCatch }: HuntsOptions,
 ): Promise<readonly Catch[]> {
   const catches: Catch[] = [];
   const left = mutants.entries();
-  const { jobs, signal, onCatch } = options;
   const work = async (): Promise<void> => {
     // The jobs share the iterator, so each mutant is taken once.
     for (const [position, mutant] of left) {
-      const caught = await hunt(mutant, options);
+      const caught = await hunt(mutant, { seeds: seedsOf(mutant), signal });
       if (signal.aborted) return;
       catches[position] = caught;
       onCatch(caught);
@@ -57,10 +68,7 @@ export async function huntAll(
 }
 
 /** Rejects when the bug cannot be planted. */
-export async function hunt(
-  mutant: Mutant,
-  { from, runsMax = mutant.runsMax, signal }: HuntOptions,
-): Promise<Catch> {
+export async function hunt(mutant: Mutant, { seeds, signal }: HuntOptions): Promise<Catch> {
   const begun = performance.now();
   const hunter = fork(HUNTER, [mutant.name], { execArgv: [] });
   const stop = (): void => {
@@ -73,13 +81,18 @@ export async function hunt(
       throw new Error(`Mutant ${mutant.name} cannot be planted`);
     }
     let runs = 0;
-    let failure: SeedFailure | undefined;
-    while (failure === undefined && runs < runsMax && !signal.aborted) {
-      ({ failure } = await runIn(hunter, from + runs));
+    let detection: Catch['detection'];
+    let other: SeedFailure | undefined;
+    for (const seed of seeds) {
+      if (detection !== undefined || signal.aborted) break;
+      const { failure } = await runIn(hunter, seed);
       runs += 1;
+      if (failure === undefined) continue;
+      if (mutant.check.test(`${failure.kind}: ${failure.reason}`)) detection = { seed, failure };
+      else other ??= failure;
+      if (failure.kind === 'died') break;
     }
-    const seconds = (performance.now() - begun) / 1000;
-    return { mutant, runs, seconds, failure };
+    return { mutant, runs, seconds: (performance.now() - begun) / 1000, detection, other };
   } finally {
     signal.removeEventListener('abort', stop);
     stop();

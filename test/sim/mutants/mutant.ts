@@ -18,6 +18,8 @@ export interface Mutant {
   readonly edits: readonly Edit[];
   /** The targeted scenario to run. Defaults to ordinary random runs. */
   readonly scenario?: ScenarioName;
-  /** The bug must be detected within this many runs, about three times the observed number. */
+  /** Matches `kind: reason` of the failure that detects the bug. No other failure counts. */
+  readonly check: RegExp;
+  /** A search must detect the bug within this many runs, about three times the observed number. */
   readonly runsMax: number;
 }

@@ -1,4 +1,4 @@
-// The list of all mutants, and selection from it.
+// The list of all mutants.
 
 import { AUTH } from './auth.ts';
 import { BACKUPS } from './backups.ts';
@@ -37,13 +37,4 @@ export const MUTANTS: readonly Mutant[] = [
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {
   return MUTANTS.find((mutant) => mutant.name === name);
-}
-
-/** Selects every Nth mutant for a text such as `2/4`, so that parts take about equally long. */
-export function mutantsInPart(text: string): readonly Mutant[] {
-  const [, part = 0, parts = 0] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? [];
-  if (part < 1 || part > parts) {
-    throw new Error(`A part must be K/N with K from 1 to N, such as 2/4, but is ${text}`);
-  }
-  return MUTANTS.filter((_, at) => at % parts === part - 1);
 }

@@ -1,13 +1,14 @@
 // Planted bugs are text replacements, so an unrelated edit of the source can break them. These
-// checks run no simulation; mutants.long.test.ts checks that the simulator finds each bug.
+// checks run no simulation; mutants.sim.test.ts checks that the simulator finds each bug.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { MUTANTS, mutantsInPart } from './mutants.ts';
+import { MUTANTS } from './mutants.ts';
 import { edited, SOURCE } from './planting.ts';
+import { readSeeds } from './seeds.ts';
 
 describe('a planted bug', () => {
   test('still applies to the source, and the result parses', () => {
@@ -26,12 +27,17 @@ describe('a planted bug', () => {
     assert.throws(() => edited('aa', [edit]), /Stands 2 times in x.ts/);
   });
 
-  test('is in exactly one part', () => {
-    const planted = ['1/3', '2/3', '3/3'].flatMap((part) => mutantsInPart(part));
-    assert.equal(planted.length, MUTANTS.length);
-    assert.deepEqual(new Set(planted), new Set(MUTANTS));
-    for (const text of ['', '2', '0/3', '4/3']) {
-      assert.throws(() => mutantsInPart(text), /A part must be K\/N/);
+  test('has a recorded seed', () => {
+    const names = MUTANTS.map(({ name }) => name);
+    assert.deepEqual([...readSeeds().keys()], names.toSorted(), 'Run npm run sim -- --mutants --record');
+  });
+
+  test('is not detected by a mistake in its own text', () => {
+    for (const { name, check } of MUTANTS) {
+      for (const error of ['TypeError: x is not a function', 'ReferenceError: x is not defined']) {
+        assert.doesNotMatch(`crashed: A node or a client broke: ${error}`, check, name);
+        assert.doesNotMatch(`broken: ${error}`, check, name);
+      }
     }
   });
 });

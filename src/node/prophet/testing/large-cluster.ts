@@ -1,5 +1,5 @@
 // Test fixture: the real Prophet with many simulated stores. They send heartbeats as
-// `prophet-client/prophet-link.ts` does, and execute the steps in the responses.
+// `prophet/client/prophet-link.ts` does, and execute the steps in the responses.
 
 import { must } from '../../../lib/kernel/assert.ts';
 import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
