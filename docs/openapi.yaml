@@ -1,4 +1,4 @@
-# The HTTP API of a MatrixKV node. src/node/server/openapi.test.ts checks this file against the
+# The HTTP API of a MatrixKV node. src/node/server/openapi.long.test.ts checks this file against the
 # server: both have the same routes, and real responses match these schemas.
 openapi: 3.1.0
 info:

@@ -1,7 +1,7 @@
 // The conditions of a cluster, each with a stable reason. `Ready` summarizes Available, Progressing
 // and Degraded. Only a cluster with TLS has TLSReady.
 // A condition reports only what this reconcile observed, and is Unknown otherwise.
-// conditions.test.ts lists the rules that hold between them.
+// conditions.long.test.ts lists the rules that hold between them.
 
 import { formatTime } from '../../lib/kernel/clock.ts';
 import { counted } from '../../lib/kernel/quantity.ts';

@@ -1,5 +1,6 @@
 // Calls over real sockets that are slow or silently dropped. The tests mostly wait, so they run
-// concurrently. How long a failover takes is tested in simulated time, in disturbances.test.ts.
+// concurrently. How long a failover takes is tested in simulated time, in
+// disturbances.long.test.ts.
 
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';

@@ -1,5 +1,5 @@
 // The recovery times of the README's walk-through, on a simulated clock. The walk-through itself
-// runs on real processes in test/node/process/walkthrough.test.ts, where time depends on the
+// runs on real processes in test/node/process/walkthrough.long.test.ts, where time depends on the
 // machine.
 
 import assert from 'node:assert/strict';

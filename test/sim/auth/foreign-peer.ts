@@ -1,6 +1,6 @@
 // A node of another cluster that was given this cluster's addresses. It asks every node for the
 // access policy, and no node may respond. The simulator has no certificates, so this checks the
-// handshake; test/node/cluster/tls-ports.test.ts checks the certificate of such a peer.
+// handshake; test/node/cluster/tls-ports.long.test.ts checks the certificate of such a peer.
 
 import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { NO_ID } from '../../../src/lib/kernel/ids.ts';
