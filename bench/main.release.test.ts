@@ -91,11 +91,7 @@ describe('npm run bench', { timeout: 1_800_000 }, () => {
 
   for (const [flags, count, skip] of [
     ['--scenarios txn,watch --seconds 2', 2, false],
-    [
-      '--scenarios txn,watch,expiry,idle-watch --seconds 5 --against etcd',
-      8,
-      GO.skip,
-    ],
+    ['--scenarios txn,watch,expiry,idle-watch --seconds 5 --against etcd', 8, GO.skip],
   ] as const) {
     test(`measures ${flags}`, { skip }, async () => {
       const options = [...flags.split(' '), '--size', '8', '--rounds', '1', '--output', 'json'];

@@ -75,7 +75,10 @@ test('two subfolders of a module must not import each other', () => {
   const oneWay = { 'src/node/core/store/a/one.ts': "import '../b/two.ts';\n" };
   assert.deepEqual(problemsOf(oneWay), []);
   const bothWays = { ...oneWay, 'src/node/core/store/b/three.ts': "import '../a/four.ts';\n" };
-  assert.match(problemsOf(bothWays)[0] ?? '', /store\/a and node\/core\/store\/b import each other/);
+  assert.match(
+    problemsOf(bothWays)[0] ?? '',
+    /store\/a and node\/core\/store\/b import each other/,
+  );
 });
 
 test('files and folders have descriptive names', () => {

@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { afterEach, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../src/lib/kernel/random.ts';
-import { startStaleHttpProxy } from './stale-http-proxy.ts';
 import { startProgram } from '../harness/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { ChaosRun } from './chaos-run.ts';
-import { type FaultKind } from './faults/fault.ts';
+import type { FaultKind } from './faults/fault.ts';
 import { exitCodeOf } from './report.ts';
+import { startStaleHttpProxy } from './stale-http-proxy.ts';
 import { Surroundings } from './surroundings.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));

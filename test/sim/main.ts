@@ -108,9 +108,10 @@ async function runMutants(mutants: readonly Mutant[], options: SimulatorOptions)
     onCatch: ({ mutant, detection, other }) => {
       done += 1;
       if (detection === undefined) survivors += 1;
- else if (options.record) record(mutant, detection.seed);
+      else if (options.record) record(mutant, detection.seed);
       progress.clear();
-      if (seed !== undefined) console.log((detection?.failure ?? other)?.story ?? `Seed ${seed} passed`);
+      if (seed !== undefined)
+        console.log((detection?.failure ?? other)?.story ?? `Seed ${seed} passed`);
       progress.show(done, survivors);
     },
   });

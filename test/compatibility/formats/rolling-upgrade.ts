@@ -83,9 +83,10 @@ try {
   for (const index of NODES) {
     // A call that the earlier release lacks must wait for the last node.
     if (!('increment' in clients[1])) {
-    await assert.rejects(clients[0].increment('counter', { timeoutMs: 3000 }), {
-      code: 'UNSUPPORTED',
-    });}
+      await assert.rejects(clients[0].increment('counter', { timeoutMs: 3000 }), {
+        code: 'UNSUPPORTED',
+      });
+    }
     await nodes.stop(index);
     await nodes.start(index);
     await nodes.untilReady(NODES, PATIENCE_MS);

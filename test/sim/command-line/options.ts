@@ -75,8 +75,8 @@ export function readOptions(args: readonly string[]): SimulatorOptions {
     }
   }
   if (rest.record && mutants === undefined) {
- program.error('error: --record needs --mutants', { exitCode: 2 });
- }
+    program.error('error: --record needs --mutants', { exitCode: 2 });
+  }
   if (mutants === undefined) return { ...rest, reduction };
   return { ...rest, reduction, mutants: mutants === true ? MUTANTS : mutants };
 }

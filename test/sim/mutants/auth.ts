@@ -14,6 +14,7 @@ export const AUTH: readonly Mutant[] = [
       },
     ],
     scenario: 'revocations',
+    check: /after the revocation/,
     runsMax: 9,
   },
   {
@@ -27,6 +28,7 @@ export const AUTH: readonly Mutant[] = [
       },
     ],
     scenario: 'revocations',
+    check: /after the revocation/,
     runsMax: 9,
   },
   {
@@ -40,6 +42,7 @@ export const AUTH: readonly Mutant[] = [
       },
     ],
     scenario: 'revocations',
+    check: /after the revocation/,
     runsMax: 9,
   },
   {
@@ -49,6 +52,7 @@ export const AUTH: readonly Mutant[] = [
       { file: 'lib/auth/grants.ts', replace: ': rangeCovers(granted, range);', by: ': true;' },
     ],
     scenario: 'revocations',
+    check: /leaves the granted prefix/,
     runsMax: 9,
   },
   {
@@ -62,6 +66,7 @@ export const AUTH: readonly Mutant[] = [
       },
     ],
     scenario: 'revocations',
+    check: /leaves the granted prefix/,
     runsMax: 9,
   },
   {
@@ -75,6 +80,7 @@ export const AUTH: readonly Mutant[] = [
       },
     ],
     scenario: 'revocations',
+    check: /a peer of another cluster/,
     runsMax: 9,
   },
 ];

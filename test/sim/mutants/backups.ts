@@ -28,6 +28,7 @@ export const BACKUPS: readonly Mutant[] = [
       NO_CONFIRMATION,
     ],
     scenario: 'backups',
+    check: /is not the state of one instant/,
     runsMax: 12,
   },
   {
@@ -41,6 +42,7 @@ export const BACKUPS: readonly Mutant[] = [
       },
     ],
     scenario: 'backups',
+    check: /is not the state of one instant/,
     runsMax: 12,
   },
   {
@@ -57,6 +59,7 @@ export const BACKUPS: readonly Mutant[] = [
       },
     ],
     scenario: 'backups',
+    check: /is not the state of one instant/,
     runsMax: 27,
   },
   {
@@ -73,6 +76,7 @@ export const BACKUPS: readonly Mutant[] = [
       },
     ],
     scenario: 'backups',
+    check: /is not the state of one instant/,
     runsMax: 27,
   },
   {
@@ -86,6 +90,7 @@ export const BACKUPS: readonly Mutant[] = [
       },
     ],
     scenario: 'backups',
+    check: /has a wrong or missing value/,
     runsMax: 12,
   },
   {
@@ -99,6 +104,7 @@ export const BACKUPS: readonly Mutant[] = [
       },
     ],
     scenario: 'restores',
+    check: /but the restored one responded/,
     runsMax: 12,
   },
   {
@@ -118,6 +124,7 @@ export const BACKUPS: readonly Mutant[] = [
       },
     ],
     scenario: 'restores',
+    check: /^not-linearizable/,
     runsMax: 12,
   },
   {
@@ -131,6 +138,7 @@ export const BACKUPS: readonly Mutant[] = [
       },
     ],
     scenario: 'restores',
+    check: /served during the restore/,
     runsMax: 12,
   },
 ];

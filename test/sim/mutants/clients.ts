@@ -14,6 +14,7 @@ export const CLIENTS: readonly Mutant[] = [
       },
     ],
     scenario: 'programs',
+    check: /^not-linearizable/,
     runsMax: 10,
   },
   {
@@ -27,6 +28,7 @@ export const CLIENTS: readonly Mutant[] = [
       },
     ],
     scenario: 'programs',
+    check: /^not-linearizable/,
     runsMax: 10,
   },
   {
@@ -40,6 +42,7 @@ export const CLIENTS: readonly Mutant[] = [
       },
     ],
     scenario: 'programs',
+    check: /^not-linearizable/,
     runsMax: 10,
   },
 ];

@@ -14,6 +14,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'elections',
+    check: /which is not on the disk/,
     runsMax: 4,
   },
   {
@@ -23,6 +24,7 @@ export const CONSENSUS: readonly Mutant[] = [
       { file: 'node/core/raft/outbox.ts', replace: "message.type === 'vote-response' ||", by: '' },
     ],
     scenario: 'elections',
+    check: /its vote in term/,
     runsMax: 4,
   },
   {
@@ -38,6 +40,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'bare-majorities',
+    check: /on no majority of disks/,
     runsMax: 12,
   },
   {
@@ -51,6 +54,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'elections',
+    check: /A vote was changed within its term/,
     runsMax: 20,
   },
   {
@@ -64,6 +68,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'losses',
+    check: /already voted for/,
     runsMax: 25,
   },
   {
@@ -77,6 +82,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'laggards',
+    check: /applied another entry/,
     runsMax: 25,
   },
   {
@@ -84,6 +90,7 @@ export const CONSENSUS: readonly Mutant[] = [
     text: 'A leader commits entries of older terms by counting replicas',
     edits: [{ file: 'node/core/raft/leader.ts', replace: ' || log.term(stored) !== term', by: '' }],
     scenario: 'elections',
+    check: /of an older term by counting/,
     runsMax: 25,
   },
   {
@@ -97,6 +104,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'replacements',
+    check: /on no majority of disks/,
     runsMax: 15,
   },
   {
@@ -110,6 +118,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'moves',
+    check: /on no majority of disks/,
     runsMax: 30,
   },
   {
@@ -123,6 +132,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'moves',
+    check: /are under way at once/,
     runsMax: 40,
   },
   {
@@ -136,6 +146,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'old-leaders',
+    check: /^not-linearizable/,
     runsMax: 12,
   },
   {
@@ -149,6 +160,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'old-leaders',
+    check: /^not-linearizable/,
     runsMax: 12,
   },
   {
@@ -162,6 +174,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     scenario: 'new-leaders',
+    check: /^not-linearizable/,
     runsMax: 40,
   },
 ];

@@ -14,6 +14,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /its vote in term/,
     runsMax: 10,
   },
   {
@@ -27,6 +28,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /which was not on the disk like that/,
     runsMax: 10,
   },
   {
@@ -40,6 +42,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /which was not on the disk like that/,
     runsMax: 10,
   },
   {
@@ -53,6 +56,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /A term went back/,
     runsMax: 10,
   },
   {
@@ -66,6 +70,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /quarantined.*Record under key/,
     runsMax: 10,
   },
   {
@@ -79,6 +84,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /quarantined.*Record under key/,
     runsMax: 30,
   },
   {
@@ -92,6 +98,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /The states of shard .* differ/,
     runsMax: 10,
   },
   {
@@ -105,6 +112,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /The states of shard .* differ/,
     runsMax: 10,
   },
 ];

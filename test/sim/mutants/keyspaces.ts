@@ -17,6 +17,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
+    check: /skips to revision/,
     runsMax: 8,
   },
   {
@@ -30,6 +31,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
+    check: /is told revision/,
     runsMax: 8,
   },
   {
@@ -43,6 +45,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
+    check: /is told revision/,
     runsMax: 8,
   },
   {
@@ -56,6 +59,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
+    check: /From revision \d+ to \d+, the watch/,
     runsMax: 8,
   },
   {
@@ -74,6 +78,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
+    check: /The states of shard .* differ/,
     runsMax: 8,
   },
   {
@@ -87,6 +92,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
+    check: /The states of shard .* differ/,
     runsMax: 8,
   },
   {
@@ -95,11 +101,12 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/etcd/leader/range-page.ts',
-        replace: 'revisions.index.count(rangeOf(request), position)',
-        by: 'Math.min(limit || Infinity, revisions.index.count(rangeOf(request), position))',
+        replace: 'revisions.index.count(rangeOf(request), position).live',
+        by: 'Math.min(limit || Infinity, revisions.index.count(rangeOf(request), position).live)',
       },
     ],
     scenario: 'keyspaces',
+    check: /unsafe: The call /,
     runsMax: 8,
   },
   {
@@ -113,6 +120,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
+    check: /unsafe: The call /,
     runsMax: 8,
   },
   {
@@ -126,6 +134,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
+    check: /keyspaceNotFound/,
     runsMax: 8,
   },
 ];

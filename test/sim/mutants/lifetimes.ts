@@ -12,6 +12,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A leader takes its timestamps from the wall clock',
     edits: [{ file: CLOCK, replace: LEADER_TIME, by: 'this.#local.wallNow()' }],
     scenario: 'clock-jumps',
+    check: /as expired before its end/,
     runsMax: 10,
   },
   {
@@ -27,6 +28,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'clock-restarts',
+    check: /as expired before its end/,
     runsMax: 20,
   },
   {
@@ -46,6 +48,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'clock-transfers',
+    check: /ms after its end/,
     runsMax: 15,
   },
   {
@@ -59,6 +62,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-timestamps',
+    check: /ms after its end/,
     runsMax: 70,
   },
   {
@@ -72,6 +76,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'short-leaderships',
+    check: /still exists after its shard has accepted writes/,
     runsMax: 3,
   },
   {
@@ -79,6 +84,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A new leader writes no timestamp for 10 s, so repeated crashes stop the clock',
     edits: [{ file: EXPIRER, replace: 'Math.min(earlyMs, idleMs,', by: 'Math.min(idleMs,' }],
     scenario: 'crash-loops',
+    check: /still exists after its shard has accepted writes/,
     runsMax: 6,
   },
   {
@@ -92,6 +98,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'leases',
+    check: /as expired before its end/,
     runsMax: 15,
   },
   {
@@ -105,6 +112,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'lease-races',
+    check: /ms early/,
     runsMax: 15,
   },
   {
@@ -118,6 +126,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'leases',
+    check: /after a revoke has returned/,
     runsMax: 10,
   },
   {
@@ -131,6 +140,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'leases',
+    check: /but no client has deleted it/,
     runsMax: 10,
   },
   {
@@ -151,6 +161,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'locked-leases',
+    check: /after a revoke has returned/,
     runsMax: 15,
   },
   {
@@ -164,6 +175,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'full-leases',
+    check: /outlives its TTL or lease/,
     runsMax: 10,
   },
   {
@@ -173,6 +185,7 @@ export const LIFETIMES: readonly Mutant[] = [
       { file: 'client/lease.ts', replace: 'this.ttlMs * TRUSTED_SHARE', by: 'this.ttlMs * 3' },
     ],
     scenario: 'locks',
+    check: /The holders .* overlap/,
     runsMax: 60,
   },
 ];

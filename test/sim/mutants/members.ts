@@ -14,6 +14,7 @@ export const MEMBERS: readonly Mutant[] = [
       },
     ],
     scenario: 'member-changes',
+    check: /and now is on disk/,
     runsMax: 15,
   },
   {
@@ -27,6 +28,7 @@ export const MEMBERS: readonly Mutant[] = [
       },
     ],
     scenario: 'member-changes',
+    check: /and now is on disk/,
     runsMax: 30,
   },
   {
@@ -45,6 +47,7 @@ export const MEMBERS: readonly Mutant[] = [
       },
     ],
     scenario: 'member-changes',
+    check: /and now is on disk/,
     runsMax: 15,
   },
   {
@@ -58,6 +61,7 @@ export const MEMBERS: readonly Mutant[] = [
       },
     ],
     scenario: 'member-changes',
+    check: /which is still a member/,
     runsMax: 15,
   },
   {
@@ -71,6 +75,7 @@ export const MEMBERS: readonly Mutant[] = [
       },
     ],
     scenario: 'reverted-upgrades',
+    check: /supports only versions up to/,
     runsMax: 3,
   },
 ];

@@ -17,6 +17,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'merges',
+    check: /^not-linearizable/,
     runsMax: 15,
   },
   {
@@ -30,6 +31,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'locked-merges',
+    check: /^not-linearizable/,
     runsMax: 15,
   },
   {
@@ -43,6 +45,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'leased-merges',
+    check: /keeps a record of .* from merged shard/,
     runsMax: 15,
   },
   {
@@ -56,6 +59,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'merges',
+    check: /^not-linearizable/,
     runsMax: 15,
   },
   {
@@ -69,6 +73,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'distant-merges',
+    check: /^not-linearizable/,
     runsMax: 25,
   },
   {
@@ -84,6 +89,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'distant-merges',
+    check: /which is still a member/,
     runsMax: 15,
   },
   {
@@ -97,6 +103,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'merges',
+    check: /Not every node serves/,
     runsMax: 15,
   },
   {
@@ -104,6 +111,7 @@ export const MERGES: readonly Mutant[] = [
     text: "The target's version counter stays below that of the source",
     edits: [{ file: PARTICIPANT, replace: 'values.raiseVersion(lastVersion);', by: '' }],
     scenario: 'merges',
+    check: /^not-linearizable/,
     runsMax: 15,
   },
   {
@@ -111,6 +119,7 @@ export const MERGES: readonly Mutant[] = [
     text: "The target does not take over the source's sessions",
     edits: [{ file: PARTICIPANT, replace: 'sessions.absorb(source.sessions, flushed);', by: '' }],
     scenario: 'retried-merges',
+    check: /^not-linearizable/,
     runsMax: 15,
   },
   {
@@ -124,6 +133,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'lagging-merges',
+    check: /The states of shard .* differ/,
     runsMax: 15,
   },
   {
@@ -131,6 +141,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'The target uses cached versions of the keys of a lagging source',
     edits: [{ file: PARTICIPANT, replace: 'values.clearCache();', by: '' }],
     scenario: 'lagging-merges',
+    check: /The states of shard .* differ/,
     runsMax: 45,
   },
   {
@@ -144,6 +155,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'lagging-merges',
+    check: /keeps a record of .* from merged shard/,
     runsMax: 15,
   },
   {
@@ -157,6 +169,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'watched-merges',
+    check: /never reports/,
     runsMax: 25,
   },
   {
@@ -170,6 +183,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'distant-merges',
+    check: /is frozen/,
     runsMax: 15,
   },
   {
@@ -183,6 +197,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'merges',
+    check: /Expected a non-negative safe integer/,
     runsMax: 15,
   },
   {
@@ -190,6 +205,7 @@ export const MERGES: readonly Mutant[] = [
     text: 'The target does not store the keys of the source',
     edits: [{ file: PARTICIPANT, replace: 'values.adopt(key)', by: 'void key' }],
     scenario: 'cold-merges',
+    check: /A node counts \d+ keys/,
     runsMax: 15,
   },
   {
@@ -203,6 +219,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'cold-merges',
+    check: /as version \d+, which was/,
     runsMax: 15,
   },
   {
@@ -216,6 +233,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'expiring-cold-merges',
+    check: /outlives its TTL or lease/,
     runsMax: 15,
   },
   {
@@ -229,6 +247,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'expiring-cold-merges',
+    check: /ms early/,
     runsMax: 15,
   },
   {
@@ -238,6 +257,7 @@ export const MERGES: readonly Mutant[] = [
       { file: VALUES, replace: 'this.#store(key, { version,', by: 'this.put(key, { version,' },
     ],
     scenario: 'watched-cold-merges',
+    check: /reports \[.*\] after \[/,
     runsMax: 15,
   },
   {
@@ -251,6 +271,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'distant-cold-merges',
+    check: /keeps a record of .* from merged shard/,
     runsMax: 15,
   },
 ];

@@ -16,7 +16,10 @@ describe('the simulator detects that', { concurrency: 2 }, () => {
     test(`${text} (${name})`, async (context) => {
       const { signal } = context;
       const { runs, detection, other } = await hunt(mutant, { seeds: seedsToTry(mutant), signal });
-      assert.ok(detection, `${check} matches none of ${runs} runs. ${other?.story ?? 'All passed.'}`);
+      assert.ok(
+        detection,
+        `${check} matches none of ${runs} runs. ${other?.story ?? 'All passed.'}`,
+      );
       if (detection.seed === seeds.get(name)) return;
       context.diagnostic(`Found by a search: run npm run sim -- --mutants ${name} --record`);
       seeds.set(name, detection.seed);

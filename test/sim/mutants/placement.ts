@@ -14,6 +14,7 @@ export const PLACEMENT: readonly Mutant[] = [
       },
     ],
     scenario: 'new-disks',
+    check: /was removed, and speaks again/,
     runsMax: 6,
   },
   {
@@ -27,6 +28,7 @@ export const PLACEMENT: readonly Mutant[] = [
       },
     ],
     scenario: 'new-disks',
+    check: /is up for \d+ ms/,
     runsMax: 6,
   },
   {
@@ -41,6 +43,7 @@ export const PLACEMENT: readonly Mutant[] = [
       },
     ],
     scenario: 'zones',
+    check: /two replicas in one of/,
     runsMax: 10,
   },
   {
@@ -54,6 +57,7 @@ export const PLACEMENT: readonly Mutant[] = [
       },
     ],
     scenario: 'restarts-asked-for',
+    check: /may go although shard/,
     runsMax: 6,
   },
 ];

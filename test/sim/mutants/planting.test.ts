@@ -29,7 +29,11 @@ describe('a planted bug', () => {
 
   test('has a recorded seed', () => {
     const names = MUTANTS.map(({ name }) => name);
-    assert.deepEqual([...readSeeds().keys()], names.toSorted(), 'Run npm run sim -- --mutants --record');
+    assert.deepEqual(
+      [...readSeeds().keys()],
+      names.toSorted(),
+      'Run npm run sim -- --mutants --record',
+    );
   });
 
   test('is not detected by a mistake in its own text', () => {

@@ -14,6 +14,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'elections',
+    check: /its vote in term/,
     runsMax: 4,
   },
   {
@@ -27,6 +28,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'restarts',
+    check: /went back from applied index/,
     runsMax: 6,
   },
   {
@@ -40,6 +42,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'snapshots',
+    check: /The states of shard .* differ/,
     runsMax: 4,
   },
   {
@@ -49,6 +52,7 @@ export const SHARDS: readonly Mutant[] = [
       { file: 'node/core/shard/log-compaction.ts', replace: '    status.applied,\n', by: '' },
     ],
     scenario: 'snapshots',
+    check: /Cannot compact to index/,
     runsMax: 4,
   },
   {
@@ -62,6 +66,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'snapshots',
+    check: /The states of shard .* differ/,
     runsMax: 4,
   },
   {
@@ -75,6 +80,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'blackouts',
+    check: /The states of shard .* differ/,
     runsMax: 12,
   },
   {
@@ -88,6 +94,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'restarts',
+    check: /^not-linearizable/,
     runsMax: 4,
   },
   {
@@ -101,6 +108,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'retries',
+    check: /^not-linearizable/,
     runsMax: 6,
   },
   {
@@ -119,6 +127,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'late-splits',
+    check: /The states of shard .* differ/,
     runsMax: 30,
   },
   {
@@ -132,6 +141,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'retries',
+    check: /^not-linearizable/,
     runsMax: 6,
   },
   {
@@ -145,6 +155,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'retries',
+    check: /^not-linearizable/,
     runsMax: 6,
   },
   {
@@ -158,6 +169,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'moves',
+    check: /The states of shard .* differ/,
     runsMax: 12,
   },
   {
@@ -171,6 +183,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'batches',
+    check: /^not-linearizable/,
     runsMax: 4,
   },
   {
@@ -180,6 +193,7 @@ export const SHARDS: readonly Mutant[] = [
       { file: 'node/features/kv/state/kv-machine.ts', replace: 'found.every(', by: 'found.some(' },
     ],
     scenario: 'batches',
+    check: /^not-linearizable/,
     runsMax: 4,
   },
   {
@@ -193,6 +207,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'batches',
+    check: /^not-linearizable/,
     runsMax: 6,
   },
   {
@@ -206,6 +221,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'splits',
+    check: /is above term/,
     runsMax: 4,
   },
   {
@@ -219,6 +235,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'splits',
+    check: /^not-linearizable/,
     runsMax: 12,
   },
   {
@@ -239,6 +256,7 @@ export const SHARDS: readonly Mutant[] = [
       },
     ],
     scenario: 'beginnings',
+    check: /A term went back/,
     runsMax: 100,
   },
   {
@@ -246,6 +264,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'The id of a removed replica can return',
     edits: [{ file: 'node/core/shard/shard-records.ts', replace: 'replicaId + 1);', by: '0);' }],
     scenario: 'moves',
+    check: /come back/,
     runsMax: 20,
   },
   {
@@ -253,6 +272,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'The range of a new shard is not reserved until it is opened',
     edits: [{ file: 'node/core/shard/split-apply.ts', replace: 'turn.reserve(meta);', by: '' }],
     scenario: 'splits',
+    check: /already has a replica on this store/,
     runsMax: 12,
   },
 ];

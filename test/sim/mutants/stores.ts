@@ -14,6 +14,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'failed-writes',
+    check: /on no majority of disks/,
     runsMax: 6,
   },
   {
@@ -21,6 +22,7 @@ export const STORES: readonly Mutant[] = [
     text: 'A cached scan misses later writes',
     edits: [{ file: 'node/core/store/turn-loop.ts', replace: 'written(operations);', by: '' }],
     scenario: 'splits',
+    check: /A node counts \d+ keys/,
     runsMax: 10,
   },
   {
@@ -34,6 +36,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'snapshots',
+    check: /The states of shard .* differ/,
     runsMax: 10,
   },
   {
@@ -64,6 +67,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'moves',
+    check: /which is still a member/,
     runsMax: 25,
   },
   {
@@ -82,6 +86,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'wiped-members',
+    check: /and now is on disk/,
     runsMax: 10,
   },
   {
@@ -95,6 +100,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'early-wipes',
+    check: /and now is on disk/,
     runsMax: 300,
   },
   {
@@ -108,6 +114,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'older-copies',
+    check: /lost its disk/,
     runsMax: 10,
   },
   {
@@ -121,6 +128,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'splits',
+    check: /A node counts \d+ keys/,
     runsMax: 40,
   },
   {
@@ -134,6 +142,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'sleepers',
+    check: /asks for votes although its leader is alive/,
     runsMax: 6,
   },
   {
@@ -154,6 +163,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'late-splits',
+    check: /counts \d+ keys of \d+ bytes, but has/,
     runsMax: 40,
   },
   {
@@ -167,6 +177,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'splits',
+    check: /^not-linearizable/,
     runsMax: 40,
   },
   {
@@ -176,6 +187,7 @@ export const STORES: readonly Mutant[] = [
       { file: 'node/features/kv/keys/range-requests.ts', replace: 'count += ', by: 'count = ' },
     ],
     scenario: 'splits',
+    check: /A node counts \d+ keys/,
     runsMax: 40,
   },
   {
@@ -189,6 +201,7 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'elections',
+    check: /^not-linearizable/,
     runsMax: 20,
   },
 ];

@@ -14,6 +14,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transactions',
+    check: /is resolved as .* and as /,
     runsMax: 20,
   },
   {
@@ -27,6 +28,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transactions',
+    check: /^not-linearizable/,
     runsMax: 20,
   },
   {
@@ -40,6 +42,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transactions',
+    check: /^not-linearizable/,
     runsMax: 20,
   },
   {
@@ -53,6 +56,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-scans',
+    check: /^not-linearizable/,
     runsMax: 30,
   },
   {
@@ -71,6 +75,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'late-resolves',
+    check: /^not-linearizable/,
     runsMax: 40,
   },
   {
@@ -84,6 +89,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transactions',
+    check: /^not-linearizable/,
     runsMax: 20,
   },
   {
@@ -97,6 +103,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transactions',
+    check: /is resolved as .* and as /,
     runsMax: 20,
   },
   {
@@ -110,6 +117,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transactions',
+    check: /No serial order fits/,
     runsMax: 20,
   },
   {
@@ -123,6 +131,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transactions',
+    check: /is forgotten before its lock/,
     runsMax: 20,
   },
   {
@@ -136,6 +145,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-retries',
+    check: /^not-linearizable/,
     runsMax: 10,
   },
   {
@@ -149,6 +159,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'commit-splits',
+    check: /is resolved as .* and as /,
     runsMax: 30,
   },
   {
@@ -162,6 +173,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-splits',
+    check: /No serial order fits/,
     runsMax: 20,
   },
   {
@@ -175,6 +187,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-splits',
+    check: /^not-linearizable/,
     runsMax: 100,
   },
   {
@@ -188,6 +201,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-conflicts',
+    check: /A lock timed out/,
     runsMax: 10,
   },
   {
@@ -201,6 +215,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'hot-keys',
+    check: /hot keys starved/,
     runsMax: 5,
   },
   {
@@ -214,6 +229,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'stuck-shard',
+    check: /delayed a call on other keys/,
     runsMax: 5,
   },
   {
@@ -232,6 +248,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-conflicts',
+    check: /A lock timed out/,
     runsMax: 10,
   },
   {
@@ -245,6 +262,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-backups',
+    check: /is not the state of one instant/,
     runsMax: 20,
   },
   {
@@ -258,6 +276,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-backups',
+    check: /has a wrong or missing value/,
     runsMax: 20,
   },
 ];

@@ -20,6 +20,7 @@ export const UPDATES: readonly Mutant[] = [
       },
     ],
     scenario: 'counters',
+    check: /with at most \d+ increments/,
     runsMax: 15,
   },
   {
@@ -33,6 +34,7 @@ export const UPDATES: readonly Mutant[] = [
       },
     ],
     scenario: 'counters',
+    check: /of a touch with a TTL/,
     runsMax: 6,
   },
   {
@@ -47,6 +49,7 @@ export const UPDATES: readonly Mutant[] = [
       },
     ],
     scenario: 'updates',
+    check: /with the TTL of Infinity ms/,
     runsMax: 6,
   },
   {
@@ -60,6 +63,7 @@ export const UPDATES: readonly Mutant[] = [
       },
     ],
     scenario: 'updates',
+    check: /after a revoke has returned/,
     runsMax: 6,
   },
   {
@@ -73,6 +77,7 @@ export const UPDATES: readonly Mutant[] = [
       },
     ],
     scenario: 'updates',
+    check: /as expired before its end/,
     runsMax: 6,
   },
   {
@@ -86,6 +91,7 @@ export const UPDATES: readonly Mutant[] = [
       },
     ],
     scenario: 'updates',
+    check: /but no client has deleted it/,
     runsMax: 3,
   },
 ];

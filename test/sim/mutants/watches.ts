@@ -19,6 +19,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'watches',
+    check: /reports \[.*\] after \[/,
     runsMax: 20,
   },
   {
@@ -32,6 +33,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-watches',
+    check: /gets HISTORY_GONE/,
     runsMax: 10,
   },
   {
@@ -47,6 +49,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-watches',
+    check: /gets HISTORY_GONE/,
     runsMax: 10,
   },
   {
@@ -60,6 +63,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'watches',
+    check: /Watch .* misses \[/,
     runsMax: 20,
   },
   {
@@ -67,6 +71,7 @@ export const WATCHES: readonly Mutant[] = [
     text: 'A read of the changes before a split returns the newest position of the old shard',
     edits: [{ file: HISTORY, replace: 'Math.min(upTo, this.position)', by: 'this.position' }],
     scenario: 'slow-watches',
+    check: /gets HISTORY_GONE/,
     runsMax: 10,
   },
   {
@@ -81,6 +86,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-watches',
+    check: /reports \[.*\] after \[/,
     runsMax: 15,
   },
   {
@@ -94,6 +100,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'idle-watches',
+    check: /Watched shards stay awake/,
     runsMax: 3,
   },
 ];
