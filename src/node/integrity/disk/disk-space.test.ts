@@ -16,6 +16,11 @@ test('the block size is used if the mount reports no fragment size', () => {
   assert.deepEqual(spaceIn({ ...BLOCKS, bsize: 4096 }), SPACE);
 });
 
+test('a volume that reports 8 EiB, as Amazon EFS does, has sizes that the APIs can carry', () => {
+  const stats = { blocks: 2 ** 43, bfree: 2 ** 43 - 9, bavail: 2 ** 43 - 9, bsize: 2 ** 20 };
+  assert.deepEqual(spaceIn(stats), { capacityBytes: 2 ** 50, freeBytes: 2 ** 50 });
+});
+
 test('the volume of a directory has a positive capacity, and its free space does not exceed it', async () => {
   const { capacityBytes, freeBytes } = await diskSpaceOf(tmpdir())();
   assert.ok(capacityBytes > 0);

@@ -8,6 +8,8 @@ import { promisify } from 'node:util';
 import type { DiskSpace } from '../../../lib/kernel/cluster/disk-level.ts';
 
 const run = promisify(execFile);
+/** Elastic file systems report exbibytes, which are no safe integers. */
+const BYTES_MAX = 2 ** 50;
 
 /** The result of `statfs`. Node reports `frsize` only from version 24 on. */
 export interface MountStats {
@@ -41,7 +43,8 @@ export function shareOf({ capacityBytes, freeBytes }: DiskSpace, stores: number)
 export function spaceIn({ blocks, bfree, bavail, bsize, frsize = 0 }: MountStats): DiskSpace {
   // Some file systems leave `frsize` at 0 and count in `bsize`.
   const blockBytes = frsize === 0 ? bsize : frsize;
-  return { capacityBytes: (blocks - bfree + bavail) * blockBytes, freeBytes: bavail * blockBytes };
+  const bytesOf = (count: number): number => Math.min(count * blockBytes, BYTES_MAX);
+  return { capacityBytes: bytesOf(blocks - bfree + bavail), freeBytes: bytesOf(bavail) };
 }
 
 /**
