@@ -39,7 +39,7 @@ import { Admission } from '../server/admission.ts';
 import { AuthReports } from '../server/auth/auth-reports.ts';
 import { PolicyAdmin } from '../server/auth/policy-admin.ts';
 import { PolicyCache } from '../server/auth/policy-cache.ts';
-import { ClientStream, type ClientStreamOptions } from '../server/grpc/client-stream.ts';
+import { type ClientStreamOptions, clientStreams } from '../server/grpc/client-stream.ts';
 import { serverLimits } from '../server/limits.ts';
 import { RequestMetrics } from '../server/request-metrics.ts';
 import { DataRole } from './data-role.ts';
@@ -422,7 +422,6 @@ export class Node {
   }
 
   #handlers(): TransportHandlers {
-    const clients = this.#clientOptions();
     const ownGroup = {
       store: this.#storage.store,
       addressBook: this.#addressBook,
@@ -448,7 +447,7 @@ export class Node {
       onCall: (request, from, options) =>
         probeOwnGroup(request, from, ownGroup) ?? this.#onCall(request, from, options),
       openBudget: () => this.admission.openPeer(),
-      onClient: (link) => new ClientStream(link, clients),
+      onClient: clientStreams(this.#clientOptions()),
       onSnapshot: (_from, header, chunks) => this.#storage.store.receiveSnapshot(header, chunks),
       onUnreachable: (address) => this.#storage.peerLost(address),
       newestStartOf: (storeId) => this.#prophet?.service.newestStartOf(storeId),

@@ -63,6 +63,14 @@ const ERROR_BYTES = 512;
 type Request = Operation['request'];
 type Result = NonNullable<OperationAnswerInit['result']>;
 
+/** Returns the function that accepts streams. They all share one check of permissions. */
+export function clientStreams(
+  options: ClientStreamOptions,
+): (link: ClientLink<OperateResponseInit>) => ClientStream {
+  const backend = { kv: authorizedKv(options), limits: options.limits };
+  return (link) => new ClientStream(link, options, backend);
+}
+
 export class ClientStream implements LinkEvents<Uint8Array> {
   readonly intake: StreamIntake;
   readonly #options: ClientStreamOptions;
@@ -92,13 +100,17 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   #isVerifying = false;
   #isClosed = false;
 
-  constructor(link: ClientLink<OperateResponseInit>, options: ClientStreamOptions) {
+  constructor(
+    link: ClientLink<OperateResponseInit>,
+    options: ClientStreamOptions,
+    backend: Backend,
+  ) {
     this.#options = options;
     this.#link = link;
     this.#connection = options.access.connect(link.socket);
     this.#credential = this.#connection.credentialOf(link.authorization);
     this.#checkPermissions();
-    this.#backend = { kv: authorizedKv(options), limits: options.limits };
+    this.#backend = backend;
     this.#places = authorizedPlaces(options.places, options.access);
     this.#meters = options.requests.of(link.isGrpc === true ? 'grpc' : 'native');
     this.#feed = new OperationFeed({

@@ -19,7 +19,7 @@ import type { PeerSecurity } from '../../core/transport/peer-security.ts';
 import { TcpWire } from '../../core/transport/tcp-wire.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
 import { Admission } from '../admission.ts';
-import { ClientStream } from '../grpc/client-stream.ts';
+import { clientStreams } from '../grpc/client-stream.ts';
 import { addKvService } from '../grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
@@ -114,7 +114,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   const peerAddress = await wire.listen('127.0.0.1:0', {
     onExchange: onPeerStream,
     onSnapshot: onPeerStream,
-    onOperations: (link) => new ClientStream(link, streams),
+    onOperations: clientStreams(streams),
   });
   const http = await startHttpServer({
     ...services,
