@@ -60,7 +60,7 @@ export const BACKUPS: readonly Mutant[] = [
     ],
     scenario: 'backups',
     check: /is not the state of one instant/,
-    runsMax: 27,
+    runsMax: 24,
   },
   {
     name: 'pinned-before-applied',
@@ -70,14 +70,18 @@ export const BACKUPS: readonly Mutant[] = [
         file: PARTICIPANT,
         replace: 'if (isBehind(current, wanted)) return false;',
         by: `if (isBehind(current, wanted)) {
-          this.#snapshots.pin(id, { ...current, lastVersion: wanted.lastVersion });
+          this.#snapshots.pin(id, {
+            shard: { ...current, lastVersion: wanted.lastVersion },
+            locks: replica.machine.transactions.allLocks(),
+            stamp: replica.machine.clock.timestamp,
+          });
           return true;
         }`,
       },
     ],
     scenario: 'backups',
-    check: /is not the state of one instant/,
-    runsMax: 27,
+    check: /is not the state of one instant|has a wrong or missing value/,
+    runsMax: 6,
   },
   {
     name: 'changed-shard-skipped',

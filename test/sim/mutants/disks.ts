@@ -47,7 +47,7 @@ export const DISKS: readonly Mutant[] = [
   },
   {
     name: 'members-in-memory',
-    text: 'A membership change waits for the next checkpoint',
+    text: 'A split or a membership change waits for the next checkpoint',
     edits: [
       {
         file: 'node/core/store/turn-loop.ts',
@@ -85,7 +85,7 @@ export const DISKS: readonly Mutant[] = [
     ],
     scenario: 'blackouts',
     check: /quarantined.*Record under key/,
-    runsMax: 30,
+    runsMax: 6,
   },
   {
     name: 'blob-moved-over-newer',

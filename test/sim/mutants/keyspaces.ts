@@ -106,7 +106,8 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
-    check: /unsafe: The call /,
+    // The response first differs from the model's in a count, and has more keys than its page.
+    check: /response and changes\n(.*count: )(\d+)(, kvs: [^\]]*\], more).*\n\1(?!\2,)\d+\3/,
     runsMax: 8,
   },
   {
@@ -120,7 +121,8 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
-    check: /unsafe: The call /,
+    // The response first differs from the model's within a range.
+    check: /response and changes\n(.*responseRange, value: )(\{[^\]]*).*\n\1(?!\2)/,
     runsMax: 8,
   },
   {

@@ -39,7 +39,7 @@ export const UPDATES: readonly Mutant[] = [
   },
   {
     name: 'touch-keeps-lease',
-    text: 'The end of a lease deletes a key that a touch has taken from it',
+    text: 'A touch leaves a key under its lease',
     edits: [
       {
         file: EVALUATION,
