@@ -119,7 +119,7 @@ export const CONSENSUS: readonly Mutant[] = [
     ],
     scenario: 'moves',
     check: /on no majority of disks/,
-    runsMax: 30,
+    runsMax: 9,
   },
   {
     name: 'two-changes',
@@ -133,7 +133,7 @@ export const CONSENSUS: readonly Mutant[] = [
     ],
     scenario: 'moves',
     check: /are under way at once/,
-    runsMax: 40,
+    runsMax: 9,
   },
   {
     name: 'read-unasked',
@@ -175,6 +175,6 @@ export const CONSENSUS: readonly Mutant[] = [
     ],
     scenario: 'new-leaders',
     check: /^not-linearizable/,
-    runsMax: 40,
+    runsMax: 18,
   },
 ];

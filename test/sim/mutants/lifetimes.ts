@@ -63,7 +63,7 @@ export const LIFETIMES: readonly Mutant[] = [
     ],
     scenario: 'slow-timestamps',
     check: /ms after its end/,
-    runsMax: 70,
+    runsMax: 12,
   },
   {
     name: 'grace-starts-again',
@@ -186,6 +186,6 @@ export const LIFETIMES: readonly Mutant[] = [
     ],
     scenario: 'locks',
     check: /The holders .* overlap/,
-    runsMax: 60,
+    runsMax: 6,
   },
 ];

@@ -27,9 +27,9 @@ export const MEMBERS: readonly Mutant[] = [
         by: '',
       },
     ],
-    scenario: 'member-changes',
+    scenario: 'lone-founder',
     check: /and now is on disk/,
-    runsMax: 30,
+    runsMax: 24,
   },
   {
     name: 'empty-disk-joins',

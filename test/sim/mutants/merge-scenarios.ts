@@ -6,6 +6,7 @@ import type { Fault } from '../faults/faults.ts';
 import type { Scene } from '../scenario.ts';
 import { EXTRA_KEYS } from '../watches/watch-settings.ts';
 import { SIX, THREE } from '../world/topologies.ts';
+import { raceMerges } from './merge-racer.ts';
 import type { TargetedScenario } from './targeted-scenario.ts';
 import { NOBODY } from './watch-scenarios.ts';
 
@@ -18,6 +19,8 @@ const MERGING: Scene = {
   faultsMs: 8_000,
   errands: { splitsAmongKeys: 6, pauseMsMax: 100 },
 };
+
+const RACING: Scene = { keys: 1, clients: 1, pauseMsMax: 300 };
 
 const DISCONNECTS = THREE.map((node): readonly Fault[] => [{ type: 'disconnect', node }]);
 
@@ -45,6 +48,31 @@ export const MERGE_SCENARIOS = {
       errands: { splitsAmongKeys: 12, pauseMsMax: 60 },
     },
     strikes: [[{ type: 'prophet-blackout', downMs: 50 }], ...DISCONNECTS],
+    gapMsMax: 8_000,
+  },
+  /** A put follows each freeze, while a slow disk lets a replica of the source lag. */
+  'raced-merges': {
+    scene: {
+      ...RACING,
+      mergeAfterMs: 5,
+      oneByOne: true,
+      actors: [raceMerges({ keptMs: 1_200 })],
+      faultsMs: 12_000,
+    },
+    strikes: [[{ type: 'slow-disk', node: 'three', factor: 20, forMs: 12_000 }]],
+    fromMs: 2_000,
+    gapMsMax: 12_000,
+  },
+  /** A put follows the freeze of a shard that has moved away from its neighbour. */
+  'raced-distant-merges': {
+    scene: {
+      ...RACING,
+      nodes: SIX,
+      mergeAfterMs: 400,
+      actors: [raceMerges({ keptMs: 4_000 })],
+      faultsMs: 8_000,
+    },
+    strikes: [[]],
     gapMsMax: 8_000,
   },
   /** Responses are lost, so writes and merges are retried after the shards have changed. */

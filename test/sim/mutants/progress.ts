@@ -89,6 +89,11 @@ class Run {
     if (type !== 'ok') violated(violation);
   }
 
+  split(key: string): Promise<unknown> | undefined {
+    const endpoint = this.context.world.targets()[0]?.endpoint();
+    return endpoint?.admin?.split(utf8(key), { deadline: endpoint.clock.now() + 10_000 });
+  }
+
   /** Starts shards at ~a, ~b and ~c, and waits until every node writes across them. */
   async splitShards(): Promise<void> {
     const { world, clock } = this.context;
@@ -97,16 +102,14 @@ class Run {
       while ((await callNode(this.context, this.batch(['~a', '~b', '~c']), { node })).type !== 'ok')
         await sleep(clock, 100);
     }
-    for (const key of ['~a', '~b', '~c']) {
-      const endpoint = world.targets()[0]?.endpoint();
-      await endpoint?.admin?.split(utf8(key), { deadline: endpoint.clock.now() + 10_000 });
-    }
+    for (const key of ['~a', '~b', '~c']) await this.split(key);
     // Prophet balances the new leaders.
     await sleep(clock, 3_000);
   }
 }
 
-function actorOf(work: (run: Run) => Promise<void>): CreateActor {
+/** The work begins once the shards at ~a, ~b and ~c exist. */
+export function actorOf(work: (run: Run) => Promise<void>): CreateActor {
   return (context): Actor => {
     const run = new Run(context);
     let isDone = false;

@@ -128,7 +128,7 @@ export const SHARDS: readonly Mutant[] = [
     ],
     scenario: 'late-splits',
     check: /The states of shard .* differ/,
-    runsMax: 30,
+    runsMax: 12,
   },
   {
     name: 'no-precondition',
@@ -234,9 +234,9 @@ export const SHARDS: readonly Mutant[] = [
         by: '{ lastVersion: 0, sizeBytes',
       },
     ],
-    scenario: 'splits',
+    scenario: 'manual-splits',
     check: /^not-linearizable/,
-    runsMax: 12,
+    runsMax: 6,
   },
   {
     // The mutant also makes new replicas campaign more often. That alone is harmless, but it makes
@@ -257,7 +257,7 @@ export const SHARDS: readonly Mutant[] = [
     ],
     scenario: 'beginnings',
     check: /A term went back/,
-    runsMax: 100,
+    runsMax: 36,
   },
   {
     name: 'removed-id-returns',

@@ -18,6 +18,7 @@ export const STORES: readonly Mutant[] = [
     runsMax: 6,
   },
   {
+    // A correct count contradicts the stale scans before the history is checked.
     name: 'stale-scans',
     text: 'A cached scan misses later writes',
     edits: [{ file: 'node/core/store/turn-loop.ts', replace: 'written(operations);', by: '' }],
@@ -101,7 +102,7 @@ export const STORES: readonly Mutant[] = [
     ],
     scenario: 'early-wipes',
     check: /and now is on disk/,
-    runsMax: 300,
+    runsMax: 27,
   },
   {
     name: 'older-copy-votes',
@@ -127,9 +128,9 @@ export const STORES: readonly Mutant[] = [
         by: '',
       },
     ],
-    scenario: 'splits',
+    scenario: 'manual-splits',
     check: /A node counts \d+ keys/,
-    runsMax: 40,
+    runsMax: 9,
   },
   {
     name: 'ticks-in-a-burst',
@@ -163,8 +164,8 @@ export const STORES: readonly Mutant[] = [
       },
     ],
     scenario: 'late-splits',
-    check: /counts \d+ keys of \d+ bytes, but has/,
-    runsMax: 40,
+    check: /The states of shard .* differ/,
+    runsMax: 12,
   },
   {
     name: 'scan-ends-at-shard',
@@ -172,13 +173,13 @@ export const STORES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/kv/keys/read-requests.ts',
-        replace: 'return isDone ? undefined : read.end;',
-        by: 'return undefined;',
+        replace: 'const next = nextStart({ scan, read: readable,',
+        by: 'const next = !hasMore && !lock ? undefined : nextStart({ scan, read: readable,',
       },
     ],
-    scenario: 'splits',
+    scenario: 'manual-splits',
     check: /^not-linearizable/,
-    runsMax: 40,
+    runsMax: 6,
   },
   {
     name: 'count-of-one-shard',
@@ -186,9 +187,9 @@ export const STORES: readonly Mutant[] = [
     edits: [
       { file: 'node/features/kv/keys/range-requests.ts', replace: 'count += ', by: 'count = ' },
     ],
-    scenario: 'splits',
+    scenario: 'manual-splits',
     check: /A node counts \d+ keys/,
-    runsMax: 40,
+    runsMax: 6,
   },
   {
     name: 'unknown-called-failed',

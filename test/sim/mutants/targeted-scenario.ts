@@ -4,7 +4,8 @@ import type { Fault } from '../faults/faults.ts';
 import type { Scene } from '../scenario.ts';
 
 export interface TargetedScenario {
-  readonly scene: Omit<Scene, 'faults' | 'seed'>;
+  /** Its faults happen at fixed times, in addition to the strikes. */
+  readonly scene: Omit<Scene, 'seed'>;
   /** Groups of simultaneous faults. The run repeatedly injects one of them. */
   readonly strikes: readonly (readonly Fault[])[];
   /** The time of the first group. Defaults to just after the cluster has formed. */

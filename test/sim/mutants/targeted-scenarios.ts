@@ -6,10 +6,12 @@ import { runCluster, runMemberChanges } from '../cluster-run.ts';
 import { COUNTER_PREFIXES } from '../counters/counter-clients.ts';
 import { NOTHING_LOST } from '../faults/fault-plan.ts';
 import type { PlannedFault } from '../faults/faults.ts';
-import { simulateScene } from '../scenario.ts';
+import { once, simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
 import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
+import { splitBeforeResolves } from './late-splitter.ts';
 import { forbidLockTimeouts } from './lock-timeouts.ts';
+import { runLoneFounder } from './lone-founder.ts';
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { oldestCallWins, stuckShardIsIsolated } from './progress.ts';
 import { watchSafety } from './safety-watch.ts';
@@ -75,12 +77,6 @@ const SCENARIOS = {
     ],
     gapMsMax: 1_500,
   },
-  /** Scans meet the locks of transactions. */
-  'transaction-scans': {
-    scene: { ...TRANSACTIONS, scanPercent: 70, batchPercent: 100, faultsMs: 2_000 },
-    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
-    gapMsMax: 5_000,
-  },
   /** Batches lock keys in opposite orders. Nothing fails, but some commands arrive twice. */
   'transaction-conflicts': {
     scene: {
@@ -109,18 +105,32 @@ const SCENARIOS = {
   /** Scans meet several locks in one large shard, while the resolves of some are delayed. */
   'late-resolves': {
     scene: {
-      keys: 12,
+      keys: 16,
       clients: 12,
       pauseMsMax: 10,
-      scanPercent: 80,
+      scanPercent: 60,
       batchPercent: 100,
       checkPercent: 0,
-      faultsMs: 3_000,
+      faultsMs: 5_000,
       lossiness: { ...NOTHING_LOST, delaysResolves: true },
-      errands: { splitsAmongKeys: 5, transfers: true, pauseMsMax: 100 },
+      errands: { splitsAmongKeys: 6, transfers: true, pauseMsMax: 100 },
     },
     strikes: [[]],
-    gapMsMax: 3_000,
+    gapMsMax: 5_000,
+  },
+  /** Gets and scans meet the locks of acknowledged batches, whose resolves are delayed. */
+  'late-reads': {
+    scene: {
+      ...TRANSACTIONS,
+      scanPercent: 30,
+      batchPercent: 30,
+      checkPercent: 0,
+      faultsMs: 4_000,
+      lossiness: { ...NOTHING_LOST, delaysResolves: true },
+      errands: { splitsAmongKeys: 4, transfers: true, pauseMsMax: 50 },
+    },
+    strikes: [[]],
+    gapMsMax: 4_000,
   },
   /** The library repeats a committed batch at another node, where its conditions now fail. */
   'transaction-retries': {
@@ -150,20 +160,19 @@ const SCENARIOS = {
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 1_000,
   },
-  /** Shards split while late resolves and dead coordinators leave commit records in them. */
+  /** Shards split while late resolves leave locks and commit records in them. */
   'commit-splits': {
     scene: {
-      keys: 48,
-      clients: 12,
-      pauseMsMax: 10,
-      batchPercent: 100,
-      checkPercent: 0,
-      faultsMs: 3_000,
+      clients: 1,
+      pauseMsMax: 300,
+      actors: [splitBeforeResolves],
+      // Only a resolve that goes to another node is delayed.
+      errands: { transfers: true, pauseMsMax: 300 },
       lossiness: { ...NOTHING_LOST, delaysResolves: true },
-      errands: { splitsAmongKeys: 48, pauseMsMax: 50 },
+      faultsMs: 28_000,
     },
-    strikes: [[{ type: 'crash', node: BUSIEST, downMs: 100 }]],
-    gapMsMax: 1_500,
+    strikes: [[]],
+    gapMsMax: 28_000,
   },
   /** Snapshots are taken while transactions hold locks. */
   'transaction-backups': {
@@ -259,6 +268,19 @@ const SCENARIOS = {
     ],
     gapMsMax: 1_000,
   },
+  /** An administrator keeps splitting shards under reads and writes of many keys. */
+  'manual-splits': {
+    scene: {
+      keys: 24,
+      clients: 10,
+      pauseMsMax: 10,
+      scanPercent: 40,
+      errands: { splitsAmongKeys: 24, pauseMsMax: 100 },
+      faultsMs: 3_500,
+    },
+    strikes: [[]],
+    gapMsMax: 3_500,
+  },
   /** All machines repeatedly lose power during writes. */
   blackouts: {
     scene: {
@@ -313,15 +335,22 @@ const SCENARIOS = {
     ],
     gapMsMax: 3_000,
   },
-  /** A Prophet member loses its disk before any leader has recorded that it voted. */
+  /** A Prophet member loses a disk that only one other member has recorded, and no leader. */
   'early-wipes': {
-    scene: { nodes: FOUR, keys: 2, clients: 2, faultsMs: 8_000 },
-    strikes: [
-      [{ type: 'mute', node: 'one', forMs: 4_000 }],
-      [{ type: 'wipe', node: 'one', downMs: 300 }],
-    ],
-    fromMs: 450,
-    gapMsMax: 1_500,
+    scene: {
+      nodes: FOUR,
+      keys: 2,
+      clients: 2,
+      faultsMs: 7_000,
+      faults: [
+        once({ type: 'crash', node: 'three', downMs: 500 }, 0),
+        once({ type: 'mute', node: 'one', forMs: 7_000 }, 300),
+      ],
+    },
+    // Only the first wipe that the cluster can tolerate takes place.
+    strikes: [[{ type: 'wipe', node: 'one', downMs: 300 }]],
+    fromMs: 3_000,
+    gapMsMax: 1_000,
   },
   /** A machine is restored from a snapshot while others restart. */
   'older-copies': {
@@ -467,11 +496,12 @@ const SCENARIOS = {
   ...MERGE_SCENARIOS,
 } satisfies Readonly<Record<string, TargetedScenario>>;
 
-export type ScenarioName = keyof typeof SCENARIOS | 'member-changes';
+export type ScenarioName = keyof typeof SCENARIOS | 'member-changes' | 'lone-founder';
 
 export const SCENARIO_NAMES = [
   ...Object.keys(SCENARIOS),
   'member-changes',
+  'lone-founder',
 ] as readonly ScenarioName[];
 
 /** Runs the scenario with this seed, or a random run if none is named. Throws SimulationFailure. */
@@ -482,6 +512,7 @@ export function runTargetedScenario(
   // No such mutant needs watches, merges or counters, which would take the place of other clients.
   if (name === undefined) return runCluster(seed, { without: ['watches', 'merges', 'counters'] });
   if (name === 'member-changes') return runMemberChanges(seed);
+  if (name === 'lone-founder') return runLoneFounder(seed);
   const scenario: TargetedScenario = SCENARIOS[name];
   return simulateScene({
     ...scenario.scene,
@@ -494,7 +525,7 @@ function drawFaults(
   random: Random,
   { scene, strikes, fromMs = FROM_MS, gapMsMax }: TargetedScenario,
 ): readonly PlannedFault[] {
-  const faults: PlannedFault[] = [];
+  const faults = [...(scene.faults ?? [])];
   const untilMs = scene.faultsMs ?? 0;
   for (let atMs = fromMs; atMs < untilMs; atMs += between(random, 1, gapMsMax)) {
     const strike = strikes[random.below(strikes.length)] ?? [];

@@ -1,7 +1,7 @@
 // The targeted scenarios for watches, TTLs and leases.
 
 import type { Fault } from '../faults/faults.ts';
-import type { Scene } from '../scenario.ts';
+import { repeated, type Scene } from '../scenario.ts';
 import { EXTRA_KEYS, type WatchSettings } from '../watches/watch-settings.ts';
 import { THREE } from '../world/topologies.ts';
 import type { TargetedScenario } from './targeted-scenario.ts';
@@ -93,12 +93,18 @@ export const WATCH_SCENARIOS = {
     strikes: [DISCONNECT],
     gapMsMax: 3_000,
   },
-  /** Applications compete for a lock, while their machines are cut off. */
+  /** Applications compete for a lock, while their machines are cut off and the leader stays. */
   locks: {
-    scene: { ...clientsOf({ applications: 4 }), faultsMs: 10_000 },
-    strikes: THREE.map((node) => [{ type: 'isolate', node, forMs: 4_000 }] as const),
-    fromMs: 4_500,
-    gapMsMax: 10_000,
+    scene: {
+      ...clientsOf({ applications: 4 }),
+      faults: repeated(
+        { type: 'isolate', node: { role: 'follower' }, forMs: 2_500 },
+        { fromMs: 4_500, everyMs: 3_000, count: 8 },
+      ),
+      faultsMs: 28_000,
+    },
+    strikes: [[]],
+    gapMsMax: 28_000,
   },
   /** Renewals race with the expiry, under one leader whose grace period is over. */
   'lease-races': {
