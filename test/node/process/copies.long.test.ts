@@ -138,10 +138,12 @@ describe('copied data directories', { timeout: 240_000 }, () => {
     await writeAll(original.url(0), 'early');
     const copy = await placeFor(original);
     for (const index of [1, 2]) await copyNode(original, { index, to: copy });
+    // Without node1, no write commits before node0 has it.
+    await original.kill(1);
     await writeAll(original.url(0), 'original');
     await original.kill(0);
     await copyNode(original, { index: 0, to: copy });
-    await original.start(0);
+    for (const index of [0, 1]) await original.start(index);
     const files = await makeDirectory();
     directories.push(files);
     const plan = join(files, 'the.plan');
