@@ -165,13 +165,22 @@ describe('the walkthrough on four real processes', { timeout: 600_000 }, () => {
     t.diagnostic(`three live replicas of every shard after ${Math.round(took)} ms`);
     await writes.stop();
 
-    const started = await cluster.local('start', 'node3');
-    assert.equal(started.code, 0, started.output);
-    assert.match(started.output, /node3 \(pid \d+\) is ready after/);
+    await startAgain('node3');
     await untilNothingIsStale();
     assert.deepEqual(await writes.findLost(cluster.url(3)), []);
     await assertEverywhere('k1', { key: 'k1', value: 'v1', found: true, error: '' });
   });
+
+  /** On a busy machine, the command stops waiting before the node is ready. */
+  async function startAgain(name: string): Promise<void> {
+    const { code, output } = await cluster.local('start', name);
+    assert.equal(code, 0, output);
+    assert.match(output, new RegExp(`${name} \\(pid \\d+\\) is (ready|running, but) after`));
+    await until({ what: `${name} is ready`, withinMs: PATIENCE_MS }, async () => {
+      const { status, body } = await call(`${cluster.urlOf(name)}/readyz`);
+      return status === 200 ? '' : body;
+    });
+  }
 
   /** Every node holds exactly the replicas that the shards name. */
   async function untilNothingIsStale(): Promise<void> {
@@ -208,7 +217,7 @@ describe('the walkthrough on four real processes', { timeout: 600_000 }, () => {
     t.diagnostic(`three live replicas of every shard after ${Math.round(took)} ms`);
     const status = await cluster.local('status');
     assert.match(status.output, /node3 +stopped/);
-    assert.equal((await cluster.local('start', 'node3')).code, 0);
+    await startAgain('node3');
     const restarted = await cluster.local('restart', 'node1');
     assert.match(restarted.output, /node1 \(pid \d+\) is ready after/);
     const listed = await cluster.local('status');
@@ -236,7 +245,7 @@ describe('the walkthrough on four real processes', { timeout: 600_000 }, () => {
       const gaps = writers.map(({ gapMs }) => Math.round(gapMs));
       t.diagnostic(`${leader} killed; longest time without success: ${gaps.join(', ')} ms`);
       await Promise.all(writers.map((client) => client.stop()));
-      assert.equal((await cluster.local('start', leader)).code, 0);
+      await startAgain(leader);
       for (const client of writers) {
         assert.deepEqual(await client.findLost(cluster.urlOf(leader)), []);
       }
