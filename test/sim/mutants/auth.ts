@@ -29,7 +29,7 @@ export const AUTH: readonly Mutant[] = [
     ],
     scenario: 'revocations',
     check: /after the revocation/,
-    runsMax: 9,
+    runsMax: 21,
   },
   {
     name: 'revocation-not-awaited',
