@@ -136,7 +136,7 @@ describe('The packed package', () => {
   test('contains the programs and the type declarations of the client, but no sources', () => {
     const code = installed.files.filter((path) => /\.[cm]?[jt]s$/.test(path));
     const wanted =
-      /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:adapters|client|kernel)\/.*\.d\.ts$/;
+      /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:adapters|client|lib\/(?:api|kernel))\/.*\.d\.ts$/;
     assert.ok(code.length > 0);
     assert.deepEqual(
       code.filter((path) => !wanted.test(path) || /\.test\.|\/testing\//.test(path)),

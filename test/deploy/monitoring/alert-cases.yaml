@@ -1,7 +1,7 @@
 # Cases for `promtool test rules`. A name starts with the alert and "fires" or "is silent", which
 # alerts.test.ts checks. Every case evaluates all rules, so no other alert may fire either.
 # There is one sample per minute: `1x9` is ten samples of 1, and `stale` ends a series.
-rule_files: [../../deploy/helm/matrixkv-operator/files/alerts.yaml]
+rule_files: [../../../deploy/helm/matrixkv-operator/files/alerts.yaml]
 evaluation_interval: 1m
 tests:
   - name: MatrixKVTargetAbsent fires for a node whose scrapes fail

@@ -21,7 +21,7 @@ P=k8s.io/component-base/version
 build kube "-X $P.gitVersion=$V -X $P.gitMajor=1 -X $P.gitMinor=34 -X $P.gitTreeState=clean"
 ln -sf kube "$WORK/bin/kubectl"
 build coredns ''
-[ -x "$WORK/bin/kstatus" ] || { step 'building kstatus'; go build -C "$HERE/../../deploy/kstatus" -o "$WORK/bin/kstatus" -ldflags '-s -w' .; }
+[ -x "$WORK/bin/kstatus" ] || { step 'building kstatus'; go build -C "$HERE/../../deploy/operator/kstatus" -o "$WORK/bin/kstatus" -ldflags '-s -w' .; }
 install_program github.com/rancher/local-path-provisioner@v0.0.30
 install_program "sigs.k8s.io/kind@$KIND_V"
 install_program "helm.sh/helm/v4/cmd/helm@$HELM_V"
