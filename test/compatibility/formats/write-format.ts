@@ -5,7 +5,7 @@
 //   node test/compatibility/formats/write-format.ts 2 CHECKOUT format-2.tar.gz
 
 import { execFileSync } from 'node:child_process';
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { encodeEntries } from '../../../src/lib/backup/api/entries.ts';
@@ -125,9 +125,12 @@ async function changePolicy(url: string): Promise<void> {
   await remove('roles/deleted');
 }
 
+/** Takes the path from before `src` was grouped, and finds the module in either layout. */
 // biome-ignore lint/suspicious/noExplicitAny: the types are those of another release.
 function load(path: string): Promise<Record<string, any>> {
-  return import(pathToFileURL(join(resolve(checkout), 'src', path)).href);
+  const layouts = `src/{,lib/}${path.replace('node/', 'node/{,core/,features/}')}`;
+  const file = must(globSync(layouts, { cwd: checkout })[0], `The checkout has ${path}`);
+  return import(pathToFileURL(resolve(checkout, file)).href);
 }
 
 /** Gives the Raft logs the commands of a transaction. */
