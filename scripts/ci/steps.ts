@@ -43,7 +43,7 @@ const SCENARIOS = SCENARIO_NAMES.filter((name) => !CORE.includes(name));
 const RELEASE: readonly Step[] = [
   {
     name: '*.release.test.ts',
-    command: `${NODE_TEST} --test-concurrency=1 "{bench,test}/**/*.release.test.ts"`,
+    command: `${NODE_TEST} --test-concurrency=2 --test-timeout=600000 "{bench,test}/**/*.release.test.ts"`,
   },
   ...RELEASES.map((commit) => ({
     name: `rolling upgrade from ${commit}`,

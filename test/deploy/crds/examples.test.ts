@@ -12,7 +12,7 @@ import { isObject } from '../../../src/lib/kernel/json-reader.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../../deploy');
 const EXAMPLES = join(DEPLOY, 'examples');
-/** backup.long.test.ts and keyspace.long.test.ts check the examples in the subfolders. */
+/** backup.release.test.ts and keyspace.long.test.ts check the examples in the subfolders. */
 const FILES = readdirSync(EXAMPLES).filter((name) => name.endsWith('.yaml'));
 
 const definition = parse(await readFile(join(DEPLOY, 'crds/matrixkvclusters.yaml'), 'utf8'));

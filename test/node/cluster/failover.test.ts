@@ -1,6 +1,6 @@
 // The recovery times of the README's walk-through, on a simulated clock. The walk-through itself
-// runs on real processes in test/node/process/walkthrough.long.test.ts, where time depends on the
-// machine.
+// runs on real processes in test/node/process/walkthrough.release.test.ts, where time depends on
+// the machine.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

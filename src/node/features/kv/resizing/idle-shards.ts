@@ -1,10 +1,10 @@
 // Tracks how long the local shards have been empty, or cold: small and with few requests. Followers
 // do so too, so that a leader change does not restart the time.
 
-import { isReserved } from '../../../../lib/kernel/native-range.ts';
 import { compareBytes } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import { isReserved } from '../../../../lib/kernel/native-range.ts';
 import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import type { TailSplits } from './tail-splits.ts';
