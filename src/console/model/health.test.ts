@@ -75,15 +75,17 @@ test('healthOf() gives the shards time to report to a new leader of Prophet', ()
 });
 
 test('securityWarnings() ignores nodes on loopback, and other checks', () => {
-  const nodes = [{ name: 'node1', authEnabled: false, isUnprotected: false }];
+  const nodes = [
+    { name: 'node1', authEnabled: false, isUnprotected: false, tlsMode: 'off' as const },
+  ];
   const checks = [{ name: 'tls' }, { name: 'disk', warning: 'the disk is crowded' }];
   assert.deepEqual(securityWarnings(nodes, { checks }), []);
 });
 
 test('securityWarnings() keeps the auth check of a node that has authentication', () => {
   const nodes = [
-    { name: 'node1', authEnabled: true, isUnprotected: false },
-    { name: 'node2', authEnabled: false, isUnprotected: true },
+    { name: 'node1', authEnabled: true, isUnprotected: false, tlsMode: 'off' as const },
+    { name: 'node2', authEnabled: false, isUnprotected: true, tlsMode: 'off' as const },
   ];
   const checks = [{ name: 'auth', warning: 'the policy is stale' }];
   const [cluster = '', ...own] = securityWarnings(nodes, { checks });
