@@ -17,6 +17,6 @@ export const step: Step = async (what, work) => {
   say(`${what} ...`);
   const start = performance.now();
   const result = await work();
-  say(`  done in ${((performance.now() - start) / 1_000).toFixed(1)} s`);
+  say(`  ${what}: done in ${((performance.now() - start) / 1_000).toFixed(1)} s`);
   return result;
 };

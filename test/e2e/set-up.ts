@@ -67,10 +67,14 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   const started = docker.move();
   if (!isKept) undo.use(started);
   const image = options.image ?? `${LOCAL_IMAGE}:${await ownVersion()}`;
-  if (options.image === undefined) {
-    await step(`Building ${image}`, () => run([process.execPath, BUILD], { signal }));
-  }
   const releases = await buildReleaseImages(options.scenarios, signal);
+  // A new cluster mostly waits for its components, so the image is built meanwhile.
+  const build =
+    options.image === undefined
+      ? step(`Building ${image}`, () => run([process.execPath, BUILD], { signal }))
+      : undefined;
+  const ended = Promise.allSettled([build]);
+  undo.defer(async () => void (await ended));
   const cluster = reuse === undefined ? await createCluster(signal) : await findCluster(reuse);
   process.env['KUBECONFIG'] = cluster.kubeconfig;
   if (isKept || reuse !== undefined) {
@@ -84,6 +88,7 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   } else {
     undo.defer(() => deleteCluster(cluster));
   }
+  await build;
   await loadImages(cluster, [image, ...releases]);
   return { image: imageOf(image), ownsMachines: true };
 }
