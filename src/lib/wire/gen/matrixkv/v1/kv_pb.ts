@@ -1,7 +1,7 @@
 // Generated from proto/matrixkv/v1/kv.proto by `npm run gen`: do not edit.
 
-import { EMPTY } from '../../../../kernel/bytes.ts';
 import { BATCH_WRITES_MAX } from '../../../../api/kv/batches.ts';
+import { EMPTY } from '../../../../kernel/bytes.ts';
 import { type MessageCodec, messageCodec } from '../../../protobuf/message-codec.ts';
 import type { MessageReader } from '../../../protobuf/message-reader.ts';
 import type { MessageWriter } from '../../../protobuf/message-writer.ts';
