@@ -12,6 +12,8 @@ const REACHED_THROUGH_OTHERS: readonly string[] = [
   'src/cli/http/api.ts decode',
   'src/cli/command-context.ts parseInteger',
   'src/lib/kernel/json-reader.ts parseObject',
+  'src/node/features/etcd/state/transaction.ts decodeTransaction',
+  'src/node/features/machine/split-command.ts decodeSplit',
   'src/node/server/routes/http-errors.ts parserErrorResponse',
   'src/node/core/shard/model/shard-meta-codec.ts decodeShardMeta',
   'src/lib/wire/grpc/grpc.ts fromServiceError',

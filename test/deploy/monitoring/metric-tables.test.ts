@@ -18,7 +18,7 @@ import {
 } from '../../../src/operator/metrics.ts';
 
 const PROGRAMS = [
-  { name: 'node', modules: '{node,auth}', table: METRICS, usedByConstant: [] },
+  { name: 'node', modules: '{node,lib/auth}', table: METRICS, usedByConstant: [] },
   {
     name: 'operator',
     modules: 'operator',
