@@ -1,4 +1,4 @@
-// What the wire needs from TLS (`node/security`). Without it, the wire uses plain text and serves
+// What the wire needs from TLS (`server/tls`). Without it, the wire uses plain text and serves
 // the peer service to every connection on the peer port.
 
 import type { Socket } from 'node:net';

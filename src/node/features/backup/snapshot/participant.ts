@@ -1,4 +1,4 @@
-// A store's side of a cluster snapshot, as its coordinator (`node/backup`) calls it. Every call may
+// A store's side of a cluster snapshot, as its coordinator (`attempt.ts`) calls it. Every call may
 // be repeated, delayed or lost. Failures are MatrixErrors.
 
 import type { SnapshotPage } from '../../../../lib/backup/api/snapshot-service.ts';

@@ -1,7 +1,7 @@
 // The state machine of a keyspace: etcd's keys, revisions and leases.
 //
-//   vacant ─create─► open ─delete─► deleting ─purge─► vacant
-//     └─create─► loading ─open─► open
+//   UNSPECIFIED (vacant) ─create─► OPEN ─delete─► DELETING ─purge─► UNSPECIFIED
+//     └─create─► LOADING ─open─► OPEN
 //
 // A command is validated completely before it writes. Its result holds no keys or values: the
 // caller reads those from the history, also after a retry. The revision never decreases,
@@ -53,7 +53,7 @@ const RECORD_VERSION = 1;
 const DONE: Result = {};
 const CATCH_UP_BYTES_MAX = 512 * 1024 * 1024;
 
-/** A keyspace has the last key of its shard, so a split moves none of its state. */
+/** A split only cuts unused keys off the front of the shard's range, and moves no state. */
 const RESIZING: Resizing = {
   isFrozen: false,
   handles: isSplit,
@@ -98,7 +98,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return this.#records.unflushedBytes;
   }
 
-  /** Enough log to catch up after a snapshot that is sent four times as fast as clients write. */
+  /** The log kept while a snapshot is sent. Clients are assumed to write a quarter as fast. */
   get catchUpBytesMax(): number {
     return Math.min(this.revisions.stored.sizeBytes / 4, CATCH_UP_BYTES_MAX);
   }
@@ -176,7 +176,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     this.#sessions.unload();
   }
 
-  /** Returns one event if a key has changed or the keyspace was deleted, which wakes the polls. */
+  /** Returns one event if a key has changed or the keyspace was deleted. It wakes the watches. */
   takeEvents(): readonly 'changed'[] {
     const hasChanged = this.#hasChanged;
     this.#hasChanged = false;
@@ -189,7 +189,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return deletedBytes;
   }
 
-  /** Logs the current time, because a restart would lose the time since the last timestamp. */
+  /** A command that only advances the shard clock, so that a restart does not extend leases. */
   leaderState(term: Term): Uint8Array | undefined {
     if (this.leases.size === 0) return undefined;
     const action = { case: 'expire', value: {} } as const;
@@ -198,7 +198,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
 
   /**
    * Skips the revisions that lost writes may have used. A client that knows an earlier one then
-   * gets "compacted" and lists again (etcd#16028), even if its watch starts at the next one.
+   * gets "compacted" and lists again (etcd#16028). It skips two, because a client that knows
+   * revision N watches from N + 1, which must be compacted too.
    */
   restartAbove({ revision, id }: Pick<KeyspaceState, 'revision' | 'id'>): void {
     const { state } = this;
@@ -210,7 +211,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     this.#isDirty = true;
   }
 
-  /** Only an EtcdError is a result, because a failed read would differ between replicas. */
+  /** Every replica gets the same EtcdError. Other errors, such as a corrupt record, are local. */
   #attempt(action: Action, batch: ApplyBatch): Result {
     try {
       return this.#execute(action, batch);
@@ -227,11 +228,11 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
       case 'create':
         return this.#create(action.value);
       case 'load':
-        return this.#load(action.value);
+        return this.#importKeys(action.value);
       case 'open':
         return this.#open(action.value);
       case 'delete':
-        return this.#close();
+        return this.#beginDeletion();
       case 'purge':
         return this.#purge(action.value.leases);
     }
@@ -367,7 +368,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return DONE;
   }
 
-  #load({ source, leases, kvs }: KeyspaceLoad): Result {
+  #importKeys({ source, leases, kvs }: KeyspaceLoad): Result {
     const { state, revisions } = this;
     if (!this.isBulkLoading || source !== state.source) throw etcdError('keyspaceNotLoading');
     if (kvs.some(({ modRevision }) => modRevision >= state.revision)) throw etcdError('badCommand');
@@ -394,7 +395,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return DONE;
   }
 
-  #close(): Result {
+  #beginDeletion(): Result {
     if (this.state.phase === KeyspacePhase.UNSPECIFIED) throw etcdError('keyspaceNotFound');
     this.state.phase = KeyspacePhase.DELETING;
     this.#hasChanged = true;
