@@ -1,12 +1,8 @@
 // `npm run test:gate` and `npm run test:release`.
 
-import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { Argument, Command, Option } from 'commander';
-import { must } from '../../src/lib/kernel/assert.ts';
 import { describeResults, runPlan } from './plan.ts';
+import { openProgress } from './progress.ts';
 import type { StepResult } from './step.ts';
 import { PLANS } from './steps.ts';
 
@@ -27,8 +23,8 @@ const program = new Command('node scripts/ci/main.ts')
   .addArgument(new Argument('<plan>').choices(Object.keys(PLANS)))
   .argument('[steps...]', 'run only the steps whose names contain one of these texts')
   .option('--list', 'print the steps and their commands')
-  .option('--restart', 'also run the steps that have passed')
-  .option('--strict', 'fail if this machine lacks what a step or a test needs')
+  .option('--restart', 'for the release plan: forget the results of earlier runs')
+  .option('--strict', 'fail if a program that a step or a test needs is missing')
   .addOption(new Option('--took <name=seconds...>', 'add earlier steps to the table').hideHelp())
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? EXIT.passed : EXIT.usage))
   .parse();
@@ -42,19 +38,22 @@ for (const text of wanted) {
 const steps = PLANS[plan].filter(
   ({ name }) => wanted.length === 0 || wanted.some((text) => name.includes(text)),
 );
-if (list) for (const { name, command } of steps) console.log(`${name}\n    ${command}`);
+if (list) for (const { name, command } of steps) console.log(name === command ? name : `${name}\n    ${command}`);
 else process.exitCode = await run();
 
 async function run(): Promise<number> {
   if (strict) process.env['MATRIXKV_REQUIRE_PROGRAMS'] = '1';
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
+  // With `| head`, the steps must not outlive this process.
+  process.stdout.on('error', () => stop.abort());
   const progress = plan === 'release' ? openProgress() : undefined;
+  if (restart) for (const { name } of steps) progress?.save({ name, outcome: 'not run' });
   const results = await runPlan(steps, {
     write: (text) => process.stdout.write(text),
     signal: stop.signal,
-    passedEarlier: new Map(restart ? [] : progress?.passed),
-    onPassed: (result) => progress?.save(result),
+    earlier: new Map(progress?.results),
+    onResult: (result) => progress?.save(result),
   });
   const setUp = took.map((text) => {
     const [name = '', seconds] = text.split('=');
@@ -66,25 +65,4 @@ async function run(): Promise<number> {
   const isBad = ({ outcome }: StepResult): boolean =>
     outcome === 'failed' || (outcome === 'skipped' && strict === true);
   return results.some(isBad) ? EXIT.failed : EXIT.passed;
-}
-
-/** The steps that have passed on this commit, with these uncommitted changes. */
-function openProgress(): { passed: Map<string, number>; save(result: StepResult): void } {
-  const script = 'git rev-parse HEAD^{tree} && git status --porcelain && git diff HEAD';
-  const code = execFileSync('bash', ['-c', script], { maxBuffer: Number.POSITIVE_INFINITY });
-  const hash = createHash('sha256').update(code).digest('hex').slice(0, 16);
-  // `npm ci` would delete it from node_modules.
-  const gitPath = ['rev-parse', '--git-path', `test-release/${hash}.json`];
-  const file = execFileSync('git', gitPath, { encoding: 'utf8' }).trim();
-  const passed = new Map<string, number>(
-    existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [],
-  );
-  return {
-    passed,
-    save: ({ name, seconds }) => {
-      passed.set(name, must(seconds, 'A step that has run has a duration'));
-      mkdirSync(dirname(file), { recursive: true });
-      writeFileSync(file, JSON.stringify([...passed]));
-    },
-  };
 }

@@ -4,35 +4,38 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { describeResults, type PlanContext, runPlan } from './plan.ts';
-import type { Step } from './step.ts';
+import type { Step, StepResult } from './step.ts';
 
 async function run(steps: readonly Step[], context: Partial<PlanContext> = {}) {
   const saved: string[] = [];
   const results = await runPlan(steps, {
     write: () => {},
     signal: new AbortController().signal,
-    passedEarlier: new Map(),
-    onPassed: ({ name }) => saved.push(name),
+    earlier: new Map(),
+    onResult: ({ outcome }) => saved.push(outcome),
     ...context,
   });
   return { results, saved, outcomes: results.map(({ outcome }) => outcome) };
 }
 
-test('the steps after a failure run, and only those that passed are saved', async () => {
+test('the steps after a failure run, and every result is saved', async () => {
   const { outcomes, saved, results } = await run([
     { name: 'a', command: 'false; true' },
     { name: 'b', command: 'true', needs: [() => 'Go is missing'] },
     { name: 'c', command: 'true' },
   ]);
   assert.deepEqual(outcomes, ['failed', 'skipped', 'passed']);
-  assert.deepEqual(saved, ['c']);
+  assert.deepEqual(saved, outcomes);
   assert.match(describeResults(results, 61), /^all +1:01\n\nSkipped:\n {2}b: Go is missing$/m);
 });
 
-test('a step that has passed does not run again', async () => {
-  const passedEarlier = new Map([['a', 5]]);
-  const { results } = await run([{ name: 'a', command: 'false' }], { passedEarlier });
-  assert.deepEqual(results, [{ name: 'a', outcome: 'passed earlier', seconds: 5 }]);
+test('a step that has passed keeps its result and skips, and one that failed runs again', async () => {
+  const passed = { name: 'a', outcome: 'passed', seconds: 5, skips: ['No helm'] } as const;
+  const earlier = new Map<string, StepResult>([['a', passed], ['b', { name: 'b', outcome: 'failed' }]]);
+  const steps = ['a', 'b'].map((name) => ({ name, command: 'false' }));
+  const { results } = await run(steps, { earlier });
+  assert.deepEqual(results[0], { ...passed, outcome: 'passed earlier' });
+  assert.equal(results[1]?.outcome, 'failed');
 });
 
 test('an interrupted step has not passed, even if it exits with 0', async () => {
@@ -45,7 +48,7 @@ test('an interrupted step has not passed, even if it exits with 0', async () => 
     { signal: stop.signal, write: (text) => text.includes('ready') && stop.abort() },
   );
   assert.deepEqual(outcomes, ['interrupted', 'not run']);
-  assert.deepEqual(saved, []);
+  assert.deepEqual(saved, ['interrupted']);
 });
 
 test('a background step runs beside the next at the lowest priority, and can fail', async () => {

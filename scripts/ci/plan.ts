@@ -4,9 +4,9 @@ import { formatTable } from '../../src/cli/output/table.ts';
 import { runStep, type Step, type StepContext, type StepResult } from './step.ts';
 
 export interface PlanContext extends StepContext {
-  /** The seconds of each step that has passed in an earlier run, which does not run again. */
-  readonly passedEarlier: ReadonlyMap<string, number>;
-  readonly onPassed: (result: StepResult) => void;
+  /** The results of an earlier run, by name. A step that has passed does not run again. */
+  readonly earlier: ReadonlyMap<string, StepResult>;
+  readonly onResult: (result: StepResult) => void;
 }
 
 /** A failure does not stop the later steps, so that one run shows all problems. */
@@ -25,11 +25,11 @@ export async function runPlan(
 
 async function runOrResume(step: Step, context: PlanContext): Promise<StepResult> {
   const { name } = step;
-  const seconds = context.passedEarlier.get(name);
-  if (seconds !== undefined) return { name, outcome: 'passed earlier', seconds };
+  const earlier = context.earlier.get(name);
+  if (earlier?.outcome === 'passed') return { ...earlier, outcome: 'passed earlier' };
   if (context.signal.aborted) return { name, outcome: 'not run' };
   const result = await runStep(step, context);
-  if (result.outcome === 'passed') context.onPassed(result);
+  context.onResult(result);
   return result;
 }
 

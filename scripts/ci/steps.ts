@@ -15,7 +15,7 @@ function need(script: string, missing: string): () => string | undefined {
 const GO = need('go version', 'Go is missing');
 const DOCKER = need(
   '{ [ "$(id -u)" = 0 ] && command -v apt-get; } || { docker info && command -v debootstrap && command -v jq; }',
-  'kind needs root on Debian, or Docker, debootstrap and jq',
+  'kind needs Linux with Docker, debootstrap and jq, or root on Debian',
 );
 const PYTHON = need('python3 -m pip --version', 'Python or pip is missing');
 const ETCD_NEEDS: Readonly<Record<string, Step['needs']>> = {
