@@ -25,7 +25,7 @@ const CASES: readonly (readonly [string, string, string?])[] = [
   ['src/client/timeout.ts', 'AbortSignal.timeout(5);', PROPERTIES],
   ['src/node/core/store/random.ts', 'Math.random();', PROPERTIES],
   ['src/node/core/shard/locale.ts', 'a.localeCompare(b);', PROPERTIES],
-  ['src/node/wiring/config/environment.ts', 'run(process.env);', 'noProcessGlobal'],
+  ['src/node/config/environment.ts', 'run(process.env);', 'noProcessGlobal'],
   ['src/node/core/store/print.ts', "console.log('a');", 'noConsole'],
   ['src/node/core/store/read.ts', 'export const a = () => readFileSync(b);', 'noSyncMethods'],
   ['src/node/core/raft/async.ts', 'export async function step() {}', 'plugin'],

@@ -191,7 +191,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/server/auth/read-policy.ts',
     'node/server/limits.ts',
   ],
-  'node/wiring/config': ['lib/kernel', 'lib/api'],
+  'node/config': ['lib/kernel', 'lib/api'],
   'node/integrity/disk': ['lib/kernel'],
   'node/server': [
     'lib/kernel',
@@ -225,7 +225,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/server/request-metrics.ts',
     'node/core/transport/transport-context.ts',
   ],
-  node: ['lib/kernel', 'lib/telemetry', 'node/wiring', 'node/wiring/config'],
+  node: ['lib/kernel', 'lib/telemetry', 'node/wiring', 'node/config'],
   'node/wiring': [
     'lib/kernel',
     'lib/api',
@@ -253,7 +253,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/features/etcd',
     'node/server/admin',
     'node/server',
-    'node/wiring/config',
+    'node/config',
     'node/integrity/disk',
     'node/wiring/metrics',
   ],

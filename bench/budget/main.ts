@@ -6,7 +6,7 @@ import { type Client, connect } from '../../src/client/connect.ts';
 import { must } from '../../src/lib/kernel/assert.ts';
 import { numberIn, objectsIn, parseObject } from '../../src/lib/kernel/json-reader.ts';
 import { openStandardStreams } from '../../src/lib/telemetry/standard-streams.ts';
-import { parseConfig } from '../../src/node/wiring/config/config.ts';
+import { parseConfig } from '../../src/node/config/config.ts';
 import { createObserver } from '../../src/node/wiring/observer.ts';
 import { type Host, runNode } from '../../src/node/wiring/program.ts';
 import { call as send } from '../../test/harness/http-calls.ts';

@@ -65,11 +65,11 @@ process.on('unhandledRejection', (error) => die(error));
 
 const argv = process.argv.slice(2);
 if (argv.includes('--help') || argv.includes('-h')) {
-  const { helpText } = await import('./wiring/config/config-options.ts');
+  const { helpText } = await import('./config/config-options.ts');
   process.stdout.write(helpText());
   process.exit(NODE_EXIT_CODES.stopped);
 }
-const { parseConfig } = await import('./wiring/config/config.ts');
+const { parseConfig } = await import('./config/config.ts');
 let config: ReturnType<typeof parseConfig>;
 try {
   config = parseConfig(argv, process.env);

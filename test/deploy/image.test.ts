@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { planCluster } from '../../src/cli/local/cluster-file.ts';
 import { RUNTIME_FLAGS } from '../../src/cli/runtime-flags.ts';
-import { parseConfig } from '../../src/node/wiring/config/config.ts';
+import { parseConfig } from '../../src/node/config/config.ts';
 
 interface Service {
   readonly image: string;

@@ -15,7 +15,7 @@ import { BallastFile } from '../integrity/disk/ballast-file.ts';
 import { diskSpaceOf, shareOf } from '../integrity/disk/disk-space.ts';
 import { freeSpaceToOpen } from '../integrity/disk/disk-watch.ts';
 import { describeEphemeralStorage } from '../integrity/disk/persistent-volume.ts';
-import type { Config } from './config/config.ts';
+import type { Config } from '../config/config.ts';
 
 export interface DataDirectory {
   readonly engine: Engine;

@@ -26,7 +26,7 @@ import {
 } from '../../../src/node/server/routes/input/preconditions.ts';
 import { decodePercent, parseInteger, Query } from '../../../src/node/server/routes/input/query.ts';
 import { decodeScanToken, encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
-import { parseConfig } from '../../../src/node/wiring/config/config.ts';
+import { parseConfig } from '../../../src/node/config/config.ts';
 import { parseClaimName } from '../../../src/operator/cluster/names.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';
 import { KubeError } from '../../../src/operator/kube/kube-client.ts';

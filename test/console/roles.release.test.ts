@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
-import { call } from '../../harness/http-calls.ts';
-import { PlainNodes } from '../../harness/plain-nodes.ts';
+import { call } from '../harness/http-calls.ts';
+import { PlainNodes } from '../harness/plain-nodes.ts';
 import {
   card,
   click,

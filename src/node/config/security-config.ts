@@ -1,8 +1,8 @@
 // Reads the options for TLS and authentication, and checks how they depend on each other.
 
 import { BlockList, isIP } from 'node:net';
-import { initialClusterId } from '../../../lib/kernel/cluster/cluster-lineage.ts';
-import type { HostPort } from '../../../lib/kernel/quantity.ts';
+import { initialClusterId } from '../../lib/kernel/cluster/cluster-lineage.ts';
+import type { HostPort } from '../../lib/kernel/quantity.ts';
 import { type OptionSource, reject } from './config-source.ts';
 
 export interface SecurityConfig {

@@ -9,8 +9,8 @@ import {
   type Locator,
   type Page,
 } from 'playwright-core';
-import { must } from '../../../src/lib/kernel/assert.ts';
-import { findProgram } from '../../harness/programs.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { findProgram } from '../harness/programs.ts';
 
 const CHROMIUM = findProgram('chromium');
 const FLAGS = [

@@ -2,7 +2,7 @@
 // `0.0.0.0` is equivalent. The operator gives pods `[::]` without knowing where they will run.
 
 import { createServer } from 'node:net';
-import type { HostPort } from '../../../lib/kernel/quantity.ts';
+import type { HostPort } from '../../lib/kernel/quantity.ts';
 
 /** Replaces `[::]` with `0.0.0.0` if IPv6 is unavailable. Returns other addresses unchanged. */
 export async function anyAddressOf(

@@ -1,8 +1,8 @@
 // Reads `--etcd-listen`.
 
-import { isKeyspaceName } from '../../../lib/api/keyspace/keyspace-name.ts';
-import { readHostPort } from '../../../lib/kernel/cluster/node-names.ts';
-import type { HostPort } from '../../../lib/kernel/quantity.ts';
+import { isKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import { readHostPort } from '../../lib/kernel/cluster/node-names.ts';
+import type { HostPort } from '../../lib/kernel/quantity.ts';
 import { type OptionSource, reject } from './config-source.ts';
 
 export interface EtcdListener extends HostPort {

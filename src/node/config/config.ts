@@ -2,10 +2,10 @@
 // names the invalid value and the remedy. Flags override MATRIXKV_<NAME> variables, which override
 // defaults.
 
-import type { DiskThresholds } from '../../../lib/kernel/cluster/disk-level.ts';
-import { NODE_NAME, readHostPort } from '../../../lib/kernel/cluster/node-names.ts';
-import type { HostPort } from '../../../lib/kernel/quantity.ts';
-import { formatHostPort } from '../../../lib/kernel/quantity.ts';
+import type { DiskThresholds } from '../../lib/kernel/cluster/disk-level.ts';
+import { NODE_NAME, readHostPort } from '../../lib/kernel/cluster/node-names.ts';
+import type { HostPort } from '../../lib/kernel/quantity.ts';
+import { formatHostPort } from '../../lib/kernel/quantity.ts';
 import type { OptionName } from './config-options.ts';
 import { type Environment, type OptionSource, readSource, reject } from './config-source.ts';
 import { type EtcdListener, readEtcdListen } from './etcd-listen.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { Browser, Locator, Page, Request, Route } from 'playwright-core';
-import { type Client, connect } from '../../../src/client/connect.ts';
-import { PlainNodes } from '../../harness/plain-nodes.ts';
-import { until } from '../../harness/until.ts';
+import { type Client, connect } from '../../src/client/connect.ts';
+import { PlainNodes } from '../harness/plain-nodes.ts';
+import { until } from '../harness/until.ts';
 import {
   card,
   click,

@@ -6,8 +6,8 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, request } from 'node:http';
 import { after, afterEach, before, describe, type TestContext, test } from 'node:test';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { type Client, connect } from '../../../src/client/connect.ts';
-import { LocalCluster } from '../../harness/local-cluster.ts';
+import { type Client, connect } from '../../src/client/connect.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import {
   assertAccessible,
   card,

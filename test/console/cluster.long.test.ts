@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
-import { layoutMap } from '../../../src/console/model/map-layout.ts';
-import type { Shard, Store } from '../../../src/lib/api/admin/cluster.ts';
-import { must } from '../../../src/lib/kernel/assert.ts';
-import { call } from '../../harness/http-calls.ts';
-import { LocalCluster } from '../../harness/local-cluster.ts';
-import { until } from '../../harness/until.ts';
+import { layoutMap } from '../../src/console/model/map-layout.ts';
+import type { Shard, Store } from '../../src/lib/api/admin/cluster.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
+import { call } from '../harness/http-calls.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import {
   assertAccessible,
   card,

@@ -13,10 +13,10 @@ import {
   DAY_MS,
   TestAuthority,
   writeTlsDirectory,
-} from '../../../src/lib/tls/testing/test-authority.ts';
-import { PlainNodes } from '../../harness/plain-nodes.ts';
-import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
-import { until } from '../../harness/until.ts';
+} from '../../src/lib/tls/testing/test-authority.ts';
+import { PlainNodes } from '../harness/plain-nodes.ts';
+import { makeDirectory, removeDirectory } from '../harness/temporary-directory.ts';
+import { until } from '../harness/until.ts';
 import {
   assertAccessible,
   card,

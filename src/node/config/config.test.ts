@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NODE_EXIT_CODES } from '../../../lib/kernel/cluster/node-exit-codes.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import { type Config, parseConfig } from './config.ts';
 import { helpText, OPTIONS } from './config-options.ts';
 

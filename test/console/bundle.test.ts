@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
+import { makeDirectory, removeDirectory } from '../harness/temporary-directory.ts';
 import { buildConsole } from './bundle.ts';
 
 const GZIPPED_BYTES_MAX = 150_000;
@@ -28,7 +28,7 @@ describe('The bundle of the console', () => {
   test('contains the licences of its libraries', async () => {
     const script = await readFile(join(directory, 'console.js'), 'utf8');
     for (const library of ['preact', 'uplot']) {
-      const file = new URL(`../../../node_modules/${library}/LICENSE`, import.meta.url);
+      const file = new URL(`../../node_modules/${library}/LICENSE`, import.meta.url);
       assert.ok(script.includes((await readFile(file, 'utf8')).trim()), library);
     }
   });

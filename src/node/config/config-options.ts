@@ -1,7 +1,7 @@
 // The table of all node options. config.ts reads and validates them. The `--help` text below and
 // docs/reference/node-options.md (`npm run gen`) are generated from it.
 
-import { NODE_EXIT_CODES } from '../../../lib/kernel/cluster/node-exit-codes.ts';
+import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 
 export interface Option {
   readonly help: string;

@@ -1,12 +1,12 @@
 // Measures the console against a real cluster of three nodes with thousands of shards.
-// Usage: node test/clients/console/measure.ts [SHARDS] [SCREENSHOT]
+// Usage: node test/console/measure.ts [SHARDS] [SCREENSHOT]
 
 import { loadavg } from 'node:os';
 import type { Browser, Page } from 'playwright-core';
-import { connect } from '../../../src/client/connect.ts';
-import { call } from '../../harness/http-calls.ts';
-import { PlainNodes } from '../../harness/plain-nodes.ts';
-import { until } from '../../harness/until.ts';
+import { connect } from '../../src/client/connect.ts';
+import { call } from '../harness/http-calls.ts';
+import { PlainNodes } from '../harness/plain-nodes.ts';
+import { until } from '../harness/until.ts';
 import { card, follow, launchBrowser, openTab, untilText } from './browser.ts';
 import { buildConsole } from './bundle.ts';
 
