@@ -33,7 +33,7 @@ export interface Catch {
 
 const HUNTER = join(import.meta.dirname, 'hunter.ts');
 
-/** The recorded seed, and then a search, in case the code has changed the course of that seed. */
+/** The recorded seed, and then a search, in case that seed now leads to other events. */
 export function seedsToTry(mutant: Mutant): readonly number[] {
   const recorded = readSeeds().get(mutant.name);
   return [...new Set([recorded ?? 1, ...seedsFrom(1, mutant)])];
