@@ -38,7 +38,9 @@ for (const text of wanted) {
 const steps = PLANS[plan].filter(
   ({ name }) => wanted.length === 0 || wanted.some((text) => name.includes(text)),
 );
-if (list) for (const { name, command } of steps) console.log(name === command ? name : `${name}\n    ${command}`);
+if (list)
+  for (const { name, command } of steps)
+    console.log(name === command ? name : `${name}\n    ${command}`);
 else process.exitCode = await run();
 
 async function run(): Promise<number> {

@@ -31,7 +31,10 @@ test('the steps after a failure run, and every result is saved', async () => {
 
 test('a step that has passed keeps its result and skips, and one that failed runs again', async () => {
   const passed = { name: 'a', outcome: 'passed', seconds: 5, skips: ['No helm'] } as const;
-  const earlier = new Map<string, StepResult>([['a', passed], ['b', { name: 'b', outcome: 'failed' }]]);
+  const earlier = new Map<string, StepResult>([
+    ['a', passed],
+    ['b', { name: 'b', outcome: 'failed' }],
+  ]);
   const steps = ['a', 'b'].map((name) => ({ name, command: 'false' }));
   const { results } = await run(steps, { earlier });
   assert.deepEqual(results[0], { ...passed, outcome: 'passed earlier' });

@@ -43,7 +43,9 @@ export async function runStep(step: Step, { write, signal }: StepContext): Promi
   const heading = `\n=== ${name}\n`;
   if (!isBackground) write(heading);
   // The step waits for its input to end, so that its children inherit the lowered priority.
-  const child = spawn('bash', ['--norc', '-euo', 'pipefail', '-c', `cat; ${command}`], { detached: true });
+  const child = spawn('bash', ['--norc', '-euo', 'pipefail', '-c', `cat; ${command}`], {
+    detached: true,
+  });
   const pid = must(child.pid, 'Bash has started');
   if (isBackground) await lowerPriority(pid);
   child.stdin.end();

@@ -4,12 +4,7 @@
 import { parseArgs } from 'node:util';
 import { readHostPort } from '../../lib/kernel/cluster/node-names.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import {
-  formatSize,
-  type HostPort,
-  parseDuration,
-  parseSize,
-} from '../../lib/kernel/quantity.ts';
+import { formatSize, type HostPort, parseDuration, parseSize } from '../../lib/kernel/quantity.ts';
 import { OPTIONS, type Option, type OptionName } from './config-options.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { DiskSpace } from '../../lib/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Random } from '../../lib/kernel/random.ts';
+import type { Config } from '../config/config.ts';
 import type { Engine } from '../core/storage/engine.ts';
 import {
   isRecentlyUpgraded,
@@ -15,7 +16,6 @@ import { BallastFile } from '../integrity/disk/ballast-file.ts';
 import { diskSpaceOf, shareOf } from '../integrity/disk/disk-space.ts';
 import { freeSpaceToOpen } from '../integrity/disk/disk-watch.ts';
 import { describeEphemeralStorage } from '../integrity/disk/persistent-volume.ts';
-import type { Config } from '../config/config.ts';
 
 export interface DataDirectory {
   readonly engine: Engine;

@@ -2,10 +2,10 @@
 
 import type { Verifiers } from '../../lib/auth/caller.ts';
 import { CredentialStore } from '../../lib/tls/credential-store.ts';
+import type { SecurityConfig } from '../config/security-config.ts';
 import { ServiceAccountKeys } from '../server/auth/service-account-keys.ts';
 import { ServiceAccounts } from '../server/auth/service-accounts.ts';
 import { NodeTls, type NodeTlsOptions } from '../server/tls/node-tls.ts';
-import type { SecurityConfig } from '../config/security-config.ts';
 
 export type SecurityPorts = Pick<NodeTlsOptions, 'clock' | 'observer' | 'onPlaintextCredentials'>;
 

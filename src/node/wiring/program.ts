@@ -12,6 +12,8 @@ import {
   ANONYMOUS_LIMITS,
   AnonymousConnections,
 } from '../../lib/wire/tcp/anonymous-connections.ts';
+import { anyAddressOf } from '../config/any-address.ts';
+import type { Config } from '../config/config.ts';
 import { paceRestoreCollection } from '../core/storage/buffer-garbage.ts';
 import { storeLimitsFor } from '../core/store/space/limits.ts';
 import { NodeTransport } from '../core/transport/node-transport.ts';
@@ -25,8 +27,6 @@ import { OpenConnections } from '../server/http/open-connections.ts';
 import { budgetMemoryBytes, type ServerLimits, serverLimits } from '../server/limits.ts';
 import type { MetricsText } from '../server/routes/health-routes.ts';
 import type { NodeTls } from '../server/tls/node-tls.ts';
-import { anyAddressOf } from '../config/any-address.ts';
-import type { Config } from '../config/config.ts';
 import { checkVolume, openDataDirectory } from './data-directory.ts';
 import { build, type Node } from './node.ts';
 import type { NodeConfig } from './node-config.ts';

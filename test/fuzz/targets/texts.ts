@@ -16,6 +16,7 @@ import {
   parseSize,
 } from '../../../src/lib/kernel/quantity.ts';
 import { HistoryReader, headerLine, operationLine } from '../../../src/lib/verify/history-file.ts';
+import { parseConfig } from '../../../src/node/config/config.ts';
 import { parseBatch } from '../../../src/node/server/routes/input/batch-json.ts';
 import { parseJsonObject, stringField } from '../../../src/node/server/routes/input/json-body.ts';
 import * as policyJson from '../../../src/node/server/routes/input/policy-json.ts';
@@ -26,7 +27,6 @@ import {
 } from '../../../src/node/server/routes/input/preconditions.ts';
 import { decodePercent, parseInteger, Query } from '../../../src/node/server/routes/input/query.ts';
 import { decodeScanToken, encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
-import { parseConfig } from '../../../src/node/config/config.ts';
 import { parseClaimName } from '../../../src/operator/cluster/names.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';
 import { KubeError } from '../../../src/operator/kube/kube-client.ts';
