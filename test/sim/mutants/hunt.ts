@@ -32,6 +32,8 @@ export interface Catch {
 }
 
 const HUNTER = join(import.meta.dirname, 'hunter.ts');
+/** Most hunts end before V8's last compiler pays off. These flags save a fifth of the CPU time. */
+const HUNTER_FLAGS = ['--max-opt=2', '--min-semi-space-size=64', '--single-threaded-gc'];
 
 /** The recorded seed, and then a search, in case that seed now leads to other events. */
 export function seedsToTry(mutant: Mutant): readonly number[] {
@@ -70,7 +72,7 @@ export async function huntAll(
 /** Rejects when the bug cannot be planted. */
 export async function hunt(mutant: Mutant, { seeds, signal }: HuntOptions): Promise<Catch> {
   const begun = performance.now();
-  const hunter = fork(HUNTER, [mutant.name], { execArgv: [] });
+  const hunter = fork(HUNTER, [mutant.name], { execArgv: HUNTER_FLAGS });
   const stop = (): void => {
     hunter.kill('SIGKILL');
   };

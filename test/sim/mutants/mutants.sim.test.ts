@@ -1,5 +1,5 @@
-// The simulator must be able to fail: each planted bug fails its check, and the same seed passes
-// without the bug.
+// The simulator must be able to fail: each planted bug fails its check. control.sim.test.ts runs
+// the recorded seeds without the bugs.
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -9,10 +9,11 @@ import { readSeeds } from './seeds.ts';
 import { runTargetedScenario } from './targeted-scenarios.ts';
 
 const seeds = readSeeds();
+let control: Promise<unknown> = Promise.resolve();
 
 describe('the simulator detects that', { concurrency: 2 }, () => {
   for (const mutant of MUTANTS) {
-    const { name, text, check } = mutant;
+    const { name, text, check, scenario } = mutant;
     test(`${text} (${name})`, async (context) => {
       const { signal } = context;
       const { runs, detection, other } = await hunt(mutant, { seeds: seedsToTry(mutant), signal });
@@ -22,17 +23,9 @@ describe('the simulator detects that', { concurrency: 2 }, () => {
       );
       if (detection.seed === seeds.get(name)) return;
       context.diagnostic(`Found by a search: run npm run sim -- --mutants ${name} --record`);
-      seeds.set(name, detection.seed);
-    });
-  }
-});
-
-describe('without a bug, the same seeds pass in', () => {
-  for (const [scenario, mutants] of Map.groupBy(MUTANTS, ({ scenario }) => scenario)) {
-    test(scenario ?? 'random runs', async () => {
-      for (const seed of new Set(mutants.flatMap(({ name }) => seeds.get(name) ?? []))) {
-        await runTargetedScenario(scenario, seed);
-      }
+      // Two simulations must not run in one process at once.
+      control = control.catch(() => {}).then(() => runTargetedScenario(scenario, detection.seed));
+      await control;
     });
   }
 });
