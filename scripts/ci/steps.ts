@@ -56,10 +56,6 @@ const RELEASE: readonly Step[] = [
     command: `for name in ${WORKLOADS}; do npm run sim -- --$name --seeds 10 ${FRESH}; done`,
   },
   {
-    name: 'kill -9 in 50 rounds',
-    command: `KILL_ROUNDS=50 ${NODE_TEST} test/node/process/kill-rounds.long.test.ts`,
-  },
-  {
     name: 'chaos, checked with Porcupine',
     command: [
       `history=$(mktemp) && trap 'rm "$history"' EXIT`,

@@ -36,7 +36,7 @@ export type ScenarioName = keyof typeof SCENARIOS;
 export const SCENARIO_NAMES = Object.keys(SCENARIOS) as readonly ScenarioName[];
 
 /** What the gate runs. `npm run test:release` runs the others. */
-export const CORE: readonly ScenarioName[] = ['from-release', 'monitoring', 'failover', 'keyspace'];
+export const CORE: readonly ScenarioName[] = ['from-release', 'monitoring', 'keyspace'];
 
 export function fileOf(name: ScenarioName): string {
   return fileURLToPath(new URL(`scenarios/${name}.test.ts`, import.meta.url));

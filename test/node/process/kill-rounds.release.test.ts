@@ -12,7 +12,7 @@ import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { pause, until } from '../../harness/until.ts';
 import { RecordedClients } from './recorded-clients.ts';
 
-const ROUNDS = Number(process.env['KILL_ROUNDS'] ?? 6);
+const ROUNDS = Number(process.env['KILL_ROUNDS'] ?? 50);
 const NODES = 4;
 const PATIENCE_MS = 30_000;
 /** Successes that show that the cluster serves again before the next round. */
