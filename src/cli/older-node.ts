@@ -22,6 +22,9 @@ Map.groupBy ??= <K, T>(items: Iterable<T>, keyOf: (item: T, index: number) => K)
   return groups;
 };
 
+// This overestimates, so a node counts as saturated a little early.
+process.threadCpuUsage ??= process.cpuUsage;
+
 // The AWS SDK warns about its own future releases, which users of `mkv` do not choose.
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
 

@@ -19,13 +19,13 @@ import { LoadHistory } from './operators/load-history.ts';
 import { loadShares } from './operators/load-ledger.ts';
 import { Operators } from './operators/operators.ts';
 import { addedTo } from './operators/plan.ts';
-import { splitParts } from './policies/balance-load.ts';
 import type { CircuitBreakerState } from './policies/circuit-breaker.ts';
 import { CLOSED, isCircuitOpen, watchForMassFailure } from './policies/circuit-breaker.ts';
 import { schedule } from './policies/scheduler.ts';
+import { adviseSplits, BALANCED } from './policies/split-advice.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
-import type { ShardReport, ShardStep, StoreHeartbeatRequest } from './protocol.ts';
+import type { ShardReport, ShardStep, SplitAdvice, StoreHeartbeatRequest } from './protocol.ts';
 import { describeTooFew, storesLeft } from './state/command-checks.ts';
 import { isInitial } from './state/initial-shards.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
@@ -70,7 +70,7 @@ export class Leadership {
   #isShortOfIds = false;
   #round = 0;
   readonly #loadHistory: LoadHistory;
-  #splitParts: ReadonlyMap<StoreId, number> = new Map();
+  #splitAdvice: ReadonlyMap<StoreId, SplitAdvice> = new Map();
   #breaker: CircuitBreakerState = CLOSED;
   readonly #gauges: LeaderGauges;
 
@@ -234,8 +234,8 @@ export class Leadership {
     return this.#operators.stepsFor(storeId);
   }
 
-  splitPartsFor(storeId: StoreId): number {
-    return this.#splitParts.get(storeId) ?? 0;
+  splitAdviceFor(storeId: StoreId): SplitAdvice {
+    return this.#splitAdvice.get(storeId) ?? BALANCED;
   }
 
   /**
@@ -318,7 +318,7 @@ export class Leadership {
     }
     this.#operators.advance(cluster);
     const ledger = new Ledger(cluster, { ...running, operators: this.#operators.all() });
-    this.#splitParts = splitParts({ cluster, ledger });
+    this.#splitAdvice = adviseSplits(cluster, ledger.loads);
   }
 
   /**

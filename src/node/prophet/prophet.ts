@@ -163,7 +163,7 @@ export class Prophet {
       stores: stores.map((one) => ({ incarnation: one.incarnation, ...descriptorOf(one) })),
       fullStoreIds: leadership.heartbeats.fullStoreIds(),
       isDraining: store.state === 'draining',
-      splitParts: leadership.splitPartsFor(storeId),
+      ...leadership.splitAdviceFor(storeId),
     };
   }
 

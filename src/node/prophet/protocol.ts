@@ -69,6 +69,17 @@ export interface LoadReport extends ShardLoad {
   readonly shardId: ShardId;
   /** The shard causes most of the load of a busy store, and no split would divide it. */
   readonly isUnsplittable: boolean;
+  /** Why the shard does not split although it is hot: a `SplitObstacle`, or ''. */
+  readonly splitObstacle: string;
+  /** Empty unless the shard is hot, and one key gets a large share of its requests. */
+  readonly hotKey: Uint8Array;
+}
+
+export interface SplitAdvice {
+  /** Unless 0, the store should split its busiest shard into this many parts. */
+  readonly splitParts: number;
+  /** Why it should not: a `SplitObstacle`, or ''. */
+  readonly splitObstacle: string;
 }
 
 /** A replica that is permanently quarantined because of a corrupt record (lesson 23). */
@@ -102,6 +113,8 @@ export interface StoreHeartbeatRequest {
   readonly storesRevision?: number;
   /** The busiest shards that this store leads. */
   readonly loads?: readonly LoadReport[];
+  /** The node and its host have the CPU time to take over a part of a hot shard. */
+  readonly hasIdleCpu?: boolean;
 }
 
 export type Step =
@@ -117,7 +130,7 @@ export interface ShardStep {
   readonly step: Step;
 }
 
-export interface StoreHeartbeatResponse {
+export interface StoreHeartbeatResponse extends Partial<SplitAdvice> {
   readonly prophetTerm: Term;
   readonly steps: readonly ShardStep[];
   readonly initialShards: readonly ShardMeta[];
@@ -129,8 +142,6 @@ export interface StoreHeartbeatResponse {
   readonly fullStoreIds: readonly StoreId[];
   /** True if the requesting store is draining. */
   readonly isDraining: boolean;
-  /** Unless 0, the store should split its busiest shard into this many parts. */
-  readonly splitParts?: number;
 }
 
 /** The decision of an offline recovery after a loss of quorum (ADR 0017). */

@@ -10,8 +10,8 @@ import {
   type StaleReplicasOptions,
 } from '../integrity/stale-replicas/stale-replicas.ts';
 import type { ProphetService } from '../prophet/client/prophet-calls.ts';
-import { ProphetLink } from '../prophet/client/prophet-link.ts';
-import type { LoadReport } from '../prophet/protocol.ts';
+import { ProphetLink, type StoreStats } from '../prophet/client/prophet-link.ts';
+import type { SplitAdvice } from '../prophet/protocol.ts';
 import type { NodeConfig } from './node-config.ts';
 import type { NodePorts } from './node-ports.ts';
 import type { NodeStore } from './node-store.ts';
@@ -24,8 +24,8 @@ export interface DataRoleOptions extends Omit<StaleReplicasOptions, 'prophet'> {
   readonly identity: OwnIdentity;
   readonly storage: NodeStore;
   readonly supportedVersion: number;
-  readonly loads: () => readonly LoadReport[];
-  readonly onSplitParts: (splitParts: number) => void;
+  readonly load: () => Pick<StoreStats, 'loads' | 'hasIdleCpu'>;
+  readonly onSplitAdvice: (advice: SplitAdvice) => void;
   readonly onDraining: (isDraining: boolean) => void;
   /** Prophet has rejected the store permanently. */
   readonly onEnded: (error: unknown) => void;
@@ -58,12 +58,18 @@ export class DataRole {
         labels: config.labels,
         isProphetMember: config.roles.isProphet,
       },
-      measure: async () => ({ ...(await storage.measure()), loads: options.loads() }),
-      onStoreUpdates: ({ stores, fullStoreIds, isDraining, splitParts = 0 }) => {
+      measure: async () => ({ ...(await storage.measure()), ...options.load() }),
+      onStoreUpdates: ({
+        stores,
+        fullStoreIds,
+        isDraining,
+        splitParts = 0,
+        splitObstacle = '',
+      }) => {
         ports.transport.learn(stores);
         storage.store.learnFullStores(fullStoreIds);
         options.onDraining(isDraining);
-        options.onSplitParts(splitParts);
+        options.onSplitAdvice({ splitParts, splitObstacle });
       },
       onFatal: options.onEnded,
     });

@@ -183,8 +183,8 @@ export class Node {
       identity,
       storage,
       supportedVersion: supportedBy(config),
-      loads: () => load.reports(),
-      onSplitParts: (splitParts) => load.requestSplit(splitParts),
+      load: () => load.report(),
+      onSplitAdvice: (advice) => load.takeAdvice(advice),
       onDraining: (isDraining) => this.#health.draining(isDraining),
       onEnded: (error) => this.#storeEnded(error),
     });
@@ -212,7 +212,7 @@ export class Node {
       (await prophet.cluster({}, deadline)).clusterVersion;
     const load: StoreLoad = new StoreLoad({
       ...cluster,
-      busyMs: ports.busyMs ?? ((): number => 0),
+      cpuTimes: ports.cpuTimes,
       splitLoad: config.splitLoad ?? 0,
       windowMs: config.loadWindowMs,
       split: (shardId, keys) => kv.leader.splitHot(shardId, keys),

@@ -1,7 +1,6 @@
 // The node program: opens the real storage and network, builds the node, and serves until a
 // shutdown is requested. main.ts provides the process around it.
 
-import { performance } from 'node:perf_hooks';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import type { Metrics } from '../../lib/kernel/observer.ts';
@@ -21,6 +20,7 @@ import { TcpWire } from '../core/transport/tcp-wire.ts';
 import { addEtcdServices } from '../features/etcd/server/grpc-services.ts';
 import { gatewayRoutes } from '../features/etcd/server/json-gateway.ts';
 import { CallOpener } from '../features/etcd/server/open-call.ts';
+import { readCpuTimes } from '../features/load/read-cpu-times.ts';
 import { addKvService, type KvServiceHandle } from '../server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from '../server/http/http-server.ts';
 import { OpenConnections } from '../server/http/open-connections.ts';
@@ -117,7 +117,7 @@ export async function runNode(
     {
       ...ports,
       onRestoredBytes,
-      busyMs: () => performance.eventLoopUtilization().active,
+      cpuTimes: readCpuTimes,
       verifiers,
       auditLog: observed.auditLog,
       tlsHealth: tls && (() => tls.health()),

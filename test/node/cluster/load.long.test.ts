@@ -4,27 +4,41 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
-import { startFeatures } from './feature-cluster.ts';
+import { startFeatures, textOf } from './feature-cluster.ts';
 
 const WINDOW_MS = 1000;
 const STEP_MS = 50;
 /** 1,000 requests per second. */
 const REQUESTS_PER_STEP = 50;
 
-async function start(busyShare = 1) {
+/** Shares of the time. All requests first go to n1, and the other nodes use no CPU time. */
+async function start({ running = 1, hostIdle = 1, active = 1 } = {}) {
   const config = { splitLoad: 100, loadWindowMs: WINDOW_MS };
-  const features = await startFeatures(config, { busyShare });
+  const cpuOf = (name: string, nowMs: number) => ({
+    hostIdleMs: hostIdle * nowMs,
+    ...(name === 'n1' && { activeMs: active * nowMs, threadMs: running * nowMs }),
+  });
+  const features = await startFeatures(config, { cpuOf });
   const { cluster, begin, call } = features;
   const shards = () =>
     call((_, context) => cluster.member('n1').node.admin.shards({ isLocal: false }, context), 'n1');
   let sent = 0;
-  /** Reads the keys that `keyOf` gives for each request's number. No request may fail. */
-  const read = async (windows: number, keyOf: (request: number) => number) => {
+  /** Requests the keys that `keyOf` gives for each request's number. No request may fail. */
+  const read = async (
+    windows: number,
+    keyOf: (request: number) => number,
+    { isPut = false, isMoved = true } = {},
+  ) => {
+    if (isMoved) await features.lead('n1', 'c');
     const calls: Promise<unknown>[] = [];
     for (let at = 0; at < windows * WINDOW_MS; at += STEP_MS) {
       for (const end = sent + REQUESTS_PER_STEP; sent < end; sent += 1) {
         const key = utf8(`c${`${keyOf(sent)}`.padStart(6, '0')}`);
-        calls.push(begin((kv, context) => kv.get(key, context)));
+        calls.push(
+          begin<unknown>((kv, context) =>
+            isPut ? kv.put({ key, value: key }, context) : kv.get(key, context),
+          ),
+        );
       }
       await cluster.run(STEP_MS);
     }
@@ -46,16 +60,29 @@ test('a hot shard splits, its parts spread over the stores, and then nothing mov
   assert.ok(Math.max(...loads) < 400, `${loads}`);
   // Three busy stores need three parts.
   assert.equal(settled.filter(({ load }) => load !== undefined).length, 3);
-  await read(6, uniform);
+  await read(6, uniform, { isMoved: false });
   const placementOf = ({ id, leaderStoreId }: (typeof settled)[number]) => [id, leaderStoreId];
   assert.deepEqual((await shards()).map(placementOf), settled.map(placementOf));
 });
 
 test('a shard does not split on a node that is mostly idle', async () => {
-  const { shards, read, uniform } = await start(0.4);
+  const { shards, read, uniform } = await start({ running: 0.4, active: 0.4 });
   await read(8, uniform);
   assert.equal((await shards()).length, 3);
 });
+
+for (const [obstacle, when, cpu, isPut] of [
+  ['not-saturated', 'its node mostly waits for a core', { running: 0.4 }, false],
+  ['no-idle-cpu', 'the hosts of the other nodes are busy', { hostIdle: 0.3 }, false],
+  ['replicated-writes', 'every node applies its writes', {}, true],
+] as const) {
+  test(`a hot shard does not split while ${when}, and says so`, async () => {
+    const { shards, read, uniform } = await start(cpu);
+    await read(8, uniform, { isPut });
+    const found = (await shards()).map(({ load }) => [load?.splitObstacle, load?.isUnsplittable]);
+    assert.deepEqual(found.slice(2), [[obstacle, false]]);
+  });
+}
 
 test('short bursts cause no split', async () => {
   const { cluster, shards, read, uniform } = await start();
@@ -66,15 +93,17 @@ test('short bursts cause no split', async () => {
   assert.equal((await shards()).length, 3);
 });
 
-for (const [name, keyOf] of Object.entries({
-  'one hot key': () => 7,
-  'ascending keys': (request: number) => request,
-})) {
+for (const [name, keyOf, findings] of [
+  ['one hot key', () => 7, ['hot-key', 'c000007']],
+  ['ascending keys', (request: number) => request, ['moving-keys', '']],
+] as const) {
   test(`a shard with ${name} does not split, and is reported until the load stops`, async () => {
     const { cluster, shards, read } = await start();
     await read(8, keyOf);
     const flags = async () => (await shards()).map(({ load }) => load?.isUnsplittable === true);
     assert.deepEqual(await flags(), [false, false, true]);
+    const { load } = (await shards())[2] ?? {};
+    assert.deepEqual(load && [load.splitObstacle, textOf(load.hotKey)], findings);
     await cluster.run(15_000);
     assert.deepEqual(await flags(), [false, false, false]);
   });

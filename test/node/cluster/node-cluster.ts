@@ -15,6 +15,7 @@ import { MemoryEngine, MemoryState } from '../../../src/node/core/storage/testin
 import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
 import { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
 import type { Wire } from '../../../src/node/core/transport/wire-port.ts';
+import type { CpuTimes } from '../../../src/node/features/load/cpu-state.ts';
 import type { Ballast } from '../../../src/node/integrity/disk/disk-watch.ts';
 import type { ClusterView } from '../../../src/node/server/admin/admin-service.ts';
 import { build, type Node } from '../../../src/node/wiring/node.ts';
@@ -41,9 +42,11 @@ export interface TestMember {
   ballastPercent: number;
 }
 
+const NO_CPU: CpuTimes = { activeMs: 0, threadMs: 0, processMs: 0, hostIdleMs: 0, cores: 1 };
+
 export interface NodeClusterOptions {
-  /** The share of the time for which each node's event loop is busy. Defaults to 0. */
-  readonly busyShare?: number;
+  /** A node's CPU times after this many milliseconds. They default to 0, on one core. */
+  readonly cpuOf?: (name: string, nowMs: number) => Partial<CpuTimes>;
   /** The size of the ballast, as a percentage of each disk. */
   readonly ballastPercent?: number;
   readonly storeDownAfterMs?: number;
@@ -290,7 +293,7 @@ export class NodeCluster {
           };
         },
         ballast: ballastOn(space),
-        busyMs: () => clock.now() * (this.#options.busyShare ?? 0),
+        cpuTimes: () => ({ ...NO_CPU, ...this.#options.cpuOf?.(name, clock.now()) }),
         onFatal: (error) => this.failures.push(error),
       },
       {

@@ -19,6 +19,7 @@ import type { Deployment } from './deployment.ts';
 import { lossyTransport } from './lossy-transport.ts';
 import type { MakeNode, NodePorts, SimulatedNode } from './machine.ts';
 import { recordingObserver } from './recording-observer.ts';
+import { simulatedCpu } from './simulated-cpu.ts';
 import type { BackupServices, EnterEtcd } from './targets.ts';
 import { PROPHETS } from './topologies.ts';
 import { watchedTransport } from './watched-transport.ts';
@@ -30,7 +31,7 @@ export interface ClusterSettings {
   readonly mergeAfterMs: number;
   /** Shards with keys merge too. Unless `loadWindowMs` is set, they do so under any load. */
   readonly mergesKeys?: boolean | undefined;
-  /** Every node is busy, and splits its hot shards after three such windows. */
+  /** A node splits its hot shards after three such windows in which it is saturated. */
   readonly loadWindowMs?: number | undefined;
   /** A follower that lags further behind needs a snapshot. */
   readonly logEntriesMax: number;
@@ -188,7 +189,7 @@ class RealNode implements SimulatedNode {
           this.#ports,
         ),
         diskSpace: async () => diskSpace(),
-        busyMs: () => clock.now(),
+        cpuTimes: simulatedCpu(clock, name),
         onFatal: (error) => this.#end(error),
       },
       config,

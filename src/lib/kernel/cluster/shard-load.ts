@@ -8,6 +8,24 @@ export interface ShardLoad {
 
 export const NO_LOAD: ShardLoad = { reads: 0, writes: 0 };
 
+/** Why a hot shard does not split. */
+export const SPLIT_OBSTACLES = {
+  'hot-key': 'one key gets too many of its requests',
+  'moving-keys': 'the requests keep moving to other keys, such as ascending ones',
+  'wide-batches': 'its batches would become transactions',
+  keyspace: 'a keyspace is always one shard',
+  'not-saturated': 'its node uses less than 80 % of a core or of its CPU limit',
+  balanced: 'its node has little more load than the others',
+  'replicated-writes': 'every node would still apply all of its writes',
+  'no-idle-cpu': 'no node that could take a part has idle CPU time',
+} as const;
+export type SplitObstacle = keyof typeof SPLIT_OBSTACLES;
+
+/** Returns an obstacle of a newer release unchanged. */
+export function describeObstacle(obstacle: string): string {
+  return Object.entries(SPLIT_OBSTACLES).find(([name]) => name === obstacle)?.[1] ?? obstacle;
+}
+
 /** The time over which a store measures the load. */
 export const LOAD_WINDOW_MS = 5000;
 

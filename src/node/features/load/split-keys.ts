@@ -1,7 +1,9 @@
 // Chooses the keys that divide a hot shard's requests evenly. One window of samples proposes them
 // and the next one checks them, so neither a single hot key nor ascending keys cause a split.
 
-import { compareBytes } from '../../../lib/kernel/bytes.ts';
+import { compareBytes, equalBytes } from '../../../lib/kernel/bytes.ts';
+import type { SplitObstacle } from '../../../lib/kernel/cluster/shard-load.ts';
+import { isReserved } from '../../../lib/kernel/native-range.ts';
 
 /** The lowest and the highest key of one request. */
 export interface KeySpan {
@@ -17,6 +19,7 @@ export interface Samples {
 /** A batch that a split divides becomes a transaction, which costs as much as seven puts. */
 const DIVIDED_SHARE_MAX = 0.1;
 const SAMPLES_MIN = 16;
+const HOT_KEY_SHARE = 0.25;
 
 /** Copies the keys, which may be views of a large frame. */
 export function spanOf(key: Uint8Array, others: readonly Uint8Array[] = []): KeySpan {
@@ -50,4 +53,29 @@ export function chooseSplitKeys({ earlier, later }: Samples, parts: number): rea
     divided += across;
   }
   return keys;
+}
+
+/** The key that occurs most often, if it has a large share. For a batch, its lowest key counts. */
+export function findHotKey(samples: readonly KeySpan[]): Uint8Array | undefined {
+  if (samples.length < SAMPLES_MIN) return undefined;
+  const sorted = samples.map(({ first }) => first).sort(compareBytes);
+  let hot: Uint8Array | undefined;
+  let countMin = Math.ceil(HOT_KEY_SHARE * sorted.length);
+  for (const [at, key] of sorted.entries()) {
+    for (let last = sorted[at + countMin - 1]; last && equalBytes(last, key); ) {
+      hot = key;
+      countMin += 1;
+      last = sorted[at + countMin - 1];
+    }
+  }
+  return hot;
+}
+
+/** Why `chooseSplitKeys` has found no key. */
+export function explainNoKeys({ earlier, later }: Samples): SplitObstacle {
+  const points = later.map(({ first }) => ({ first, last: first }));
+  if (chooseSplitKeys({ earlier, later: points }, 2).length > 0) return 'wide-batches';
+  const hotKey = findHotKey(later);
+  if (hotKey === undefined) return 'moving-keys';
+  return isReserved(hotKey) ? 'keyspace' : 'hot-key';
 }

@@ -1,7 +1,7 @@
 // The load of the shards that this store leads (ADR 0061). It reports the load, and splits a shard
-// that keeps the store busier than others, so that Prophet can move a part of it elsewhere.
+// that saturates the store, so that Prophet can move a part of it elsewhere.
 
-import { rangeContains } from '../../../lib/kernel/bytes.ts';
+import { EMPTY, rangeContains } from '../../../lib/kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../lib/kernel/clock.ts';
 import {
   costOf,
@@ -10,22 +10,23 @@ import {
   NO_LOAD,
 } from '../../../lib/kernel/cluster/shard-load.ts';
 import type { ShardId } from '../../../lib/kernel/ids.ts';
+import { isReserved } from '../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { SPLIT_PARTS_MAX } from '../../core/shard/split.ts';
 import type { LocalStore } from '../../core/store/local-store.ts';
-import type { LoadReport } from '../../prophet/protocol.ts';
+import type { LoadReport, SplitAdvice } from '../../prophet/protocol.ts';
+import { type CpuState, type CpuTimes, cpuStateBetween } from './cpu-state.ts';
 import { LoadMeter, type Measured } from './load-meter.ts';
-import { chooseSplitKeys, type KeySpan } from './split-keys.ts';
+import { chooseSplitKeys, explainNoKeys, findHotKey, type KeySpan } from './split-keys.ts';
 
 export interface StoreLoadOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
   readonly localStore: () => Pick<LocalStore, 'shard'> | undefined;
-  /** The total time for which the event loop has not been idle. */
-  readonly busyMs: () => number;
+  readonly cpuTimes: () => CpuTimes;
   /** The requests per second from which a shard can be hot. With 0, none is. */
   readonly splitLoad: number;
   readonly windowMs?: number | undefined;
@@ -41,11 +42,15 @@ interface Led extends Measured {
 interface Hot extends Pick<Measured, 'generation'> {
   /** Undefined if that window was its first hot one, which has no samples. */
   readonly samples: readonly KeySpan[] | undefined;
-  readonly isUnsplittable: boolean;
+  readonly findings: Findings;
 }
 
-/** A store that is idle more than half of the time needs no relief. */
-const BUSY_SHARE = 0.5;
+type Findings = Pick<LoadReport, 'isUnsplittable' | 'splitObstacle' | 'hotKey'>;
+
+const NO_FINDINGS: Findings = { isUnsplittable: false, splitObstacle: '', hotKey: EMPTY };
+const NO_ADVICE: SplitAdvice = { splitParts: 0, splitObstacle: '' };
+/** The other stores have then also measured their idle time under this load. */
+const SATURATED_WINDOWS_MIN = 3;
 /** A shard with more of its store's load is too coarse to balance. */
 const HOT_SHARE = 1 / 4;
 /** An unsplittable shard limits its store only if it causes most of the load. */
@@ -57,8 +62,9 @@ export class StoreLoad {
   #rates = new Map<ShardId, number>();
   #reports: readonly LoadReport[] = [];
   #hot = new Map<ShardId, Hot>();
-  #splitParts = 0;
-  #last = { at: 0, busyMs: 0 };
+  #advice = NO_ADVICE;
+  #saturatedWindows = 0;
+  #hasIdleCpu = false;
   #timer: Timer | undefined;
 
   constructor(options: StoreLoadOptions) {
@@ -67,23 +73,26 @@ export class StoreLoad {
   }
 
   start(): void {
-    const { clock, busyMs, windowMs = LOAD_WINDOW_MS } = this.#options;
-    this.#last = { at: clock.now(), busyMs: busyMs() };
-    this.#timer ??= every(clock, windowMs, () => this.#endWindow());
+    const { clock, cpuTimes, windowMs = LOAD_WINDOW_MS } = this.#options;
+    let last = { at: clock.now(), times: cpuTimes() };
+    this.#timer ??= every(clock, windowMs, () => {
+      const before = last;
+      last = { at: clock.now(), times: cpuTimes() };
+      this.#endWindow(cpuStateBetween(before.times, last.times, last.at - before.at));
+    });
   }
 
   close(): void {
     this.#timer?.cancel();
   }
 
-  /** Takes Prophet's request to split the busiest shard. With 0 parts, no split would help. */
-  requestSplit(splitParts: number): void {
-    this.#splitParts = Math.min(splitParts, SPLIT_PARTS_MAX);
+  takeAdvice(advice: SplitAdvice): void {
+    this.#advice = advice;
   }
 
-  /** The busiest shards of the last window. */
-  reports(): readonly LoadReport[] {
-    return this.#reports;
+  /** For the heartbeat: the busiest shards of the last window, and whether more would fit. */
+  report(): { readonly loads: readonly LoadReport[]; readonly hasIdleCpu: boolean } {
+    return { loads: this.#reports, hasIdleCpu: this.#hasIdleCpu };
   }
 
   /** The requests per second of the last window, or 0 if this store did not lead the shard. */
@@ -91,12 +100,14 @@ export class StoreLoad {
     return this.#rates.get(shardId) ?? 0;
   }
 
-  #endWindow(): void {
+  #endWindow(cpu: CpuState): void {
     const { splitLoad } = this.#options;
+    this.#saturatedWindows = cpu.isSaturated ? this.#saturatedWindows + 1 : 0;
+    this.#hasIdleCpu = cpu.hasIdleCpu;
     const led = this.meter.endWindow().flatMap((measured) => this.#ifLed(measured));
     led.sort((a, b) => b.cost - a.cost);
     const total = led.reduce((sum, { cost }) => sum + cost, 0);
-    const isBusy = this.#takeBusyShare() >= BUSY_SHARE && splitLoad > 0;
+    const isBusy = (cpu.isBusy || cpu.isSaturated) && splitLoad > 0;
     const hot = led.filter(
       ({ reads, writes, cost }) =>
         isBusy && reads + writes >= splitLoad && cost > HOT_SHARE * total,
@@ -107,7 +118,7 @@ export class StoreLoad {
       shardId,
       reads: Math.round(reads),
       writes: Math.round(writes),
-      isUnsplittable: this.#hot.get(shardId)?.isUnsplittable === true,
+      ...(this.#hot.get(shardId)?.findings ?? NO_FINDINGS),
     }));
     this.#publish();
   }
@@ -118,27 +129,28 @@ export class StoreLoad {
     return [{ ...measured, meta: shard.meta, cost: costOf(measured, 'leader') }];
   }
 
-  #takeBusyShare(): number {
-    const before = this.#last;
-    this.#last = { at: this.#options.clock.now(), busyMs: this.#options.busyMs() };
-    return (this.#last.busyMs - before.busyMs) / (this.#last.at - before.at);
-  }
-
   /** Splits from the third hot window on, so that a burst does not. */
   #relieve(shard: Led, share: number): Hot {
     const { shardId, generation, meta } = shard;
     this.meter.sample(shard);
     const before = this.#hot.get(shardId);
-    const first: Hot = { generation, samples: undefined, isUnsplittable: false };
+    const first: Hot = { generation, samples: undefined, findings: NO_FINDINGS };
     if (before?.generation !== generation) return first;
     const samples = shard.samples.filter((span) => rangeContains(meta, span.first));
     if (before.samples === undefined) return { ...first, samples };
-    const parts = Math.max(2, this.#splitParts);
-    const keys = chooseSplitKeys({ earlier: before.samples, later: samples }, parts);
-    if (keys.length === 0) return { generation, samples, isUnsplittable: share > DOMINANT_SHARE };
-    if (this.#splitParts === 0) return { ...first, samples };
+    const kept = (splitObstacle: string, isUnsplittable = false): Hot => {
+      const key = findHotKey(samples) ?? EMPTY;
+      const hotKey = isReserved(key) ? EMPTY : key;
+      return { generation, samples, findings: { isUnsplittable, splitObstacle, hotKey } };
+    };
+    const { splitParts, splitObstacle } = this.#advice;
+    const windows = { earlier: before.samples, later: samples };
+    const keys = chooseSplitKeys(windows, Math.min(Math.max(2, splitParts), SPLIT_PARTS_MAX));
+    if (keys.length === 0) return kept(explainNoKeys(windows), share > DOMINANT_SHARE);
+    if (splitParts === 0) return kept(splitObstacle);
+    if (this.#saturatedWindows < SATURATED_WINDOWS_MIN) return kept('not-saturated');
     // One split may be enough.
-    this.#splitParts = 0;
+    this.#advice = NO_ADVICE;
     this.#options.split(shardId, keys);
     return first;
   }

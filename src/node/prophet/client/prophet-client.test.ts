@@ -106,7 +106,17 @@ const HEARTBEAT: protocol.StoreHeartbeatRequest = {
   reports: [REPORT],
   prophetTerm: 2,
   storesRevision: 8,
-  loads: [{ shardId: 4, reads: 900, writes: 30, isUnsplittable: true }],
+  loads: [
+    {
+      shardId: 4,
+      reads: 900,
+      writes: 30,
+      isUnsplittable: true,
+      splitObstacle: 'hot-key',
+      hotKey: Uint8Array.of(7),
+    },
+  ],
+  hasIdleCpu: true,
   isComplete: true,
 };
 
@@ -125,6 +135,7 @@ const HEARD: protocol.StoreHeartbeatResponse = {
   storesRevision: 9,
   fullStoreIds: [1, 5],
   splitParts: 3,
+  splitObstacle: '',
   isDraining: true,
 };
 

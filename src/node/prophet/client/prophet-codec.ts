@@ -1,6 +1,7 @@
 // Converts Prophet's requests and responses between protobuf messages and internal types. Identical
 // fields pass through unchanged, so only the fields that differ appear here.
 
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { reportedVersion } from '../../../lib/kernel/cluster/cluster-version.ts';
 import type { DiskLevel } from '../../../lib/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
@@ -43,6 +44,7 @@ import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import type {
   ChangeMemberRequest,
   ClusterResponse,
+  LoadReport,
   ProbeMemberRequest,
   RegisterStoreRequest,
   RegisterStoreResponse,
@@ -109,6 +111,7 @@ export function fromHeartbeat(request: WireHeartbeat): StoreHeartbeatRequest {
     ...request,
     diskLevel: fromDiskLevel(request.diskLevel),
     reports: request.reports.map(fromReport),
+    loads: request.loads.map(fromLoad),
   };
 }
 
@@ -140,7 +143,12 @@ export function toRoute(route: Route): RouteInit {
 }
 
 export function fromRoute({ shard, leader, sizeBytes, keys, load }: WireRoute): Route {
-  const fields = { shard: readShard(shard), sizeBytes, keys, ...(load && { load }) };
+  const fields = {
+    shard: readShard(shard),
+    sizeBytes,
+    keys,
+    ...(load && { load: fromLoad(load) }),
+  };
   return leader === undefined ? fields : { ...fields, leader };
 }
 
@@ -203,6 +211,13 @@ export function readShard(shard: Shard | undefined): ShardMeta {
   if (shard === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field shard is missing');
   const meta = fromShard(shard);
   return { ...meta, start: meta.start.slice(), end: meta.end.slice() };
+}
+
+/** Copies the key, because the report outlives the frame's buffer. */
+function fromLoad(load: LoadReport): LoadReport {
+  return load.hotKey.length === 0
+    ? { ...load, hotKey: EMPTY }
+    : { ...load, hotKey: Uint8Array.from(load.hotKey) };
 }
 
 function toRemark(text: string): RemarkInit {

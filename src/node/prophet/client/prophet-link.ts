@@ -19,10 +19,10 @@ import { replicaOn, type ShardMeta } from '../../core/shard/model/shard-meta.ts'
 import type { LocalStore, StoreStep } from '../../core/store/local-store.ts';
 import type {
   DamagedReplica,
-  LoadReport,
   RegisterStoreResponse,
   ShardStep,
   StoreDescriptor,
+  StoreHeartbeatRequest,
   StoreHeartbeatResponse,
 } from '../protocol.ts';
 import type { AddressBook } from './address-book.ts';
@@ -30,19 +30,18 @@ import type { ProphetService } from './prophet-calls.ts';
 import { type ReportBatch, ShardReports } from './shard-reports.ts';
 
 /** The store-level statistics in a heartbeat. */
-export interface StoreStats {
+export interface StoreStats extends Pick<StoreHeartbeatRequest, 'loads' | 'hasIdleCpu'> {
   readonly capacityBytes: number;
   readonly freeBytes: number;
   readonly diskLevel: DiskLevel;
   readonly snapshotsSending: number;
   readonly snapshotsReceiving: number;
-  readonly loads?: readonly LoadReport[];
 }
 
 /** The state of the stores, as of the last heartbeat response. */
 export type StoreUpdates = Pick<
   StoreHeartbeatResponse,
-  'stores' | 'fullStoreIds' | 'isDraining' | 'splitParts'
+  'stores' | 'fullStoreIds' | 'isDraining' | 'splitParts' | 'splitObstacle'
 >;
 
 /** The incarnation and the disk that identify the store. See disk-identity/own-identity.ts. */

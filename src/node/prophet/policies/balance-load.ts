@@ -1,7 +1,6 @@
 // Balances the load of hot shards across stores (ADR 0061). A move takes only a part of the
 // difference between two stores, so it lowers the sum of squares, and a steady load comes to rest.
 
-import type { StoreId } from '../../../lib/kernel/ids.ts';
 import { replicaOn } from '../../core/shard/model/shard-meta.ts';
 import { leadershipCost, replicaCost } from '../operators/load-ledger.ts';
 import type { Plan } from '../operators/plan.ts';
@@ -14,7 +13,7 @@ import type { PolicyContext } from './policy.ts';
 /** In reads per second. Balancing by count may fill a store up to it. A source has twice that. */
 export const LIGHT_LOAD = 250;
 /** Smaller differences are not worth a move. */
-const TOLERANCE_PERCENT = 20;
+export const TOLERANCE_PERCENT = 20;
 /** A source is this far above the mean. Any other would only get its load back later. */
 const EXCESS_PERCENT = 5;
 /** Afterwards the target exceeds the source by at most a third of the old difference. */
@@ -61,25 +60,6 @@ export function balanceLoad(
     if (plan !== undefined) return plan;
   }
   return undefined;
-}
-
-/**
- * For each store that stays overloaded after all planned moves, the parts for its busiest shard.
- * Other stores do not split by load, because more shards make smaller batches and cost CPU time.
- */
-export function splitParts({
-  cluster,
-  ledger: { loads },
-}: Pick<PolicyContext, 'cluster' | 'ledger'>): ReadonlyMap<StoreId, number> {
-  const stores = [...cluster.stores.values()].filter(isServing);
-  const loadMax = ((100 + TOLERANCE_PERCENT) * loads.total) / stores.length / 100;
-  const overloaded = stores.filter(({ id }) => loads.atLeast(id) > loadMax);
-  const partsOn = (id: StoreId): number => {
-    const led = loads.hotOn(id).filter(({ leader }) => leader?.storeId === id);
-    const busiest = Math.max(0, ...led.map((shard) => replicaCost(shard, 'leader')));
-    return Math.max(2, Math.round((busiest * stores.length) / loads.led));
-  };
-  return new Map(overloaded.map(({ id }) => [id, partsOn(id)]));
 }
 
 interface Relief {

@@ -28,6 +28,7 @@ export interface StoreStats {
   readonly sizeBytes: number;
   readonly snapshotsSending: number;
   readonly snapshotsReceiving: number;
+  readonly hasIdleCpu: boolean;
   /** The store's corrupt replicas, which are permanently quarantined. */
   readonly corrupt: ReadonlyMap<ShardId, ReplicaId>;
 }
@@ -65,6 +66,7 @@ export const NO_STATS: StoreStats = {
   sizeBytes: 0,
   snapshotsSending: 0,
   snapshotsReceiving: 0,
+  hasIdleCpu: false,
   corrupt: new Map(),
 };
 
@@ -109,6 +111,7 @@ export class Heartbeats {
       sizeBytes: request.sizeBytes,
       snapshotsSending: request.snapshotsSending,
       snapshotsReceiving: request.snapshotsReceiving,
+      hasIdleCpu: request.hasIdleCpu === true,
       corrupt: new Map(
         request.damagedReplicas.map(({ shardId, replicaId }) => [shardId, replicaId]),
       ),

@@ -1,0 +1,40 @@
+// Tells from a node's CPU times whether it needs relief, and whether it can take more load.
+
+/** Totals since a fixed time. */
+export interface CpuTimes {
+  /** The time for which the event loop was not idle. It includes waiting for a core. */
+  readonly activeMs: number;
+  /** The CPU time of the event loop's thread. */
+  readonly threadMs: number;
+  readonly processMs: number;
+  /** The sum over all cores of the host. */
+  readonly hostIdleMs: number;
+  /** The cores that the process may use now. A cgroup can allow a fraction of one. */
+  readonly cores: number;
+}
+
+export interface CpuState {
+  /** Requests often wait for the event loop. */
+  readonly isBusy: boolean;
+  /** The node uses the CPU time that it can get: a core for its event loop, or its whole limit. */
+  readonly isSaturated: boolean;
+  readonly hasIdleCpu: boolean;
+}
+
+const BUSY_SHARE = 0.5;
+const SATURATED_SHARE = 0.8;
+/** A node that uses more would be saturated soon after a move. */
+const TARGET_SHARE_MAX = 0.6;
+/** A request costs about half as much again after a split, which less idle time cannot cover. */
+const HOST_IDLE_SHARE_MIN = 0.5;
+
+export function cpuStateBetween(before: CpuTimes, after: CpuTimes, elapsedMs: number): CpuState {
+  const rateOf = (time: keyof CpuTimes): number => (after[time] - before[time]) / elapsedMs;
+  const used = Math.max(rateOf('threadMs'), rateOf('processMs') / after.cores);
+  const hostIdleShare = rateOf('hostIdleMs') / Math.min(1, after.cores);
+  return {
+    isBusy: rateOf('activeMs') >= BUSY_SHARE,
+    isSaturated: used >= SATURATED_SHARE,
+    hasIdleCpu: used <= TARGET_SHARE_MAX && hostIdleShare >= HOST_IDLE_SHARE_MIN,
+  };
+}

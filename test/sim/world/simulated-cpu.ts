@@ -1,0 +1,21 @@
+// The CPU times of a simulated node. It is always busy, and alternates between saturated and idle
+// windows, so that hot shards find both a reason and a target for a split.
+
+import type { Clock } from '../../../src/lib/kernel/clock.ts';
+import type { CpuTimes } from '../../../src/node/features/load/cpu-state.ts';
+
+const CYCLE_WINDOWS = 7;
+const SATURATED_WINDOWS = 4;
+
+/** The node reads the times once per window. Its name decides where in the cycle it starts. */
+export function simulatedCpu(clock: Clock, name: string): () => CpuTimes {
+  let window = Buffer.from(name).reduce((sum, byte) => sum + byte, 0);
+  let times: CpuTimes = { activeMs: 0, threadMs: 0, processMs: 0, hostIdleMs: 0, cores: 1 };
+  return () => {
+    const now = clock.now();
+    window += 1;
+    const usedMs = window % CYCLE_WINDOWS < SATURATED_WINDOWS ? now - times.activeMs : 0;
+    times = { ...times, activeMs: now, threadMs: times.threadMs + usedMs, hostIdleMs: now };
+    return times;
+  };
+}
