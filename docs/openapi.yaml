@@ -2685,6 +2685,18 @@ components:
             readsPerSecond: { $ref: '#/components/schemas/Count' }
             writesPerSecond: { $ref: '#/components/schemas/Count' }
             isUnsplittable: { type: boolean, description: 'The shard causes most of the load of a busy node, and no split would divide it.' }
+            splitObstacle:
+              type: string
+              description: Why the shard does not split although it is hot. A later release may add values.
+              examples: [hot-key, moving-keys, wide-batches, keyspace, not-saturated, balanced, replicated-writes, no-idle-cpu]
+            hotKey:
+              type: object
+              description: A key that gets at least a quarter of a hot shard's requests. Absent unless the caller may read it.
+              required: [key]
+              unevaluatedProperties: false
+              properties:
+                key: { type: string }
+                encoding: { const: base64 }
     Store:
       type: object
       required: [id, name, address, httpAddress, state, shards, leaders, sizeBytes, lastHeartbeatMs, version, labels, blockedBy, capacityBytes, freeBytes, diskLevel, damagedReplicas, incarnation]

@@ -300,7 +300,12 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/wiring/shard-kinds.ts',
     'lib/telemetry/signals.ts',
   ],
-  console: ['lib/api', 'lib/kernel/cluster/disk-level.ts', 'lib/kernel/quantity.ts'],
+  console: [
+    'lib/api',
+    'lib/kernel/cluster/disk-level.ts',
+    'lib/kernel/cluster/shard-load.ts',
+    'lib/kernel/quantity.ts',
+  ],
   operator: ['lib/kernel', 'lib/api', 'lib/retry', 'lib/telemetry', 'lib/tls'],
 };
 

@@ -224,6 +224,14 @@ test('stores and shards print tables, and a store is drained by name', async () 
   respond(200, { shards: [{ ...shard, load }, shard] });
   const loads = / 2\.3 +900 reads\/s, 30 writes\/s \(hot, cannot be split\)\n.* 2\.3 +-\n$/;
   assert.match((await mkv(['shards'])).out, loads);
+  const hotKey = { key: 'G1sy', encoding: 'base64' };
+  const hot = { ...shard, id: 2, load: { ...load, splitObstacle: 'hot-key', hotKey } };
+  respond(200, { shards: [{ ...shard, sizeBytes: 200 }, hot] });
+  const byLoad = await mkv(['shards', '--sort-by', 'load']);
+  assert.match(byLoad.out, /\n2 .*\n1 .*\n$/);
+  assert.match(byLoad.notes, /Shard 2 is hot, and does not split: one key .*\n.* is 0x1b5b32$/);
+  assert.match((await mkv(['shards', '--sort-by', 'size'])).out, /\n1 .*\n2 .*\n$/);
+  assert.match((await mkv(['shards', '--local', '--sort-by', 'load'])).notes, /omit --local/);
   respond(200, { shards: ['shop', ''].map((keyspace) => ({ ...shard, keyspace })) });
   const listed = (await mkv(['shards'])).out;
   assert.match(listed, /^1 +keyspace: shop +- +1 .*\n1 +\(reserved for keyspaces\) +- +1 /m);

@@ -1,8 +1,9 @@
 // `mkv shards`, `mkv stores` and `mkv status`: inspect the cluster, split shards and drain stores.
 
-import type { Command } from 'commander';
-import type { ListedStore, Shard } from '../../lib/api/admin/cluster.ts';
+import { type Command, Option } from 'commander';
+import { type ListedStore, requestRateOf, type Shard } from '../../lib/api/admin/cluster.ts';
 import { describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
+import { describeObstacle } from '../../lib/kernel/cluster/shard-load.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
@@ -13,6 +14,13 @@ import { describeDisk, findProblems, formatStatus } from './cluster-status.ts';
 import { checkRestore } from './restore-status.ts';
 import { summarizeSecurity } from './security-status.ts';
 
+const SHARD_ORDERS = { load: requestRateOf, size: ({ sizeBytes }: Shard): number => sizeBytes };
+
+interface ShardsOptions extends GlobalOptions {
+  readonly local?: boolean;
+  readonly sortBy?: keyof typeof SHARD_ORDERS;
+}
+
 export function addClusterCommands(program: Command, context: CommandContext): void {
   const shards = program
     .command('shards')
@@ -20,7 +28,12 @@ export function addClusterCommands(program: Command, context: CommandContext): v
       'list the shards with their ranges, leaders, replicas, sizes and load, or split one',
     )
     .option('--local', 'list only the replicas on the node that responds (see --endpoint)')
-    .action((options: GlobalOptions & { local?: boolean }) => runShards(options, context));
+    .addOption(
+      new Option('--sort-by <column>', 'list the highest load or size first').choices(
+        Object.keys(SHARD_ORDERS),
+      ),
+    )
+    .action((options: ShardsOptions) => runShards(options, context));
   shards
     .command('split')
     .description('split a shard so that a shard starts at the key')
@@ -72,19 +85,29 @@ Examples:
   mkv stores drain 4                     by store id
   mkv stores cancel-drain node3          possible while \`mkv stores\` shows it as draining`;
 
-async function runShards(
-  options: GlobalOptions & { readonly local?: boolean },
-  context: CommandContext,
-): Promise<void> {
+async function runShards(options: ShardsOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
+  if (options.local === true && options.sortBy === 'load')
+    throw new CliError('usage', 'Only Prophet knows the load: omit --local to sort by it');
   const api = await apiOf(options, context);
-  const shards = await api.shards({ isLocal: options.local === true });
+  const listed = await api.shards({ isLocal: options.local === true });
+  const rank = options.sortBy && SHARD_ORDERS[options.sortBy];
+  const shards = rank ? listed.toSorted((a, b) => rank(b) - rank(a)) : listed;
   if (options.output === 'json') return printJson(terminal, shards);
   const heads = ['SHARD', 'START', 'END', 'LEADER', 'STORES', 'KEYS', 'SIZE', 'EPOCH'];
   // Only Prophet knows the load.
   if (options.local === true) return terminal.out(formatTable(heads, shards.map(shardRow)));
   const rows = shards.map((shard) => [...shardRow(shard), loadCell(shard)]);
   terminal.out(formatTable([...heads, 'LOAD'], rows));
+  for (const { id, load } of shards) {
+    if (load?.splitObstacle === undefined) continue;
+    terminal.note(
+      `Shard ${id} is hot, and does not split: ${describeObstacle(load.splitObstacle)}`,
+    );
+    if (load.hotKey === undefined) continue;
+    const key = describeBytes(bytesFromJson(load.hotKey.key, load.hotKey.encoding));
+    terminal.note(`Its hottest key is ${key}`);
+  }
 }
 
 async function runSplit(

@@ -41,6 +41,13 @@ export function HeatMap({ list, isStale }: { list: ShardList; isStale: boolean }
               </svg>
             </div>
           ))}
+          <div class="map-row map-axis">
+            <div class="time-axis">
+              {['5 min ago', '4', '3', '2', '1', 'now'].map((label) => (
+                <span key={label}>{label}</span>
+              ))}
+            </div>
+          </div>
         </div>
       )}
     </Card>

@@ -1,12 +1,13 @@
 // The list of shards, and the page of one shard.
 
 import { useMemo, useState } from 'preact/hooks';
-import type { Replica, Shard } from '../../lib/api/admin/cluster.ts';
+import { type Replica, requestRateOf, type Shard } from '../../lib/api/admin/cluster.ts';
+import { describeObstacle } from '../../lib/kernel/cluster/shard-load.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
-import { countOf, formatCount } from '../model/format.ts';
+import { countOf, formatCount, formatRate } from '../model/format.ts';
 import { parseKey } from '../model/key-notation.ts';
 import type { Topology } from '../model/nodes.ts';
-import { holdsKey, keyspaceLabel, rangeOf, roleOf, stateOf } from '../model/shards.ts';
+import { holdsKey, hotKeyOf, keyspaceLabel, rangeOf, roleOf, stateOf } from '../model/shards.ts';
 import {
   Card,
   Choice,
@@ -79,10 +80,15 @@ export function ShardPage({ id, topology }: { id: string; topology: Topology }) 
     'Start (inclusive)': <KeyText bytes={start} empty="first key" />,
     'End (exclusive)': <KeyText bytes={end} empty="no end" />,
   };
+  const obstacle = shard.load?.splitObstacle;
+  const hotKey = hotKeyOf(shard);
   const facts = {
     ...(label === undefined ? bounds : { Content: label }),
     Keys: formatCount(shard.keys),
     Size: formatSize(shard.sizeBytes),
+    'Requests/s': formatRate(requestRateOf(shard)),
+    ...(obstacle !== undefined && { 'No split because': describeObstacle(obstacle) }),
+    ...(hotKey && { 'Hottest key': <KeyText bytes={hotKey} /> }),
     Leader: <StoreLink storeId={shard.leaderStoreId} />,
     Epoch: `${shard.epoch.generation}.${shard.epoch.confVersion}`,
   };

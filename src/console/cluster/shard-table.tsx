@@ -1,9 +1,8 @@
 // A paged table of shards. It is also the accessible equivalent of the replica map.
 
-import type { Shard } from '../../lib/api/admin/cluster.ts';
+import { requestRateOf, type Shard } from '../../lib/api/admin/cluster.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { formatCount, formatRate } from '../model/format.ts';
-import { requestRateOf } from '../model/heat-map.ts';
 import { storeName, type Topology } from '../model/nodes.ts';
 import { roleOf, stateOf } from '../model/shards.ts';
 import { Empty } from '../ui/elements.tsx';

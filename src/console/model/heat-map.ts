@@ -1,6 +1,6 @@
 // Keeps the recent load of each key range, and lays it out by key range and time.
 
-import type { Shard } from '../../lib/api/admin/cluster.ts';
+import { requestRateOf, type Shard } from '../../lib/api/admin/cluster.ts';
 import { toLatin1 } from './bytes.ts';
 import { rangeOf } from './shards.ts';
 
@@ -30,10 +30,6 @@ const ROWS_MAX = 32;
 /** They sort after every byte. */
 const NATIVE_END = '\u0100';
 const KEYSPACES = '\u0101';
-
-export function requestRateOf({ load }: Shard): number {
-  return load === undefined ? 0 : load.readsPerSecond + load.writesPerSecond;
-}
 
 export function recordLoad(
   samples: readonly LoadSample[],

@@ -21,8 +21,15 @@ export interface ReplicaChange {
 
 /** An empty bound means that the range is open on that side. */
 export function rangeOf({ start, end, encoding }: Shard): KeyRange {
-  const toBytes = encoding === 'base64' ? base64Bytes : utf8;
-  return { start: toBytes(start), end: toBytes(end) };
+  return { start: toBytes(start, encoding), end: toBytes(end, encoding) };
+}
+
+export function hotKeyOf({ load }: Shard): Bytes | undefined {
+  return load?.hotKey && toBytes(load.hotKey.key, load.hotKey.encoding);
+}
+
+function toBytes(text: string, encoding: Shard['encoding']): Bytes {
+  return encoding === 'base64' ? base64Bytes(text) : utf8(text);
 }
 
 /** What a shard shows instead of its range. Undefined for a shard of native keys. */

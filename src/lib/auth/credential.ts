@@ -107,6 +107,13 @@ export class Credential {
     return caller.type === 'caller' && caller.grants.satisfies(requirement);
   }
 
+  /** It has no side effects. */
+  mayRead(key: Uint8Array): boolean {
+    if (this.#claim.type === 'unchecked') return true;
+    const caller = this.#current(this.#claim);
+    return caller.type === 'caller' && caller.grants.coversKey('read', key);
+  }
+
   /**
    * Logs a denial and throws UNAUTHENTICATED, PERMISSION_DENIED or UNAVAILABLE unless the caller
    * meets the requirement. `action` names a route or an operation, and is never user input.

@@ -259,6 +259,23 @@ const OPERATIONS: Readonly<Record<Checked, readonly [Need, StreamRequest]>> = {
 
 node.kv.deletesRanges = true;
 
+test('the list of shards names a hot key only to a caller who may read it', async () => {
+  const { shardViews } = node.admin;
+  const load = { reads: 9, writes: 0, isUnsplittable: true, splitObstacle: 'hot-key', hotKey: key };
+  node.admin.shardViews = shardViews.map((shard) => ({ ...shard, load }));
+  const shown = [];
+  for (const prefix of ['a/', 'b/']) {
+    const token = await node.addUser(`m${prefix[0]}`, { type: 'admin' }, onPrefix('read', prefix));
+    const [shard] = JSON.parse((await node.https('/v1/shards', { token })).body).shards;
+    shown.push([shard.load.splitObstacle, shard.load.hotKey]);
+  }
+  node.admin.shardViews = shardViews;
+  assert.deepEqual(shown, [
+    ['hot-key', { key: 'a/1' }],
+    ['hot-key', undefined],
+  ]);
+});
+
 type Caller = (typeof CALLERS)[number];
 
 function expectedOf({ token, files, meets }: Caller, need: Need): string {

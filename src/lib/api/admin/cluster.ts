@@ -97,6 +97,16 @@ export type Safety = JsonOf<typeof SAFETY>;
 const REPLICA = { replicaId: numberIn, storeId: numberIn, role: oneOf<'voter' | 'learner'>() };
 export type Replica = JsonOf<typeof REPLICA>;
 
+const LOAD = {
+  readsPerSecond: numberIn,
+  writesPerSecond: numberIn,
+  isUnsplittable: booleanIn,
+  /** Why the shard does not split although it is hot: a `SplitObstacle`. */
+  splitObstacle: optional(stringIn),
+  /** Absent unless the caller may read the key. */
+  hotKey: optional(objectOf({ key: stringIn, encoding: optional(oneOf<'base64'>()) })),
+};
+
 /** An item of `GET /v1/shards`. */
 export const SHARD = {
   id: numberIn,
@@ -112,11 +122,13 @@ export const SHARD = {
   sizeBytes: numberIn,
   keys: numberIn,
   /** Absent without recent requests, and in a list of local replicas. */
-  load: optional(
-    objectOf({ readsPerSecond: numberIn, writesPerSecond: numberIn, isUnsplittable: booleanIn }),
-  ),
+  load: optional(objectOf(LOAD)),
 };
 export type Shard = JsonOf<typeof SHARD>;
+
+export function requestRateOf({ load }: Shard): number {
+  return load === undefined ? 0 : load.readsPerSecond + load.writesPerSecond;
+}
 
 /** `POST /v1/shards/split`. `leftShardId` is absent if a shard already started at the key. */
 export const SPLIT = { shardId: numberIn, leftShardId: optional(numberIn) };

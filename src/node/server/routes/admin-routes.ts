@@ -7,7 +7,7 @@ import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { AdminService, ShardView } from '../admin/admin-service.ts';
 import { checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
-import { bytesFromJson } from './input/byte-text.ts';
+import { bytesFromJson, bytesToJson } from './input/byte-text.ts';
 import { checkAdminBody } from './input/ignored-restrictions.ts';
 import { allowFields, idField, parseJsonObject } from './input/json-body.ts';
 import { parseInteger } from './input/query.ts';
@@ -111,14 +111,15 @@ async function shards(
   const isLocal = query.flag('local');
   const token = query.text('continue');
   const which = { isLocal, start: token === undefined ? undefined : startOfPage(token) };
+  const toJson = (shard: ShardView): Shard => shardToJson(shard, context);
   if (limit === undefined) {
-    return await allShardsResponse(admin, { ...which, context, fields: {}, toJson: shardToJson });
+    return await allShardsResponse(admin, { ...which, context, fields: {}, toJson });
   }
   const found = await admin.shards({ ...which, limit }, context);
   const end = found.length === limit ? found.at(-1)?.end : undefined;
   const hasMore = end !== undefined && end.length > 0;
   return jsonResponse({
-    shards: found.map(shardToJson),
+    shards: found.map(toJson),
     ...(hasMore && { next: tokenAfter(end) }),
   });
 }
@@ -142,14 +143,22 @@ async function transferLeader(admin: AdminService, request: RouteRequest): Promi
   return jsonResponse({ shardId, storeId });
 }
 
-function shardToJson(shard: ShardView): Shard {
-  const { id, epoch, replicas, leaderStoreId, sizeBytes, keys } = shard;
-  const load = shard.load && {
-    readsPerSecond: shard.load.reads,
-    writesPerSecond: shard.load.writes,
-    isUnsplittable: shard.load.isUnsplittable,
+function shardToJson(shard: ShardView, { credential }: RouteRequest['context']): Shard {
+  const { id, epoch, replicas, leaderStoreId, sizeBytes, keys, load } = shard;
+  const json = { id, epoch, replicas, leaderStoreId, sizeBytes, keys, ...boundsToJson(shard) };
+  if (load === undefined) return json;
+  const { reads, writes, isUnsplittable, splitObstacle, hotKey: key } = load;
+  const isKeyShown = key.length > 0 && credential?.mayRead(key) === true;
+  return {
+    ...json,
+    load: {
+      readsPerSecond: reads,
+      writesPerSecond: writes,
+      isUnsplittable,
+      ...(splitObstacle !== '' && { splitObstacle }),
+      ...(isKeyShown && { hotKey: bytesToJson({ key }) }),
+    },
   };
-  return { id, epoch, replicas, leaderStoreId, sizeBytes, keys, ...boundsToJson(shard), load };
 }
 
 function idOf(request: RouteRequest, what: string): number {
