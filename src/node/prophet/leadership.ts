@@ -47,6 +47,7 @@ export interface LeadershipOptions extends Omit<MemberManagerOptions, 'heartbeat
 
 export class Leadership {
   readonly term: Term;
+  readonly events: EventRecorder;
   readonly heartbeats: Heartbeats;
   readonly registrations = new Registrations();
   readonly members: MemberManager;
@@ -59,7 +60,6 @@ export class Leadership {
   readonly #machine: ProphetMachine;
   readonly #config: ProphetConfig;
   readonly #observer: Observer;
-  readonly #events: EventRecorder;
   readonly #operators: Operators;
   /** Shards whose reported epoch is not persisted yet. */
   readonly #unwritten = new Set<ShardId>();
@@ -97,9 +97,9 @@ export class Leadership {
     this.#loadHistory = new LoadHistory(config);
     this.#observer = observer;
     const record = (event: NewEvent): void => options.eventLog.record(term, event);
-    this.#events = new EventRecorder({ machine, config, record });
-    this.#events.elected(options.local.name, term);
-    this.#operators = new Operators(observer, this.#events);
+    this.events = new EventRecorder({ machine, config, record });
+    this.events.elected(options.local.name, term);
+    this.#operators = new Operators(observer, this.events);
     this.loaded = this.#load(clock);
   }
 
@@ -181,7 +181,7 @@ export class Leadership {
     if (this.heartbeats.meta(shard.id) === before) return;
     if (before === undefined) this.#noteSplit(shard);
     else if (isNewerEpoch(before.epoch, shard.epoch)) this.#rebuildRoutes();
-    for (const id of this.#insert(shard)) this.#events.merged(id, shard.id);
+    for (const id of this.#insert(shard)) this.events.merged(id, shard.id);
     if (this.#isMerged(shard)) this.heartbeats.forget(shard.id);
     if (before === undefined || isNewerEpoch(shard.epoch, before.epoch)) {
       this.#unwritten.add(shard.id);
@@ -199,7 +199,7 @@ export class Leadership {
   /** Until a new shard is inserted, its range is still routed to the shard that it came from. */
   #noteSplit(created: ShardMeta): void {
     const [parent] = this.#routes.find(created, 1);
-    if (parent !== undefined && parent.id !== created.id) this.#events.split(created.id, parent.id);
+    if (parent !== undefined && parent.id !== created.id) this.events.split(created.id, parent.id);
   }
 
   /** Why too few live stores would remain without this one, or '' if enough would (lesson 11). */
@@ -259,7 +259,7 @@ export class Leadership {
   runRound(now: number): void {
     this.heartbeats.loads.expire(now);
     const cluster = this.cluster(now);
-    this.#events.compareStores(cluster);
+    this.events.compareStores(cluster);
     this.#operators.advance(cluster);
     this.#updateBreaker(cluster);
     if (this.#machine.state.cluster.isBootstrapped && this.heartbeats.isPrepared(now)) {
@@ -342,7 +342,7 @@ export class Leadership {
     const isTripped = this.#breaker.since !== undefined;
     publishCircuitBreaker(this.#observer.metrics, this.isCircuitOpen(cluster.now));
     if (isTripped === (before.since !== undefined)) return;
-    this.#events.circuitBreakerChanged(isTripped);
+    this.events.circuitBreakerChanged(isTripped);
     if (isTripped) {
       const holdsForMs = this.#config.circuitBreakerMs;
       this.#observer.log.error(

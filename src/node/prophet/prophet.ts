@@ -169,16 +169,18 @@ export class Prophet {
 
   /** Allocates consecutive ids. Each call is a proposal, so a stale leader cannot allocate any. */
   async allocateIds(
-    { count }: protocol.AllocateIdsRequest,
+    { count, splitReason = '' }: protocol.AllocateIdsRequest,
     deadline: number,
   ): Promise<protocol.AllocateIdsResponse> {
-    this.#lead();
+    const leadership = this.#lead();
     if (!Number.isInteger(count) || count < 1 || count > LIMITS.idsPerCallMax) {
       throw invalid(`Cannot allocate ${count} ids at once`);
     }
     // Only a split needs several ids: one for each new shard and replica.
     if (count > 1) checkSplit(this.#options.machine.state);
-    return { first: await this.#propose({ type: 'extend-ids', count }, deadline) };
+    const first = await this.#propose({ type: 'extend-ids', count }, deadline);
+    leadership.events.expectSplit({ first, count, reason: splitReason });
+    return { first };
   }
 
   /**

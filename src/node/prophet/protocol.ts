@@ -169,6 +169,8 @@ export interface KnownStore {
 
 export interface AllocateIdsRequest {
   readonly count: number;
+  /** Why a shard splits, as a sentence for the event log. It never contains a key. */
+  readonly splitReason?: string;
 }
 
 export interface AllocateIdsResponse {

@@ -140,7 +140,7 @@ export class Node {
       addressBook,
       listener: {
         onShardChanged: (shardId) => this.#data.link.onShardChanged(shardId),
-        allocateIds: (count) => this.#data.link.allocateIds(count),
+        allocateIds: (count, splitReason) => this.#data.link.allocateIds(count, splitReason),
         onMaybeStale: (shardId) => this.#data.staleReplicas.suspect(shardId),
         onFatal,
       },
@@ -215,7 +215,7 @@ export class Node {
       cpuTimes: ports.cpuTimes,
       splitLoad: config.splitLoad ?? 0,
       windowMs: config.loadWindowMs,
-      split: (shardId, keys) => kv.leader.splitHot(shardId, keys),
+      split: (shardId, keys, reason) => kv.leader.splitHot(shardId, keys, reason),
     });
     router.operations.listener = load.meter;
     const kv = installKv({

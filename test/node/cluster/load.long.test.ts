@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { BEFORE_ALL_EVENTS, EVENTS_MAX } from '../../../src/node/prophet/events/event-log.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 const WINDOW_MS = 1000;
@@ -49,8 +50,16 @@ async function start({ running = 1, hostIdle = 1, active = 1 } = {}) {
 }
 
 test('a hot shard splits, its parts spread over the stores, and then nothing moves', async () => {
-  const { shards, read, uniform } = await start();
+  const { cluster, call, shards, read, uniform } = await start();
   await read(14, uniform);
+  const { admin } = cluster.member('n1').node;
+  const query = { limit: EVENTS_MAX, after: BEFORE_ALL_EVENTS };
+  const { events } = await call((_, context) => admin.events(query, context), 'n1');
+  const reasons = events.flatMap(({ type, reason }) => (type === 'shard-split' ? [reason] : []));
+  assert.match(
+    reasons.join(),
+    /^(An administrator [^,]*,){2}(Its \d+ requests per second [^,]*,?){2}$/,
+  );
   const settled = await shards();
   const loads = [1, 2, 3].map((storeId) =>
     settled

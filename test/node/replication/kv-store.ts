@@ -41,5 +41,5 @@ export function startSplit(
 ): void {
   const replica = kv.shards.get(shardId);
   assert.ok(replica?.isLeader, `The store does not lead shard ${shardId}`);
-  void kv.splitter.splitAt(replica, keys);
+  void kv.splitter.splitAt(replica, keys, 'A test requested it');
 }

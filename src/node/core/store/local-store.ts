@@ -57,7 +57,7 @@ export interface StoreListener {
   /** The leader, members or range of a local shard changed. Prophet should be notified soon. */
   onShardChanged(shardId: ShardId): void;
   /** Allocates consecutive ids from Prophet for a split. Resolves with the first. */
-  allocateIds(count: number): Promise<number>;
+  allocateIds(count: number, splitReason?: string): Promise<number>;
   /**
    * A message addressed a newer replica of this shard than the local one. The listener should check
    * with the group whether the local replica is still a member.

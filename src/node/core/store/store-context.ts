@@ -24,7 +24,7 @@ export interface StoreContext {
   /** NO_ID until Prophet has assigned an id. */
   storeId(): StoreId;
   /** Allocates consecutive ids from Prophet and resolves with the first. Rejects if it is down. */
-  allocateIds(count: number): Promise<number>;
+  allocateIds(count: number, splitReason?: string): Promise<number>;
 
   // ---- store loop ------------------------------------------------------------------------------
 

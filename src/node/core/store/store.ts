@@ -462,7 +462,7 @@ export class Store implements LocalStore {
       kindOf,
       flushed: { get: (key) => this.#loop.get(key) },
       storeId: () => this.#storeId,
-      allocateIds: (count) => listener.allocateIds(count),
+      allocateIds: (count, splitReason) => listener.allocateIds(count, splitReason),
 
       enqueue: (replica) => this.enqueue(replica),
       submit: (operations) => this.#loop.submit(operations),

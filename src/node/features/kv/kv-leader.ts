@@ -110,11 +110,11 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
   }
 
   /** Starts a split, unless the shard is of another kind. A restore needs none. */
-  splitHot(shardId: ShardId, keys: readonly Uint8Array[]): void {
+  splitHot(shardId: ShardId, keys: readonly Uint8Array[], reason: string): void {
     const replica = this.shards.get(shardId);
     // The last shard also gets the calls for keyspaces that do not exist.
     if (replica === undefined || keys.some(isReserved)) return;
-    if (!this.shards.isClosed(replica)) void this.splitter.splitAt(replica, keys);
+    if (!this.shards.isClosed(replica)) void this.splitter.splitAt(replica, keys, reason);
   }
 
   start(): readonly Timer[] {

@@ -30,7 +30,7 @@ export interface StoreLoadOptions {
   /** The requests per second from which a shard can be hot. With 0, none is. */
   readonly splitLoad: number;
   readonly windowMs?: number | undefined;
-  readonly split: (shardId: ShardId, keys: readonly Uint8Array[]) => void;
+  readonly split: (shardId: ShardId, keys: readonly Uint8Array[], reason: string) => void;
 }
 
 interface Led extends Measured {
@@ -151,7 +151,8 @@ export class StoreLoad {
     if (this.#saturatedWindows < SATURATED_WINDOWS_MIN) return kept('not-saturated');
     // One split may be enough.
     this.#advice = NO_ADVICE;
-    this.#options.split(shardId, keys);
+    const rate = Math.round(shard.reads + shard.writes);
+    this.#options.split(shardId, keys, `Its ${rate} requests per second saturated its node`);
     return first;
   }
 

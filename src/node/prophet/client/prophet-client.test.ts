@@ -325,7 +325,7 @@ describe('ProphetClient', () => {
     const answers = [
       await world.settle(client.registerStore(registration, 1000)),
       await world.settle(client.storeHeartbeat(HEARTBEAT, 1000)),
-      await world.settle(client.allocateIds({ count: 12 }, 1000)),
+      await world.settle(client.allocateIds({ count: 12, splitReason: 'why' }, 1000)),
       await world.settle(client.routes(range, 1000)),
       await world.settle(client.stores({}, 1000)),
       await world.settle(client.cluster({}, 1000)),
@@ -335,7 +335,14 @@ describe('ProphetClient', () => {
       await world.settle(client.probeMember(probe, 1000)),
     ];
     await world.settle(client.changeMember(change, 1000));
-    const asked = [registration, HEARTBEAT, { count: 12 }, range, 'stores', 'cluster'];
+    const asked = [
+      registration,
+      HEARTBEAT,
+      { count: 12, splitReason: 'why' },
+      range,
+      'stores',
+      'cluster',
+    ];
     const orders = [
       { storeId: 3, cancel: false },
       { storeId: 4, cancel: true },

@@ -177,9 +177,12 @@ export class ProphetLink {
   }
 
   /** Allocates consecutive ids and returns the first. Rejects if Prophet does not respond. */
-  async allocateIds(count: number): Promise<number> {
+  async allocateIds(count: number, splitReason = ''): Promise<number> {
     const { prophet, clock } = this.#options;
-    const { first } = await prophet.allocateIds({ count }, clock.now() + CALL_TIMEOUT_MS);
+    const { first } = await prophet.allocateIds(
+      { count, splitReason },
+      clock.now() + CALL_TIMEOUT_MS,
+    );
     return first;
   }
 

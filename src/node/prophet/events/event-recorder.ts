@@ -9,7 +9,7 @@ import { addedTo, type Plan } from '../operators/plan.ts';
 import type { ProphetConfig } from '../prophet-config.ts';
 import type { ProphetState } from '../state/command-checks.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-info.ts';
-import type { NewEvent } from './event-log.ts';
+import { EVENTS_MAX, type NewEvent } from './event-log.ts';
 
 export interface EventRecorderOptions {
   readonly machine: { readonly state: ProphetState };
@@ -34,12 +34,22 @@ interface Action {
   readonly object: string;
 }
 
+/** The ids that a store has allocated for a split. */
+interface ExpectedSplit {
+  readonly first: number;
+  readonly count: number;
+  readonly reason: string;
+}
+
+const REASON_LENGTH_MAX = 200;
+
 export class EventRecorder implements OperatorListener {
   readonly #options: EventRecorderOptions;
   /** The condition of each store in the previous round. */
   readonly #stores = new Map<StoreId, StoreCondition>();
   /** The running operations. They are described at the start, when all their replicas exist. */
   readonly #actions = new Map<ShardId, Action>();
+  readonly #splits: ExpectedSplit[] = [];
 
   constructor(options: EventRecorderOptions) {
     this.#options = options;
@@ -71,9 +81,18 @@ export class EventRecorder implements OperatorListener {
     }
   }
 
+  /** Keeps the reason until the shards with these ids report. */
+  expectSplit(split: ExpectedSplit): void {
+    this.#splits.push({ ...split, reason: split.reason.slice(0, REASON_LENGTH_MAX) });
+    if (this.#splits.length > EVENTS_MAX) this.#splits.shift();
+  }
+
   split(created: ShardId, parent: ShardId): void {
     const message = `Shard ${created} was split off shard ${parent}`;
-    this.#options.record({ type: 'shard-split', message, shardId: created });
+    const { reason = '' } =
+      this.#splits.findLast(({ first, count }) => first <= created && created < first + count) ??
+      {};
+    this.#options.record({ type: 'shard-split', message, reason, shardId: created });
   }
 
   merged(source: ShardId, target: ShardId): void {

@@ -80,7 +80,11 @@ export class RestoreRequests {
     if (inside.length === 0) return end;
     // The keys are copied, because they outlive the frame that they arrived in.
     const cuts = inside.slice(0, SPLIT_PARTS_MAX).map((key) => Uint8Array.from(key));
-    const attempt = await this.#options.splitter.splitAt(replica, cuts);
+    const attempt = await this.#options.splitter.splitAt(
+      replica,
+      cuts,
+      'A restore prepares its shards',
+    );
     if (attempt.type === 'failed') throw attempt.error;
     if (attempt.type === 'skipped') throw shardChanged(replica);
     return inside[SPLIT_PARTS_MAX] ?? end;

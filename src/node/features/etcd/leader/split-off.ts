@@ -24,7 +24,7 @@ export async function splitOff(leader: Replica, options: SplitOffOptions): Promi
   if (!isReserved(start))
     ends.unshift({ end: NATIVE_END, sizeBytes: 0, keys: 0, ...leader.machine.counters });
   const idsPerPart = 1 + replicas.length;
-  const first = await allocateIds(ends.length * idsPerPart);
+  const first = await allocateIds(ends.length * idsPerPart, 'A new keyspace needs its own shard');
   const parts = ends.map((part, position): SplitPart => {
     const shardId = first + position * idsPerPart;
     return { ...part, shardId, replicaIds: replicas.map((_, offset) => shardId + 1 + offset) };

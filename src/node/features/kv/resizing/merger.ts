@@ -161,7 +161,7 @@ export class Merger {
     if (await merges.hasLease(replica.meta, clock.now() + COMMAND_MS))
       return this.#idle.postpone(replica);
     const planner = new TailPlanner(replica.machine.counters, this.#movedMax);
-    const attempt = await splitter.splitBy(replica, planner);
+    const attempt = await splitter.splitBy(replica, planner, 'It is cold, and merges in parts');
     const [rest] = attempt.type === 'done' ? attempt.created : [];
     if (rest === undefined) return this.#idle.postpone(replica);
     await this.#probe(replica.meta, { tail: replica.shardId, rest, lastVersion });

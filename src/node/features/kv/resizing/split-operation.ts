@@ -53,7 +53,9 @@ async function split(
     reject(new MatrixError('TIMEOUT', text));
   });
   // The key is copied, because it outlives the frame that it arrived in.
-  splitter.splitAt(replica, [Uint8Array.from(key)]).then(resolve, reject);
+  splitter
+    .splitAt(replica, [Uint8Array.from(key)], 'An administrator requested it')
+    .then(resolve, reject);
   const attempt = await promise;
   timer.cancel();
   if (attempt.type === 'done') return { shardId, leftShardId: attempt.created[0] ?? NO_ID };

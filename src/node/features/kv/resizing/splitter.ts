@@ -4,6 +4,7 @@
 
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import { formatSize } from '../../../../lib/kernel/quantity.ts';
 import { type Epoch, sameEpoch } from '../../../core/shard/model/shard-meta.ts';
 import type { SplitPart } from '../../../core/shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../../core/storage/checksum.ts';
@@ -99,13 +100,13 @@ export class Splitter {
     throw error;
   }
 
-  /** Splits at the given keys. Never rejects. */
-  splitAt(replica: KvReplica, keys: readonly Uint8Array[]): Promise<SplitAttempt> {
-    return this.splitBy(replica, new KeyPlanner(keys));
+  /** Splits at the given keys. The event log shows the reason. Never rejects. */
+  splitAt(replica: KvReplica, keys: readonly Uint8Array[], reason: string): Promise<SplitAttempt> {
+    return this.splitBy(replica, new KeyPlanner(keys), reason);
   }
 
   /** Never rejects. */
-  async splitBy(replica: KvReplica, planner: Planner): Promise<SplitAttempt> {
+  async splitBy(replica: KvReplica, planner: Planner, reason: string): Promise<SplitAttempt> {
     const { shardId, meta } = replica;
     if (this.#busy.has(shardId) || this.#busy.size >= SPLITS_MAX) {
       const text = `Cannot split shard ${shardId} yet: another split is in progress`;
@@ -118,7 +119,7 @@ export class Splitter {
     return await this.#run(replica, async () => {
       const parts = await this.#measure(replica, planner);
       if (parts.length === 0) return SKIPPED;
-      return await this.#propose(replica, { parts, epoch: meta.epoch });
+      return await this.#propose(replica, { parts, epoch: meta.epoch, reason });
     });
   }
 
@@ -176,7 +177,8 @@ export class Splitter {
       return SKIPPED;
     }
     this.#unsplittable.delete(replica.shardId);
-    return await this.#propose(replica, { parts, epoch });
+    const reason = `It outgrew the capacity of ${formatSize(targetBytes)}`;
+    return await this.#propose(replica, { parts, epoch, reason });
   }
 
   async #measure(replica: KvReplica, planner: Planner): Promise<readonly PlannedPart[]> {
@@ -191,13 +193,17 @@ export class Splitter {
 
   async #propose(
     replica: KvReplica,
-    plan: { readonly parts: readonly PlannedPart[]; readonly epoch: Epoch },
+    plan: {
+      readonly parts: readonly PlannedPart[];
+      readonly epoch: Epoch;
+      readonly reason: string;
+    },
   ): Promise<SplitAttempt> {
     const { clock, observer, enqueue } = this.#options;
     const { replicas } = replica.meta;
     const idsPerPart = 1 + replicas.length;
     this.#busy.set(replica.shardId, 'waiting');
-    const first = await this.#options.allocateIds(plan.parts.length * idsPerPart);
+    const first = await this.#options.allocateIds(plan.parts.length * idsPerPart, plan.reason);
     this.#busy.set(replica.shardId, 'running');
     if (!replica.isLeader || !sameEpoch(replica.meta.epoch, plan.epoch)) return SKIPPED;
     const parts = plan.parts.map((part, position): SplitPart => {
@@ -218,7 +224,7 @@ export class Splitter {
       );
     }
     const created = parts.map((part) => part.shardId);
-    observer.log.info({ shard: replica.shardId, created }, 'Shard was split');
+    observer.log.info({ shard: replica.shardId, created, reason: plan.reason }, 'Shard was split');
     observer.metrics.count('matrixkv_shard_splits_total');
     return { type: 'done', created };
   }
