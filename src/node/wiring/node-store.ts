@@ -1,12 +1,15 @@
 // A node's store, connected to the network and to the watch on its disk.
 
 import { sleep } from '../../lib/kernel/clock.ts';
+import { STORE_ROUND_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { DEFAULT_DISK_THRESHOLDS, type DiskLevel } from '../../lib/kernel/cluster/disk-level.ts';
-import { PROPHET_SHARD } from '../../lib/kernel/ids.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
+import { PROPHET_SHARD, type StoreId } from '../../lib/kernel/ids.ts';
 import { fork } from '../../lib/kernel/random.ts';
 import type { ReplicaDescriptor } from '../core/shard/model/shard-meta.ts';
 import type { KindOf } from '../core/shard/model/state-machine.ts';
 import type { StoreListener } from '../core/store/local-store.ts';
+import type { TermQuery } from '../core/store/reads/confirm-terms.ts';
 import { Store } from '../core/store/store.ts';
 import { DiskWatch } from '../integrity/disk/disk-watch.ts';
 import type { AddressBook } from '../prophet/client/address-book.ts';
@@ -20,6 +23,7 @@ export interface NodeStoreOptions {
   readonly kindOf: KindOf;
   readonly addressBook: AddressBook;
   readonly listener: StoreListener;
+  readonly clusterVersion: () => number;
   readonly onDiskLevel: () => void;
 }
 
@@ -77,7 +81,25 @@ export class NodeStore {
         if (address === undefined) throw new Error(`Store ${replica.storeId} has no address yet`);
         await ports.transport.sendSnapshot(address, { toStoreId: replica.storeId, ...snapshot });
       },
+      termPeers: {
+        isSupported: () => options.clusterVersion() >= STORE_ROUND_VERSION,
+        confirm: (storeId, query, deadline) => this.#confirmTerms(storeId, query, deadline),
+      },
     });
+  }
+
+  async #confirmTerms(
+    toStoreId: StoreId,
+    value: TermQuery,
+    deadline: number,
+  ): Promise<readonly boolean[]> {
+    const { addressBook, ports } = this.#options;
+    const address = addressBook.addressOf(toStoreId);
+    if (address === undefined)
+      throw new MatrixError('UNAVAILABLE', `Store ${toStoreId} has no address yet`);
+    const request = { case: 'confirmTerms', value } as const;
+    const { response } = await ports.transport.call(address, { request }, { toStoreId, deadline });
+    return response.case === 'confirmTerms' ? response.value.confirmed : [];
   }
 
   peerLost(address: string): void {

@@ -138,6 +138,7 @@ export class Node {
       config,
       kindOf: kinds.kindOf,
       addressBook,
+      clusterVersion,
       listener: {
         onShardChanged: (shardId) => this.#data.link.onShardChanged(shardId),
         allocateIds: (count, splitReason) => this.#data.link.allocateIds(count, splitReason),
@@ -300,6 +301,7 @@ export class Node {
       prophet: () => local?.prophet,
       addressBook,
       operations: router.operations,
+      confirmTerms: (query) => store.confirmTerms(query),
       hashes: store.hashes,
       backups: backup.participant,
       merges: kv.leader.merges,

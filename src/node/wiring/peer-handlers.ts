@@ -17,6 +17,7 @@ import { toShard } from '../../lib/wire/protobuf/shard-codec.ts';
 import type { OperationTable } from '../core/routing/shard-operation.ts';
 import type { ReplicaHashes } from '../core/store/hashes/hash-checks.ts';
 import type { LocalStore } from '../core/store/local-store.ts';
+import type { TermQuery } from '../core/store/reads/confirm-terms.ts';
 import type { IncomingCall, TransportHandlers } from '../core/transport/transport.ts';
 import { handleBackupCall } from '../features/backup/snapshot/backup-calls.ts';
 import type { SnapshotParticipant } from '../features/backup/snapshot/participant.ts';
@@ -38,6 +39,8 @@ export interface PeerHandlersOptions {
   readonly prophet: () => ProphetService | undefined;
   readonly addressBook: AddressBook;
   readonly operations: OperationTable;
+  /** Absent in tests whose shards confirm their own reads. */
+  readonly confirmTerms?: (query: TermQuery) => readonly boolean[];
   /** Absent on a node that runs no consistency checks. */
   readonly hashes?: ReplicaHashes;
   /** Absent in tests without merges. */
@@ -74,6 +77,11 @@ async function dispatch(
     case 'shard':
       requireStore(options);
       return { case: 'shard', value: await options.operations.handle(request.value, call) };
+    case 'confirmTerms':
+      return {
+        case: 'confirmTerms',
+        value: { confirmed: options.confirmTerms?.(request.value) ?? [] },
+      };
     case 'probeReplica':
       return probeReplica(request.value, options);
     case 'transferLeader':

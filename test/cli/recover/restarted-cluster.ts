@@ -58,6 +58,7 @@ export async function restart(
       wire: wires.wire(name),
       lossiness: () => NOTHING_LOST,
       onSend: () => {},
+      onStoreRound: () => {},
       onSnapshot: () => {},
       record: () => {},
       fail,

@@ -34,6 +34,7 @@ export interface TestMember {
   readonly name: string;
   readonly node: Node;
   readonly clock: SimulatedClock;
+  readonly transport: NodeTransport;
   readonly disk: FaultyDisk;
   /** The contents of the disk. */
   readonly state: MemoryState;
@@ -317,7 +318,7 @@ export class NodeCluster {
         ...overrides,
       },
     );
-    this.members.set(name, Object.assign(space, { name, node, clock, disk, state }));
+    this.members.set(name, Object.assign(space, { name, node, clock, transport, disk, state }));
     await node.start();
   }
 }

@@ -12,6 +12,7 @@ import { MERGES } from './merges.ts';
 import type { Mutant } from './mutant.ts';
 import { PLACEMENT } from './placement.ts';
 import { SHARDS } from './shards.ts';
+import { STORE_ROUNDS } from './store-rounds.ts';
 import { STORES } from './stores.ts';
 import { TRANSACTIONS } from './transactions.ts';
 import { UPDATES } from './updates.ts';
@@ -19,6 +20,7 @@ import { WATCHES } from './watches.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...CONSENSUS,
+  ...STORE_ROUNDS,
   ...SHARDS,
   ...STORES,
   ...DISKS,

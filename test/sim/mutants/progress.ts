@@ -65,7 +65,7 @@ export const stuckShardIsIsolated = actorOf(async (run) => {
   await Promise.all([stuck, ...waiting]);
 });
 
-class Run {
+export class Run {
   readonly context: ActorContext;
   #writes = 0;
 

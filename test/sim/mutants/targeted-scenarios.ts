@@ -14,6 +14,7 @@ import { forbidLockTimeouts } from './lock-timeouts.ts';
 import { runLoneFounder } from './lone-founder.ts';
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { oldestCallWins, stuckShardIsIsolated } from './progress.ts';
+import { READ_SCENARIOS } from './read-scenarios.ts';
 import { watchSafety } from './safety-watch.ts';
 import { watchSleeper } from './sleeper.ts';
 import { watchSuccessors } from './successors.ts';
@@ -32,9 +33,9 @@ const TRANSACTIONS = {
 };
 
 const SCENARIOS = {
-  /** A paused leader resumes without knowing that it has been replaced. */
+  /** A paused leader, which confirms reads with Raft, resumes after it has been replaced. */
   'old-leaders': {
-    scene: { keys: 1, clients: 4, faultsMs: 10_000 },
+    scene: { releases: 'upgraded', keys: 1, clients: 4, faultsMs: 10_000 },
     strikes: [
       [
         { type: 'pause', node: BUSIEST, forMs: 2_500 },
@@ -251,6 +252,19 @@ const SCENARIOS = {
     strikes: [[{ type: 'crash', node: BUSIEST, downMs: 200 }]],
     fromMs: 2_000,
     gapMsMax: 1_500,
+  },
+  /** A new leader has a backlog to apply, one entry in each slow turn, while reads arrive. */
+  'slow-new-leaders': {
+    scene: {
+      keys: 6,
+      clients: 16,
+      pauseMsMax: 20,
+      oneByOne: true,
+      faultsMs: 6_000,
+      errands: { transfers: true, pauseMsMax: 100 },
+    },
+    strikes: THREE.map((node) => [{ type: 'slow-disk', node, factor: 10, forMs: 1_000 }] as const),
+    gapMsMax: 1_000,
   },
   /** Shards split during scans, and the splitting node pauses or crashes. */
   splits: {
@@ -492,6 +506,7 @@ const SCENARIOS = {
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 300,
   },
+  ...READ_SCENARIOS,
   ...WATCH_SCENARIOS,
   ...MERGE_SCENARIOS,
 } satisfies Readonly<Record<string, TargetedScenario>>;

@@ -33,6 +33,8 @@ export interface NodePorts {
   readonly lossiness: () => Lossiness;
   /** Called with every outgoing Raft message, before any network fault. */
   readonly onSend: (envelope: Envelope) => void;
+  /** Called when the node asks another store to confirm reads. */
+  readonly onStoreRound: () => void;
   /** Called with the destination of every outgoing snapshot. */
   readonly onSnapshot: (address: string) => void;
   /** Called when the node adds to a counter by its name. */
@@ -76,6 +78,7 @@ export interface MachineOptions {
   readonly makeNode: MakeNode;
   readonly lossiness: () => Lossiness;
   readonly onSend: (envelope: Envelope) => void;
+  readonly onStoreRound: () => void;
   readonly onSnapshot: (address: string) => void;
   readonly onCount: Metrics['count'];
   readonly onWrite: (operations: readonly WriteOperation[]) => void;
@@ -221,6 +224,7 @@ export class Machine {
       wire: processWire(wires.wire(name), clock),
       lossiness,
       onSend,
+      onStoreRound: this.#options.onStoreRound,
       onSnapshot,
       onCount: this.#options.onCount,
       record: alive((line: string) => scheduler.record(`${name}: ${line}`)),

@@ -59,6 +59,10 @@ export class Lookout {
     this.#waiting.set(sight, [...others, tell]);
   }
 
+  hearStoreRound(from: string): void {
+    this.#saw('reader', from);
+  }
+
   hearSnapshot(from: string, to: string): void {
     this.#saw('snapshot-sender', from);
     this.#saw('snapshot-receiver', to);

@@ -1,4 +1,5 @@
-// Reports every Raft message and snapshot that a node sends, before any network fault affects it.
+// Reports every Raft message, store round and snapshot that a node sends, before any network fault
+// affects it.
 
 import type { Envelope, Transport } from '../../../src/node/core/transport/transport.ts';
 
@@ -6,15 +7,20 @@ export function watchedTransport(
   inner: Transport,
   {
     onSend,
+    onStoreRound,
     onSnapshot,
   }: {
     readonly onSend: (envelope: Envelope) => void;
+    readonly onStoreRound: () => void;
     readonly onSnapshot: (address: string) => void;
   },
 ): Transport {
   return {
     start: (handlers) => inner.start(handlers),
-    call: (address, request, options) => inner.call(address, request, options),
+    call: (address, request, options) => {
+      if (request.request?.case === 'confirmTerms') onStoreRound();
+      return inner.call(address, request, options);
+    },
     sendSnapshot: (address, options) => {
       onSnapshot(address);
       return inner.sendSnapshot(address, options);

@@ -15,6 +15,7 @@ import {
   type MayLose,
 } from '../faults/fault-injector.ts';
 import { CALM_NETWORK, NOTHING_LOST, type RunPlan } from '../faults/fault-plan.ts';
+import type { Fault } from '../faults/faults.ts';
 import { Invariants } from '../invariants/invariants.ts';
 import type { Lossiness } from './lossy-transport.ts';
 import { Machine, type MakeNode } from './machine.ts';
@@ -99,6 +100,11 @@ export class World {
   /** The number of faults injected so far, by kind. */
   faultsInjected(): Readonly<Record<string, number>> {
     return this.#faults.counts();
+  }
+
+  /** Adds a fault to the plan, for this moment. */
+  inject(fault: Fault): void {
+    this.#faults.plan([{ atMs: this.#scheduler.now(), fault }]);
   }
 
   /** Injects a fault outside the plan. Returns false if the cluster cannot tolerate it. */
@@ -240,6 +246,7 @@ export class World {
         this.lookout.hear(name, envelope);
         this.#watch(() => this.#invariants.sent(name, envelope));
       },
+      onStoreRound: () => this.lookout.hearStoreRound(name),
       onSnapshot: (address) => this.lookout.hearSnapshot(name, address),
       onCount: (counter, _by, labels) => {
         for (const watcher of this.#counterWatchers) this.#watch(() => watcher(counter, labels));

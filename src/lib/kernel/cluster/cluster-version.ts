@@ -31,8 +31,11 @@ export const COLD_MERGE_VERSION = 9;
 /** Shards increment and touch keys, keep a lifetime across a put, and mark expiries. */
 export const UPDATE_VERSION = 10;
 
+/** Stores confirm the reads of many shards with one call. */
+export const STORE_ROUND_VERSION = 11;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 10;
+export const SUPPORTED_CLUSTER_VERSION = 11;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

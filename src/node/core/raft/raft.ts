@@ -205,6 +205,12 @@ export class Raft {
     return sequence === undefined ? { type: 'not-ready' } : { type: 'accepted', sequence };
   }
 
+  /** The index for a read that the caller confirms itself, if this leader may serve reads. */
+  get readableCommit(): LogIndex | undefined {
+    const isReady = this.#role.role === 'leader' && this.#role.isReadReady;
+    return isReady ? this.#core.log.commit : undefined;
+  }
+
   /** Starts a leader transfer to another voter. It is aborted after one election timeout. */
   transferLeader(to: ReplicaId): boolean {
     return this.#role.role === 'leader' && this.#role.transferTo(to);

@@ -40,6 +40,11 @@ export class PendingReads {
     this.#queued = [];
   }
 
+  /** Adds readers that were confirmed outside Raft, whose rounds start at 1. */
+  addConfirmed(index: LogIndex, waiters: Reader[]): void {
+    this.#rounds.push({ sequence: 0, index, waiters });
+  }
+
   confirm(sequence: number, index: LogIndex): void {
     for (const round of this.#rounds) {
       if (round.sequence === sequence) round.index = index;

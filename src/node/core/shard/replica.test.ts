@@ -246,6 +246,37 @@ test('lesson 18: reads beyond the limit are rejected', async () => {
   assert.deepEqual([first, second].map(wordOf), ['answered', 'answered']);
 });
 
+test('reads that a store round has confirmed wait for their index, up to the same limit', async () => {
+  const rig = await ReplicaRig.open(LONE_SHARD, { readsMax: 1 });
+  await rig.lead();
+  const ended: string[] = [];
+  const reject = ({ code }: { code: string }) => void ended.push(code);
+  const reader = { deadline: 1e9, resolve: () => void ended.push('released'), reject };
+  const index = rig.replica.status().commit + 1;
+  for (let read = 0; read < 2; read += 1) rig.replica.readAt(index, [reader]);
+  assert.deepEqual(ended, ['OVERLOADED']);
+  rig.propose(put('a', '1'));
+  await rig.settle();
+  assert.deepEqual(ended, ['OVERLOADED', 'released']);
+});
+
+test('a confirmed scan is not released by a turn that leaves applied state unflushed', async () => {
+  const rig = await ReplicaRig.open(LONE_SHARD);
+  await rig.lead();
+  rig.isWatched = false;
+  const index = rig.replica.flushed.index;
+  rig.propose(put('a', '1'));
+  await rig.settle();
+  rig.propose(put('b', '2'));
+  rig.collect();
+  const flushed: boolean[] = [];
+  const resolve = () => void flushed.push(rig.replica.isFlushed);
+  rig.replica.readAt(index, [{ deadline: 1e9, wantsEngine: true, resolve, reject: assert.fail }]);
+  rig.replica.finish(() => {});
+  await rig.settle();
+  assert.deepEqual(flushed, [true]);
+});
+
 test('lesson 18: the bytes of waiting writes are bounded while the disk is busy', async () => {
   const rig = await ReplicaRig.open(LONE_SHARD, {
     proposalsMax: 1000,

@@ -186,13 +186,32 @@ export class Replica<Machine extends StateMachine = StateMachine> {
       waiter.reject(this.notLeader());
       return;
     }
-    if (this.#reads.size >= this.#limits.readsMax) {
-      waiter.reject(
-        new MatrixError('OVERLOADED', `Shard ${this.shardId} has too many pending reads`),
-      );
-      return;
+    if (this.#admit([waiter])) this.#reads.add(waiter);
+  }
+
+  /** Rejects the readers if too many are waiting. */
+  #admit(readers: readonly Reader[]): boolean {
+    if (this.#reads.size < this.#limits.readsMax) return true;
+    const error = new MatrixError('OVERLOADED', `Shard ${this.shardId} has too many pending reads`);
+    for (const reader of readers) reader.reject(error);
+    return false;
+  }
+
+  /**
+   * Releases readers whose leadership a quorum has confirmed, once `index` is applied. Returns
+   * false if some must wait for a turn.
+   */
+  readAt(index: LogIndex, readers: readonly Reader[]): boolean {
+    const isApplied = index <= this.#applier.applied.index;
+    const waiting: Reader[] = [];
+    for (const reader of readers) {
+      if (isApplied && (reader.wantsEngine !== true || this.isFlushed)) reader.resolve();
+      else waiting.push(reader);
     }
-    this.#reads.add(waiter);
+    if (waiting.length === 0 || !this.#admit(waiting)) return true;
+    this.#reads.addConfirmed(index, waiting);
+    if (isApplied) this.#flushes.request();
+    return false;
   }
 
   /** See `Applier.admitMerge`. */
@@ -353,7 +372,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     // A change of the range forces a checkpoint.
     this.#durableGeneration = this.meta.epoch.generation;
     for (const message of ready?.messagesAfterPersist ?? []) send(this.shardId, message);
-    this.#reads.serve(this.#flushed.index, { isFlushed: true });
+    this.#reads.serve(this.#flushed.index, { isFlushed: this.isFlushed });
   }
 
   #startReadRound(): void {
@@ -497,6 +516,16 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   /** False until the replica knows its range and members. */
   get isInitialised(): boolean {
     return this.meta.replicas.length > 0;
+  }
+
+  /** True for a member of its group that is in service. */
+  get isActive(): boolean {
+    return this.isInitialised && !this.#isClosed && !this.isRemoved;
+  }
+
+  /** The commit index of a leader that may serve reads. */
+  get readIndex(): LogIndex | undefined {
+    return this.isActive ? this.#raft.readableCommit : undefined;
   }
 
   get isInstalling(): boolean {

@@ -4,7 +4,7 @@
 // When a store becomes unreachable, the replicas that depend on it wake.
 //
 // Thousands of simultaneous elections would overload the stores until they missed each other's
-// heartbeats again. A replica therefore wakes immediately only when it gets a request. The others
+// heartbeats again. A replica therefore wakes immediately only when a request needs it. The others
 // wake at a limited rate, both at startup and when a store is unreachable, which is often brief.
 //
 // Each heartbeat of the rotation also checks the members of its own group. A follower that misses

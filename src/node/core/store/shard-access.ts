@@ -19,7 +19,10 @@ import type { Replica } from '../shard/replica.ts';
 import { CorruptRecordError } from '../storage/checksum.ts';
 import type { StoreContext } from './store-context.ts';
 
-export type ShardAccessOptions = Pick<StoreContext, 'host' | 'enqueue' | 'recordCorrupted'>;
+export type ShardAccessOptions = Pick<
+  StoreContext,
+  'host' | 'enqueue' | 'read' | 'recordCorrupted'
+>;
 
 /** The shard as the caller knows it. A shard with a different generation rejects the request. */
 export interface ShardAddress {
@@ -68,7 +71,7 @@ export class ShardAccess<Machine extends StateMachine> {
     });
   }
 
-  /** Calls `read` in the turn in which the read index is confirmed and applied. */
+  /** Calls `read` as soon as the read index is confirmed and applied. */
   whenReadable<Result>(
     address: Address,
     { deadline, wantsEngine = false }: ReadOptions,
@@ -81,8 +84,7 @@ export class ShardAccess<Machine extends StateMachine> {
           this.check(address);
           return read(replica);
         });
-      replica.read({ deadline, wantsEngine, resolve: go, reject });
-      this.#options.enqueue(replica);
+      this.#options.read(replica, { deadline, wantsEngine, resolve: go, reject });
     });
   }
 

@@ -9,6 +9,7 @@ import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { SentMessage } from '../raft/messages.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { KindOf } from '../shard/model/state-machine.ts';
+import type { Reader } from '../shard/pending-reads.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { CorruptRecordError } from '../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../storage/engine.ts';
@@ -32,6 +33,8 @@ export interface StoreContext {
   readonly flushed: RecordReader;
   /** Schedules a replica that may have work for the next turn. */
   enqueue(replica: Replica): void;
+  /** Releases the reader once all entries committed so far are applied to the leader. */
+  read(leader: Replica, reader: Reader): void;
   /** Adds writes that belong to no replica's Ready to the next turn. Resolves once durable. */
   submit(operations: readonly WriteOperation[]): Promise<void>;
   /** Resolves after every replica queued before this call has completed a new turn. */

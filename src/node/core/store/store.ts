@@ -38,6 +38,8 @@ import type {
   StoreStep,
 } from './local-store.ts';
 import { RaftMessages } from './raft-messages.ts';
+import { confirmTerms, type TermPeers, type TermQuery } from './reads/confirm-terms.ts';
+import { StoreRounds } from './reads/store-rounds.ts';
 import { establishFence } from './replicas/forgotten-replicas.ts';
 import { GarbageCollector } from './replicas/garbage-collector.ts';
 import { bestFollower, Lifecycle } from './replicas/lifecycle.ts';
@@ -78,6 +80,8 @@ export interface StoreOptions {
   /** Passes an envelope to the transport, which resolves the store's address. */
   readonly send: (envelope: Envelope) => void;
   readonly streamSnapshot: SnapshotStream;
+  /** If omitted, each shard confirms its reads with its own Raft rounds. */
+  readonly termPeers?: TermPeers;
 }
 
 const SAMPLE_MS = 5000;
@@ -101,6 +105,7 @@ export class Store implements LocalStore {
   readonly #lifecycle: Lifecycle;
   readonly #mergeGate: MergeGate;
   readonly #messages: RaftMessages;
+  readonly #rounds: StoreRounds;
   readonly #hibernation: Hibernation;
   readonly #appends: AppendAdmission;
   readonly #sender: SnapshotSender;
@@ -156,6 +161,7 @@ export class Store implements LocalStore {
     // Sources of work: peers, ticks and requests.
     const messages = new RaftMessages({ ...context, factory, quarantine, transmit: options.send });
     this.#messages = messages;
+    this.#rounds = new StoreRounds({ ...context, limits, peers: options.termPeers });
     this.#hibernation = new Hibernation({ ...context, messages, loop, timing });
     const health = (leader: Replica): LocalShard['health'] => this.#describe(leader).health;
     const admission = new DiskAdmission({ ...context, space, health });
@@ -220,6 +226,7 @@ export class Store implements LocalStore {
     for (const service of this.#services) await service.beforeStop?.();
     this.#isStopped = true;
     for (const timer of this.#timers) timer.cancel();
+    this.#rounds.stop();
     this.#garbage.stop();
     this.#reclaimer.stop();
     this.#sender.stop();
@@ -355,6 +362,10 @@ export class Store implements LocalStore {
     if (this.#appends.admits(envelope)) this.#messages.receive(envelope);
   }
 
+  confirmTerms(query: TermQuery): readonly boolean[] {
+    return confirmTerms(this.#host, query);
+  }
+
   receiveSnapshot(header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.#receiver.receive(header, chunks);
   }
@@ -380,6 +391,7 @@ export class Store implements LocalStore {
 
   #tick(): void {
     this.#ticks += 1;
+    this.#rounds.tick();
     const isElectionTick = this.#ticks % EARLY_ELECTION_TICKS === 0;
     for (const replica of this.#host.awake()) {
       if (isElectionTick) replica.electEarly();
@@ -465,6 +477,7 @@ export class Store implements LocalStore {
       allocateIds: (count, splitReason) => listener.allocateIds(count, splitReason),
 
       enqueue: (replica) => this.enqueue(replica),
+      read: (leader, reader) => this.#rounds.read(leader, reader),
       submit: (operations) => this.#loop.submit(operations),
       nextTurn: () => this.#loop.nextTurn(),
       send: (shardId, message) => this.#messages.send(shardId, message),

@@ -212,6 +212,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
 function isAboutShards({ request }: PeerRequest): boolean {
   switch (request.case) {
     case 'shard':
+    case 'confirmTerms':
     case 'transferLeader':
     case 'replicaHash':
       return true;

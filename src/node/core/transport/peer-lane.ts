@@ -7,6 +7,7 @@
 //   are rejected immediately.
 // - The lane connects on demand, also after a lost connection.
 
+import { must } from '../../../lib/kernel/assert.ts';
 import type { Timer } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { nextBackoffMs } from '../../../lib/retry/backoff.ts';
@@ -23,7 +24,7 @@ import { FrameQueue } from '../../../lib/wire/streams/frame-queue.ts';
 import type { Link, LinkEvents } from '../../../lib/wire/streams/link.ts';
 import { OpenCalls } from '../../../lib/wire/streams/open-calls.ts';
 import { toWireEnvelope } from './envelope-codec.ts';
-import type { Peer } from './handshake.ts';
+import { type Peer, untrustedPeerError } from './handshake.ts';
 import { HeartbeatColumns } from './heartbeat-columns.ts';
 import type { CallOptions, Envelope } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
@@ -265,8 +266,23 @@ export class PeerLane {
       this.#calls.reject(id, new MatrixError('UNSUPPORTED', text, { outcome: 'unknown' }));
     } else if (response.response.case === 'error') {
       this.#calls.reject(id, fromErrorMessage(response.response.value));
+    } else if (response.response.case === 'confirmTerms') {
+      this.#settleIfCurrent(id, response);
     } else {
       this.#calls.resolve(id, response);
+    }
+  }
+
+  /** A response that counts in a quorum must pass the same checks as a Raft message. */
+  #settleIfCurrent(id: number, response: PeerResponse): void {
+    const { handshake } = this.#context;
+    const peer = must(this.#peer, 'An open lane must have a peer');
+    try {
+      handshake.checkFence(peer);
+      if (!handshake.isTrusted(peer)) throw untrustedPeerError(peer);
+      this.#calls.resolve(id, response);
+    } catch (error) {
+      this.#calls.reject(id, MatrixError.from(error));
     }
   }
 

@@ -236,6 +236,23 @@ export function copyTests(start: Start): void {
     server.transport.learn([{ ...known, address: 'the original', incarnation: 9 }]);
     await askShard();
   });
+
+  test('a copy of a store, or a process that a newer one has replaced, confirms no reads', async () => {
+    const leader = await start({ storeId: 2 });
+    const response = { case: 'confirmTerms' as const, value: { confirmed: [true] } };
+    const handlers = { onCall: () => Promise.resolve({ response }) };
+    const voter = await start({ storeId: 1, incarnation: 9, earlier: [4], handlers });
+    const request = { request: { case: 'confirmTerms' as const, value: {} } };
+    const ask = (): Promise<unknown> => leader.transport.call(voter.address, request, soon());
+    await ask();
+    leader.transport.learn([{ id: 1, incarnation: 4, address: 'the original' }]);
+    await assert.rejects(ask(), { code: 'STORE_MISMATCH' });
+    leader.transport.learn([]);
+    await ask();
+    const newer = await start({ storeId: 1, incarnation: 12, earlier: [9, 4] });
+    await newer.transport.call(leader.address, clusterRequest(), soon());
+    await assert.rejects(ask(), { code: 'STORE_MISMATCH' });
+  });
 }
 
 export function strangerTests(start: Start): void {
