@@ -36,7 +36,6 @@ const TIMING = {
   electionTicks: 20,
   quietTicks: 60,
   skipsCommitBroadcast: true,
-  hasThriftyReads: true,
 };
 /** How long a stopping node waits for its leadership transfers. */
 const HANDOVER_MS = 1500;

@@ -35,11 +35,6 @@ export interface RaftOptions {
    * (`skip_bcast_commit` in TiKV's raft-rs).
    */
   readonly skipsCommitBroadcast?: boolean;
-  /**
-   * Sends a read round only to the quorum that confirmed the previous round first ("thrifty" in
-   * Paxos terms). If that quorum does not respond, the next tick sends the round to all members.
-   */
-  readonly hasThriftyReads?: boolean;
   readonly limits: RaftLimits;
 }
 

@@ -32,8 +32,6 @@ export class Leader {
   #uncommittedBytes: number;
   #isHeartbeatDue = false;
   #heartbeatTicks = 0;
-  /** True if the last read round was sent only to a quorum instead of all members. */
-  #isRoundThrifty = false;
   /** Ticks since the last quorum check. */
   #checkTicks = 0;
   /** The target of a leader transfer, or NO_ID. Proposals are rejected during a transfer. */
@@ -159,8 +157,7 @@ export class Leader {
     this.replication.broadcastCommit(this.#core.log.commit);
     this.#hibernation.tick(this.#activity());
     this.#heartbeatTicks += 1;
-    const isReadLate = this.#isRoundThrifty && !this.#reads.isIdle;
-    if (this.#heartbeatTicks >= heartbeatTicks || isReadLate) {
+    if (this.#heartbeatTicks >= heartbeatTicks) {
       this.#heartbeatTicks = 0;
       this.#isHeartbeatDue = true;
     }
@@ -184,16 +181,13 @@ export class Leader {
   }
 
   #sendHeartbeats(): void {
-    const isThrifty = this.#core.options.hasThriftyReads === true && !this.#isHeartbeatDue;
-    const to = isThrifty ? this.#reads.quorum : undefined;
     this.#isHeartbeatDue = false;
-    // Any heartbeat to all members restarts the heartbeat interval, even one sent for a read.
-    if (to === undefined) this.#heartbeatTicks = 0;
-    this.#isRoundThrifty = to !== undefined;
+    // Any heartbeat restarts the interval, even one sent for a read.
+    this.#heartbeatTicks = 0;
     this.#reads.begin(this.#core.log.commit);
     const maySleep = this.#isQuiet;
     const readSequence = this.#reads.newest;
-    this.replication.sendHeartbeats({ readSequence, ...(maySleep && { maySleep }) }, to);
+    this.replication.sendHeartbeats({ readSequence, ...(maySleep && { maySleep }) });
     // A sole voter is its own quorum.
     this.#confirmReads();
   }

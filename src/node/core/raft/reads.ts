@@ -16,7 +16,6 @@ export class Reads {
   /** Rounds that were sent but not yet confirmed, oldest first. */
   readonly #waiting: ReadState[] = [];
   readonly #acks = new Map<ReplicaId, number>();
-  #quorum: readonly ReplicaId[] | undefined;
 
   constructor(sequence: number) {
     this.#sequence = sequence;
@@ -40,11 +39,6 @@ export class Reads {
   /** The number that heartbeats carry: the latest unconfirmed round, or 0 if there is none. */
   get newest(): number {
     return this.#waiting.at(-1)?.sequence ?? 0;
-  }
-
-  /** The followers that confirmed the last round, or undefined if all members must be contacted. */
-  get quorum(): readonly ReplicaId[] | undefined {
-    return this.#quorum;
   }
 
   /** Joins the open round or opens one. Returns undefined if too many rounds are pending. */
@@ -77,11 +71,7 @@ export class Reads {
       id === self ? this.#sequence : (this.#acks.get(id) ?? 0),
     );
     const later = this.#waiting.findIndex((round) => round.sequence > confirmed);
-    const rounds = this.#waiting.splice(0, later < 0 ? this.#waiting.length : later);
-    if (rounds.length > 0) {
-      this.#quorum = voters.filter((id) => (this.#acks.get(id) ?? -1) >= confirmed);
-    }
-    return rounds;
+    return this.#waiting.splice(0, later < 0 ? this.#waiting.length : later);
   }
 
   /** Drops all unconfirmed rounds on loss of leadership, and returns their numbers. */
@@ -94,7 +84,6 @@ export class Reads {
 
   /** Discards the acknowledgements of removed members. */
   keepOnly(members: ReadonlySet<ReplicaId>): void {
-    this.#quorum = undefined;
     for (const id of this.#acks.keys()) if (!members.has(id)) this.#acks.delete(id);
   }
 }

@@ -102,11 +102,8 @@ export class Replication {
     return false;
   }
 
-  sendHeartbeats(
-    message: { readonly readSequence: number; readonly maySleep?: boolean },
-    to: readonly ReplicaId[] = this.#core.peers(),
-  ): void {
-    for (const id of to) {
+  sendHeartbeats(message: { readonly readSequence: number; readonly maySleep?: boolean }): void {
+    for (const id of this.#core.peers()) {
       // A follower in the probe state may have restarted from an older disk, with different entries
       // below `match`. It must not commit those.
       const isCertain = this.#followers.get(id)?.state !== 'probe';

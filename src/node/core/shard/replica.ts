@@ -41,7 +41,6 @@ export interface ReplicaTiming {
   readonly heartbeatTicks: number;
   readonly quietTicks?: number;
   readonly skipsCommitBroadcast?: boolean;
-  readonly hasThriftyReads?: boolean;
 }
 
 export interface ReplicaOptions {

@@ -34,7 +34,6 @@ export class GoldenGroup {
   #isQuiet = false;
   #quietTicks = Number.POSITIVE_INFINITY;
   #skipsCommitBroadcast = false;
-  #hasThriftyReads = false;
   /** The last printed role of each replica, so that each change is printed once. */
   readonly #roles = new Map<ReplicaId, string>();
 
@@ -113,7 +112,6 @@ export class GoldenGroup {
     const ids = only === undefined ? [...conf.voters, ...conf.learners] : toIds(only);
     this.#quietTicks = Number(options.get('quiet') ?? Number.POSITIVE_INFINITY);
     this.#skipsCommitBroadcast = options.get('commit') === 'lazy';
-    this.#hasThriftyReads = options.get('reads') === 'thrifty';
     const state = { hardState, conf, truncated, entries: [], applied: truncated.index };
     for (const id of ids) this.#add(id, state, limits);
   }
@@ -126,7 +124,6 @@ export class GoldenGroup {
       heartbeatTicks: HEARTBEAT_TICKS,
       quietTicks: this.#quietTicks,
       skipsCommitBroadcast: this.#skipsCommitBroadcast,
-      hasThriftyReads: this.#hasThriftyReads,
       limits,
     };
     this.#replicas.set(id, new DiskReplica(options, state));
