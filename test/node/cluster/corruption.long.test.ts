@@ -53,7 +53,8 @@ for (const nodes of [3, 4]) {
       // when it is written.
       if (isLeader) await cluster.read('n1', 'a');
       await cluster.write('n1', 'a', NEW);
-      await cluster.run(200);
+      // A follower applies the write after at most two heartbeat intervals.
+      await cluster.run(450);
       const storeId = victim.node.admin.storeId;
       const [damage] = (await cluster.view('n1')).damagedReplicas;
       assert.deepEqual([damage?.storeId, damage?.blockedBy], [storeId, '']);

@@ -7,7 +7,7 @@
 // receiver's match index.
 
 import type { LogIndex, ShardId, Term } from '../../../src/lib/kernel/ids.ts';
-import type { AppendRequest } from '../../../src/node/core/raft/messages.ts';
+import type { AppendRequest, HeartbeatRequest } from '../../../src/node/core/raft/messages.ts';
 import type { StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
@@ -27,8 +27,16 @@ export class CommitTerms {
       const commits = this.#commits(shardId);
       const shard = machine.shards.get(shardId);
       const safe = shard !== undefined && isOnlyVoter(shard) ? shard.log.keys() : [];
-      commits.known = Math.max(commits.known, shard?.hardState?.commit ?? 0, ...safe);
+      const applied = shard?.applyState?.applied.index ?? 0;
+      commits.known = Math.max(commits.known, shard?.hardState?.commit ?? 0, applied, ...safe);
     }
+  }
+
+  /** A follower may learn a commit index from a heartbeat, and later send it as the leader. */
+  heartbeatSent(shardId: ShardId, { term, commit }: HeartbeatRequest): void {
+    const commits = this.#commits(shardId);
+    const isOwn = term === commits.term && commit >= (commits.firstOwn ?? Number.POSITIVE_INFINITY);
+    if (isOwn) commits.known = Math.max(commits.known, commit);
   }
 
   sent(shardId: ShardId, message: AppendRequest): void {

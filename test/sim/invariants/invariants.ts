@@ -110,5 +110,6 @@ export class Invariants {
     const { confVersion } = shard.epoch;
     this.#logs.claimed({ shardId, leader: from, commit, confVersion });
     if (message.type === 'append') this.#commitTerms.sent(shardId, message);
+    else this.#commitTerms.heartbeatSent(shardId, message);
   }
 }

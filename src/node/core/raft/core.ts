@@ -30,9 +30,9 @@ export interface RaftOptions {
   /** Idle ticks after which the group may hibernate. Omit it to disable hibernation. */
   readonly quietTicks?: number;
   /**
-   * Piggybacks a new commit index on the next append, or sends it on the next tick, instead of
-   * broadcasting it immediately. This saves each follower a message and a write
-   * (`skip_bcast_commit` in TiKV's raft-rs).
+   * Sends a new commit index with the next append or heartbeat instead of broadcasting it
+   * (`skip_bcast_commit` in TiKV's raft-rs). A follower that has acknowledged entries since the
+   * last heartbeat does not get the next one.
    */
   readonly skipsCommitBroadcast?: boolean;
   readonly limits: RaftLimits;

@@ -114,9 +114,11 @@ export class Leader {
     return { term: first.term, index: first.index };
   }
 
-  /** Broadcasts the commit index as soon as this entry commits. */
+  /** Broadcasts the commit index as soon as this entry is committed. */
   broadcastCommitOf(index: LogIndex): void {
+    const { commit } = this.#core.log;
     this.#eagerCommit = Math.max(this.#eagerCommit, index);
+    if (index <= commit) this.replication.broadcastCommit(commit);
   }
 
   /** Returns the number of the read round, or undefined if reads cannot be served yet. */
@@ -154,7 +156,6 @@ export class Leader {
 
   tick(): Transition | undefined {
     const { electionTicks, heartbeatTicks } = this.#core.options;
-    this.replication.broadcastCommit(this.#core.log.commit);
     this.#hibernation.tick(this.#activity());
     this.#heartbeatTicks += 1;
     if (this.#heartbeatTicks >= heartbeatTicks) {

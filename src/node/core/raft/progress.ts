@@ -34,6 +34,7 @@ export class Progress {
   #state: ProgressState = 'probe';
   /** The highest commit index sent to the follower. */
   #sentCommit: LogIndex = 0;
+  #hasAdvanced = false;
   #isProbeSent = false;
   #isProbeRepeated = false;
   /** The follower is responsive but behind: send an append, even an empty one, to detect losses. */
@@ -109,6 +110,7 @@ export class Progress {
     const hasAdvanced = index > this.#match;
     if (hasAdvanced) {
       this.#match = index;
+      this.#hasAdvanced = true;
       this.#next = Math.max(this.#next, index + 1);
       this.#isProbeSent = false;
     }
@@ -140,6 +142,17 @@ export class Progress {
     // After a loss, probe again only on the next heartbeat response. Otherwise a follower with
     // different entries would alternate between rejecting and accepting in a tight loop.
     this.#isProbeSent = isLoss;
+  }
+
+  /** True if the follower has acknowledged new entries since the last call. */
+  takeHasAdvanced(): boolean {
+    const hasAdvanced = this.#hasAdvanced;
+    this.#hasAdvanced = false;
+    return hasAdvanced;
+  }
+
+  heartbeatSent(commit: LogIndex): void {
+    this.#sentCommit = Math.max(this.#sentCommit, commit);
   }
 
   /** Resends a probe that may be lost, or checks for lost appends. */

@@ -103,31 +103,34 @@ export class Replication {
   }
 
   sendHeartbeats(message: { readonly readSequence: number; readonly maySleep?: boolean }): void {
+    const isOnlyContact = message.readSequence === 0 && message.maySleep !== true;
+    const maySkip = isOnlyContact && this.#core.options.skipsCommitBroadcast === true;
     for (const id of this.#core.peers()) {
+      const progress = this.#progressOf(id);
+      // An acknowledged append has done the work of a heartbeat.
+      if (progress.takeHasAdvanced() && maySkip) continue;
       // A follower in the probe state may have restarted from an older disk, with different entries
       // below `match`. It must not commit those.
-      const isCertain = this.#followers.get(id)?.state !== 'probe';
-      const commit = isCertain ? Math.min(this.#stored(id), this.#core.log.commit) : 0;
+      const commit =
+        progress.state === 'probe' ? 0 : Math.min(progress.match, this.#core.log.commit);
+      progress.heartbeatSent(commit);
       this.#core.send({ ...this.#core.header(id), type: 'heartbeat', commit, ...message });
     }
   }
 
   flush(): void {
     for (const id of this.#core.peers()) {
-      const progress = must(
-        this.#followers.get(id),
-        () => `No progress is tracked for member ${id}`,
-      );
+      const progress = this.#progressOf(id);
       while (this.#wants(progress)) this.#sendAppend(id, progress);
     }
   }
 
   status(): Map<ReplicaId, ProgressStatus> {
-    return new Map(this.#core.peers().map((id) => [id, this.#statusOf(id)]));
+    return new Map(this.#core.peers().map((id) => [id, this.#progressOf(id).status()]));
   }
 
-  #statusOf(id: ReplicaId): ProgressStatus {
-    return must(this.#followers.get(id), () => `No progress is tracked for member ${id}`).status();
+  #progressOf(id: ReplicaId): Progress {
+    return must(this.#followers.get(id), () => `No progress is tracked for member ${id}`);
   }
 
   #stored(id: ReplicaId): LogIndex {

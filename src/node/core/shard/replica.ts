@@ -296,6 +296,11 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     this.#flushes.request();
   }
 
+  /** Tells the followers now that the applied entries are committed. */
+  broadcastCommit(): void {
+    this.#raft.broadcastCommitOf(this.#applier.applied.index);
+  }
+
   broadcastHeartbeat(): void {
     this.#raft.broadcastHeartbeat();
   }

@@ -109,6 +109,7 @@ export class RandomWorld {
       random: new SeededRandom(this.#random.below(1_000_000)),
       electionTicks: 10,
       heartbeatTicks: 2,
+      skipsCommitBroadcast: id % 2 === 0,
       limits: { ...LIMITS, messageBytesMax: 100, inflightMessagesMax: 3, applyBytesMax: 150 },
     };
     this.#replicas.set(id, new DiskReplica(options, state));

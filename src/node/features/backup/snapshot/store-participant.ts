@@ -184,8 +184,9 @@ export class StoreParticipant implements SnapshotParticipant, ShardService {
     return this.#untilEach(leaders, (leader) => {
       if (!leader.isLeader) return true;
       if (leader.hasUnapplied) return false;
-      // Followers would learn the last commit index only at the next tick.
-      if (!leader.isFlushed) leader.broadcastHeartbeat();
+      // Followers would learn the last commit index only with a later heartbeat.
+      leader.broadcastCommit();
+      this.#options.enqueue(leader);
       return this.#pinOrFlush(id, leader);
     });
   }
