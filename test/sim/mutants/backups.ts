@@ -79,7 +79,7 @@ export const BACKUPS: readonly Mutant[] = [
         }`,
       },
     ],
-    scenario: 'backups',
+    scenario: 'lagging-backups',
     check: /is not the state of one instant|has a wrong or missing value/,
     runsMax: 6,
   },

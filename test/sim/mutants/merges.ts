@@ -197,7 +197,7 @@ export const MERGES: readonly Mutant[] = [
       },
     ],
     scenario: 'merges',
-    check: /Expected a non-negative safe integer/,
+    check: /Expected a non-negative safe integer|keeps a record of .* from merged shard/,
     runsMax: 15,
   },
   {

@@ -474,6 +474,19 @@ const SCENARIOS = {
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 5_000,
   },
+  /** Followers lag while snapshots are taken. */
+  'lagging-backups': {
+    scene: {
+      backups: true,
+      keys: 5,
+      clients: 6,
+      pauseMsMax: 20,
+      faultsMs: 4_000,
+      lossiness: { ...NOTHING_LOST, delayedPerMille: 300, delayMsMax: 100 },
+    },
+    strikes: [[]],
+    gapMsMax: 4_000,
+  },
   /** Connections break during a restore, and clients write as soon as it has finished. */
   restores: {
     scene: { restores: true, keys: 12, clients: 4, faultsMs: 8_000 },

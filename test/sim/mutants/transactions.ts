@@ -173,7 +173,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-splits',
-    check: /No serial order fits/,
+    check: /No serial order fits|No order of the operations on key/,
     runsMax: 20,
   },
   {

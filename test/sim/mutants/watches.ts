@@ -91,12 +91,17 @@ export const WATCHES: readonly Mutant[] = [
   },
   {
     name: 'watch-wakes-shard',
-    text: 'Each read of a history asks a quorum, so a watched shard never hibernates',
+    text: 'Each read of a history takes a Raft round, so a watched shard never hibernates',
     edits: [
       {
         file: 'node/features/kv/watch/history-requests.ts',
         replace: 'if (!history.covers(after)) await',
         by: 'await',
+      },
+      {
+        file: 'node/core/store/reads/store-rounds.ts',
+        replace: 'peers?.isSupported() !== true',
+        by: 'true',
       },
     ],
     scenario: 'idle-watches',
