@@ -20,16 +20,20 @@ export function openProgress(): Progress | undefined {
   // Not in node_modules, which `npm ci` deletes.
   const file = outputOf(`git rev-parse --git-path test-release/${hash}.json`);
   if (file === undefined) return undefined;
-  const saved: StepResult[] = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [];
-  const results = new Map(saved.map((result) => [result.name, result]));
   return {
-    results,
+    results: readResults(file),
     save: (result) => {
-      results.set(result.name, result);
+      // Another process may be running other steps.
+      const results = readResults(file).set(result.name, result);
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, JSON.stringify([...results.values()]));
     },
   };
+}
+
+function readResults(file: string): Map<string, StepResult> {
+  const saved: StepResult[] = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [];
+  return new Map(saved.map((result) => [result.name, result]));
 }
 
 function outputOf(script: string): string | undefined {
