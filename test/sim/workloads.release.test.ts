@@ -12,7 +12,7 @@ const SPLIT_SEEDS = 10;
 const AUTH_SEEDS = 10;
 const BACKUP_SEEDS = 5;
 const RESTORE_SEEDS = 5;
-const WATCH_SEEDS = 3;
+const WATCH_SEEDS = 8;
 const KEYSPACE_SEEDS = 4;
 
 /** Runs seeds, and returns the kinds of events that they counted. */
