@@ -8,7 +8,7 @@
 // truncation or the deletion of a replica. It takes effect only once the database has this write.
 // Until then, recovery needs the entries to apply them again.
 
-import { DecodeError, readU64, writeU64 } from '../../../../lib/kernel/byte-codec.ts';
+import { ByteReader, DecodeError, writeU64 } from '../../../../lib/kernel/byte-codec.ts';
 import { view } from '../../../../lib/kernel/bytes.ts';
 import type { WriteOperation } from '../engine.ts';
 import { isRaftKey } from '../keys.ts';
@@ -97,5 +97,6 @@ export function decodeWrite(record: Uint8Array): LoggedWrite {
     operations.push({ type, key, value: bytes.subarray(valueAt, end) });
     at = end;
   }
-  return { number: readU64(bytes, 0), inDatabase: readU64(bytes, 8), operations };
+  const numbers = new ByteReader(bytes);
+  return { number: numbers.u64(), inDatabase: numbers.u64(), operations };
 }
