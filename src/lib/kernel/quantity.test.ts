@@ -65,9 +65,12 @@ test('parseHostPort() reads names, IPv4 and bracketed IPv6, and formatHostPort()
     'a b:80',
     'a:80/',
     '-a:80',
+    '[%00]:80',
+    '[.]:80',
   ]) {
     assert.equal(parseHostPort(text), undefined, text);
   }
+  assert.deepEqual(parseHostPort('[127.0.0.1]:80'), { host: '127.0.0.1', port: 80 });
 });
 
 test('formatSize() and formatDuration() choose the largest unit that fits', () => {

@@ -69,15 +69,15 @@ export interface HostPort {
   readonly port: number;
 }
 
+const HOST_NAME = /^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/i;
+
 /** Parses `host:port` or `[ipv6]:port`, with a port from 1 to 65535. */
 export function parseHostPort(text: string): HostPort | undefined {
-  const match = /^(?:\[([0-9a-f:.%]+)\]|([a-z0-9](?:[a-z0-9._-]*[a-z0-9])?)):(\d{1,5})$/i.exec(
-    text,
-  );
+  const match = /^(?:\[([0-9a-f:.%]+)\]|([^:]+)):(\d{1,5})$/i.exec(text);
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
   if (host === undefined || port < 1 || port > 65_535) return undefined;
-  return { host, port };
+  return host.includes(':') || HOST_NAME.test(host) ? { host, port } : undefined;
 }
 
 export function formatHostPort({ host, port }: HostPort): string {
