@@ -528,7 +528,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   }
 
   /** The commit index of a leader that may serve reads. */
-  get readIndex(): LogIndex | undefined {
+  get readableCommit(): LogIndex | undefined {
     return this.isActive ? this.#raft.readableCommit : undefined;
   }
 

@@ -110,16 +110,16 @@ export class StoreRounds {
   }
 
   #groupOf(replica: Replica, readers: readonly Reader[]): Group {
-    const { term, meta, replicaId, readIndex } = replica;
+    const { term, meta, replicaId, readableCommit: index } = replica;
     // Nothing can confirm a leader that has no read index.
-    if (readIndex === undefined)
+    if (index === undefined)
       return { replica, term, meta, readers, index: 0, unasked: [], missing: 1, expected: 0 };
     const unasked = meta.replicas.filter(
       (one) => one.role === 'voter' && one.replicaId !== replicaId,
     );
     unasked.sort((a, b) => this.#latencies.rankOf(a.storeId) - this.#latencies.rankOf(b.storeId));
     const missing = Math.ceil(unasked.length / 2);
-    return { replica, term, meta, readers, index: readIndex, unasked, missing, expected: 0 };
+    return { replica, term, meta, readers, index, unasked, missing, expected: 0 };
   }
 
   /** Ends each group that has its quorum or cannot get it, and asks further voters for the rest. */
