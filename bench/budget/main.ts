@@ -1,24 +1,34 @@
 // Prints what one operation costs a client and three nodes, in units that do not depend on the
 // machine. All of them run in this process, on real sockets and files.
+//
+//   node bench/budget/main.ts [SHARDS]
 
 import { setFlagsFromString } from 'node:v8';
 import { type Client, connect } from '../../src/client/connect.ts';
 import { must } from '../../src/lib/kernel/assert.ts';
+import { LOAD_WINDOW_MS } from '../../src/lib/kernel/cluster/shard-load.ts';
 import { numberIn, objectsIn, parseObject } from '../../src/lib/kernel/json-reader.ts';
 import { openStandardStreams } from '../../src/lib/telemetry/standard-streams.ts';
 import { parseConfig } from '../../src/node/config/config.ts';
 import { createObserver } from '../../src/node/wiring/observer.ts';
 import { type Host, runNode } from '../../src/node/wiring/program.ts';
+import { readShards, readStores } from '../../test/harness/cluster-views.ts';
 import { call as send } from '../../test/harness/http-calls.ts';
 import { PlainNodes } from '../../test/harness/plain-nodes.ts';
 import { pause, until } from '../../test/harness/until.ts';
 import { readMetrics } from '../harness/node-figures.ts';
+import { moveLeaders, splitEvenly } from '../harness/placement.ts';
 import { keyOf } from '../load/key-choice.ts';
 import { MEMBERS } from '../systems/bench-system.ts';
 import { untilReplicated } from '../systems/matrixkv.ts';
 import { type Costs, Counters, stopClocks } from './counters.ts';
 
+const SHARDS = Number(process.argv[2] ?? 1);
 const KEYS = 1000;
+/** The distance between the keys of consecutive calls, so that each of 32 has its own shard. */
+const STRIDE = 31;
+/** A store splits a shard after three saturated windows, and the first one is incomplete. */
+const HOT_MS = 5 * LOAD_WINDOW_MS;
 const VALUE = new Uint8Array(128);
 const WARMUP_ROUNDS = 20;
 const ROUNDS = 100;
@@ -28,8 +38,9 @@ const READY_MS_MAX = 90_000;
 
 type Operation = (kv: Client, number: number) => Promise<unknown>;
 
-const put: Operation = (kv, number) => kv.put(keyOf(number % KEYS), VALUE);
-const get: Operation = async (kv, number) => must(await kv.get(keyOf(number % KEYS)), 'It exists');
+const keyFor = (number: number): string => keyOf((number * STRIDE) % KEYS);
+const put: Operation = (kv, number) => kv.put(keyFor(number), VALUE);
+const get: Operation = async (kv, number) => must(await kv.get(keyFor(number)), 'It exists');
 const scan: Operation = async (kv, number) => {
   for await (const _ of kv.scan({ start: keyOf(number), limit: 100 }));
 };
@@ -60,9 +71,12 @@ try {
   const kv = await connect({ endpoints: members.map((index) => nodes.peerAddress(index)) });
   await kv.putMany(Array.from({ length: KEYS }, (_, number) => [keyOf(number), VALUE]));
   await Promise.all(nodes.urls().map(untilSettled));
+  await (SHARDS === 1 ? saturate(kv) : spread(nodes.url(0)));
   stopClocks();
   const costs: Record<string, Costs> = {};
   for (const [name, operation, calls] of WORKLOADS) {
+    // A single call costs the same on any number of shards.
+    if (SHARDS > 1 && calls === 1) continue;
     const run = (rounds: number): Promise<void> =>
       repeat((number) => operation(kv, number), { rounds, calls });
     await run(WARMUP_ROUNDS);
@@ -76,7 +90,7 @@ try {
 process.exit(0);
 
 function runHere(flags: readonly string[]): Promise<void> {
-  const log = { level: 'error', format: 'json', fields: {}, output: streams.stdout } as const;
+  const log = { level: 'error', format: 'json', fields: {}, output: streams.stderr } as const;
   const observed = createObserver(log);
   counters.watch(observed);
   const host: Host = {
@@ -102,6 +116,28 @@ async function untilSettled(url: string): Promise<void> {
   await until({ what: `${url} has its keys in LevelDB`, withinMs: READY_MS_MAX }, async () => {
     await writeProbe(url);
     return (await readCheckpoints(url)) >= wanted ? '' : 'a checkpoint';
+  });
+}
+
+/** No node has an idle core, so a split would only raise the costs that are measured next. */
+async function saturate(kv: Client): Promise<void> {
+  const endMs = performance.now() + HOT_MS;
+  let number = 0;
+  const read = async (): Promise<void> => {
+    while (performance.now() < endMs) await get(kv, number++);
+  };
+  await Promise.all(Array.from({ length: 64 }, read));
+}
+
+/** The stores take turns to lead, so that every run has the same placement. */
+async function spread(url: string): Promise<void> {
+  await splitEvenly(url, { keys: KEYS, shards: SHARDS });
+  const stores = await readStores(url);
+  await until({ what: 'even leaders', withinMs: READY_MS_MAX }, async () => {
+    const shards = await readShards(url);
+    if (shards.length < SHARDS) return `${SHARDS - shards.length} shards`;
+    const storeOf = (at: number): number => must(stores[at % MEMBERS], 'It has registered').id;
+    return await moveLeaders(url, new Map(shards.map((shard, at) => [shard, storeOf(at)])));
   });
 }
 
