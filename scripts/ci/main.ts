@@ -45,11 +45,13 @@ else process.exitCode = await run();
 
 async function run(): Promise<number> {
   if (strict) process.env['MATRIXKV_REQUIRE_PROGRAMS'] = '1';
+  // The end-to-end steps must create their own cluster.
+  Reflect.deleteProperty(process.env, 'KUBECONFIG');
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
   // With `| head`, the steps must not outlive this process.
   process.stdout.on('error', () => stop.abort());
-  const progress = plan === 'release' ? openProgress() : undefined;
+  const progress = plan === 'release' ? openProgress({ isStrict: strict === true }) : undefined;
   if (restart) for (const { name } of steps) progress?.save({ name, outcome: 'not run' });
   const results = await runPlan(steps, {
     write: (text) => process.stdout.write(text),

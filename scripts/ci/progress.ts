@@ -11,14 +11,19 @@ export interface Progress {
   save(result: StepResult): void;
 }
 
-/** Returns undefined outside a Git repository, where nothing identifies the code. */
-export function openProgress(): Progress | undefined {
+/**
+ * Returns undefined outside a Git repository, where nothing identifies the code. A strict run has
+ * its own results, because the steps of another may have skipped tests.
+ */
+export function openProgress({ isStrict }: { readonly isStrict: boolean }): Progress | undefined {
   const untracked = 'git ls-files --others --exclude-standard | git hash-object --stdin-paths';
   const code = outputOf(`git rev-parse HEAD^{tree} && git diff --binary HEAD && ${untracked}`);
   if (code === undefined) return undefined;
   const hash = createHash('sha256').update(code).digest('hex').slice(0, 16);
   // Not in node_modules, which `npm ci` deletes.
-  const file = outputOf(`git rev-parse --git-path test-release/${hash}.json`);
+  const file = outputOf(
+    `git rev-parse --git-path test-release/${hash}${isStrict ? '-strict' : ''}.json`,
+  );
   if (file === undefined) return undefined;
   return {
     results: readResults(file),
