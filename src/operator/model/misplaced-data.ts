@@ -93,7 +93,7 @@ export function canDrain(world: World, store: StoreView): boolean {
   );
 }
 
-function liveStores(world: World): readonly StoreView[] {
+export function liveStores(world: World): readonly StoreView[] {
   return databaseOf(world)?.stores.filter(({ state }) => state === 'Up') ?? [];
 }
 

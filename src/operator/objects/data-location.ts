@@ -26,11 +26,7 @@ export function dataDirectoryOf(node: Container): string {
 /** The data directory as a path within the pod's PVC. Undefined if data would not last there. */
 export function pathOnClaim(node: Container | undefined): string | undefined {
   if (node === undefined) return undefined;
-  const directory = posix.normalize(`${dataDirectoryOf(node)}/`);
-  const mounts = (node.volumeMounts ?? []).map((one) => ({
-    ...one,
-    mountPath: posix.normalize(`/${one.mountPath}/`),
-  }));
+  const { directory, mounts } = pathsOf(node);
   const mount = mounts
     .filter(({ mountPath }) => directory.startsWith(mountPath))
     .sort((a, b) => a.mountPath.length - b.mountPath.length)
@@ -50,4 +46,24 @@ export function isOffVolume({ spec, metadata }: Pod): boolean {
   const node = nodeIn(spec);
   if (node === undefined || spec?.nodeName === undefined) return false;
   return metadata.deletionTimestamp === undefined && pathOnClaim(node) === undefined;
+}
+
+/** No mount holds the store, so each container has its own, in the image's VOLUME. */
+export function restartsEmpty({ spec }: Pod): boolean {
+  const node = nodeIn(spec);
+  if (node === undefined || spec?.nodeName === undefined) return false;
+  const { directory, mounts } = pathsOf(node);
+  return !mounts.some(({ mountPath }) => `${directory}db/`.startsWith(mountPath));
+}
+
+/** Normalizes all paths, and ends them with a slash. */
+function pathsOf(node: Container): {
+  readonly directory: string;
+  readonly mounts: NonNullable<Container['volumeMounts']>;
+} {
+  const mounts = (node.volumeMounts ?? []).map((one) => ({
+    ...one,
+    mountPath: posix.normalize(`/${one.mountPath}/`),
+  }));
+  return { directory: posix.normalize(`${dataDirectoryOf(node)}/`), mounts };
 }

@@ -48,6 +48,8 @@ export interface DesiredInput {
   /** The config hashes that are in use, the preferred one first. */
   readonly configHashes: Readonly<Record<Component, readonly string[]>>;
   readonly platformAssignsUserIds: boolean;
+  /** Settings that keep data nodes from starting. Normally there are none. */
+  readonly startFence: Readonly<Record<string, string>>;
   /** The current step, which differs from the spec while the mode changes. */
   readonly tls: PodTls;
   /** The existing StatefulSets, and the pods that are not terminating. */
@@ -130,8 +132,9 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
 
 function component(input: DesiredInput, of: Component): readonly KubeObject[] {
   const join = input.isFounded ? { MATRIXKV_JOIN: 'true' } : {};
+  const fence = of === 'data' ? input.startFence : {};
   const name = setName(input.cluster, of);
-  const data = { ...nodeSettings(input, of), ...SAFEGUARDS, ...join };
+  const data = { ...nodeSettings(input, of), ...SAFEGUARDS, ...join, ...fence };
   const configMap = ownedObject(input.cluster, { ...KINDS.configMap, name }, { data });
   return [configMap, statefulSet(input, of, configHashOf(input, of))];
 }

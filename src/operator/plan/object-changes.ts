@@ -8,6 +8,7 @@ import type { Component } from '../cluster/custom-resource.ts';
 import { isOwnPod } from '../cluster/ownership.ts';
 import type { KubeObject, Pod, StatefulSet } from '../kube/objects.ts';
 import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
+import { hasStartFence, startFenceOf } from '../model/start-fence.ts';
 import { enablingBlocker, nextMode } from '../model/tls-mode.ts';
 import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
 import { changesClaimTemplate } from '../objects/claim-template.ts';
@@ -48,8 +49,10 @@ export function objectChanges(world: World): ObjectChanges {
   // The first pods of a new cluster would wait for their certificates with a growing backoff.
   const lacksCertificates = nextMode(world) !== 'Off' && enablingBlocker(world) !== undefined;
   const held = lacksCertificates ? [...prophet, ...data] : isDataFree ? [] : data;
+  const movesFence = (object: KubeObject): boolean =>
+    hasStartFence(object) !== hasStartFence(liveOf(world, object));
   return {
-    apply: outdated.filter((object) => !held.includes(object)),
+    apply: outdated.filter((object) => !held.includes(object) || movesFence(object)),
     isApplied: outdated.every(isRepeat),
   };
 }
@@ -65,6 +68,7 @@ export function desiredOf(world: World): DesiredObjects {
     replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
     members: memberCountOf(world),
     isFounded: isFounded(world),
+    startFence: startFenceOf(world),
     isEmpty: world.restore?.state === 'empty',
     configHashes: {
       prophet: configHashesOf(world, 'prophet'),

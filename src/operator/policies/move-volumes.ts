@@ -8,9 +8,17 @@
 import { assert } from '../../lib/kernel/assert.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS } from '../cluster/names.ts';
+import type { StoreView } from '../database/database-view.ts';
 import type { Action } from '../model/actions.ts';
 import { membersOf } from '../model/membership.ts';
-import { canDrain, describeUnfit, type Misplaced, misplacedPods } from '../model/misplaced-data.ts';
+import {
+  canDrain,
+  describeUnfit,
+  liveStores,
+  type Misplaced,
+  misplacedPods,
+} from '../model/misplaced-data.ts';
+import { describeMissingFence } from '../model/start-fence.ts';
 import {
   isOutdated,
   isReady,
@@ -96,15 +104,20 @@ function moveVolume(world: World, misplaced: Misplaced, component: Component): M
   if (store?.state === 'Draining') return moveOf('Draining', store.blockedBy);
   const blocker = describeBlocker(world, misplaced, component);
   if (blocker !== '') return moveOf('Waiting', blocker);
-  const mustDrain = world.spec.replication === 1;
-  if (
-    store &&
-    !hasBegun(world, misplaced) &&
-    (mustDrain || (isReady(pod) && canDrain(world, store)))
-  ) {
+  if (store !== undefined && drainsFirst(world, misplaced, store)) {
+    const missing = describeMissingFence(world, name);
+    if (missing !== '') return moveOf('Waiting', missing);
     return moveOf('Draining', '', { type: 'drain', storeId: store.id, pod: name });
   }
   return moveOf('ReplacingVolume', '', { type: 'move-volume', pod, claim, reason });
+}
+
+function drainsFirst(world: World, misplaced: Misplaced, store: StoreView): boolean {
+  const hasOneCopy = world.spec.replication === 1;
+  // Prophet may be about to move the only copy of a shard to an empty store.
+  if (hasBegun(world, misplaced))
+    return hasOneCopy && store.state === 'Up' && liveStores(world).length > 1;
+  return hasOneCopy || (isReady(misplaced.pod) && canDrain(world, store));
 }
 
 function describeBlocker(world: World, misplaced: Misplaced, component: Component): string {

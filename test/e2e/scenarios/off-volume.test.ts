@@ -11,6 +11,7 @@ import {
   NAME,
   NAMESPACE,
   readCluster,
+  readStores,
   untilTrue,
   untilWhole,
   wholeDatabase,
@@ -47,6 +48,11 @@ for (const [name, variant] of Object.entries(VARIANTS)) {
         },
       });
       tell(`moved after ${seconds(await untilWhole(MOVE_MS))}`);
+      if ('replication' in variant) {
+        // A further store would have started in the drained pod, and could have taken shards along.
+        const stores = (await readStores()).filter(({ name }) => name === `${NAME}-data-0`);
+        assert.deepEqual(stores.map(({ state }) => state).sort(), ['removed', 'up']);
+      }
       // This would have deleted all keys before.
       const pods = (await allPods()).map(({ metadata }) => metadata.name);
       await kubectl('delete', 'pod', '-n', NAMESPACE, ...pods);

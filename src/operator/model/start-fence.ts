@@ -1,0 +1,45 @@
+// Keeps data nodes from starting while a cluster with one copy moves onto its volumes (ADR 0063).
+//
+// A drained node exits, and the kubelet restarts it before the operator can delete its pod. Without
+// a mount the node then has an empty directory, and one of an earlier release joins as a new store.
+// Prophet would move shards there, and they would end with the pod. The ConfigMap is the only input
+// of a pod that can change without stopping its node.
+
+import { isObject } from '../../lib/kernel/json-reader.ts';
+import type { KubeObject, Pod } from '../kube/objects.ts';
+import { restartsEmpty } from '../objects/data-location.ts';
+import { nodeContainerOf } from './pod-state.ts';
+import { podNamed, podsOf, type World } from './world.ts';
+
+/** Every release exits at an unknown role, and logs it. */
+const FENCE = { MATRIXKV_ROLES: 'none while the operator moves a pod onto its PVC' };
+
+/** The settings for the data pods' ConfigMap. The fence pauses while another pod has to start. */
+export function startFenceOf(world: World): Readonly<Record<string, string>> {
+  return needsFence(world) ? FENCE : {};
+}
+
+export function hasStartFence(object: KubeObject | undefined): boolean {
+  const settings = object !== undefined && 'data' in object ? object.data : undefined;
+  return isObject(settings) && settings['MATRIXKV_ROLES'] === FENCE.MATRIXKV_ROLES;
+}
+
+/** Why the store of this pod may not be drained yet, or '' if it may. */
+export function describeMissingFence(world: World, name: string): string {
+  const pod = podNamed(world, name);
+  if (pod === undefined || !isHazard(world, pod)) return '';
+  if (!needsFence(world)) return 'another data pod has to start first';
+  return world.owned.some(hasStartFence) ? '' : 'the ConfigMap must be updated first';
+}
+
+function needsFence(world: World): boolean {
+  const pods = podsOf(world, 'data');
+  const mustStart = (pod: Pod): boolean =>
+    !isHazard(world, pod) && nodeContainerOf(pod)?.state?.running === undefined;
+  return pods.some((pod) => isHazard(world, pod)) && !pods.some(mustStart);
+}
+
+/** A terminating pod counts too, because the kubelet may be restarting its node already. */
+function isHazard({ spec }: World, pod: Pod): boolean {
+  return spec.replication === 1 && restartsEmpty(pod);
+}
