@@ -153,6 +153,20 @@ describe('npm run bench', { timeout: 1_800_000 }, () => {
     for (const { residentBytes } of nodes) assert.ok(Number(residentBytes) > 0);
   });
 
+  test('measures the busiest node of three and of six', async () => {
+    const options = ['--scale-out', '--quick', '--keys', '600', '--seconds', '0.5'];
+    const report = await reportOf(startProgram([BENCH, ...options, '--output', 'json']));
+    const slices = objectsIn(report, 'slices');
+    assert.deepEqual(
+      slices.map(({ workload, nodes }) => `${workload} ${nodes}`),
+      ['get 3', 'get 6', 'put 3', 'put 6'],
+    );
+    for (const { busiestMicroseconds, totalMicroseconds, nodes } of slices) {
+      const share = Number(busiestMicroseconds) / Number(totalMicroseconds);
+      assert.ok(share > 0.99 / Number(nodes) && share < 1, JSON.stringify(slices));
+    }
+  });
+
   test('measures Prophet with simulated stores', async () => {
     const report = await reportOf(
       startProgram([BENCH, '--prophet', '--quick', '--output', 'json']),

@@ -32,7 +32,7 @@ export interface BenchOptions {
   readonly prophet: readonly ClusterSize[];
   readonly queue: QueuePlan;
   readonly keyspaces: KeyspacesPlan;
-  readonly scaleOut: ScaleOutPlan & { readonly withEtcd: boolean };
+  readonly scaleOut: ScaleOutPlan;
   readonly scenarios: ScenariosPlan;
 }
 
@@ -53,6 +53,7 @@ const SPECIAL_MODES = [
   'counter',
   'keyspaces',
   'scale-out',
+  'adapt',
   'scenarios',
 ] as const;
 /** The defaults that differ between modes. */
@@ -64,7 +65,8 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   queue: { data: '32MB' },
   counter: { seconds: '5' },
   keyspaces: { data: '1GiB' },
-  'scale-out': { seconds: '10' },
+  'scale-out': { seconds: '2' },
+  adapt: { seconds: '10' },
 };
 const ALL_WORKLOADS = Object.keys(WORKLOADS).filter(isWorkload);
 const CLIENTS_MAX = 4_096;
@@ -101,8 +103,10 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --counter [options]        64 clients that increment one counter, beside 64 clients that put
   npm run bench -- --keyspaces [--data SIZE]  the etcd API beside etcd, with etcd's benchmark tool; 100 idle keyspaces; and the
                                               restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
-  npm run bench -- --scale-out                YCSB on 3, 6 and 12 nodes with equal CPU quotas, beside etcd with 3 and 5 members.
-                                              Needs root and Go. About 30 minutes (--quick: 3 and 6 nodes, without etcd)
+  npm run bench -- --scale-out                CPU time per get and put at the busiest of 3, 6 and 12 nodes, and the capacity that
+                                              it projects. Needs Linux. About 3 minutes (--quick: 3 and 6 nodes)
+  npm run bench -- --adapt                    how three saturated nodes with CPU quotas use three more, and merge their shards
+                                              after the load. Needs Linux and root. About 5 minutes
   npm run bench -- --scenarios NAMES          any of these, also with --against etcd:
                                                 txn         64 clients run two-key transactions across 2 shards (10 s)
                                                 watch       the delivery latency from one writer to 1000 watchers (20 s)
@@ -114,7 +118,8 @@ Use an idle machine: check the load average that the benchmark prints first.
   --values SIZES      value sizes (default 128B,1KiB,16KiB)
   --clients NUMBERS   concurrent clients, each with one operation in flight (default 1,64,256)
   --keys N            number of keys (default 10000)
-  --seconds N         duration of each measurement, excluding warm-up (default 1.5; 5 with --grow and --counter, 30 with --shards)
+  --seconds N         duration of each measurement, excluding warm-up (default 1.5; 2 with --scale-out, 5 with --grow and
+                      --counter, 30 with --shards). The phases of --adapt are multiples of it (default 10)
   --data SIZE         data size for --recover (default 1GB) and --backup (500MB); a list for --grow, such as 100MB,1GB
   --rounds N          number of repetitions; the median is reported (default 3)
   --quick             default to one round, values of 128 B and 100MB of data; with --prophet, only 1000 shards
@@ -162,12 +167,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     prophet: values.quick ? PROPHET_SIZES.slice(0, 1) : PROPHET_SIZES,
     queue: { liveBytes: Math.max(...sizes), passes: values.quick ? 5 : 100 },
     keyspaces: { rounds, dataBytes: Math.max(...sizes) },
-    scaleOut: {
-      sizes: values.quick ? [3, 6] : [3, 6, 12],
-      keys: grid.keys,
-      seconds,
-      withEtcd: !values.quick,
-    },
+    scaleOut: { sizes: values.quick ? [3, 6] : [3, 6, 12], keys: grid.keys, rounds, seconds },
     scenarios: {
       scenarios: readScenarios(values, { shards, seconds }),
       rounds,
@@ -214,7 +214,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --scale-out and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --scale-out, --adapt and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -276,6 +276,7 @@ function parse(argv: readonly string[]) {
       prophet: { type: 'boolean', default: false },
       keyspaces: { type: 'boolean', default: false },
       'scale-out': { type: 'boolean', default: false },
+      adapt: { type: 'boolean', default: false },
       counter: { type: 'boolean', default: false },
       queue: { type: 'boolean', default: false },
       shards: { type: 'string' },

@@ -15,6 +15,8 @@ const POLL_MS = 5;
 /** Summed over all members. NaN on systems without /proc. */
 export interface MemberUsage {
   readonly cpuSeconds: number;
+  /** The largest part of `cpuSeconds` that one member has used. */
+  readonly busiestCpuSeconds: number;
   readonly residentBytes: number;
 }
 
@@ -56,16 +58,18 @@ export async function runLoad(
   plan: Omit<LoadPlan, 'endpoints'>,
   stop: AbortSignal,
 ): Promise<LoadRun> {
+  const readSeconds = (): Promise<number[]> => Promise.all(system.pids.map(readProcessorSeconds));
   const generator = system.startLoad(plan);
   try {
     const [before] = await Promise.all([
-      untilMeasuring(generator, plan).then(() => readUsage(system.pids)),
+      untilMeasuring(generator, plan).then(readSeconds),
       untilEnded(generator, stop),
     ]);
-    const after = await readUsage(system.pids);
+    const used = (await readSeconds()).map((after, index) => after - (before[index] ?? Number.NaN));
+    const residentBytes = sum(await Promise.all(system.pids.map(readResidentBytes)));
     return {
       ...resultOf(generator),
-      members: { ...after, cpuSeconds: after.cpuSeconds - before.cpuSeconds },
+      members: { cpuSeconds: sum(used), busiestCpuSeconds: Math.max(...used), residentBytes },
     };
   } finally {
     generator.signal('SIGKILL');
@@ -96,15 +100,6 @@ export async function untilEnded(generator: Started, stop: AbortSignal): Promise
   stop.removeEventListener('abort', end);
   stop.throwIfAborted();
   if (code !== 0) throw new Error(`The load generator failed: ${generator.output()}`);
-}
-
-async function readUsage(pids: readonly number[]): Promise<MemberUsage> {
-  if (process.platform !== 'linux') return { cpuSeconds: Number.NaN, residentBytes: Number.NaN };
-  const [seconds, bytes] = await Promise.all([
-    Promise.all(pids.map(readProcessorSeconds)),
-    Promise.all(pids.map(readResidentBytes)),
-  ]);
-  return { cpuSeconds: sum(seconds), residentBytes: sum(bytes) };
 }
 
 function sum(values: readonly number[]): number {

@@ -7,6 +7,7 @@ import type { Result } from '../report/result-file.ts';
 import type { BenchSystem } from '../systems/bench-system.ts';
 import { type BuildOptions, type BuiltEtcd, buildEtcd } from '../systems/etcd.ts';
 import { MATRIXKV, MATRIXKV_HTTP, MATRIXKV_UNSPLIT, matrixkvOver } from '../systems/matrixkv.ts';
+import { formatAdaptation, measureAdaptation } from './adapt/adaptation.ts';
 import { measureBackups } from './backup/backup-costs.ts';
 import { formatBackupCosts } from './backup/backup-table.ts';
 import { type ComparisonPlan, compare } from './compare/comparison.ts';
@@ -89,8 +90,17 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
         const versions = versionsOf([MATRIXKV, etcd]);
         return { text: formatKeyspaces(keyspaces), data: { versions, keyspaces } };
       });
-    case 'scale-out':
-      return await findScaleOut(options.scaleOut, stop);
+    case 'scale-out': {
+      const slices = await measureScaleOut(options.scaleOut, stop);
+      return { text: formatScaleOut(slices), data: { versions: versionsOf([MATRIXKV]), slices } };
+    }
+    case 'adapt': {
+      const adaptation = await measureAdaptation(options.comparison, stop);
+      return {
+        text: formatAdaptation(adaptation),
+        data: { versions: versionsOf([MATRIXKV]), adaptation },
+      };
+    }
     case 'scenarios':
       return await findScenarios(options.scenarios, stop);
     default:
@@ -120,28 +130,13 @@ async function withEtcd(
   }
 }
 
-/** Builds etcd only if the plan asks for it. */
-function withOptionalEtcd(
-  plan: { readonly withEtcd: boolean },
-  stop: AbortSignal,
-  measure: (etcd: BuiltEtcd | undefined, versions: Result['versions']) => Promise<Findings>,
-): Promise<Findings> {
-  if (!plan.withEtcd) return measure(undefined, versionsOf([MATRIXKV]));
-  return withEtcd({ stop }, (etcd) => measure(etcd, versionsOf([MATRIXKV, etcd])));
-}
-
-function findScaleOut(plan: BenchOptions['scaleOut'], stop: AbortSignal): Promise<Findings> {
-  return withOptionalEtcd(plan, stop, async (etcd, versions) => {
-    const scaleOut = await measureScaleOut(plan, { etcd, stop });
-    return { text: formatScaleOut(scaleOut), data: { versions, scaleOut } };
-  });
-}
-
 function findScenarios(plan: ScenariosPlan, stop: AbortSignal): Promise<Findings> {
-  return withOptionalEtcd(plan, stop, async (etcd, versions) => {
+  const find = async (etcd?: BuiltEtcd): Promise<Findings> => {
     const scenarios = await measureScenarios(plan, { etcd, stop });
+    const versions = versionsOf(etcd === undefined ? [MATRIXKV] : [MATRIXKV, etcd]);
     return { text: formatScenarios(plan.scenarios, scenarios), data: { versions, scenarios } };
-  });
+  };
+  return plan.withEtcd ? withEtcd({ stop }, find) : find();
 }
 
 async function findLoad(

@@ -63,20 +63,24 @@ test('a result is rendered as a page with the medians of the rounds and their ch
 });
 
 test('a scale-out result is rendered as a table, and as lines on axes that start at zero', () => {
-  const rates = [3, 6].flatMap((nodes) => {
-    const rate = { nodes, workload: 'A', isZipfian: false, failures: 0 };
-    return [
-      { ...rate, system: 'MatrixKV', perSecond: (nodes * 1_000) / 3 },
-      { ...rate, system: 'etcd', perSecond: 500 },
-    ];
+  // The machine is half as fast in the second round, which runs in the opposite order.
+  const slices = [
+    [1, 3, 20],
+    [1, 6, 10],
+    [2, 6, 25],
+    [2, 3, 40],
+    [3, 3, 25],
+    [3, 6, 12.5],
+  ].map(([round = 0, nodes = 0, busiestMicroseconds = 0]) => {
+    const costs = { busiestMicroseconds, totalMicroseconds: 90, failures: nodes === 6 ? 1 : 0 };
+    return { workload: 'get' as const, round, nodes, ...costs };
   });
-  const speeds = { perSecondBefore: 1_000, perSecondAfter: 2_000, seconds: 40, failures: 0 };
-  const adaptation = { ...speeds, shardsUnderLoad: 6, shardsAfterLoad: 1 };
-  const result = { ...resultOf([]), scaleOut: { coresPerNode: 0.125, rates, adaptation } };
+  const result = { ...resultOf([]), slices };
   const { markdown, charts } = describeResult(result, { chartsAt: 'performance' });
-  assert.match(markdown, /\| A, uniform \| 1,000 \| 500 \| 2,000 \| 500 \|/);
-  // The plot is 170 wide and 160 high, and y grows downwards.
-  assert.match(charts[0]?.svg ?? '', /points="85,80 170,0".*\n.*points="85,120 170,120"/);
+  assert.ok(markdown.includes('| get | 3 | 90 | 25 (20 to 40) | 40,000 | - | 0 |'), markdown);
+  assert.ok(markdown.includes('| 12.5 (10 to 25) | 80,000 | 2 (1.6 to 2) | 3 |'), markdown);
+  // The plot is 280 wide and 160 high, and y grows downwards.
+  assert.match(charts[0]?.svg ?? '', /d="M280 96V0".*points="140,96 280,32"/s);
 });
 
 test('readResult() rejects an invalid result', () => {

@@ -1,6 +1,7 @@
 // Renders a result as tables and charts for a documentation page.
 
 import { counted, formatSize } from '../../src/lib/kernel/quantity.ts';
+import { formatAdaptation } from '../modes/adapt/adaptation.ts';
 import { BACKUP_HEADS, backupRows } from '../modes/backup/backup-table.ts';
 import type { Measurement } from '../modes/compare/comparison.ts';
 import type { Figures } from '../modes/compare/figures.ts';
@@ -8,7 +9,7 @@ import { formatMemory, formatNumber, mediansIn } from '../modes/compare/summary.
 import { type Cell, cellsOf } from '../modes/compare/workloads.ts';
 import { GROWTH_HEADS, growthRows } from '../modes/grow/growth-table.ts';
 import { RECOVERY_HEADS, recoveryRows } from '../modes/recover/recovery-table.ts';
-import { formatScaleOut } from '../modes/scale-out/scale-out-table.ts';
+import { SCALE_OUT_HEADS, scaleOutRows } from '../modes/scale-out/scale-out-table.ts';
 import { SHARDS_HEADS, shardsRows } from '../modes/shards/shards-table.ts';
 import { barChart } from './bar-chart.ts';
 import type { Result } from './result-file.ts';
@@ -46,11 +47,12 @@ export function describeResult(result: Result, { chartsAt }: { readonly chartsAt
   if (backupCosts !== undefined) parts.push(markdownTable(BACKUP_HEADS, backupRows(backupCosts)));
   if (growth !== undefined) parts.push(markdownTable(GROWTH_HEADS, growthRows(growth)));
   if (idleShards !== undefined) parts.push(markdownTable(SHARDS_HEADS, shardsRows(idleShards)));
+  if (result.adaptation !== undefined) parts.push(formatAdaptation(result.adaptation).trimEnd());
   const charts: ChartFile[] = [];
-  if (result.scaleOut !== undefined) {
-    charts.push({ name: 'scale-out.svg', svg: scaleOutChart(result.scaleOut) });
-    const text = formatScaleOut(result.scaleOut, (...table) => `\n${markdownTable(...table)}\n`);
-    parts.push(`![Throughput against nodes](${chartsAt}/scale-out.svg)`, text.trimEnd());
+  if (result.slices !== undefined) {
+    charts.push({ name: 'scale-out.svg', svg: scaleOutChart(result.slices) });
+    parts.push(`![Projected capacity against nodes](${chartsAt}/scale-out.svg)`);
+    parts.push(markdownTable(SCALE_OUT_HEADS, scaleOutRows(result.slices)));
   }
   const sizes = measurements.length === 0 ? [] : options.comparison.valueBytes;
   for (const valueBytes of sizes) {

@@ -1,6 +1,7 @@
 // The result file that `--output json` writes.
 
 import type { Machine } from '../harness/machine.ts';
+import type { Adaptation } from '../modes/adapt/adaptation.ts';
 import type { BackupCosts } from '../modes/backup/backup-costs.ts';
 import type { Measurement } from '../modes/compare/comparison.ts';
 import type { CounterRound } from '../modes/counter/counter-run.ts';
@@ -9,7 +10,7 @@ import type { KeyspaceCosts } from '../modes/keyspaces/keyspace-run.ts';
 import type { ProphetLoad } from '../modes/prophet/prophet-load.ts';
 import type { QueueStage } from '../modes/queue/queue-run.ts';
 import type { Recovery } from '../modes/recover/recovery.ts';
-import type { ScaleOut } from '../modes/scale-out/scale-out-run.ts';
+import type { Slice } from '../modes/scale-out/scale-out-run.ts';
 import type { ScenarioMeasurement } from '../modes/scenarios/scenario-run.ts';
 import type { IdleShards } from '../modes/shards/many-shards.ts';
 import type { BenchOptions } from '../options.ts';
@@ -31,7 +32,8 @@ export interface Result {
   readonly queue?: readonly QueueStage[];
   readonly counter?: readonly CounterRound[];
   readonly keyspaces?: KeyspaceCosts;
-  readonly scaleOut?: ScaleOut;
+  readonly slices?: readonly Slice[];
+  readonly adaptation?: Adaptation;
   readonly prophetLoads?: readonly ProphetLoad[];
   readonly scenarios?: readonly ScenarioMeasurement[];
 }

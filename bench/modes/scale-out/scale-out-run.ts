@@ -1,192 +1,94 @@
-// Measures the throughput of clusters of several sizes whose nodes all have the same CPU quota, and
-// how a cluster follows new nodes and the end of its load.
+// Measures the CPU time per request at the busiest node, in clusters of several sizes. On one
+// machine more nodes get no more cores, so their throughput would show nothing. The clusters take
+// turns in short slices, so that a change in the machine's speed affects all of them alike.
 
-import { availableParallelism } from 'node:os';
-import { readShards } from '../../../test/harness/cluster-views.ts';
-import { PlainNodes } from '../../../test/harness/plain-nodes.ts';
-import { pause } from '../../../test/harness/until.ts';
 import { Progress } from '../../harness/progress.ts';
 import { countOf } from '../../load/latencies.ts';
 import type { LoadPlan } from '../../load/load-plan.ts';
-import { fillKeys, runLoad } from '../../load/load-run.ts';
-import { MEMBERS, type RunningSystem } from '../../systems/bench-system.ts';
-import type { BuiltEtcd } from '../../systems/etcd.ts';
-import { startMembers } from '../../systems/matrixkv.ts';
-import { CpuQuota } from './cpu-quota.ts';
-import { medianRate, sampleRates } from './rate-samples.ts';
+import { fillKeys, type LoadRun, runLoad } from '../../load/load-run.ts';
+import { WORKLOADS } from '../compare/workloads.ts';
+import { EvenCluster } from './even-cluster.ts';
 
 export interface ScaleOutPlan {
+  /** The numbers of nodes, in ascending order. */
   readonly sizes: readonly number[];
   readonly keys: number;
-  /** The length of one measurement. The other phases are multiples of it. */
+  readonly rounds: number;
+  /** The length of a slice, excluding its warm-up. */
   readonly seconds: number;
 }
 
-export interface Rate {
-  readonly system: string;
+export interface Slice {
+  readonly workload: Workload;
+  readonly round: number;
   readonly nodes: number;
-  readonly workload: string;
-  readonly isZipfian: boolean;
-  readonly perSecond: number;
+  /** The CPU time of the busiest node, divided by the requests of the whole cluster. */
+  readonly busiestMicroseconds: number;
+  /** The same for the sum of all nodes. */
+  readonly totalMicroseconds: number;
   readonly failures: number;
 }
 
-interface Growth {
-  readonly perSecondBefore: number;
-  readonly perSecondAfter: number;
-  /** From the start of the new nodes until the throughput has reached 90 % of its final value. */
-  readonly seconds: number;
-}
+const MEASURED = ['get', 'put'] as const;
+type Workload = (typeof MEASURED)[number];
 
-export interface Adaptation extends Growth {
-  readonly failures: number;
-  readonly shardsUnderLoad: number;
-  readonly shardsAfterLoad: number;
-}
-
-export interface ScaleOut {
-  readonly coresPerNode: number;
-  readonly rates: readonly Rate[];
-  readonly adaptation: Adaptation;
-}
-
-interface Run extends ScaleOutPlan {
-  readonly cores: number;
-  readonly phases: typeof PHASES;
-  readonly progress: Progress;
-  readonly stop: AbortSignal;
-}
-
-/** YCSB's workloads by their share of reads. */
-export const READ_SHARES = { A: 0.5, B: 0.95, C: 1 };
-const ETCD_SIZES = [3, 5];
-/** The rest of the machine is for the load generator and the kernel. */
-const MACHINE_SHARE = 0.75;
 const VALUE_BYTES = 128;
 const CLIENTS_PER_NODE = 128;
-const NODE_SETUP = {
-  flags: ['--merge-after=30s', '--log-level=warn'],
-  // V8's four threads would take the quota for a second in each full GC, and cause elections.
-  start: { environment: { NODE_OPTIONS: '--v8-pool-size=1' } },
-};
-const POLL_MS = 5000;
-/** In multiples of `seconds`. The nodes share the machine while they compile. */
-const PHASES = { compilePerNode: 1.5, settle: 3, adapt: 18, merge: 15 };
-/** etcd neither compiles nor rebalances. */
-const ETCD_PHASES = { ...PHASES, compilePerNode: 0.1, settle: 0.2 };
+/** In slices. Each node has its own JIT compiler, which needs the same work to become warm. */
+const FIRST_LOAD_PER_NODE = 1;
+/** In slices. Each slice has a new load generator. */
+const WARMUP = 0.5;
 
 export async function measureScaleOut(
   plan: ScaleOutPlan,
-  { etcd, stop }: { readonly etcd: BuiltEtcd | undefined; readonly stop: AbortSignal },
-): Promise<ScaleOut> {
-  const cores = (MACHINE_SHARE * availableParallelism()) / Math.max(...plan.sizes, 2 * MEMBERS);
-  const systems = [
-    { system: 'MatrixKV', sizes: plan.sizes, phases: PHASES, start: startNodes },
-    ...(etcd === undefined
-      ? []
-      : [{ system: etcd.name, sizes: ETCD_SIZES, phases: ETCD_PHASES, start: etcd.start }]),
-  ];
-  const clusters = systems.flatMap(({ sizes, ...one }) =>
-    sizes.map((nodes) => ({ ...one, nodes })),
-  );
-  const progress = new Progress(clusters.length + 1);
-  const run = { ...plan, cores, phases: PHASES, progress, stop };
-  try {
-    const rates: Rate[] = [];
-    for (const { system, nodes, phases, start } of clusters) {
-      progress.step(`${system} with ${nodes} nodes`);
-      const own = { ...run, phases };
-      const measured = await withQuota(await start(nodes), own, (one) => measureRates(one, own));
-      rates.push(...measured.map((rate) => ({ system, nodes, ...rate })));
-    }
-    progress.step('adding three nodes, and ending the load');
-    const nodes = await PlainNodes.prepare({ nodes: 2 * MEMBERS, ...NODE_SETUP });
-    const adaptation = await withQuota(await startMembers(nodes), run, (system, quota) =>
-      measureAdaptation({ system, nodes, quota }, run),
+  stop: AbortSignal,
+): Promise<readonly Slice[]> {
+  const { sizes, keys, rounds } = plan;
+  const progress = new Progress(sizes.length * (1 + MEASURED.length * rounds));
+  await using undo = new AsyncDisposableStack();
+  undo.defer(() => progress.close());
+  const load = (cluster: EvenCluster, workload: Workload, slices: number): Promise<LoadRun> =>
+    cluster.run((system) =>
+      runLoad(system, loadOf(plan, { nodes: cluster.size, workload, slices }), stop),
     );
-    return { coresPerNode: cores, rates, adaptation };
-  } finally {
-    progress.close();
-  }
-}
 
-async function startNodes(count: number): Promise<RunningSystem> {
-  return await startMembers(await PlainNodes.prepare({ nodes: count, ...NODE_SETUP }), count);
-}
-
-/** The quota begins after a first load, because the JIT compiler would need minutes within it. */
-async function withQuota<Result>(
-  system: RunningSystem,
-  run: Run,
-  measure: (system: RunningSystem, quota: CpuQuota) => Promise<Result>,
-): Promise<Result> {
-  await using quota = new CpuQuota(run.cores);
-  try {
-    await fillKeys(system, { keys: run.keys, valueBytes: VALUE_BYTES }, run.stop);
-    const measured = run.phases.compilePerNode * system.pids.length;
-    await runLoad(system, loadOf(system, run, { measured }), run.stop);
-    await quota.limit(system.pids);
-    await runLoad(system, loadOf(system, run, { measured: run.phases.settle }), run.stop);
-    return await measure(system, quota);
-  } finally {
-    await system.close();
+  const clusters: EvenCluster[] = [];
+  for (const size of sizes) {
+    progress.step(`starting and warming up ${size} nodes`);
+    const cluster = undo.use(await EvenCluster.start(size, keys));
+    await cluster.run((system) => fillKeys(system, { keys, valueBytes: VALUE_BYTES }, stop));
+    for (const workload of MEASURED) await load(cluster, workload, FIRST_LOAD_PER_NODE * size);
+    clusters.push(cluster);
   }
+
+  const slices: Slice[] = [];
+  for (const workload of MEASURED) {
+    for (let round = 1; round <= rounds; round += 1) {
+      for (const cluster of round % 2 === 1 ? clusters : clusters.toReversed()) {
+        progress.step(`${workload}, round ${round} of ${rounds}, ${cluster.size} nodes`);
+        const costs = costsOf(await load(cluster, workload, 1));
+        slices.push({ workload, round, nodes: cluster.size, ...costs });
+      }
+    }
+  }
+  return slices;
 }
 
 function loadOf(
-  { pids }: RunningSystem,
-  { keys, seconds }: Run,
-  { warmup = 0, measured = 1, getShare = READ_SHARES.A, isZipfian = false },
+  { keys, seconds }: ScaleOutPlan,
+  { nodes, workload, slices }: Pick<Slice, 'nodes' | 'workload'> & { readonly slices: number },
 ): Omit<LoadPlan, 'endpoints'> {
-  const time = { warmupMs: warmup * seconds * 1000, measureMs: measured * seconds * 1000 };
-  const workload = { operation: 'point', getShare, isZipfian, size: 1 } as const;
-  const clients = CLIENTS_PER_NODE * pids.length;
-  return { ...workload, ...time, keys, valueBytes: VALUE_BYTES, clients };
+  const time = { warmupMs: WARMUP * seconds * 1000, measureMs: slices * seconds * 1000 };
+  const clients = CLIENTS_PER_NODE * nodes;
+  return { ...WORKLOADS[workload], ...time, keys, valueBytes: VALUE_BYTES, clients };
 }
 
-async function measureRates(
-  system: RunningSystem,
-  run: Run,
-): Promise<readonly Omit<Rate, 'system' | 'nodes'>[]> {
-  const rates: Omit<Rate, 'system' | 'nodes'>[] = [];
-  for (const isZipfian of [false, true]) {
-    for (const [workload, getShare] of Object.entries(READ_SHARES)) {
-      const load = loadOf(system, run, { warmup: run.phases.settle, getShare, isZipfian });
-      const { latencies, seconds, failures } = await runLoad(system, load, run.stop);
-      rates.push({ workload, isZipfian, perSecond: countOf(latencies) / seconds, failures });
-    }
-  }
-  return rates;
-}
-
-async function measureAdaptation(
-  cluster: { readonly system: RunningSystem; readonly nodes: PlainNodes; readonly quota: CpuQuota },
-  run: Run,
-): Promise<Adaptation> {
-  const { system, nodes, quota } = cluster;
-  const url = nodes.url(0);
-  const plan = loadOf(system, run, { measured: 2 + PHASES.adapt });
-  const load = runLoad(system, { ...plan, clients: 2 * plan.clients }, run.stop);
-  const addNodes = async (): Promise<Growth> => {
-    const before = await sampleRates(url, pause(2 * run.seconds * 1000));
-    const addedAtMs = performance.now();
-    const added = Array.from({ length: MEMBERS }, (_, index) => MEMBERS + index);
-    const started = await Promise.all(added.map((index) => nodes.start(index)));
-    await nodes.untilReady(added, 60_000);
-    await quota.limit(started.map(({ pid }) => pid));
-    const after = await sampleRates(url, load);
-    const perSecondAfter = medianRate(after.slice(-Math.ceil(after.length / 4)));
-    const reached = after.find(({ perSecond }) => perSecond >= 0.9 * perSecondAfter);
-    const seconds = Math.round(((reached?.endMs ?? Number.NaN) - addedAtMs) / 1000);
-    return { perSecondBefore: medianRate(before), perSecondAfter, seconds };
+function costsOf(run: LoadRun): Omit<Slice, 'workload' | 'round' | 'nodes'> {
+  const { members, latencies, failures } = run;
+  const perRequest = (seconds: number): number => (seconds * 1e6) / countOf(latencies);
+  return {
+    busiestMicroseconds: perRequest(members.busiestCpuSeconds),
+    totalMicroseconds: perRequest(members.cpuSeconds),
+    failures,
   };
-  const [{ failures }, growth] = await Promise.all([load, addNodes()]);
-  const shardsUnderLoad = (await readShards(url)).length;
-  const endMs = performance.now() + PHASES.merge * run.seconds * 1000;
-  let shardsAfterLoad = shardsUnderLoad;
-  while (shardsAfterLoad > 1 && performance.now() < endMs && !run.stop.aborted) {
-    await pause(POLL_MS);
-    shardsAfterLoad = (await readShards(url)).length;
-  }
-  return { ...growth, failures, shardsUnderLoad, shardsAfterLoad };
 }

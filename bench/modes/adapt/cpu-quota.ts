@@ -27,7 +27,7 @@ export class CpuQuota implements AsyncDisposable {
     } catch (error) {
       const reason = error instanceof Error ? error.message : error;
       throw new UsageError(
-        `--scale-out needs Linux, root and the cgroup controller cpu, to give each node the same quota: ${reason}`,
+        `--adapt needs Linux, root and the cgroup controller cpu, to give each node the same quota: ${reason}`,
       );
     }
   }
