@@ -15,6 +15,8 @@ export interface Costs {
   readonly fsyncs: number;
 }
 
+export const SLICES = 4;
+
 let areClocksStopped = false;
 
 const { after, now } = SystemClock.prototype;
@@ -45,18 +47,27 @@ export class Counters {
     this.#nodes.push(node);
   }
 
-  /** The costs of one of the operations. */
-  async measure(work: () => Promise<void>, operations: number): Promise<Costs> {
+  /**
+   * The costs of one operation. `work` runs `operations` of them in each slice. The system calls
+   * are those of the cheapest slice, because a full GC adds hundreds that wake the event loop.
+   */
+  async measure(work: (slice: number) => Promise<void>, operations: number): Promise<Costs> {
     // Reading the metrics has costs of its own, so it surrounds the other readings.
     const fsyncs = await this.#readFsyncs();
     const before = this.#read();
-    await work();
-    const later = this.#read();
-    const each = (total: number): number => Number((total / operations).toPrecision(3));
+    let later = before;
+    let systemCalls = Number.POSITIVE_INFINITY;
+    for (let slice = 0; slice < SLICES; slice += 1) {
+      const earlier = later;
+      await work(slice);
+      later = this.#read();
+      systemCalls = Math.min(systemCalls, later.systemCalls - earlier.systemCalls);
+    }
+    const each = (total: number): number => Number((total / SLICES / operations).toPrecision(3));
     return {
       allocatedBytes: each(later.allocatedBytes - before.allocatedBytes),
       messages: each(later.messages - before.messages),
-      systemCalls: each(later.systemCalls - before.systemCalls),
+      systemCalls: each(SLICES * systemCalls),
       fsyncs: each((await this.#readFsyncs()) - fsyncs),
     };
   }

@@ -21,7 +21,7 @@ import { moveLeaders, splitEvenly } from '../harness/placement.ts';
 import { keyOf } from '../load/key-choice.ts';
 import { MEMBERS } from '../systems/bench-system.ts';
 import { untilReplicated } from '../systems/matrixkv.ts';
-import { type Costs, Counters, stopClocks } from './counters.ts';
+import { type Costs, Counters, SLICES, stopClocks } from './counters.ts';
 
 const SHARDS = Number(process.argv[2] ?? 1);
 const KEYS = 1000;
@@ -61,6 +61,8 @@ const WORKLOADS: readonly (readonly [string, Operation, number])[] = [
 
 // Optimized code allocates less, and when it is ready depends on the machine.
 setFlagsFromString('--no-turbofan --no-maglev');
+// An incremental GC would wake the event loop in every slice.
+setFlagsFromString('--no-incremental-marking');
 const streams = openStandardStreams();
 const counters = new Counters();
 const nodes = await PlainNodes.prepare({ nodes: MEMBERS });
@@ -77,11 +79,11 @@ try {
   for (const [name, operation, calls] of WORKLOADS) {
     // A single call costs the same on any number of shards.
     if (SHARDS > 1 && calls === 1) continue;
-    const run = (rounds: number): Promise<void> =>
-      repeat((number) => operation(kv, number), { rounds, calls });
+    const run = (rounds: number, first = 0): Promise<void> =>
+      repeat((number) => operation(kv, first * calls + number), { rounds, calls });
     await run(WARMUP_ROUNDS);
-    const rounds = Math.max(ROUNDS, CALLS_MIN / calls);
-    costs[name] = await counters.measure(() => run(rounds), rounds * calls);
+    const rounds = Math.max(ROUNDS, CALLS_MIN / calls) / SLICES;
+    costs[name] = await counters.measure((slice) => run(rounds, slice * rounds), rounds * calls);
   }
   console.log(JSON.stringify(costs, undefined, 2));
 } finally {
