@@ -12,8 +12,9 @@ const FILL_CLIENTS = 64;
 const BEGIN_MS_MAX = 60_000;
 const POLL_MS = 5;
 
-/** Summed over all members. NaN on systems without /proc. */
+/** NaN on systems without /proc. */
 export interface MemberUsage {
+  /** The sum over all members, like `residentBytes`. */
   readonly cpuSeconds: number;
   /** The largest part of `cpuSeconds` that one member has used. */
   readonly busiestCpuSeconds: number;

@@ -46,60 +46,44 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
       return await findLoad(options.comparison, [MATRIXKV_HTTP], stop);
     case 'recover': {
       const recovery = await measureRecovery(options.recovery, stop);
-      return {
-        text: formatRecovery(recovery),
-        data: { versions: versionsOf([MATRIXKV]), recovery },
-      };
+      return findingsOf(formatRecovery(recovery), { recovery });
     }
     case 'backup': {
       const backupCosts = await measureBackups(options.backup, stop);
-      return {
-        text: formatBackupCosts(backupCosts),
-        data: { versions: versionsOf([MATRIXKV]), backupCosts },
-      };
+      return findingsOf(formatBackupCosts(backupCosts), { backupCosts });
     }
     case 'grow': {
       const growth = await measureGrowth(options.growth, stop);
-      return { text: formatGrowth(growth), data: { versions: versionsOf([MATRIXKV]), growth } };
+      return findingsOf(formatGrowth(growth), { growth });
     }
     case 'shards': {
       const idleShards = await measureShards(options.shards, stop);
-      return {
-        text: formatShards(idleShards),
-        data: { versions: versionsOf([MATRIXKV]), idleShards },
-      };
+      return findingsOf(formatShards(idleShards), { idleShards });
     }
     case 'prophet': {
       const prophetLoads = await measureProphet(options.prophet, stop);
-      return {
-        text: formatProphetLoads(prophetLoads),
-        data: { versions: versionsOf([MATRIXKV]), prophetLoads },
-      };
+      return findingsOf(formatProphetLoads(prophetLoads), { prophetLoads });
     }
     case 'queue': {
       const queue = await measureQueue(options.queue, stop);
-      return { text: formatQueue(queue), data: { versions: versionsOf([MATRIXKV]), queue } };
+      return findingsOf(formatQueue(queue), { queue });
     }
     case 'counter': {
       const counter = await measureCounter(options.comparison, stop);
-      return { text: formatCounter(counter), data: { versions: versionsOf([MATRIXKV]), counter } };
+      return findingsOf(formatCounter(counter), { counter });
     }
     case 'keyspaces':
       return await withEtcd({ stop }, async (etcd) => {
         const keyspaces = await measureKeyspaces(options.keyspaces, { etcd, stop });
-        const versions = versionsOf([MATRIXKV, etcd]);
-        return { text: formatKeyspaces(keyspaces), data: { versions, keyspaces } };
+        return findingsOf(formatKeyspaces(keyspaces), { keyspaces }, [MATRIXKV, etcd]);
       });
     case 'scale-out': {
       const slices = await measureScaleOut(options.scaleOut, stop);
-      return { text: formatScaleOut(slices), data: { versions: versionsOf([MATRIXKV]), slices } };
+      return findingsOf(formatScaleOut(slices), { slices });
     }
     case 'adapt': {
       const adaptation = await measureAdaptation(options.comparison, stop);
-      return {
-        text: formatAdaptation(adaptation),
-        data: { versions: versionsOf([MATRIXKV]), adaptation },
-      };
+      return findingsOf(formatAdaptation(adaptation), { adaptation });
     }
     case 'scenarios':
       return await findScenarios(options.scenarios, stop);
@@ -133,8 +117,8 @@ async function withEtcd(
 function findScenarios(plan: ScenariosPlan, stop: AbortSignal): Promise<Findings> {
   const find = async (etcd?: BuiltEtcd): Promise<Findings> => {
     const scenarios = await measureScenarios(plan, { etcd, stop });
-    const versions = versionsOf(etcd === undefined ? [MATRIXKV] : [MATRIXKV, etcd]);
-    return { text: formatScenarios(plan.scenarios, scenarios), data: { versions, scenarios } };
+    const systems = etcd === undefined ? [MATRIXKV] : [MATRIXKV, etcd];
+    return findingsOf(formatScenarios(plan.scenarios, scenarios), { scenarios }, systems);
   };
   return plan.withEtcd ? withEtcd({ stop }, find) : find();
 }
@@ -145,12 +129,14 @@ async function findLoad(
   stop: AbortSignal,
 ): Promise<Findings> {
   const measurements = await compare(systems, plan, stop);
-  return {
-    text: formatComparison(cellsOf(plan), measurements),
-    data: { versions: versionsOf(systems), measurements },
-  };
+  return findingsOf(formatComparison(cellsOf(plan), measurements), { measurements }, systems);
 }
 
-function versionsOf(systems: readonly BenchSystem[]): Readonly<Record<string, string>> {
-  return Object.fromEntries(systems.map(({ name, version }) => [name, version]));
+function findingsOf(
+  text: string,
+  results: Omit<Findings['data'], 'versions'>,
+  systems: readonly BenchSystem[] = [MATRIXKV],
+): Findings {
+  const versions = Object.fromEntries(systems.map(({ name, version }) => [name, version]));
+  return { text, data: { versions, ...results } };
 }
