@@ -31,6 +31,8 @@ export class Leader {
   #eagerCommit: LogIndex;
   #uncommittedBytes: number;
   #isHeartbeatDue = false;
+  /** A whole interval has passed since the heartbeat became due. */
+  #isHeartbeatLate = false;
   #heartbeatTicks = 0;
   /** Ticks since the last quorum check. */
   #checkTicks = 0;
@@ -160,6 +162,7 @@ export class Leader {
     this.#heartbeatTicks += 1;
     if (this.#heartbeatTicks >= heartbeatTicks) {
       this.#heartbeatTicks = 0;
+      this.#isHeartbeatLate = this.#isHeartbeatDue;
       this.#isHeartbeatDue = true;
     }
     this.#transferTicks += 1;
@@ -188,7 +191,9 @@ export class Leader {
     this.#reads.begin(this.#core.log.commit);
     const maySleep = this.#isQuiet;
     const readSequence = this.#reads.newest;
-    this.replication.sendHeartbeats({ readSequence, ...(maySleep && { maySleep }) });
+    const message = { readSequence, ...(maySleep && { maySleep }) };
+    this.replication.sendHeartbeats(message, this.#isHeartbeatLate);
+    this.#isHeartbeatLate = false;
     // A sole voter is its own quorum.
     this.#confirmReads();
   }

@@ -34,6 +34,7 @@ export class Progress {
   #state: ProgressState = 'probe';
   /** The highest commit index sent to the follower. */
   #sentCommit: LogIndex = 0;
+  #hasSent = false;
   #hasAdvanced = false;
   #isProbeSent = false;
   #isProbeRepeated = false;
@@ -88,6 +89,7 @@ export class Progress {
   /** Records an append with these entries, starting at `next`, and this commit index. */
   sent(entries: readonly Entry[], commit: LogIndex): void {
     const last = entries.at(-1);
+    this.#hasSent = true;
     this.#needsEmptyAppend = false;
     if (this.#state === 'probe') {
       // The follower may reject the probe, so keep `next` and pause until it responds.
@@ -144,11 +146,12 @@ export class Progress {
     this.#isProbeSent = isLoss;
   }
 
-  /** True if the follower has acknowledged new entries since the last call. */
-  takeHasAdvanced(): boolean {
-    const hasAdvanced = this.#hasAdvanced;
+  /** True if the follower was sent an append since the last call, and acknowledged new entries. */
+  takeIsInContact(): boolean {
+    const isInContact = this.#hasSent && this.#hasAdvanced;
+    this.#hasSent = false;
     this.#hasAdvanced = false;
-    return hasAdvanced;
+    return isInContact;
   }
 
   heartbeatSent(commit: LogIndex): void {

@@ -287,3 +287,49 @@ function anyMessage(random: Random, term: number): Message {
   ];
   return messages[random.below(messages.length)] ?? { ...envelope, type: 'timeout-now' };
 }
+
+/** A leader that has sent these appends, and its follower's responses, which are not delivered. */
+function leaderAfterAppends(appends: number) {
+  const [leader, follower] = [1, 2].map(
+    (id) => new DiskReplica({ ...optionsOf(id), skipsCommitBroadcast: true }, freshGroup([1, 2])),
+  ) as [DiskReplica, DiskReplica];
+  const turn = (replica: DiskReplica) => [...replica.begin().messages, ...replica.finish()];
+  const exchange = () => {
+    for (const message of turn(leader)) follower.raft.step(message);
+    return turn(follower);
+  };
+  const deliver = (messages: readonly Message[]) => {
+    for (const message of messages) leader.raft.step(message);
+  };
+  /** Whether the leader's next turn, after this many ticks, contacts the follower. */
+  const contactsAfter = (ticks: number) => {
+    for (let tick = 0; tick < ticks; tick += 1) leader.raft.tick();
+    return turn(leader).length > 0;
+  };
+  leader.raft.campaign();
+  for (let round = 0; round < 8; round += 1) deliver(exchange());
+  contactsAfter(2);
+  const responses = Array.from({ length: appends }, () => {
+    leader.raft.propose([utf8('a')]);
+    return exchange();
+  });
+  return { responses, deliver, contactsAfter };
+}
+
+test('an acknowledged append replaces a heartbeat, unless a slow turn has delayed that', () => {
+  const contacts = [2, 4].map((ticks) => {
+    const { responses, deliver, contactsAfter } = leaderAfterAppends(1);
+    deliver(responses.flat());
+    return contactsAfter(ticks);
+  });
+  assert.deepEqual(contacts, [false, true]);
+});
+
+test('late acknowledgements of old appends do not replace heartbeats', () => {
+  const { responses, deliver, contactsAfter } = leaderAfterAppends(3);
+  const contacts = responses.map((response) => {
+    deliver(response);
+    return contactsAfter(2);
+  });
+  assert.deepEqual(contacts, [false, true, true]);
+});

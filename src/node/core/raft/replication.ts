@@ -102,13 +102,17 @@ export class Replication {
     return false;
   }
 
-  sendHeartbeats(message: { readonly readSequence: number; readonly maySleep?: boolean }): void {
+  /** A heartbeat that `isLate` is never skipped, because the next turn may be as slow. */
+  sendHeartbeats(
+    message: { readonly readSequence: number; readonly maySleep?: boolean },
+    isLate: boolean,
+  ): void {
     const isOnlyContact = message.readSequence === 0 && message.maySleep !== true;
-    const maySkip = isOnlyContact && this.#core.options.skipsCommitBroadcast === true;
+    const maySkip = isOnlyContact && !isLate && this.#core.options.skipsCommitBroadcast === true;
     for (const id of this.#core.peers()) {
       const progress = this.#progressOf(id);
       // An acknowledged append has done the work of a heartbeat.
-      if (progress.takeHasAdvanced() && maySkip) continue;
+      if (progress.takeIsInContact() && maySkip) continue;
       // A follower in the probe state may have restarted from an older disk, with different entries
       // below `match`. It must not commit those.
       const commit =
