@@ -22,7 +22,7 @@ Map.groupBy ??= <K, T>(items: Iterable<T>, keyOf: (item: T, index: number) => K)
   return groups;
 };
 
-// This overestimates, so a node counts as saturated a little early.
+// This overestimates, so a node whose event loop waits for a core can count as saturated.
 process.threadCpuUsage ??= process.cpuUsage;
 
 // The AWS SDK warns about its own future releases, which users of `mkv` do not choose.

@@ -6,6 +6,8 @@ import type { CpuTimes } from '../../../src/node/features/load/cpu-state.ts';
 
 const CYCLE_WINDOWS = 7;
 const SATURATED_WINDOWS = 4;
+/** Enough to be busy, and little enough to take more load. */
+const BUSY_SHARE = 0.55;
 
 /** The node reads the times once per window. Its name decides where in the cycle it starts. */
 export function simulatedCpu(clock: Clock, name: string): () => CpuTimes {
@@ -14,8 +16,9 @@ export function simulatedCpu(clock: Clock, name: string): () => CpuTimes {
   return () => {
     const now = clock.now();
     window += 1;
-    const usedMs = window % CYCLE_WINDOWS < SATURATED_WINDOWS ? now - times.activeMs : 0;
-    times = { ...times, activeMs: now, threadMs: times.threadMs + usedMs, hostIdleMs: now };
+    const share = window % CYCLE_WINDOWS < SATURATED_WINDOWS ? 1 : BUSY_SHARE;
+    const usedMs = times.threadMs + share * (now - times.hostIdleMs);
+    times = { ...times, activeMs: usedMs, threadMs: usedMs, hostIdleMs: now };
     return times;
   };
 }

@@ -30,11 +30,15 @@ const HOST_IDLE_SHARE_MIN = 0.5;
 
 export function cpuStateBetween(before: CpuTimes, after: CpuTimes, elapsedMs: number): CpuState {
   const rateOf = (time: keyof CpuTimes): number => (after[time] - before[time]) / elapsedMs;
-  const used = Math.max(rateOf('threadMs'), rateOf('processMs') / after.cores);
+  const active = rateOf('activeMs');
+  // On Node 20, `threadMs` includes the other threads.
+  const used = Math.max(Math.min(rateOf('threadMs'), active), rateOf('processMs') / after.cores);
+  // Only the active time reveals throttling by a limit that a cgroup namespace hides.
+  const isRelaxed = Math.max(used, active) <= TARGET_SHARE_MAX;
   const hostIdleShare = rateOf('hostIdleMs') / Math.min(1, after.cores);
   return {
-    isBusy: rateOf('activeMs') >= BUSY_SHARE,
+    isBusy: active >= BUSY_SHARE,
     isSaturated: used >= SATURATED_SHARE,
-    hasIdleCpu: used <= TARGET_SHARE_MAX && hostIdleShare >= HOST_IDLE_SHARE_MIN,
+    hasIdleCpu: isRelaxed && hostIdleShare >= HOST_IDLE_SHARE_MIN,
   };
 }
