@@ -117,3 +117,35 @@ for (const [name, keyOf, findings] of [
     assert.deepEqual(await flags(), [false, false, false]);
   });
 }
+
+test('neither a shard boundary nor a hot key shows the secret of a lease', async () => {
+  for (const [names, expected] of [
+    [['c1'], ['', 'b', 'c', 'hot key c1']],
+    [
+      ['c1', 'c2'],
+      ['', 'b', 'c', 'c2'],
+    ],
+  ] as const) {
+    const { cluster, begin, call, lead, shards } = await start();
+    const grant = (name: string) => ({ name: utf8(name), ttlMs: 60_000, hasSecret: true });
+    const ids = [];
+    for (const name of names)
+      ids.push((await call((kv, limit) => kv.grant(grant(name), limit))).id);
+    await lead('n1', 'c');
+    for (let at = 0; at < 8 * WINDOW_MS; at += STEP_MS) {
+      for (const id of ids) {
+        for (let count = 0; count < 8; count += 1)
+          void begin((kv, limit) => kv.showLease(id, limit));
+        void begin((kv, limit) => kv.renew(id, limit));
+      }
+      await cluster.run(STEP_MS);
+    }
+    const found = await shards();
+    const hot = found.flatMap(({ load }) => (load?.hotKey.length ? [textOf(load.hotKey)] : []));
+    const shown = [
+      ...found.map(({ start }) => textOf(start)),
+      ...hot.map((key) => `hot key ${key}`),
+    ];
+    assert.deepEqual(shown.slice(0, 4), expected);
+  }
+});

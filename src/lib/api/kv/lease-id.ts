@@ -39,10 +39,11 @@ export function withSecret(name: Uint8Array, random: Random): Uint8Array {
   return concatBytes(name, Uint8Array.of(0), secret).subarray(0, KEY_BYTES_MAX);
 }
 
-/** Only with `--auth`, because a name without a secret can look like one with a secret. */
+/** It also shortens a name that only looks like one with a secret. */
 export function withoutSecret(name: Uint8Array): Uint8Array {
   const end = name.length - SECRET_BYTES - 1;
-  return name[end] === 0 ? name.subarray(0, end) : name;
+  // A name of the greatest length may end with a part of a secret.
+  return name[end] === 0 || name.length === KEY_BYTES_MAX ? name.subarray(0, end) : name;
 }
 
 export function isSameLease(a: LeaseId, b: LeaseId): boolean {

@@ -42,8 +42,11 @@ export interface Operation<Request, Result, Leader = unknown> {
   dependsOnRange?(result: Result): boolean;
   /** Every request adds to the log, even one for which `isWrite` is false. */
   readonly isLogged?: boolean;
-  /** The further keys of a request that a split between them would make more expensive. */
-  keysOf?(request: Request): readonly Uint8Array[];
+  /**
+   * Replaces `keyOf` in samples of the load: the keys that a split between them would make more
+   * expensive. Users see samples as shard boundaries and hot keys, so they must hold no secret.
+   */
+  keysOf?(request: Request): readonly [Uint8Array, ...Uint8Array[]];
 }
 
 /** The type for declaring an operation, which ties its messages to its name. */

@@ -51,7 +51,8 @@ export class LoadMeter implements RequestListener {
     if (counts.untilSample > 0 || counts.samples.length >= 2 * SAMPLES) return;
     // The gaps are random, because clients may cycle through their keys.
     counts.untilSample = 1 + this.#random.below(2 * counts.sampleEvery - 1);
-    counts.samples.push(spanOf(operation.keyOf(request), operation.keysOf?.(request)));
+    const [key, ...others] = operation.keysOf?.(request) ?? [operation.keyOf(request)];
+    counts.samples.push(spanOf(key, others));
   }
 
   /** Starts the next window. A shard without requests is reported once more, and then forgotten. */

@@ -1,6 +1,7 @@
 // The shard operation that reads one page of a shard's live leases.
 
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
+import { withoutSecret } from '../../../../lib/api/kv/lease-id.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, equalBytes, intersectRanges } from '../../../../lib/kernel/bytes.ts';
@@ -50,6 +51,7 @@ const FIRST: LeaseId = { name: EMPTY, version: 0 };
 export const READ_LEASES: ShardOperation<'readLeases', LeaseLeader, LeaseRead, ShardLeases> = {
   name: 'readLeases',
   keyOf: ({ from }) => from.name,
+  keysOf: ({ from }) => [withoutSecret(from.name)],
   isWrite: () => false,
   isBudgeted: true,
   run: (leader, request, deadline) => {

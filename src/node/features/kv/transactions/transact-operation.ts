@@ -1,6 +1,8 @@
 // The shard operation that proposes a batch, a step of a transaction, or any other `ShardCommand`.
 
+import { withoutSecret } from '../../../../lib/api/kv/lease-id.ts';
 import { DecodeError, tryDecode } from '../../../../lib/kernel/byte-codec.ts';
+import { equalBytes } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { checkedKey, type ShardOperation } from '../../../core/routing/shard-operation.ts';
@@ -49,7 +51,13 @@ export const TRANSACT: ShardOperation<'transact', TransactLeader, Transact, Comm
   keyOf: ({ command }) => routingKeyOf({ ...command, generation: 0 }),
   isWrite: ({ command }) => DECIDING.has(command.type),
   isLogged: true,
-  keysOf: ({ command }) => entriesOf({ ...command, generation: 0 }).map(({ key }) => key),
+  keysOf: ({ command }) => {
+    const addressed = { ...command, generation: 0 };
+    const keys = entriesOf(addressed).map(({ key }) => key);
+    const key = routingKeyOf(addressed);
+    // Any other routing key may be the name of a lease.
+    return [keys.some((one) => equalBytes(one, key)) ? key : withoutSecret(key), ...keys];
+  },
   dependsOnRange: ({ type }) => type === 'keys-apart',
   run: ({ writes }, { shardId, generation, command }, deadline) =>
     writes.transact({ shardId, command: { ...command, generation } }, deadline),
