@@ -139,6 +139,34 @@ describe('a keyspace', () => {
     }
   });
 
+  it('compacts early past a delete that makes up most of its history', async () => {
+    const { cluster, call, put } = await start({ quotaBytes: 256 * KIB });
+    for (let key = 0; key < 100; key += 1) await put(`${key}`, '');
+    await call(deleteRange, ALL);
+    for (let count = 0; count < 40; count += 1) {
+      await put('a', new Uint8Array(16 * KIB));
+      await cluster.run(2000);
+    }
+  });
+
+  it('frees the revision of a range when the last of its readers has finished', async () => {
+    const { cluster, call, stream, put, status } = await start();
+    for (const key of 'abc') await put(key, new Uint8Array(1024 * KIB));
+    const slow = stream(rangeStream);
+    slow.send(ALL);
+    await cluster.until(() => slow.responses.length > 0, 'the first page has arrived');
+    const resume = slow.stall();
+    await call(range, ALL);
+    await put('d', '');
+    await call(deleteRange, ALL);
+    await call(compact, { revision: await put('e', '') });
+    await cluster.run(10_000);
+    resume();
+    await cluster.settle(slow.ended);
+    await cluster.run(5000);
+    assert.equal((await status()).sizeBytes, 1);
+  });
+
   it('keeps its history and leases through a restart of all nodes', async () => {
     const { cluster, call, put, pairs } = await start();
     const { ID } = await call(leaseGrant, { TTL: 3600 });

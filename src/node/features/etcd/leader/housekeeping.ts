@@ -19,6 +19,12 @@ interface Mark {
   readonly at: number;
 }
 
+interface Hold {
+  /** An estimate, because a page can be retried, and a range can begin at another leader. */
+  readonly readers: number;
+  readonly until: number;
+}
+
 const LEASES_PER_COMMAND = 1000;
 const EXPIRED_KEYS_PER_COMMAND = 2000;
 /** How often the time is logged. A restart of all replicas extends a lease by at most this. */
@@ -39,8 +45,8 @@ export class Housekeeping {
   #marks: Mark[] = [];
   /** The compaction that is trimmed next. */
   #compaction: Mark | undefined;
-  /** The revisions that paged reads still need, each with the time at which its hold ends. */
-  readonly #holds = new Map<number, number>();
+  /** The revisions that paged reads still need. */
+  readonly #holds = new Map<number, Hold>();
 
   constructor(replica: Replica<KeyspaceMachine>, clock: Clock) {
     this.#replica = replica;
@@ -55,8 +61,13 @@ export class Housekeeping {
     return leases.size > 0 || state.trimmed < state.compacted;
   }
 
-  hold(revision: number): void {
-    this.#holds.set(revision, this.#clock.now() + HOLD_MS);
+  /** Keeps a revision from the first page of a range until shortly after its last. */
+  pageRead(revision: number, page: { readonly isFirst: boolean; readonly isLast: boolean }): void {
+    if (page.isFirst && page.isLast) return;
+    const known = this.#holds.get(revision)?.readers ?? 0;
+    const readers = Math.max(1, known + Number(page.isFirst)) - Number(page.isLast);
+    const until = this.#clock.now() + (readers > 0 ? HOLD_MS : TRIM_DELAY_MS);
+    this.#holds.set(revision, { readers, until });
   }
 
   /** Called at each tick, and after each of its commands. */
@@ -64,7 +75,7 @@ export class Housekeeping {
     const { machine, hasAppliedOwnTerm } = this.#replica;
     const now = this.#clock.now();
     const expired = this.#expiredRevision(now);
-    for (const [revision, until] of this.#holds) if (until <= now) this.#holds.delete(revision);
+    for (const [revision, { until }] of this.#holds) if (until <= now) this.#holds.delete(revision);
     if (!hasAppliedOwnTerm) return undefined;
     if (machine.state.phase === KeyspacePhase.DELETING) {
       const leases = take(machine.leases.all(), LEASES_PER_COMMAND);
@@ -106,7 +117,8 @@ export class Housekeeping {
     const share = machine.shareOf(revisions.charged);
     const { usedMin, historyMin } = EARLY_COMPACTION;
     const isEarly = share >= usedMin && share - machine.shareOf(revisions.live) >= historyMin;
-    const early = isEarly && state.trimmed >= state.compacted ? revisions.middleRevision : 0;
+    const isTrimmed = state.trimmed >= state.compacted;
+    const early = isEarly && isTrimmed ? revisions.middleAfter(state.compacted) : 0;
     const revision = Math.max(expired, early ?? 0);
     return revision > state.compacted ? { case: 'compact', value: revision } : undefined;
   }

@@ -211,7 +211,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       const at = position ?? after(request.revision > 0 ? request.revision : state.revision);
       const source = { revisions, flushed: this.#options.flushed };
       const page = readRangePage({ request, position: at, offset, lastKey }, source);
-      if (!page.isLast) this.#housekeepingOf(leader).hold(at.revision);
+      const { isLast } = page;
+      this.#housekeepingOf(leader).pageRead(at.revision, { isFirst: offset === 0, isLast });
       return { case: 'range', value: page };
     };
     return this.#read(call, read, { position });

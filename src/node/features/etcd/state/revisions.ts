@@ -98,9 +98,11 @@ export class Revisions {
     for (let at = first; at < log.length; at += 1) yield changeAt(log, at);
   }
 
-  /** The revision that divides the history into halves. */
-  get middleRevision(): number | undefined {
-    return this.#log[this.#log.length >> 1]?.revision;
+  /** The revision that divides the history after `revision` into halves. */
+  middleAfter(revision: number): number | undefined {
+    const log = this.#log;
+    const first = search(log.length, (at) => changeAt(log, at).revision <= revision);
+    return log[(first + log.length) >> 1]?.revision;
   }
 
   /** Trims one batch of the history below `revision`. Returns the new trimmed revision. */
