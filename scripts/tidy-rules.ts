@@ -194,6 +194,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'node/config': ['lib/kernel', 'lib/api'],
   'node/integrity/disk': ['lib/kernel'],
   'node/server': [
+    'lib/collections',
     'lib/kernel',
     'lib/api',
     'lib/backup/api',

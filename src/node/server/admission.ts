@@ -8,6 +8,7 @@
 // - A watcher has a slot of its own kind, so that idle watchers cannot lock out requests.
 // - Callers without permissions have a small budget of their own, and cannot lock out users.
 
+import { SharedLimit } from '../../lib/collections/shared-limit.ts';
 import { assert } from '../../lib/kernel/assert.ts';
 import type { Admitted, ConnectionBudget } from '../../lib/kernel/budget.ts';
 import { type Clock, SystemClock, type Timer } from '../../lib/kernel/clock.ts';
@@ -36,6 +37,8 @@ const PEER_FACTOR = 1.5;
 const WAITING_SHARE = 0.75;
 /** The size of the budget for callers without permissions, relative to the main one. */
 const ANONYMOUS_SHARE = 0.125;
+/** Each keyspace is a tenant, and all users of native keys together are one. */
+const NATIVE_TENANT = '';
 const SAMPLE_INTERVAL_MS = 1000;
 const STALLED_SAMPLES_MAX = 5;
 /** Sampling continues this long after a shortage, because rejected clients retry later. */
@@ -64,7 +67,9 @@ export class Admission {
   /** A separate pool, because a client's read holds its memory while it waits for another node. */
   readonly #peerResponses: ResponsePool;
   readonly #accounts = new Set<Account>();
-  readonly #watchers = new Set<AbortController>();
+  /** Each watcher, with its tenant. */
+  readonly #watchers = new Map<AbortController, string>();
+  readonly #watcherSlots: SharedLimit;
   /** Set once the node shuts down. */
   #watchersEnded: MatrixError | undefined;
   #requests = 0;
@@ -82,6 +87,7 @@ export class Admission {
     this.clock = clock;
     this.#observer = observer;
     this.#limits = limits;
+    this.#watcherSlots = new SharedLimit(limits.watchersMax ?? DEFAULT_SERVER_LIMITS.watchersMax);
     this.#responses = new ResponsePool(responseBytesMax(limits));
     this.#peerResponses = new ResponsePool(responseBytesMax(limits));
   }
@@ -164,7 +170,7 @@ export class Admission {
 
   /** Called by a ticket when its last holder releases it. */
   leave(bytes: number, hasSlot: boolean, watcher: AbortController | undefined): void {
-    if (watcher !== undefined) this.#watchers.delete(watcher);
+    if (watcher !== undefined) this.#removeWatcher(watcher);
     else if (hasSlot) this.#requests -= 1;
     this.#bytes -= bytes;
     assert(this.#requests >= 0 && this.#bytes >= 0, 'More requests left than entered');
@@ -174,23 +180,30 @@ export class Admission {
    * Called by a ticket that exchanges its request slot for a watcher slot. An abort frees the slot
    * at once, although the poll may still wait for a route.
    */
-  admitWatcher(watcher: AbortController): void {
-    const { watchersMax = DEFAULT_SERVER_LIMITS.watchersMax } = this.#limits;
+  admitWatcher(watcher: AbortController, tenant: string): void {
     if (this.#watchersEnded !== undefined) throw this.#watchersEnded;
-    if (this.#watchers.size >= watchersMax) {
+    if (!this.#watcherSlots.take(tenant, 1)) {
       this.#countRejection('watchers');
       throw overloaded(`${this.#watchers.size} watches are open`);
     }
-    if (!watcher.signal.aborted) this.#watchers.add(watcher);
-    watcher.signal.addEventListener('abort', () => this.#watchers.delete(watcher));
+    this.#watchers.set(watcher, tenant);
+    if (watcher.signal.aborted) this.#removeWatcher(watcher);
+    watcher.signal.addEventListener('abort', () => this.#removeWatcher(watcher));
     this.#requests -= 1;
+  }
+
+  /** Idempotent. */
+  #removeWatcher(watcher: AbortController): void {
+    const tenant = this.#watchers.get(watcher);
+    this.#watchers.delete(watcher);
+    if (tenant !== undefined) this.#watcherSlots.release(tenant, 1);
   }
 
   /** Ends all watches and rejects new ones, so that their clients move to other nodes. */
   endWatchers(): void {
     const text = 'This node is shutting down: resume the watch on another node';
     this.#watchersEnded ??= new MatrixError('UNAVAILABLE', text);
-    for (const watcher of this.#watchers) watcher.abort(this.#watchersEnded);
+    for (const watcher of this.#watchers.keys()) watcher.abort(this.#watchersEnded);
   }
 
   /**
@@ -425,9 +438,9 @@ export class Ticket implements Admitted {
    * Turns a client's request into a watcher, or throws OVERLOADED or UNAVAILABLE. Its bytes still
    * count. A shutdown aborts the controller, with the error for the client as the reason.
    */
-  becomeWatcher(abort: AbortController): void {
+  becomeWatcher(abort: AbortController, tenant = NATIVE_TENANT): void {
     assert(this.#holders > 0 && this.#watcher === undefined, 'A ticket has no request slot');
-    this.#admission.admitWatcher(abort);
+    this.#admission.admitWatcher(abort, tenant);
     this.#watcher = abort;
   }
 

@@ -260,6 +260,17 @@ test('a stream counts against the limit of watchers, and a shutdown ends it', as
   assert.deepEqual(await next(), { error: { code: 14, message: 'etcdserver: server stopped' } });
 });
 
+test('a keyspace opens a stream while another has taken the limit of watchers', async () => {
+  const small = await startGateway({ watchersMax: 4 });
+  const create = { create_request: { key: btoa('idle') } };
+  for (let count = 0; count < 4; count += 1) await (await small.stream('watch', create)).next();
+  assert.equal((await small.failure('watch', create)).status, 429);
+  const other = await small.post('watch', create, { 'matrixkv-keyspace': 'other' });
+  assert.equal(other.status, 200);
+  await small.server.drain();
+  await other.text();
+});
+
 test('with --auth, a token without Bearer opens only its own keyspace', async () => {
   const policy = new MemoryPolicy();
   const permissions = [{ type: 'keyspace', name: 'default' }] as const;

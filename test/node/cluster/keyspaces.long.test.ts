@@ -167,6 +167,22 @@ describe('a keyspace', () => {
     assert.equal((await status()).sizeBytes, 1);
   });
 
+  it('opens its first watch while another keyspace leaks watches', async () => {
+    const { cluster, create, stream, watch } = await start();
+    await create('leaky');
+    const leaky = stream(Watch.methods.watch, { keyspace: 'leaky' });
+    // Large keys use up the memory quickly, and smaller ones take the rest.
+    for (let bytes = 2 ** 20; bytes > 0; bytes >>= 2) {
+      do {
+        const sent = leaky.responses.length;
+        const value = { key: new Uint8Array(bytes) };
+        leaky.send({ requestUnion: { case: 'createRequest', value } });
+        await cluster.until(() => leaky.responses.length > sent, 'the watch is answered');
+      } while (leaky.responses.at(-1)?.canceled !== true);
+    }
+    assert.equal((await watch(ALL)).responses[0]?.canceled, false);
+  });
+
   it('keeps its history and leases through a restart of all nodes', async () => {
     const { cluster, call, put, pairs } = await start();
     const { ID } = await call(leaseGrant, { TTL: 3600 });

@@ -160,7 +160,7 @@ export class RequestHandler {
       if (route.kind === 'watch') {
         // The head stays in memory as long as the stream.
         ticket?.charge(request.rawHeaders.reduce((sum, { length }) => sum + length, rawUrl.length));
-        ticket?.becomeWatcher(abort);
+        ticket?.becomeWatcher(abort, route.tenantOf?.(request.socket, request.headers));
         if (request.method !== 'HEAD') abortAtHalfClose(admitted, abort);
       }
     } catch (error) {

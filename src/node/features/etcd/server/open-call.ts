@@ -56,12 +56,18 @@ export class CallOpener {
     return this.#connectionOf(socket).client.credentialOf(authorizationOf(headers));
   }
 
+  /** Throws INVALID_ARGUMENT for an invalid name. */
+  keyspaceOf(socket: EtcdSocket, headers: Headers): string {
+    const { bound } = this.#connectionOf(socket);
+    const [header, strict] = [headerOf(headers, KEYSPACE_HEADER), headerOf(headers, STRICT_HEADER)];
+    return selectKeyspace({ bound, header, strict, host: hostOf(headers) });
+  }
+
   /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
   open({ socket, headers, credential }: IncomingRequest): OpenedCall {
-    const { scheme, address, bound, checkToken, rejectExposed } = this.#connectionOf(socket);
-    const host = headerOf(headers, ':authority') ?? headerOf(headers, 'host');
-    const [header, strict] = [headerOf(headers, KEYSPACE_HEADER), headerOf(headers, STRICT_HEADER)];
-    const keyspace = selectKeyspace({ bound, header, strict, host });
+    const { scheme, address, checkToken, rejectExposed } = this.#connectionOf(socket);
+    const host = hostOf(headers);
+    const keyspace = this.keyspaceOf(socket, headers);
     const hasLeader = headers['hasleader'] ?? headers['grpc-metadata-hasleader'];
     return {
       keyspace,
@@ -91,6 +97,10 @@ export class CallOpener {
     }
     return connection;
   }
+}
+
+function hostOf(headers: Headers): string | undefined {
+  return headerOf(headers, ':authority') ?? headerOf(headers, 'host');
 }
 
 /** The request's token as an `authorization` header. etcd's clients send it without `Bearer`. */

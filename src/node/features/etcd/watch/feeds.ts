@@ -1,6 +1,7 @@
 // The feeds of a node, and the limits that all its watches share: on their memory, and on the
 // reads of watches that have fallen behind their feed (etcd: unsynced watchers).
 
+import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
@@ -44,7 +45,7 @@ export class Feeds {
   readonly #options: FeedsOptions;
   readonly #feeds = new Map<string, Feed>();
   readonly #reads: Semaphore;
-  #watchBytes = 0;
+  readonly #watchBytes = new SharedLimit(WATCHES_BYTES_MAX);
 
   constructor(options: FeedsOptions) {
     this.#options = options;
@@ -75,15 +76,13 @@ export class Feeds {
     for (const feed of this.#feeds.values()) feed.close(etcdError('stopped'));
   }
 
-  /** Returns false if the node has no memory for another watch. */
-  admit(watch: WatchCreateRequest): boolean {
-    if (this.#watchBytes + sizeOfWatch(watch) > WATCHES_BYTES_MAX) return false;
-    this.#watchBytes += sizeOfWatch(watch);
-    return true;
+  /** Returns false if the node has no memory for another watch of this keyspace. */
+  admit(keyspace: string, watch: WatchCreateRequest): boolean {
+    return this.#watchBytes.take(keyspace, sizeOfWatch(watch));
   }
 
-  release(watch: WatchCreateRequest): void {
-    this.#watchBytes -= sizeOfWatch(watch);
+  release(keyspace: string, watch: WatchCreateRequest): void {
+    this.#watchBytes.release(keyspace, sizeOfWatch(watch));
   }
 
   /** Reads at least one revision from the leader. With a budget, call it inside `budget.run`. */

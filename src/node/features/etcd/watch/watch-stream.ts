@@ -160,7 +160,8 @@ export class WatchStream {
     if (start >= end) return 'mvcc: watcher range is empty';
     if (request.watchId !== 0n && this.#watches.has(request.watchId))
       return 'mvcc: duplicate watch ID provided on the WatchStream';
-    return this.#options.feeds.admit(request) ? undefined : etcdError('tooManyRequests').message;
+    const { feeds, call } = this.#options;
+    return feeds.admit(call.keyspace, request) ? undefined : etcdError('tooManyRequests').message;
   }
 
   #freeId(): bigint {
@@ -182,7 +183,7 @@ export class WatchStream {
 
   #remove({ id, request }: Watch): void {
     this.#watches.delete(id);
-    this.#options.feeds.release(request);
+    this.#options.feeds.release(this.#options.call.keyspace, request);
   }
 
   // ---- events and progress ---------------------------------------------------------------------
