@@ -26,13 +26,23 @@ export interface AccessControlOptions {
 export interface ClientConnection {
   /** For a request with this `authorization` header. Repeating the previous one costs nothing. */
   credentialOf(authorization: string | undefined): Credential;
+  certificateState(): CertificateState;
 }
+
+/**
+ * A client presents its certificate only when it connects, and may have renewed it since.
+ * `outdated`: it was accepted, but expires soon or is no longer trusted. `current` includes none.
+ */
+export type CertificateState = 'current' | 'outdated' | 'rejected';
 
 const BEARER = /^bearer +(\S+)$/i;
 /** A stream can send a token of any size, which the connection must not keep. */
 const AUTHORIZATION_LENGTH_MAX = 'Bearer '.length + TOKEN_LENGTH_MAX;
 /** A rejected service account token is verified again after this time, as the keys may change. */
 const REJECTION_KEPT_MS = 1000;
+
+/** A certificate is outdated this long before it expires, or after half of its remaining time. */
+const OUTDATED_MS = 60_000;
 
 const UNCHECKED: Claim = { type: 'unchecked' };
 const MISSING = denial(
@@ -81,6 +91,7 @@ export class AccessControl {
     const withoutToken = new Credential(ownClaim, host);
     let last: CachedCredential | undefined;
     return {
+      certificateState: trackCertificate(ownClaim, clock),
       credentialOf: (authorization) => {
         if (authorization === undefined) return withoutToken;
         if (authorization.length > AUTHORIZATION_LENGTH_MAX) {
@@ -139,6 +150,14 @@ export class AccessControl {
     if (this.#index?.policy !== policy) this.#index = new PolicyIndex(policy);
     return this.#index;
   }
+}
+
+function trackCertificate(claim: Claim, clock: Clock): () => CertificateState {
+  if (claim.type === 'denial' && claim !== MISSING) return () => 'rejected';
+  if (claim.type !== 'proof') return () => 'current';
+  const { expiresAt } = claim;
+  const outdatedAt = expiresAt - Math.min(OUTDATED_MS, (expiresAt - clock.wallNow()) / 2);
+  return () => (clock.wallNow() < outdatedAt && claim.isTrusted() ? 'current' : 'outdated');
 }
 
 interface CachedCredential {

@@ -11,10 +11,12 @@ import { runInNewContext } from 'node:vm';
 import { service as healthService } from 'grpc-health-check';
 import { SignJWT, UnsecuredJWT } from 'jose';
 import { dialOperations } from '../../../src/client/grpc-dial.ts';
+import { AccessControl } from '../../../src/lib/auth/access-control.ts';
 import { tokenId } from '../../../src/lib/auth/policy.ts';
 import { hashToken } from '../../../src/lib/auth/token-secret.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import {
   DAY_MS,
   TestAuthority,
@@ -29,6 +31,8 @@ import {
 } from '../../../src/lib/wire/streams/frame-reader.ts';
 import { FRAMES_PREFACE } from '../../../src/lib/wire/tcp/first-bytes.ts';
 import { encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
+import { MemoryPolicy } from '../../../src/node/server/testing/memory-policy.ts';
+import { ManualClock } from '../../../src/node/server/testing/memory-services.ts';
 import { eventually } from '../../harness/until.ts';
 import {
   ACCOUNT,
@@ -182,6 +186,25 @@ test('credentials expire on open connections', async () => {
   for (const write of writers) await assertAll(write, /^OK$/);
   node.clock.advance(0.6 * DAY_MS);
   for (const write of writers) await assertAll(write, /^UNAUTHENTICATED: .* expired at /);
+});
+
+test('a certificate is outdated a minute before it expires, or after half of a shorter time', () => {
+  const clock = new ManualClock();
+  const proof = { type: 'proof', method: 'certificate', user: 'a', isTrusted: () => true } as const;
+  const access = new AccessControl({
+    clock,
+    observer: NOOP_OBSERVER,
+    policy: new MemoryPolicy(clock),
+    verifiers: { certificate: () => ({ ...proof, expiresAt }) },
+  });
+  const expiresAt = clock.wallNow() + DAY_MS;
+  for (const ms of [DAY_MS - 60_000, 30_000, 15_000]) {
+    const { certificateState } = access.connect({});
+    clock.advance(ms - 1);
+    assert.equal(certificateState(), 'current');
+    clock.advance(1);
+    assert.equal(certificateState(), 'outdated');
+  }
 });
 
 test('removing an authority ends the open connections of its certificates, and no others', async () => {

@@ -3,7 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
+import { writeFile } from 'node:fs/promises';
+import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -55,7 +56,7 @@ after(async () => {
   await nodes.close();
   await removeDirectory(directory);
 });
-await nodes.start(
+const started = await nodes.start(
   0,
   ...['--tls-dir', nodeTls, '--auth', '--create-default-keyspace', '--value-bytes-max', '1KiB'],
   ...['--etcd-listen', `127.0.0.1:${openPort}`, '--etcd-listen', `127.0.0.1:${boundPort}=b`],
@@ -159,8 +160,8 @@ function pair(key: string, value: string | Uint8Array) {
 }
 
 /** grpc-js cannot ping on demand, and reads ahead of a paused stream. */
-function connectRaw(): ClientHttp2Session {
-  const session = connect(`https://127.0.0.1:${clientPort}`, admin).on('error', () => {});
+function connectRaw(files = admin): ClientHttp2Session {
+  const session = connect(`https://127.0.0.1:${clientPort}`, files).on('error', () => {});
   after(() => session.destroy());
   return session;
 }
@@ -398,6 +399,44 @@ test('a connection carries 2,000 watches and frequent pings, and large events re
   await asAdmin.call(put, pair('all', new Uint8Array(8192)));
   await eventually('all have the event', () => watches.every(({ bytes }) => bytes > 8192));
   session.destroy();
+  await untilIdle();
+});
+
+test('a client whose certificate is outdated is told to connect again, and not denied', async () => {
+  const old = await TestAuthority.create('old');
+  const files = { ...(await old.issue('matrixkv://process-test/admin')), ca: authority.cert };
+  const trust = async (...authorities: readonly TestAuthority[]) => {
+    await writeFile(join(nodeTls, 'ca.crt'), authorities.map(({ cert }) => cert).join(''));
+    started.signal('SIGHUP');
+    await eventually('the node has read ca.crt', async () => {
+      const { tls } = JSON.parse((await https('/v1/health')).body);
+      return tls.authorities.length === authorities.length;
+    });
+  };
+  const send = <Init>(session: ClientHttp2Session, rpc: Rpc<Init, unknown>, init: NoInfer<Init>) =>
+    openRaw(session, rpc)
+      .end(framed(rpc.request.encode(init)))
+      .resume();
+  await trust(authority, old);
+  const [watching, idle] = [connectRaw(files), connectRaw(files)];
+  const goaways = [watching, idle].map((session) => once(session, 'goaway'));
+  const watch = send(watching, Watch.methods.watch, createRequest('renewed'));
+  const trailers = once(watch, 'trailers');
+  await Promise.all([once(watch, 'data'), once(send(idle, put, pair('k', 'v')), 'trailers')]);
+  await trust(authority);
+
+  const refused = send(idle, put, pair('renewed', 'refused'));
+  await new Promise((resolve) => refused.on('close', resolve));
+  assert.equal(refused.rstCode, constants.NGHTTP2_REFUSED_STREAM);
+  assert.deepEqual(await asAdmin.get('renewed'), []);
+  await asAdmin.call(put, pair('renewed', 'v'));
+  assert.equal((await trailers)[0]['grpc-status'], `${status.UNAVAILABLE}`);
+  await Promise.all(goaways);
+
+  const rejected = connectRaw(files);
+  const denial = once(send(rejected, put, pair('k', 'v')), 'response');
+  const [[headers]] = await Promise.all([denial, once(rejected, 'goaway')]);
+  assert.equal(headers['grpc-status'], `${status.UNAUTHENTICATED}`);
   await untilIdle();
 });
 

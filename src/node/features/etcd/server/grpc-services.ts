@@ -3,6 +3,7 @@
 
 import type { Http2Session } from 'node:http2';
 import type { MethodDefinition, ServerListener } from '@grpc/grpc-js';
+import type { CertificateState } from '../../../../lib/auth/access-control.ts';
 import type { Credential } from '../../../../lib/auth/credential.ts';
 import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
 import { view } from '../../../../lib/kernel/bytes.ts';
@@ -21,6 +22,7 @@ import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError } from '../etcd-error.ts';
 import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import { endingWhenOutdated, refuseOutdated } from './grpc-reconnect.ts';
 import type { SinkQueue } from './grpc-sink.ts';
 import { requestCodeOf, statusOf } from './grpc-status.ts';
 import { serveStream } from './grpc-stream.ts';
@@ -124,6 +126,8 @@ function guardOf(method: EtcdMethod, services: Services): CallGuard {
     // A destroyed stream has no session, and a destroyed session has no socket.
     const socket = call.stream.session?.socket;
     if (socket === undefined) return discardRequest(call);
+    const stateOf = (): CertificateState => opener.certificateStateOf(socket, headers);
+    if (refuseOutdated(call, stateOf())) return discardRequest(call);
     const credential = opener.credentialOf(socket, headers);
     const decide = (): ServerListener => {
       let opened: OpenedCall;
@@ -136,6 +140,7 @@ function guardOf(method: EtcdMethod, services: Services): CallGuard {
         meter.rejected(requestCodeOf(error));
         return deny(call, error);
       }
+      if (method.kind === 'stream') opened = endingWhenOutdated(call, { opened, stateOf });
       return admit(call, opened, credential);
     };
     return whenVerified(call, { credential, decide });

@@ -1,6 +1,10 @@
 // Builds an `EtcdCall` from the headers and the socket of a request, for gRPC and for JSON.
 
-import type { AccessControl, ClientConnection } from '../../../../lib/auth/access-control.ts';
+import type {
+  AccessControl,
+  CertificateState,
+  ClientConnection,
+} from '../../../../lib/auth/access-control.ts';
 import type { ClientSocket } from '../../../../lib/auth/caller.ts';
 import type { Credential } from '../../../../lib/auth/credential.ts';
 import { authorizeKeyspace } from '../../../../lib/auth/keyspace-access.ts';
@@ -54,6 +58,12 @@ export class CallOpener {
 
   credentialOf(socket: EtcdSocket, headers: Headers): Credential {
     return this.#connectionOf(socket).client.credentialOf(authorizationOf(headers));
+  }
+
+  /** A request with a token does not depend on the certificate. */
+  certificateStateOf(socket: EtcdSocket, headers: Headers): CertificateState {
+    if (authorizationOf(headers) !== undefined) return 'current';
+    return this.#connectionOf(socket).client.certificateState();
   }
 
   /** Throws INVALID_ARGUMENT for an invalid name. */
