@@ -2678,7 +2678,7 @@ components:
         keys: { $ref: '#/components/schemas/Count' }
         load:
           type: object
-          description: The request rates of the last seconds. Absent for a shard without requests, and in a list of local replicas.
+          description: The request rates of the last seconds. Absent for a shard without recent requests, and in a list of local replicas.
           required: [readsPerSecond, writesPerSecond, isUnsplittable]
           unevaluatedProperties: false
           properties:

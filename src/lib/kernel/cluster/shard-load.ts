@@ -15,7 +15,7 @@ export const SPLIT_OBSTACLES = {
   'wide-batches': 'its batches would become transactions',
   keyspace: 'a keyspace is always one shard',
   'not-saturated': 'its node uses less than 80 % of a core or of its CPU limit',
-  balanced: 'its node has little more load than the others',
+  balanced: 'its node has not had 20 % more load than the average for 15 s',
   'replicated-writes': 'every node would still apply all of its writes',
   'no-idle-cpu': 'no node that could take a part has idle CPU time',
 } as const;
