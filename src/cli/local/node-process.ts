@@ -19,7 +19,12 @@ const MAX_REPLICAS = 3;
 const STORE_DOWN_AFTER = '10s';
 const PREPARE_AFTER = '10s';
 /** Node variables that are passed on, because `mkv local` has no option for them. */
-const SHARED_VARIABLES: readonly string[] = ['MATRIXKV_HTTP_NAMES', 'MATRIXKV_MERGE_AFTER'];
+const SHARED_VARIABLES: readonly string[] = [
+  'MATRIXKV_HTTP_NAMES',
+  'MATRIXKV_MERGE_AFTER',
+  'MATRIXKV_MERGE_PERCENT',
+  'MATRIXKV_SPLIT_LOAD',
+];
 /**
  * All nodes share a developer's disk, which may well be 90% full. They therefore get high
  * thresholds and no ballast.
@@ -182,7 +187,7 @@ function openLog(path: string): number {
 }
 
 /** Removes MATRIXKV_ variables, so that settings meant for another node do not affect these. */
-function withoutOwnVariables(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+export function withoutOwnVariables(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(environment).filter(
       ([name]) => !name.startsWith('MATRIXKV_') || SHARED_VARIABLES.includes(name),
