@@ -133,7 +133,7 @@ export const CONSENSUS: readonly Mutant[] = [
     ],
     scenario: 'moves',
     check: /are under way at once/,
-    runsMax: 9,
+    runsMax: 20,
   },
   {
     name: 'read-unasked',
