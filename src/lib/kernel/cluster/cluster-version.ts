@@ -34,8 +34,11 @@ export const UPDATE_VERSION = 10;
 /** Stores confirm the reads of many shards with one call. */
 export const STORE_ROUND_VERSION = 11;
 
+/** Keyspaces apply costly commands in slices. */
+export const SLICED_VERSION = 12;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 11;
+export const SUPPORTED_CLUSTER_VERSION = SLICED_VERSION;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {
