@@ -70,6 +70,11 @@ export interface StateMachine {
   /** The size of the user's data. */
   readonly counters?: { readonly sizeBytes: number; readonly keys: number };
   readonly unflushedBytes?: number;
+  /**
+   * The memory that grows with the state, such as an index. It may differ between replicas, so no
+   * result of `apply` may depend on it.
+   */
+  readonly memoryBytes?: number;
   /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */
   takeDeletedBytes?(): number;
   /** For a state that can be large: how much log a leader may keep for a snapshot's receiver. */

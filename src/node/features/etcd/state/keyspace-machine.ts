@@ -94,6 +94,10 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return { sizeBytes: this.revisions.stored.sizeBytes, keys: this.revisions.keys };
   }
 
+  get memoryBytes(): number {
+    return this.revisions.stored.indexBytes + this.leases.size * INDEX_ENTRY_BYTES;
+  }
+
   get unflushedBytes(): number {
     return this.#records.unflushedBytes;
   }
