@@ -1,21 +1,17 @@
-// etcd's JSON gateway, as routes of the HTTP server: the methods below `/v3`, `/version` and
-// `/health`.
+// etcd's JSON gateway, as routes of the HTTP server: the methods below `/v3`.
 
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
-import type { AdminService } from '../../../server/admin/admin-service.ts';
 import {
-  jsonResponse,
-  PROBE,
   type Route,
   type RouteRequest,
   type RouteResponse,
   rawResponse,
   streamResponse,
 } from '../../../server/routes/route.ts';
-import { ETCD_VERSION, notImplemented } from '../api/cluster-calls.ts';
+import { notImplemented } from '../api/cluster-calls.ts';
 import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { CODE, EtcdError, toEtcdError } from '../etcd-error.ts';
@@ -25,13 +21,13 @@ import { splitRequests } from './json-requests.ts';
 import { JsonStream } from './json-stream.ts';
 import type { JsonTranscoder } from './json-transcoder.ts';
 import type { CallOpener } from './open-call.ts';
+import { type ProbeOptions, probeRoutes } from './probe-routes.ts';
 
-export interface GatewayOptions {
+export interface GatewayOptions extends ProbeOptions {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly methods: readonly EtcdMethod[];
   readonly opener: CallOpener;
-  readonly admin: Pick<AdminService, 'health'>;
 }
 
 interface Gateway extends GatewayOptions {
@@ -133,31 +129,6 @@ function missingRoute([name, path]: readonly [string, string]): Route {
     errorResponse: (error, status) => errorResponse(translate(error, status), false),
     handle: () => errorResponse(notImplemented(name), false),
   };
-}
-
-/** The probes need no credentials, so they describe only the node and never a keyspace. */
-function probeRoutes({ admin }: GatewayOptions): Route[] {
-  const probe = { ...PROBE, permission: 'none', allowsAnyOrigin: true } as const;
-  const { server, cluster } = ETCD_VERSION;
-  return [
-    {
-      ...probe,
-      path: '/version',
-      summary: 'The release of etcd that a keyspace is compatible with',
-      handle: () => jsonResponse({ etcdserver: server, etcdcluster: cluster, storage: cluster }),
-    },
-    {
-      ...probe,
-      path: '/health',
-      summary: 'The readiness of the node, or with ?serializable=true its liveness',
-      handle: ({ query }) => {
-        const { isLive, isReady } = admin.health();
-        return (query.text('serializable') === 'true' ? isLive : isReady)
-          ? jsonResponse({ health: 'true', reason: '' })
-          : jsonResponse({ health: 'false', reason: 'The node is not ready: see /readyz' }, 503);
-      },
-    },
-  ];
 }
 
 /** The origin check rejects a request with 403. */
