@@ -339,7 +339,7 @@ export class MessageWriter {
 }
 
 /** The encoded size of a varint. */
-function varintBytes(value: number): number {
+export function varintBytes(value: number): number {
   let bytes = 1;
   for (let beyond = 0x80; value >= beyond; beyond *= 0x80) bytes += 1;
   return bytes;

@@ -10,6 +10,7 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
+import { encodedKeyBytes } from '../encoded-size.ts';
 import { etcdError } from '../etcd-error.ts';
 import { ITEM_BYTES, PAGE_BYTES, PAGE_KEYS, VISITED_KEYS_MAX } from '../etcd-limits.ts';
 import { type Change, type Position, rangeOf } from '../state/key-index.ts';
@@ -34,7 +35,7 @@ export function readRangePage(query: PageQuery, source: Source): KeyspaceRangePa
   const { limit, keysOnly, countOnly } = request;
   const count = offset === 0 ? revisions.index.count(rangeOf(request), position).live : 0;
   const kvs: KeyValue[] = [];
-  const page = { kvs, isLast: true, count, more: false, totalBytes: 0 };
+  const page = { kvs, isLast: true, count, more: false, totalBytes: 0, encodedBytes: 0 };
   if (countOnly) return page;
   // etcd serves `keysOnly` from its index, and so reports no leases.
   const hidesLease = keysOnly && request.sortTarget !== Target.VALUE;
@@ -47,6 +48,14 @@ export function readRangePage(query: PageQuery, source: Source): KeyspaceRangePa
     // The first page keeps iterating when it is full, to measure the size of the complete result.
     if (!page.isLast && offset > 0) break;
     page.totalBytes += ITEM_BYTES + (keysOnly ? change.key.length : sizeOf(change));
+    page.encodedBytes += encodedKeyBytes({
+      keyBytes: change.key.length,
+      valueBytes: keysOnly ? 0 : change.valueBytes,
+      createRevision: change.createRevision,
+      modRevision: change.revision,
+      version: change.version,
+      lease: hidesLease ? 0n : change.lease,
+    });
     if (!page.isLast) continue;
     const kv = toKeyValue(change, keysOnly ? EMPTY : revisions.valueOf(change, flushed));
     kvs.push(hidesLease ? { ...kv, lease: 0n } : kv);
