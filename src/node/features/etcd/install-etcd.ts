@@ -18,6 +18,7 @@ import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './et
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
+import { UsageMeter } from './usage/usage-meter.ts';
 import { Feeds } from './watch/feeds.ts';
 
 export interface EtcdOptions extends VersionGateOptions {
@@ -42,7 +43,8 @@ export interface InstalledEtcd {
 
 export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const { clock, store, kind } = options;
-  const leader = new KeyspaceLeader({ ...store.context, kind, disk: store.admission });
+  const usage = new UsageMeter();
+  const leader = new KeyspaceLeader({ ...store.context, kind, disk: store.admission, usage });
   store.addService(leader);
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
@@ -50,7 +52,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const router = new KeyspaceRouter(options.router, () => BigInt(store.storeId) || 1n << 62n);
   const keyspaces = new KeyspaceAdmin({ ...options, router });
   const feeds = new Feeds({ clock, router });
-  const methods = etcdMethods({ ...options, router, feeds });
+  const methods = etcdMethods({ ...options, router, feeds, usage });
   return {
     methods: options.createsDefault ? creatingDefault(methods, { clock, keyspaces }) : methods,
     keyspaces,

@@ -23,7 +23,7 @@ import { QueueCalls, type QueueCallsOptions } from './queue-calls.ts';
 export interface MethodsOptions
   extends ClusterCallsOptions,
     LeaseCallsOptions,
-    Pick<QueueCallsOptions, 'feeds'> {}
+    Pick<QueueCallsOptions, 'feeds' | 'usage'> {}
 
 export const ETCD_SERVICES: readonly Service[] = [
   KV,

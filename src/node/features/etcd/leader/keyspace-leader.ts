@@ -33,6 +33,7 @@ import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { deadlineOf } from '../state/leases.ts';
 import { checkRevision, planTransaction } from '../state/plan-transaction.ts';
 import { parseTransaction } from '../state/transaction.ts';
+import type { UsageMeter } from '../usage/usage-meter.ts';
 import { readHistoryPage } from './history-page.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { readRangePage } from './range-page.ts';
@@ -41,6 +42,7 @@ import { splitOff } from './split-off.ts';
 export interface KeyspaceLeaderOptions extends StoreContext {
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly disk: DiskAdmission;
+  readonly usage: UsageMeter;
 }
 
 export interface KeyspaceCall extends KeyspaceRequest, Pick<Address, 'range'> {

@@ -19,6 +19,7 @@ import { etcdError, failureOf } from '../etcd-error.ts';
 import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
 import { type EventFilter, filterOf, sizeOfEvent } from '../events.ts';
 import { type IndexRange, rangeOf } from '../state/key-index.ts';
+import type { UsageMeter } from '../usage/usage-meter.ts';
 import type { Feed } from './feed.ts';
 import type { Batch, Feeds } from './feeds.ts';
 
@@ -26,6 +27,7 @@ export interface WatchStreamOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
   readonly feeds: Feeds;
+  readonly usage: UsageMeter;
   readonly call: EtcdCall;
   readonly sink: ResponseSink<WatchResponseInit>;
 }
