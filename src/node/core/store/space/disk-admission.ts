@@ -74,8 +74,19 @@ export class DiskAdmission {
 
   /** For a write that adds data. Throws DISK_FULL. */
   checkNotFull(replica: Replica): void {
+    const blocking = this.#blocking(replica);
+    if (blocking.length > 0) throw this.#diskFull(replica, blocking);
+  }
+
+  /** Whether `checkNotFull` would throw. */
+  isFull(replica: Replica): boolean {
+    return this.#blocking(replica).length > 0;
+  }
+
+  /** The replicas whose full disks keep the shard from accepting new data. */
+  #blocking(replica: Replica): readonly ReplicaDescriptor[] {
     const full = replica.meta.replicas.filter((one) => one.role === 'voter' && this.#isFull(one));
-    if (full.length === 0) return;
+    if (full.length === 0) return full;
     const own = full.find(({ replicaId }) => replicaId === replica.replicaId);
     const voters = replica.meta.replicas.filter(({ role }) => role === 'voter');
     const unreachable = this.#options
@@ -87,8 +98,8 @@ export class DiskAdmission {
     );
     // The shard can commit without a full minority until those replicas are moved.
     const hasMajority = able.length * 2 > voters.length;
-    if (own === undefined && hasMajority) return;
-    throw this.#diskFull(replica, own === undefined ? full : [own]);
+    if (own !== undefined) return [own];
+    return hasMajority ? [] : full;
   }
 
   #isFull({ storeId }: ReplicaDescriptor): boolean {

@@ -288,6 +288,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       shardId,
       leaderStoreId: this.#options.storeId(),
       appliedIndex: leader.status().commit,
+      isFull: machine !== undefined && (machine.isFull || this.#options.disk.isFull(leader)),
     };
     const header = leader.is(this.kind) ? respond(leader, { case: undefined }).header : undefined;
     return { header, sizeBytes: 0, result: { case: 'description', value } };

@@ -51,6 +51,7 @@ type Result = Omit<KeyspaceOutcomeInit, 'revision'>;
 
 const RECORD_VERSION = 1;
 const DONE: Result = {};
+const SMALLEST_PUT: Usage = { sizeBytes: 1, indexBytes: INDEX_ENTRY_BYTES };
 const CATCH_UP_BYTES_MAX = 512 * 1024 * 1024;
 
 /** A split only cuts unused keys off the front of the shard's range, and moves no state. */
@@ -79,6 +80,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   #subRevision = 0;
   #isDirty = false;
   #hasChanged = false;
+  /** What the last write needed, if the quota rejected it. Only `isFull` depends on it. */
+  #wanted = SMALLEST_PUT;
 
   /** Only a leader's timestamps depend on `local`, and never the replicated state. */
   constructor(shardId: ShardId, local: Pick<Clock, 'now'>) {
@@ -113,6 +116,11 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
 
   get isOpen(): boolean {
     return this.state.phase === KeyspacePhase.OPEN;
+  }
+
+  /** From a write that exceeds the quota, until it would fit or another one does. */
+  get isFull(): boolean {
+    return !this.#fits(this.#wanted);
   }
 
   get sessionFloor(): Uint8Array {
@@ -333,9 +341,15 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   }
 
   #requireSpace(more: Usage): void {
+    const fits = this.#fits(more);
+    this.#wanted = fits ? SMALLEST_PUT : more;
+    if (!fits) throw etcdError('noSpace');
+  }
+
+  #fits(more: Usage): boolean {
     const { sizeBytes, indexBytes } = this.revisions.charged;
     const sum = { sizeBytes: sizeBytes + more.sizeBytes, indexBytes: indexBytes + more.indexBytes };
-    if (this.shareOf(sum) > 1) throw etcdError('noSpace');
+    return this.shareOf(sum) <= 1;
   }
 
   #requireLease(id: bigint): Lease {
