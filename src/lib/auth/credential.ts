@@ -114,6 +114,13 @@ export class Credential {
     return caller.type === 'caller' && caller.grants.coversKey('read', key);
   }
 
+  /** It has no side effects. */
+  mayUseKeyspace(name: string): boolean {
+    if (this.#claim.type === 'unchecked') return true;
+    const caller = this.#current(this.#claim);
+    return caller.type === 'caller' && (caller.isSuperuser || caller.grants.coversKeyspace(name));
+  }
+
   /**
    * Logs a denial and throws UNAUTHENTICATED, PERMISSION_DENIED or UNAVAILABLE unless the caller
    * meets the requirement. `action` names a route or an operation, and is never user input.

@@ -20,3 +20,12 @@ test('what a tenant releases is free for all', () => {
   assert.equal(takeAll(limit, 'b'), 256);
   assert.equal(takeAll(limit, 'a'), 32);
 });
+
+test('a tenant that exceeds the limit leaves the reserve, and gets none of it', () => {
+  const limit = new SharedLimit(256);
+  assert.equal(limit.take('a', 257), false);
+  limit.add('a', 1000);
+  assert.deepEqual([takeAll(limit, 'a'), takeAll(limit, 'b')], [0, 32]);
+  limit.release('a', 1000);
+  assert.equal(takeAll(limit, 'a'), 224);
+});

@@ -4,33 +4,48 @@
 const RESERVE_SHARE = 1 / 4;
 
 export class SharedLimit {
-  readonly #max: number;
+  readonly max: number;
   readonly #maxWithReserve: number;
   readonly #byTenant = new Map<string, number>();
   #total = 0;
+  /** What single tenants hold beyond the limit. It does not count against the reserve. */
+  #excess = 0;
 
   constructor(max: number) {
-    this.#max = max;
+    this.max = max;
     this.#maxWithReserve = max + Math.floor(max * RESERVE_SHARE);
+  }
+
+  get total(): number {
+    return this.#total;
+  }
+
+  /** How much more the tenant may take. It can be negative. */
+  freeFor(tenant: string): number {
+    const held = this.#byTenant.get(tenant) ?? 0;
+    const reserve = this.#maxWithReserve - (this.#total - this.#excess);
+    return Math.max(this.max - this.#total, Math.min(this.max, reserve) - held);
   }
 
   /** Returns false, and takes nothing, if the amount does not fit. */
   take(tenant: string, amount: number): boolean {
-    const held = this.#byTenant.get(tenant) ?? 0;
-    const total = this.#total + amount;
-    if (total > this.#max && total + held > this.#maxWithReserve) return false;
-    this.#add(tenant, amount);
+    if (amount > this.freeFor(tenant)) return false;
+    this.add(tenant, amount);
     return true;
   }
 
-  release(tenant: string, amount: number): void {
-    this.#add(tenant, -amount);
-  }
-
-  #add(tenant: string, amount: number): void {
-    const held = (this.#byTenant.get(tenant) ?? 0) + amount;
-    if (held === 0) this.#byTenant.delete(tenant);
+  /** Counts an amount even if it does not fit. */
+  add(tenant: string, amount: number): void {
+    const before = this.#byTenant.get(tenant) ?? 0;
+    const held = before + amount;
+    // The only tenant keeps its entry, which each of its requests would otherwise create again.
+    if (held === 0 && this.#byTenant.size > 1) this.#byTenant.delete(tenant);
     else this.#byTenant.set(tenant, held);
     this.#total += amount;
+    this.#excess += Math.max(held, this.max) - Math.max(before, this.max);
+  }
+
+  release(tenant: string, amount: number): void {
+    this.add(tenant, -amount);
   }
 }

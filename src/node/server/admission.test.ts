@@ -213,6 +213,47 @@ test('close() ends the waiting reads of a connection, and frees all of its memor
   assert.deepEqual([admission.responseBytes, admission.requestsInFlight], [0, 0]);
 });
 
+/** Each on a connection of its own. */
+function accountsOf(admission: Admission, tenant: string, length: number): Account[] {
+  return Array.from({ length }, () => admission.openClient(() => {}).of(tenant));
+}
+
+test('a tenant that takes all request bytes leaves a reserve to the others', () => {
+  const { admission } = budget();
+  for (const account of accountsOf(admission, 'a', 4)) account.enter(MIB / 4);
+  const connection = admission.openClient(() => {});
+  assert.throws(() => connection.of('a').enter(2 * KIB), isOverloaded);
+  connection.of('b').enter(100 * KIB);
+  connection.enter(100 * KIB);
+});
+
+test('a tenant with many connections that do not read delays no read of another', async () => {
+  const { admission } = budget();
+  const hostile = accountsOf(admission, 'a', 100);
+  const results = hostile.map((account) => get(account, 64 * MIB));
+  await setImmediate();
+  const quiet = admission.openClient(() => {}).of('b');
+  assert.equal(await Promise.race([get(quiet, MIB), setImmediate('waiting')]), 'ok');
+  const second = get(quiet, MIB);
+  await setImmediate();
+  quiet.sent(MIB);
+  assert.equal(await Promise.race([second, setImmediate('waiting')]), 'ok');
+  assert.equal(admission.responseBytes, 65 * MIB);
+  for (const account of hostile) account.close();
+  await Promise.all(results);
+});
+
+test('freed memory reaches a tenant that waits behind the connections of another', async () => {
+  const { admission } = budget();
+  for (const account of accountsOf(admission, 'a', 12)) void get(account, MIB);
+  const holder = admission.openClient(() => {});
+  await get(holder.of('b'), 3 * MIB);
+  const waiting = accountsOf(admission, 'b', 1).map((account) => get(account, MIB));
+  await setImmediate();
+  holder.close();
+  assert.equal(await Promise.race([...waiting, setImmediate('waiting')]), 'ok');
+});
+
 test('the budget follows the memory limit, and always holds the largest request', () => {
   const budgetOf = (memoryBytes: number | undefined, valueBytesMax = MIB): number[] => {
     const limits = serverLimits({ memoryBytes, valueBytesMax, requestsMax: 1 });

@@ -7,6 +7,8 @@
 // - While the budget is exhausted, connections that hold memory without progress are closed.
 // - A watcher has a slot of its own kind, so that idle watchers cannot lock out requests.
 // - Callers without permissions have a small budget of their own, and cannot lock out users.
+// - Each keyspace is a tenant, and all users of native keys together are one. Every limit has a
+//   reserve, so that one tenant cannot lock out the others (`SharedLimit`).
 
 import { SharedLimit } from '../../lib/collections/shared-limit.ts';
 import { assert } from '../../lib/kernel/assert.ts';
@@ -37,8 +39,9 @@ const PEER_FACTOR = 1.5;
 const WAITING_SHARE = 0.75;
 /** The size of the budget for callers without permissions, relative to the main one. */
 const ANONYMOUS_SHARE = 0.125;
-/** Each keyspace is a tenant, and all users of native keys together are one. */
 const NATIVE_TENANT = '';
+/** A proxy may call many keyspaces on one connection. Any further ones count as native. */
+const TENANTS_PER_CONNECTION = 256;
 const SAMPLE_INTERVAL_MS = 1000;
 const STALLED_SAMPLES_MAX = 5;
 /** Sampling continues this long after a shortage, because rejected clients retry later. */
@@ -70,10 +73,10 @@ export class Admission {
   /** Each watcher, with its tenant. */
   readonly #watchers = new Map<AbortController, string>();
   readonly #watcherSlots: SharedLimit;
+  readonly #requests: SharedLimit;
+  readonly #bytes: SharedLimit;
   /** Set once the node shuts down. */
   #watchersEnded: MatrixError | undefined;
-  #requests = 0;
-  #bytes = 0;
   /** Whether a request was rejected since the last sample. */
   #wasExhausted = false;
   #calmSamples = 0;
@@ -88,8 +91,12 @@ export class Admission {
     this.#observer = observer;
     this.#limits = limits;
     this.#watcherSlots = new SharedLimit(limits.watchersMax ?? DEFAULT_SERVER_LIMITS.watchersMax);
-    this.#responses = new ResponsePool(responseBytesMax(limits));
-    this.#peerResponses = new ResponsePool(responseBytesMax(limits));
+    this.#requests = new SharedLimit(limits.requestsInFlightMax);
+    this.#bytes = new SharedLimit(limits.bodyBytesInFlightMax);
+    const waitersMax = limits.requestsInFlightMax * WAITING_SHARE;
+    const pool = { bytesMax: responseBytesMax(limits), waitersMax };
+    this.#responses = new ResponsePool(pool);
+    this.#peerResponses = new ResponsePool(pool);
   }
 
   /** The budget for callers without permissions, created on first use. */
@@ -103,7 +110,7 @@ export class Admission {
   }
 
   get requestsInFlight(): number {
-    return this.#requests;
+    return this.#requests.total;
   }
 
   get watchers(): number {
@@ -111,19 +118,19 @@ export class Admission {
   }
 
   get requestBytes(): number {
-    return this.#bytes;
+    return this.#bytes.total;
   }
 
   get responseBytes(): number {
-    return this.#responses.bytes + this.#peerResponses.bytes;
+    return this.#responses.bytes.total + this.#peerResponses.bytes.total;
   }
 
   /** Called before a scrape, so that requests need not update the gauges. */
   publishGauges(): void {
     const { metrics } = this.#observer;
-    metrics.gauge('matrixkv_admission_requests', this.#requests);
+    metrics.gauge('matrixkv_admission_requests', this.requestsInFlight);
     metrics.gauge('matrixkv_admission_requests_limit', this.#limits.requestsInFlightMax);
-    metrics.gauge('matrixkv_node_request_bytes', this.#bytes);
+    metrics.gauge('matrixkv_node_request_bytes', this.requestBytes);
     metrics.gauge('matrixkv_admission_request_limit_bytes', this.#limits.bodyBytesInFlightMax);
     metrics.gauge('matrixkv_node_response_bytes', this.responseBytes);
     metrics.gauge('matrixkv_admission_response_limit_bytes', responseBytesMax(this.#limits));
@@ -134,13 +141,13 @@ export class Admission {
   /**
    * Opens the account of a client connection. `disconnect` closes the connection without flushing.
    */
-  openClient(disconnect: () => void): Account {
-    return this.#open(new Share(this.#responses), disconnect);
+  openClient(disconnect: () => void, tenant = NATIVE_TENANT): Account {
+    return this.#open(new Share(this.#responses, tenant), disconnect);
   }
 
   /** Opens the account of a peer connection. The transport limits its calls and detects stalls. */
   openPeer(): Account {
-    return this.#open(new Share(this.#peerResponses), undefined);
+    return this.#open(new Share(this.#peerResponses, NATIVE_TENANT), undefined);
   }
 
   /**
@@ -148,32 +155,33 @@ export class Admission {
    * request slot.
    */
   enter(bytes: number, account?: Account, hasSlot = account?.isPeer !== true): Ticket {
-    if (hasSlot && this.#requests >= this.#limits.requestsInFlightMax) {
-      throw this.#reject('requests', `${this.#requests} requests are in flight`);
+    const tenant = tenantOf(account);
+    if (hasSlot && this.#requests.freeFor(tenant) < 1) {
+      throw this.#reject('requests', `${this.requestsInFlight} requests are in flight`);
     }
     this.takeBytes(bytes, { total: bytes, account });
-    if (hasSlot) this.#requests += 1;
+    if (hasSlot) this.#requests.add(tenant, 1);
     return new Ticket(this, { bytes, account, hasSlot });
   }
 
   /** Throws OVERLOADED if an announced body would not fit now, so that it need not be sent. */
-  expect(bytes: number): void {
-    if (bytes > SMALL_REQUEST_BYTES) this.#check(bytes, 1);
+  expect(bytes: number, account: Account): void {
+    if (bytes > SMALL_REQUEST_BYTES) this.#check(bytes, account);
   }
 
   /** Called by a ticket that grows to `total` bytes. Throws OVERLOADED if they do not fit. */
   takeBytes(bytes: number, { total, account }: { total: number; account: Account | undefined }) {
     const isExempt = account !== undefined && total <= SMALL_REQUEST_BYTES;
-    if (!isExempt) this.#check(bytes, account?.isPeer === true ? PEER_FACTOR : 1);
-    this.#bytes += bytes;
+    if (!isExempt) this.#check(bytes, account);
+    this.#bytes.add(tenantOf(account), bytes);
   }
 
   /** Called by a ticket when its last holder releases it. */
-  leave(bytes: number, hasSlot: boolean, watcher: AbortController | undefined): void {
-    if (watcher !== undefined) this.#removeWatcher(watcher);
-    else if (hasSlot) this.#requests -= 1;
-    this.#bytes -= bytes;
-    assert(this.#requests >= 0 && this.#bytes >= 0, 'More requests left than entered');
+  leave(tenant: string, bytes: number, slot: AbortController | boolean): void {
+    if (slot === true) this.#requests.release(tenant, 1);
+    else if (slot !== false) this.#removeWatcher(slot);
+    this.#bytes.release(tenant, bytes);
+    assert(this.requestsInFlight >= 0 && this.requestBytes >= 0, 'More requests left than entered');
   }
 
   /**
@@ -189,7 +197,7 @@ export class Admission {
     this.#watchers.set(watcher, tenant);
     if (watcher.signal.aborted) this.#removeWatcher(watcher);
     watcher.signal.addEventListener('abort', () => this.#removeWatcher(watcher));
-    this.#requests -= 1;
+    this.#requests.release(tenant, 1);
   }
 
   /** Idempotent. */
@@ -212,9 +220,9 @@ export class Admission {
    */
   admitWaiter(share: Share): void {
     const { waiters } = share.pool;
-    if (share.waiters >= this.#limits.requestsInFlightMax * WAITING_SHARE - waiters) {
+    if (share.waiters >= waiters.freeFor(share.tenant)) {
       this.#countRejection('waiting-reads');
-      throw overloaded(`${waiters} reads are waiting for memory`);
+      throw overloaded(`${waiters.total} reads are waiting for memory`);
     }
     this.#keepSampling();
   }
@@ -243,9 +251,12 @@ export class Admission {
     return account;
   }
 
-  #check(bytes: number, factor: number): void {
-    if (this.#bytes + bytes <= this.#limits.bodyBytesInFlightMax * factor) return;
-    throw this.#reject('request-bytes', `${this.#bytes} bytes of request bodies are in flight`);
+  #check(bytes: number, account: Account | undefined): void {
+    const { max, total } = this.#bytes;
+    const isPeer = account?.isPeer === true;
+    const free = isPeer ? max * PEER_FACTOR - total : this.#bytes.freeFor(tenantOf(account));
+    if (bytes <= free) return;
+    throw this.#reject('request-bytes', `${total} bytes of request bodies are in flight`);
   }
 
   #reject(reason: RejectionReason, text: string): MatrixError {
@@ -260,7 +271,7 @@ export class Admission {
   }
 
   get #waitingReads(): number {
-    return this.#responses.waiters + this.#peerResponses.waiters;
+    return this.#responses.waiters.total + this.#peerResponses.waiters.total;
   }
 
   #keepSampling(): void {
@@ -291,7 +302,7 @@ export class Admission {
   }
 }
 
-/** The part of the budget that one connection holds. */
+/** The part of the budget that one connection holds for one tenant. */
 export class Account implements ConnectionBudget, ReservationHost {
   readonly clock: Clock;
   readonly share: Share;
@@ -300,6 +311,7 @@ export class Account implements ConnectionBudget, ReservationHost {
   readonly #admission: Admission;
   readonly #disconnect: (() => void) | undefined;
   #anonymous: Account | undefined;
+  #tenants: Map<string, Account> | undefined;
   #isClosed = false;
 
   constructor(
@@ -321,6 +333,17 @@ export class Account implements ConnectionBudget, ReservationHost {
     if (this.#isClosed) return this.#anonymous ?? this;
     this.#anonymous ??= this.#admission.anonymous.openClient(() => this.disconnect());
     return this.#anonymous;
+  }
+
+  /** The account of the same connection for a keyspace, which the caller must be allowed to use. */
+  of(tenant: string): Account {
+    this.#tenants ??= new Map();
+    const known = this.#tenants.get(tenant);
+    if (known !== undefined) return known;
+    if (this.#isClosed || this.#tenants.size >= TENANTS_PER_CONNECTION) return this;
+    const account = this.#admission.openClient(() => this.disconnect(), tenant);
+    this.#tenants.set(tenant, account);
+    return account;
   }
 
   enter(bytes: number): Ticket {
@@ -351,6 +374,7 @@ export class Account implements ConnectionBudget, ReservationHost {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#anonymous?.close();
+    for (const account of this.#tenants?.values() ?? []) account.close();
     this.share.close();
     this.share.giveBack(this.#sending.pending);
     this.#admission.forget(this);
@@ -438,9 +462,9 @@ export class Ticket implements Admitted {
    * Turns a client's request into a watcher, or throws OVERLOADED or UNAVAILABLE. Its bytes still
    * count. A shutdown aborts the controller, with the error for the client as the reason.
    */
-  becomeWatcher(abort: AbortController, tenant = NATIVE_TENANT): void {
+  becomeWatcher(abort: AbortController): void {
     assert(this.#holders > 0 && this.#watcher === undefined, 'A ticket has no request slot');
-    this.#admission.admitWatcher(abort, tenant);
+    this.#admission.admitWatcher(abort, tenantOf(this.#account));
     this.#watcher = abort;
   }
 
@@ -454,9 +478,13 @@ export class Ticket implements Admitted {
     this.#holders -= 1;
     if (this.#holders > 0) return;
     this.received();
-    this.#admission.leave(this.#bytes, this.#hasSlot, this.#watcher);
+    this.#admission.leave(tenantOf(this.#account), this.#bytes, this.#watcher ?? this.#hasSlot);
     this.reads?.release();
   }
+}
+
+function tenantOf(account: Account | undefined): string {
+  return account?.share.tenant ?? NATIVE_TENANT;
 }
 
 function responseBytesMax(limits: AdmissionLimits): number {

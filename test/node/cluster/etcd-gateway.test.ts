@@ -52,8 +52,12 @@ const methods = node.etcd.methods.map(
         },
 );
 
-async function startGateway({ access = openAccess(), watchersMax = 100 } = {}) {
-  const admission = new Admission({ ...DEFAULT_SERVER_LIMITS, watchersMax });
+async function startGateway({
+  access = openAccess(),
+  watchersMax = 100,
+  requestsInFlightMax = 100,
+} = {}) {
+  const admission = new Admission({ ...DEFAULT_SERVER_LIMITS, watchersMax, requestsInFlightMax });
   const opener = new CallOpener({ access });
   const extraRoutes = gatewayRoutes({ ...PORTS, methods, opener, admin: node.admin });
   const served = await startTestServer({ access, admission, extraRoutes });
@@ -92,7 +96,12 @@ async function startGateway({ access = openAccess(), watchersMax = 100 } = {}) {
     };
     return { next, close: () => sent.destroy() };
   };
-  return { ...served, admission, post, call, failure, stream };
+  /** Starts a put whose body never ends, on a connection of its own. */
+  const stall = (headers: HeaderInit) =>
+    request(`${served.url}/v3/kv/put`, { method: 'POST', agent: false, headers })
+      .on('error', () => {})
+      .setHeader('content-length', 2);
+  return { ...served, admission, post, call, failure, stream, stall };
 }
 
 const gateway = await startGateway();
@@ -271,6 +280,19 @@ test('a keyspace opens a stream while another has taken the limit of watchers', 
   await other.text();
 });
 
+for (const connection of ['keep-alive', 'close']) {
+  test(`the unfinished bodies of a keyspace lock out no other (${connection})`, async (t) => {
+    const small = await startGateway({ requestsInFlightMax: 8 });
+    const stalled = Array.from({ length: 8 }, () => small.stall({ connection }));
+    for (const one of stalled) one.write('{');
+    t.after(() => stalled.map((one) => one.destroy()));
+    await eventually('they hold all slots', () => small.admission.requestsInFlight === 8);
+    const range = { key: btoa('a') };
+    assert.equal((await small.failure('kv/range', range)).status, 429);
+    await small.call('kv/range', range, { 'matrixkv-keyspace': 'other' });
+  });
+}
+
 test('with --auth, a token without Bearer opens only its own keyspace', async () => {
   const policy = new MemoryPolicy();
   const permissions = [{ type: 'keyspace', name: 'default' }] as const;
@@ -291,6 +313,11 @@ test('with --auth, a token without Bearer opens only its own keyspace', async ()
   assert.equal((await secured.failure('kv/range', range, other)).code, 7);
   assert.equal((await secured.failure('watch', '', other)).error.code, 7);
   assert.equal((await secured.fetch('/version')).status, 200);
+  const stalled = secured.stall(other);
+  stalled.write('{');
+  const { admission } = secured;
+  await eventually('it is not charged to other', () => admission.anonymous.requestsInFlight === 1);
+  stalled.destroy();
 });
 
 test("/version, /health and /v3beta are etcd's, and the list of routes is unchanged", async () => {

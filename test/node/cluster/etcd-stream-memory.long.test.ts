@@ -38,7 +38,7 @@ await put('job/1', new Uint8Array(VALUE_BYTES), { keyspace: 'default' });
 const { node, clock } = cluster.member('n4');
 const ports = { clock, observer: NOOP_OBSERVER, methods: node.etcd.methods, access: openAccess() };
 const admission = new Admission(limits, ports);
-const { share: other } = admission.openClient(() => {});
+const { share: other } = admission.openClient(() => {}, 'default');
 
 const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports), admin: node.admin });
 const gateway = await startTestServer({ admission, extraRoutes });
@@ -96,7 +96,7 @@ for (const [name, open, responsesBefore] of [
     const sends = [GrpcSink, JsonStream].map(({ prototype }) => t.mock.method(prototype, 'send'));
     const sent = () => sends.reduce((sum, { mock }) => sum + mock.callCount(), 0);
     const { pool } = other;
-    other.take(pool.bytesMax);
+    other.take(pool.bytes.max);
     const { response, close } = open();
     t.after(close);
     let receivedBytes = 0;
@@ -107,10 +107,10 @@ for (const [name, open, responsesBefore] of [
           receivedBytes += chunk.length;
         }),
     );
-    await eventually('it has read', () => pool.waiters > 0 || sent() > responsesBefore);
+    await eventually('it has read', () => pool.waiters.total > 0 || sent() > responsesBefore);
     await cluster.run(SHORTAGE_MS);
-    const [sentWithoutMemory, { waiters }] = [sent(), pool];
-    other.giveBack(pool.bytesMax);
+    const [sentWithoutMemory, waiters] = [sent(), pool.waiters.total];
+    other.giveBack(pool.bytes.max);
     assert.equal(waiters, 1, 'It is still waiting');
     await eventually('the value arrives', () => receivedBytes > VALUE_BYTES);
     close();
@@ -131,15 +131,37 @@ test('a stream that has waited for memory reads nothing after a revocation', asy
       if (isRevoked) throw new MatrixError('PERMISSION_DENIED', 'Revoked');
     },
   };
-  const budget = new Reservation(admission.openClient(() => {}));
+  const budget = new Reservation(admission.openClient(() => {}, 'default'));
   t.after(() => budget.release());
-  other.take(other.pool.bytesMax);
+  other.take(other.pool.bytes.max);
   const done = runBudgeted(
     { clock, call, sink: { withBudget: (step) => step(budget) } },
     async (context) => context.budget?.claim(VALUE_BYTES),
   );
-  await eventually('it waits', () => other.pool.waiters > 0);
+  await eventually('it waits', () => other.pool.waiters.total > 0);
   isRevoked = true;
-  other.giveBack(other.pool.bytesMax);
+  other.giveBack(other.pool.bytes.max);
   await assert.rejects(done, { code: 'PERMISSION_DENIED' });
+});
+
+test('a keyspace is served over gRPC while another holds all request slots', async (t) => {
+  const session = connect(`http://127.0.0.1:${(listener.address() as AddressInfo).port}`);
+  t.after(() => session.destroy());
+  const hostile = admission.openClient(() => {}, 'hostile');
+  const tickets = Array.from({ length: limits.requestsInFlightMax }, () => hostile.enter(0));
+  t.after(() => tickets.map((ticket) => ticket.release()));
+  const statusOf = async (keyspace: string) => {
+    const path = `/${KV.typeName}/Range`;
+    const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
+    const stream = session.request({ ...headers, 'matrixkv-keyspace': keyspace });
+    let status: unknown;
+    const note = (fields: Record<string, unknown>): void => {
+      status = fields['grpc-status'];
+    };
+    stream.on('response', note).on('trailers', note).resume();
+    stream.end(Uint8Array.of(0, 0, 0, 0, range.length, ...range));
+    await eventually('the status arrives', () => status !== undefined);
+    return status;
+  };
+  assert.deepEqual([await statusOf('hostile'), await statusOf('default')], ['8', '0']);
 });

@@ -1,7 +1,9 @@
 // The memory for responses, and the share of it that each connection holds. A connection may take
 // more only while it holds less than a quarter of what is free, so a client that does not read
 // leaves most of the pool to the others. The last response may exceed the limit, so a response of
-// any size can be sent.
+// any size can be sent. A tenant with many connections can exhaust the pool, but not its reserve.
+
+import { SharedLimit } from '../../../lib/collections/shared-limit.ts';
 
 /** A connection may hold this much even when the pool is exhausted, so small reads continue. */
 const GUARANTEED_BYTES = 32 * 1024;
@@ -16,26 +18,35 @@ export interface Waiter {
 }
 
 export class ResponsePool {
-  readonly bytesMax: number;
-  bytes = 0;
-  waiters = 0;
-  /** Shares that wait although they hold almost no memory, oldest first. */
-  readonly starved = new Set<Share>();
+  readonly bytes: SharedLimit;
+  readonly waiters: SharedLimit;
+  /** By tenant, the shares that wait although they hold almost no memory, oldest first. */
+  readonly #starved = new Map<string, Set<Share>>();
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
+  constructor(limits: { readonly bytesMax: number; readonly waitersMax: number }) {
+    this.bytes = new SharedLimit(limits.bytesMax);
+    this.waiters = new SharedLimit(limits.waitersMax);
   }
 
   get isExhausted(): boolean {
-    return this.bytes >= this.bytesMax;
+    return this.bytes.total >= this.bytes.max;
   }
 
-  /** Serves each starved share once, while memory lasts. */
+  setStarved(share: Share, isStarved: boolean): void {
+    const { tenant } = share;
+    const shares = this.#starved.get(tenant);
+    if (isStarved) this.#starved.set(tenant, (shares ?? new Set<Share>()).add(share));
+    else if (shares?.delete(share) === true && shares.size === 0) this.#starved.delete(tenant);
+  }
+
+  /** Serves each starved share once, while there is memory for its tenant. */
   serveStarved(): void {
-    for (const share of this.starved) {
-      if (!share.grantNext() && share.isGuaranteed(0)) return;
-      this.starved.delete(share);
-      share.grantAll();
+    for (const shares of this.#starved.values()) {
+      for (const share of shares) {
+        if (!share.grantNext() && share.isGuaranteed(0)) break;
+        this.setStarved(share, false);
+        share.grantAll();
+      }
     }
   }
 }
@@ -43,6 +54,7 @@ export class ResponsePool {
 /** A share that holds memory is woken by its own releases, a starved one by the pool. */
 export class Share {
   readonly pool: ResponsePool;
+  readonly tenant: string;
   #waiters: Set<Waiter> | undefined;
   #bytes = 0;
   /** The likely size of the next result; undefined before the first. */
@@ -52,8 +64,9 @@ export class Share {
   /** Waiters served so far. */
   grants = 0;
 
-  constructor(pool: ResponsePool) {
+  constructor(pool: ResponsePool, tenant: string) {
     this.pool = pool;
+    this.tenant = tenant;
   }
 
   get waiters(): number {
@@ -66,18 +79,18 @@ export class Share {
 
   fits(bytes: number): boolean {
     if (this.isGuaranteed(bytes)) return true;
-    const free = this.pool.bytesMax - this.pool.bytes;
+    const free = this.pool.bytes.freeFor(this.tenant);
     return free > (this.isGuaranteed(0) ? 0 : this.#bytes * FREE_PER_HELD);
   }
 
   take(bytes: number): void {
     this.#bytes += bytes;
-    this.pool.bytes += bytes;
+    this.pool.bytes.add(this.tenant, bytes);
   }
 
   giveBack(bytes: number): void {
     this.take(-bytes);
-    if (this.pool.waiters === 0) return;
+    if (this.pool.waiters.total === 0) return;
     this.pool.serveStarved();
     this.grantAll();
   }
@@ -85,13 +98,13 @@ export class Share {
   wait(waiter: Waiter): void {
     this.#waiters ??= new Set();
     this.#waiters.add(waiter);
-    this.pool.waiters += 1;
+    this.pool.waiters.add(this.tenant, 1);
     this.grantAll();
   }
 
   stopWaiting(waiter: Waiter): void {
-    if (this.#waiters?.delete(waiter) === true) this.pool.waiters -= 1;
-    if (this.waiters === 0) this.pool.starved.delete(this);
+    if (this.#waiters?.delete(waiter) === true) this.pool.waiters.release(this.tenant, 1);
+    if (this.waiters === 0) this.pool.setStarved(this, false);
   }
 
   close(): void {
@@ -101,8 +114,7 @@ export class Share {
   grantAll(): void {
     let isGranted = true;
     while (isGranted) isGranted = this.grantNext();
-    if (this.waiters > 0 && this.isGuaranteed(0)) this.pool.starved.add(this);
-    else this.pool.starved.delete(this);
+    this.pool.setStarved(this, this.waiters > 0 && this.isGuaranteed(0));
   }
 
   /** Returns false if there is no waiter, or if the oldest one does not fit. */

@@ -14,6 +14,7 @@ import type { RouteRunner } from '../routes/route-runner.ts';
 import { encodeResponse, lengthOf } from './encode-response.ts';
 import { type FastPathRequest, LastHeaders, readFastPathRequest } from './fast-path-request.ts';
 import { endInStages, HALF_OPEN_PROBE, PROBE_INTERVAL_MS } from './http-connection.ts';
+import { payerOf } from './socket-accounts.ts';
 
 /** The state and services that all fast-path connections share. */
 export interface FastPathHost {
@@ -177,8 +178,10 @@ export class FastPathConnection {
       this.#service.runner.credentialOf(this.#socket, request.headers);
     if (credential.verification !== undefined) return credential.verification;
     if (!credential.allows(route.permission)) return undefined;
-    const isKnown = route.operation !== undefined || credential.hasPermissions;
-    this.#payer = isKnown ? this.#account : this.#account.anonymous;
+    const [own, socket, { headers }] = [this.#account, this.#socket, request];
+    // A caller who is allowed a key-value operation has permissions.
+    const isKnown = route.operation !== undefined;
+    this.#payer = isKnown ? own : payerOf(own, { route, credential, socket, headers });
     this.#missingBytes = request.headBytes + request.bodyBytes;
     const bodyBytes = chunk.length - request.headBytes;
     const ticket = route.kind === 'probe' ? undefined : this.#payer.enter(bodyBytes);

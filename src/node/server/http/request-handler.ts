@@ -17,6 +17,7 @@ import { contentLength } from './encode-response.ts';
 import type { Exchange } from './http-connection.ts';
 import { announcedBytes, readBody, skipBody } from './request-body.ts';
 import { abortAtHalfClose, sendStream } from './send-stream.ts';
+import { payerOf } from './socket-accounts.ts';
 
 export interface RequestHandlerOptions {
   readonly matcher: RouteMatcher;
@@ -129,11 +130,11 @@ export class RequestHandler {
       throw invalid('Missing Host header, required by HTTP/1.1');
     }
     runner.authorize(route, credential);
-    const own = accountOf(request.socket);
-    const account = credential.hasPermissions ? own : own.anonymous;
+    const { socket, headers } = request;
+    const account = payerOf(accountOf(socket), { route, credential, socket, headers });
     let ticket: Ticket | undefined;
     if (route.kind !== 'probe') {
-      admission.expect(Math.min(announcedBytes(request.headers) ?? 0, route.bodyBytesMax));
+      admission.expect(Math.min(announcedBytes(headers) ?? 0, route.bodyBytesMax), account);
       ticket = account.enter(0);
     }
     // Node assigns the socket to a pipelined response only after the earlier ones have been sent.
@@ -160,7 +161,7 @@ export class RequestHandler {
       if (route.kind === 'watch') {
         // The head stays in memory as long as the stream.
         ticket?.charge(request.rawHeaders.reduce((sum, { length }) => sum + length, rawUrl.length));
-        ticket?.becomeWatcher(abort, route.tenantOf?.(request.socket, request.headers));
+        ticket?.becomeWatcher(abort);
         if (request.method !== 'HEAD') abortAtHalfClose(admitted, abort);
       }
     } catch (error) {

@@ -1,7 +1,25 @@
 // One account for each HTTP/1 connection, which the fast path and Node's server share.
 
 import type { Socket } from 'node:net';
+import type { Credential } from '../../../lib/auth/credential.ts';
 import type { Account, Admission } from '../admission.ts';
+import type { Headers, Route } from '../routes/route.ts';
+
+interface PaidRequest {
+  readonly route: Route;
+  readonly credential: Credential;
+  readonly socket: Socket;
+  readonly headers: Headers;
+}
+
+/** Which of a connection's accounts counts a request. Nobody can charge another's keyspace. */
+export function payerOf(own: Account, request: PaidRequest): Account {
+  const { route, credential, socket, headers } = request;
+  if (route.keyspaceOf === undefined) return credential.hasPermissions ? own : own.anonymous;
+  const keyspace = route.keyspaceOf(socket, headers);
+  const isUser = keyspace !== undefined && credential.mayUseKeyspace(keyspace);
+  return isUser ? own.of(keyspace) : own.anonymous;
+}
 
 /** Returns the account of a socket, which is opened on first use and closed with the socket. */
 export function socketAccounts(admission: Admission): (socket: Socket) => Account {

@@ -53,8 +53,8 @@ export interface Route {
   adapt?(response: RouteResponse, headers: Headers): RouteResponse;
   /** For an API whose clients send their token in another way. */
   credentialOf?(socket: ClientSocket, headers: Headers): Credential;
-  /** For a `watch`, the tenant that it counts against in the limit on watchers. */
-  tenantOf?(socket: ClientSocket, headers: Headers): string;
+  /** The keyspace that a request addresses, if it is valid. It pays for the request's memory. */
+  keyspaceOf?(socket: ClientSocket, headers: Headers): string | undefined;
   /** For an API with its own error format. `status` is set if it overrides that of the code. */
   errorResponse?(error: MatrixError, status: number | undefined): RouteResponse;
 }

@@ -114,9 +114,9 @@ function guardOf(method: EtcdMethod, services: Services): CallGuard {
   const admit = (call: NewCall, opened: OpenedCall, credential: Credential): ServerListener => {
     const own = streams.add(call.stream);
     if (own === undefined) return discardRequest(call);
-    const isUser = !method.isPublic || credential.hasPermissions;
+    const isUser = !method.isPublic || credential.mayUseKeyspace(opened.keyspace);
     if (isUser) widen(call, services);
-    const account = isUser ? own : own.anonymous;
+    const account = isUser ? own.of(opened.keyspace) : own.anonymous;
     return method.kind === 'stream'
       ? serveStream(call, { method, opened, account, limit, ports: services })
       : serveUnary(call, { method, opened, account, limit, credential, meter, ports: services });

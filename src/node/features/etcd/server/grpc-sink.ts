@@ -61,7 +61,8 @@ export class GrpcSink implements ResponseSink<object> {
     if (this.#isClosed) return;
     const { codec, writer, account, fail } = this.#options;
     const { share } = account;
-    if (share.pool.bytes > share.pool.bytesMax + EXCESS_BYTES_MAX && !share.isGuaranteed(0)) {
+    const { total, max } = share.pool.bytes;
+    if (total > max + EXCESS_BYTES_MAX && !share.fits(0)) {
       fail(new MatrixError('OVERLOADED', 'This node is busy: too many responses are unsent'));
       return;
     }

@@ -84,7 +84,7 @@ async function run(
   try {
     signal.throwIfAborted();
     ticket = account.enter(0);
-    becomeWatcher(ticket, abort, opened.keyspace);
+    becomeWatcher(ticket, abort);
     await method.run(requestsOf(reader, method.method), sink, { ...opened, signal });
     end(OK);
   } catch (error) {
@@ -94,9 +94,9 @@ async function run(
   }
 }
 
-function becomeWatcher(ticket: Ticket, abort: AbortController, keyspace: string): void {
+function becomeWatcher(ticket: Ticket, abort: AbortController): void {
   try {
-    ticket.becomeWatcher(abort, keyspace);
+    ticket.becomeWatcher(abort);
   } catch (error) {
     const isStopping = error instanceof MatrixError && error.code === 'UNAVAILABLE';
     throw isStopping ? etcdError('stopped') : error;

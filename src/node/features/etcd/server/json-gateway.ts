@@ -69,7 +69,7 @@ function methodRoutes(etcdMethod: EtcdMethod, gateway: Gateway): Route[] {
     permission: isPublic ? 'none' : 'authenticated',
     summary: `${service}/${method.name}`,
     kind: kind === 'stream' ? 'watch' : kind,
-    tenantOf: (socket, headers) => gateway.opener.keyspaceOf(socket, headers),
+    keyspaceOf: (socket, headers) => gateway.opener.validKeyspaceOf(socket, headers),
     bodyBytesMax: isPublic ? PUBLIC_BODY_BYTES_MAX : BODY_BYTES_MAX,
     query: 'any',
     errorResponse: (error, status) =>

@@ -73,6 +73,16 @@ export class CallOpener {
     return selectKeyspace({ bound, header, strict, host: hostOf(headers) });
   }
 
+  /** Undefined for an invalid name, which `open` reports later. */
+  validKeyspaceOf(socket: EtcdSocket, headers: Headers): string | undefined {
+    try {
+      return this.keyspaceOf(socket, headers);
+    } catch (error) {
+      if (error instanceof MatrixError) return undefined;
+      throw error;
+    }
+  }
+
   /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
   open({ socket, headers, credential }: IncomingRequest): OpenedCall {
     const { scheme, address, checkToken, rejectExposed } = this.#connectionOf(socket);
