@@ -81,12 +81,14 @@ export class Router implements PlaceService {
         bytesMax: limits.stalledBytes,
       }),
     };
-    this.session = new WriteSession({
-      clock,
-      random,
-      outstandingMax: limits.writesOutstanding,
-      spanMax: limits.sessionSpan,
-    });
+    this.session = this.openSession();
+  }
+
+  /** A further session, whose slow writes make no shard keep the results of the others. */
+  openSession(): WriteSession {
+    const { clock, random, limits } = this.#context;
+    const { writesOutstanding: outstandingMax, sessionSpan: spanMax } = limits;
+    return new WriteSession({ clock, random, outstandingMax, spanMax });
   }
 
   /** The number of requests in progress. */

@@ -49,7 +49,8 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
   // The member id is the store id. A node without a store still needs one that is not 0.
-  const router = new KeyspaceRouter(options.router, () => BigInt(store.storeId) || 1n << 62n);
+  const memberId = (): bigint => BigInt(store.storeId) || 1n << 62n;
+  const router = new KeyspaceRouter({ ...options, memberId });
   const keyspaces = new KeyspaceAdmin({ ...options, router });
   const feeds = new Feeds({ clock, router });
   const methods = etcdMethods({ ...options, router, feeds, usage });

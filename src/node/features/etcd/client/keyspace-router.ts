@@ -1,10 +1,13 @@
-// Sends the calls of keyspaces to their leaders, from the node that a client has called.
+// Sends the calls of keyspaces to their leaders, from the node that a client has called. Each
+// keyspace has its own write session and its own share of the calls in flight, in place of the
+// router's, which native keys use.
 
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { promised } from '../../../../lib/kernel/promised.ts';
-import type { Attempts } from '../../../../lib/kernel/write-session.ts';
+import type { Attempts, WriteSession } from '../../../../lib/kernel/write-session.ts';
 import type { ResponseHeader } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import {
   type KeyspaceDescription,
@@ -19,6 +22,7 @@ import { etcdError, reportedError } from '../etcd-error.ts';
 import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
 import { addressOfKeyspace, KEYSPACE, KEYSPACE_READ } from '../leader/keyspace-operations.ts';
 import { type Action, revisionAfter } from '../state/commands.ts';
+import { FairQueue } from './fair-queue.ts';
 
 export interface KeyspaceContext extends CallContext {
   readonly keyspace: string;
@@ -29,37 +33,71 @@ export interface Reply<Value> {
   readonly value: Value;
 }
 
+export interface KeyspaceRouterOptions {
+  readonly clock: Clock;
+  readonly router: Router;
+  readonly memberId: () => bigint;
+}
+
+interface Destination {
+  /** Cached because each bound has over 4 KiB. */
+  readonly range: KeyRange;
+  /** Opened by the first command. */
+  session: WriteSession | undefined;
+}
+
 type Call = KeyspaceRequest['call'];
 type Result = KeyspaceResponse['result'];
 type ValueOf<Type> = Extract<Result, { case: Type }>['value'];
 
 export const NO_HEADER: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
-const ADDRESSES_MAX = 1024;
+const DESTINATIONS_MAX = 1024;
 /** The router limits smaller requests only by their number, and larger ones also by size. */
 const SMALL_REQUEST_BYTES = 1024;
+/**
+ * One keyspace gets half. That fills a leader's batches, and their responses still take so little
+ * time that the calls of others get through. A call weighs 1, and more if it is large.
+ */
+const CALLS_CAPACITY = 512;
+const BYTES_PER_WEIGHT = 16 * 1024;
+const OPERATIONS_PER_WEIGHT = 8;
+/** Renewals and the commands of administrators, which must not wait behind reads and writes. */
+const URGENT_ACTIONS: ReadonlySet<Action['case']> = new Set([
+  'renew',
+  'create',
+  'configure',
+  'delete',
+]);
 
 export class KeyspaceRouter {
   readonly #router: Router;
   readonly #memberId: () => bigint;
-  /** The range of each keyspace, cached because each bound has over 4 KiB. */
-  readonly #addresses = new Map<string, KeyRange>();
+  readonly #destinations = new Map<string, Destination>();
+  readonly #calls: FairQueue;
+  readonly #urgentCalls: FairQueue;
 
-  constructor(router: Router, memberId: () => bigint) {
+  constructor({ clock, router, memberId }: KeyspaceRouterOptions) {
     this.#router = router;
     this.#memberId = memberId;
+    this.#calls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
+    this.#urgentCalls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
   }
 
   /** Applies the command at most once. The header has the revision after it. */
-  async command(action: Action, context: KeyspaceContext): Promise<Reply<KeyspaceOutcome>> {
-    const router = this.#router;
+  async command(
+    action: Action,
+    context: KeyspaceContext,
+    operations = 1,
+  ): Promise<Reply<KeyspaceOutcome>> {
     const bytes = action.case === 'txn' ? action.value.length : 0;
     const sized = bytes > SMALL_REQUEST_BYTES ? { ...context, bytes } : context;
-    const response = await router.admit(() =>
-      router.write((session) => {
+    const write = (): Promise<KeyspaceResponse> =>
+      this.#sessionOf(context.keyspace).write((session) => {
         const command = { session, timestamp: undefined, action };
         return this.#attempts({ case: 'command', value: command }, sized);
-      }, sized),
-    );
+      });
+    const queue = URGENT_ACTIONS.has(action.case) ? this.#urgentCalls : this.#calls;
+    const response = await queue.run(context, write, weightOf(bytes, operations));
     const { header, value } = this.#open(response, 'outcome', context);
     return { header: { ...header, revision: revisionAfter(value) }, value };
   }
@@ -69,10 +107,15 @@ export class KeyspaceRouter {
     call: Call,
     type: Type,
     context: KeyspaceContext,
+    operations = 1,
   ): Promise<Reply<ValueOf<Type>>> {
     const run = (): Promise<KeyspaceResponse> => this.#attempts(call, context).run();
-    // Watches bypass the router's admission, because the servers limit them.
-    const response = await (call.case === 'history' ? promised(run) : this.#router.admit(run));
+    const queue = call.case === 'describe' ? this.#urgentCalls : this.#calls;
+    const weight = weightOf(call.case === 'evaluate' ? call.value.length : 0, operations);
+    // `Feeds` limits the reads of watches.
+    const response = await (call.case === 'history'
+      ? promised(run)
+      : queue.run(context, run, weight));
     return this.#open(response, type, context);
   }
 
@@ -90,11 +133,24 @@ export class KeyspaceRouter {
     throw etcdError(isLoading ? 'keyspaceLoading' : 'keyspaceNotFound', context.keyspace);
   }
 
+  #destinationOf(name: string): Destination {
+    const known = this.#destinations.get(name);
+    if (known !== undefined) return known;
+    const destination = { range: addressOfKeyspace(name), session: undefined };
+    this.#destinations.set(name, destination);
+    forgetOldest(this.#destinations, DESTINATIONS_MAX);
+    return destination;
+  }
+
+  #sessionOf(name: string): WriteSession {
+    const destination = this.#destinationOf(name);
+    destination.session ??= this.#router.openSession();
+    return destination.session;
+  }
+
   #attempts(call: Call, context: KeyspaceContext): Attempts<KeyspaceResponse> {
     const { keyspace: name } = context;
-    const range = this.#addresses.get(name) ?? addressOfKeyspace(name);
-    this.#addresses.set(name, range);
-    forgetOldest(this.#addresses, ADDRESSES_MAX);
+    const { range } = this.#destinationOf(name);
     if (call.case === 'range' || call.case === 'lease' || call.case === 'leases') {
       const { budget } = context;
       return this.#router.attempts(KEYSPACE_READ, { name, call, range, budget }, context);
@@ -115,6 +171,10 @@ export class KeyspaceRouter {
     const value = result.value as ValueOf<Type>;
     return { header: { ...header, memberId: this.#memberId() }, value };
   }
+}
+
+function weightOf(bytes: number, operations: number): number {
+  return 1 + Math.floor(bytes / BYTES_PER_WEIGHT + operations / OPERATIONS_PER_WEIGHT);
 }
 
 /** Runs a read when there is memory for its result, and again if the result does not fit. */

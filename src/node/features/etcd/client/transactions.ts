@@ -12,6 +12,7 @@ import {
   checkDuplicates,
   hasOperation,
   type KeyOperation,
+  type Operation,
   parseTransaction,
   type Transaction,
 } from '../state/transaction.ts';
@@ -32,9 +33,10 @@ export async function runTransaction(
   checkDuplicates(transaction);
   const bytes = TxnRequest.encode(request);
   const isWrite = hasOperation(transaction, (operation) => operation.case !== 'requestRange');
+  const operations = countOperations(transaction);
   const { header, value: outcome } = await (isWrite
-    ? router.command({ case: 'txn', value: bytes }, context)
-    : router.read({ case: 'evaluate', value: bytes }, 'outcome', context));
+    ? router.command({ case: 'txn', value: bytes }, context, operations)
+    : router.read({ case: 'evaluate', value: bytes }, 'outcome', context, operations));
   const build = (): Promise<TxnResponse> =>
     new ResponseBuilder(outcome, new RangeCollector(router, context)).build(transaction);
   const reads = hasOperation(transaction, ({ value }) => !('prevKv' in value) || value.prevKv);
@@ -45,6 +47,13 @@ export async function runTransaction(
     const isLate = failureOf(error) === 'compacted';
     throw isLate || header.revision > outcome.revision ? afterWrite(error) : error;
   }
+}
+
+/** Of all branches, including the comparisons. */
+function countOperations({ compare, success, failure }: Transaction): number {
+  const add = (sum: number, one: Operation): number =>
+    sum + (one.case === 'requestTxn' ? 1 + countOperations(one.value) : 1);
+  return success.reduce(add, failure.reduce(add, compare.length));
 }
 
 /** The client must not conclude from the error that nothing was written. */

@@ -3,9 +3,9 @@
 
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { ResponseHeader, WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { FairQueue } from '../client/fair-queue.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
 import { etcdError } from '../etcd-error.ts';
 import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
@@ -39,17 +39,18 @@ const FEED_BYTES_MAX = 4 * MIB;
 const WATCHES_BYTES_MAX = 64 * MIB;
 /** The memory of a watch, in addition to its keys. */
 const WATCH_BYTES = 512;
-const BACKLOG_READS_MAX = 8;
+/** One keyspace gets half. */
+const BACKLOG_READS_CAPACITY = 16;
 
 export class Feeds {
   readonly #options: FeedsOptions;
   readonly #feeds = new Map<string, Feed>();
-  readonly #reads: Semaphore;
+  readonly #reads: FairQueue;
   readonly #watchBytes = new SharedLimit(WATCHES_BYTES_MAX);
 
   constructor(options: FeedsOptions) {
     this.#options = options;
-    this.#reads = new Semaphore({ clock: options.clock, callsMax: BACKLOG_READS_MAX });
+    this.#reads = new FairQueue({ clock: options.clock, capacity: BACKLOG_READS_CAPACITY });
   }
 
   /** A new feed starts after the revision of `header`, which must be recent. */
@@ -86,10 +87,9 @@ export class Feeds {
   }
 
   /** Reads at least one revision from the leader. With a budget, call it inside `budget.run`. */
-  async readBacklog(backlog: Backlog, { budget, ...context }: KeyspaceContext): Promise<Batch> {
+  readBacklog(backlog: Backlog, { budget, ...context }: KeyspaceContext): Promise<Batch> {
     const { watch, firstRevision, lastRevision } = backlog;
-    await this.#reads.acquire(context.deadline);
-    try {
+    return this.#reads.run(context, async () => {
       const events: Event[] = [];
       let bytes = 0;
       for (let from: Position = { revision: firstRevision, subRevision: 0 }; ; ) {
@@ -104,9 +104,7 @@ export class Feeds {
         budget?.claim(bytes);
         return { events, lastRevision: from.revision - 1 };
       }
-    } finally {
-      this.#reads.release();
-    }
+    });
   }
 }
 

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { ManualClock } from '../../../server/testing/memory-services.ts';
+import { FairQueue } from './fair-queue.ts';
+
+function rig(capacity: number) {
+  const clock = new ManualClock();
+  const queue = new FairQueue({ clock, capacity });
+  const running: { readonly name: string; end(): void }[] = [];
+  /** The keyspace is the first letter of the name. Resolves with `ok` or the code. */
+  const call = (name: string, options: { weight?: number; signal?: AbortSignal } = {}) => {
+    const limit = { keyspace: name.charAt(0), deadline: clock.now() + 1000, ...options };
+    const work = () => new Promise<void>((end) => running.push({ name, end }));
+    return queue.run(limit, work, options.weight).then(
+      () => 'ok',
+      (error: unknown) => MatrixError.from(error).code,
+    );
+  };
+  const names = () => running.map(({ name }) => name).join(' ');
+  const endOldest = () => {
+    running.shift()?.end();
+    return setImmediate();
+  };
+  return { clock, call, names, endOldest };
+}
+
+test('busy keyspaces come to equal shares, and every keyspace can run a call', async () => {
+  const { call, names, endOldest } = rig(12);
+  for (const name of 'a'.repeat(30) + 'b'.repeat(30)) void call(name);
+  assert.equal(names(), 'a a a a a a b b b');
+  for (let ended = 0; ended < 20; ended += 1) await endOldest();
+  assert.equal(names().split(' ').sort().join(''), 'aaaabbbb');
+  for (const name of 'cdefgh') void call(name, { weight: 100 });
+  assert.match(names(), /c d e f g h$/);
+});
+
+test('calls start in order, and a heavy one runs alone', async () => {
+  const { call, names, endOldest } = rig(4);
+  for (const weight of [9, 1, 8, 1]) void call(`a${weight}`, { weight });
+  assert.equal(names(), 'a9');
+  await endOldest();
+  assert.equal(names(), 'a1 a8');
+});
+
+test('a waiting call that is cancelled, late or one too many never runs', async () => {
+  const { clock, call, names, endOldest } = rig(2);
+  const abort = new AbortController();
+  const results = [
+    call('a'),
+    call('a', { signal: abort.signal }),
+    ...Array.from({ length: 16_384 }, () => call('a')),
+  ];
+  results.push(call('b'), call('b'));
+  abort.abort();
+  await endOldest();
+  await endOldest();
+  assert.equal(names(), 'a b');
+  clock.advance(1000);
+  await endOldest();
+  await endOldest();
+  const codes = await Promise.all(results);
+  assert.deepEqual(codes.slice(0, 4), ['ok', 'UNAVAILABLE', 'ok', 'TIMEOUT']);
+  assert.deepEqual(codes.slice(-4), ['TIMEOUT', 'OVERLOADED', 'ok', 'ok']);
+  assert.equal(names(), '');
+});
