@@ -5,6 +5,7 @@ import { encodeEntries } from '../../../src/lib/backup/api/entries.ts';
 import { AssertionError } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { finish } from '../../../src/lib/kernel/steps.ts';
 import type { ConfChange } from '../../../src/node/core/shard/conf-change.ts';
 import { decodeConfChange, encodeConfChange } from '../../../src/node/core/shard/conf-change.ts';
 import { decodeEntryBatch, encodeEntryBatch } from '../../../src/node/core/shard/entry-batch.ts';
@@ -297,7 +298,8 @@ export function applierOf(
     let answer = new Uint8Array();
     for (const each of [...known, command, ...known]) {
       index += 1;
-      answer = Uint8Array.from(machine.apply({ term: 1, index }, each, batch));
+      const result = machine.apply({ term: 1, index }, each, batch);
+      answer = Uint8Array.from(result instanceof Uint8Array ? result : finish(result));
       machine.flush(batch);
     }
     return answer;

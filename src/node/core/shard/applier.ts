@@ -4,6 +4,7 @@
 import { must } from '../../../lib/kernel/assert.ts';
 import { tryDecode } from '../../../lib/kernel/byte-codec.ts';
 import { type EntryId, NO_ID, PROPHET_SHARD, type ReplicaId } from '../../../lib/kernel/ids.ts';
+import { finish, type Slice, type Steps } from '../../../lib/kernel/steps.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
 import { metaAfter } from './conf-change.ts';
 import { commandsOf } from './entry-batch.ts';
@@ -50,6 +51,10 @@ export class Applier {
   #wantsFlush = false;
   /** Set while the next entry is a merge: its result, until the store has admitted it. */
   #merge: ShardMeta | 'admitted' | undefined;
+  /** The remaining steps of the next entry, if a turn has applied a part of it. */
+  #unfinished: Steps<readonly Uint8Array[]> | undefined;
+  #isBehind = false;
+  readonly #batch = new CurrentBatch();
 
   constructor(options: ApplierOptions) {
     this.#replicaId = options.replicaId;
@@ -94,6 +99,16 @@ export class Applier {
     this.#merge = 'admitted';
   }
 
+  /** While true, the state is between two entries and must not be flushed. */
+  get isWithinEntry(): boolean {
+    return this.#unfinished !== undefined;
+  }
+
+  /** True if the last slice has left committed entries unapplied. */
+  get isBehind(): boolean {
+    return this.#isBehind;
+  }
+
   /** True if the applied state must be flushed in the current turn. */
   get wantsFlush(): boolean {
     return this.#wantsFlush || this.#meta.id === PROPHET_SHARD;
@@ -118,33 +133,42 @@ export class Applier {
     this.#meta = meta;
     this.#applied = applied;
     this.#merge = undefined;
+    this.#unfinished = undefined;
+    this.#isBehind = false;
   }
 
   /**
    * Applies committed entries in order and settles their proposals.
    *
    * Stops after a hash command, because the turn's batch must hold the state as of that entry and
-   * nothing later. Stops before a merge that is not admitted yet. The caller must check `applied`
-   * to see how far it got.
+   * nothing later. Stops before a merge that is not admitted yet, and between two steps when the
+   * slice is over. The caller must check `applied` to see how far it got, and pass the rest again.
    */
-  apply(entries: readonly Entry[], turn: Turn): void {
-    for (const entry of entries) {
+  apply(entries: readonly Entry[], turn: Turn, slice?: Slice): void {
+    // Otherwise every turn of a busy shard could end within an entry, and none could flush.
+    const due = this.isWithinEntry ? entries.slice(0, 1) : entries;
+    this.#batch.target = turn.batch;
+    for (const entry of due) {
       const id = { term: entry.term, index: entry.index };
-      const results = this.#applyEntry(entry, id, turn);
-      if (this.pendingMerge !== undefined) break;
+      const results = this.#applyEntry(entry, id, turn) ?? this.#applyCommands(entry, id, slice);
+      if (results === undefined || this.pendingMerge !== undefined) break;
       this.#machine.endEntry?.(turn.batch);
       this.#applied = id;
       this.#proposals.settle(id, results);
       if (this.#isRemoved) return;
-      if (isHashWanted(entry)) break;
+      // The next entry could end the turn in a state that cannot be flushed.
+      if (isHashWanted(entry) || (this.#wantsFlush && this.#machine.appliesInSteps)) break;
     }
+    this.#batch.target = undefined;
+    this.#isBehind = this.isWithinEntry || due.length < entries.length;
+    if (this.isWithinEntry) this.#machine.spill?.(turn.batch);
     for (const event of this.#machine.takeEvents?.() ?? []) {
       turn.effect({ type: 'event', shardId: this.#meta.id, kind: this.#kind, event });
     }
   }
 
-  /** Returns one result per command in the entry. */
-  #applyEntry(entry: Entry, id: EntryId, turn: Turn): readonly Uint8Array[] {
+  /** Applies an entry that concerns the shard itself. Returns undefined for any other. */
+  #applyEntry(entry: Entry, id: EntryId, turn: Turn): readonly Uint8Array[] | undefined {
     switch (entry.kind) {
       case 'empty':
         return NOTHING;
@@ -156,8 +180,26 @@ export class Applier {
         if (this.#machine.resizing?.handles(entry.data) === true) {
           return [this.#machine.resizing.apply(id, entry.data, this.#editor(turn))];
         }
-        return commandsOf(entry).map((command) => this.#machine.apply(id, command, turn.batch));
+        return undefined;
     }
+  }
+
+  /** Returns one result per command, or undefined if the slice has ended first. */
+  #applyCommands(entry: Entry, id: EntryId, slice?: Slice): readonly Uint8Array[] | undefined {
+    const steps = this.#unfinished ?? this.#stepsOf(entry, id);
+    if (slice === undefined) return finish(steps);
+    const next = slice.run(steps);
+    this.#unfinished = next.done === true ? undefined : steps;
+    return next.done === true ? next.value : undefined;
+  }
+
+  *#stepsOf(entry: Entry, id: EntryId): Steps<readonly Uint8Array[]> {
+    const results: Uint8Array[] = [];
+    for (const command of commandsOf(entry)) {
+      const result = this.#machine.apply(id, command, this.#batch);
+      results.push(result instanceof Uint8Array ? result : yield* result);
+    }
+    return results;
   }
 
   /** Always calls `applyConf`, even for a rejected change, as the contract of `Raft` requires. */
@@ -251,6 +293,27 @@ export class Applier {
       replicaId: this.#replicaId,
       minReplicaId: this.#replicaId,
     });
+  }
+}
+
+/** The batch of the turn that runs a step, which may not be the turn that began the command. */
+class CurrentBatch implements ApplyBatch {
+  target: ApplyBatch | undefined;
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#target.get(key);
+  }
+
+  put(key: Uint8Array, value: Uint8Array, inLog?: boolean): void {
+    this.#target.put(key, value, inLog);
+  }
+
+  delete(key: Uint8Array, inLog?: boolean): void {
+    this.#target.delete(key, inLog);
+  }
+
+  get #target(): ApplyBatch {
+    return must(this.target, 'A command must run within a turn');
   }
 }
 

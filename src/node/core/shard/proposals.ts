@@ -53,6 +53,7 @@ interface Writer {
 interface ProposedEntry {
   readonly term: Term;
   readonly proposedAt: number;
+  isCommitted?: boolean;
   readonly callIds: string[];
   /** The writers that are still waiting. */
   writers: Writer[];
@@ -132,7 +133,9 @@ export class Proposals {
   measureCommits(committed: readonly EntryId[], now: number): void {
     for (const { term, index } of committed) {
       const entry = this.#inLog.get(index);
-      if (entry?.term !== term) continue;
+      // An entry is delivered again until it is applied.
+      if (entry?.term !== term || entry.isCommitted === true) continue;
+      entry.isCommitted = true;
       const seconds = (now - entry.proposedAt) / 1000;
       this.#options.metrics.observe('matrixkv_raft_commit_seconds', seconds);
     }

@@ -19,6 +19,7 @@ import {
 } from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
+import { Slice } from '../../../lib/kernel/steps.ts';
 import type { Ready, SentMessage, SnapshotRequest } from '../raft/messages.ts';
 import { type ProposeResult, Raft, type RaftStatus } from '../raft/raft.ts';
 import { Applier } from './applier.ts';
@@ -61,6 +62,8 @@ export interface ReplicaOptions {
 
 /** The amount of unflushed state that triggers a flush. */
 const FLUSH_BYTES = 512 * 1024;
+/** How long one turn runs the steps of a replica's commands. */
+const APPLY_SLICE_MS = 10;
 /** How long after its creation a replica may start an election early. */
 const EARLY_ELECTION_MS = 5000;
 const SAVE_STATE_MS = 5000;
@@ -130,8 +133,9 @@ export class Replica<Machine extends StateMachine = StateMachine> {
       metrics,
       notLeader,
       isAlone: (bytes) => isHashCommand(bytes) || this.machine.resizing?.handles(bytes) === true,
-      // A former leader rejects its queue, so that the writers find its successor.
-      isPaused: () => isPaused?.(shardId) === true && this.isLeader,
+      // A leader that is behind keeps the backlog in its queue, which is bounded. A former leader
+      // rejects its queue, so that the writers find its successor.
+      isPaused: () => (this.#applier.isBehind || isPaused?.(shardId) === true) && this.isLeader,
     });
     this.#applier = new Applier({
       replicaId: options.replicaId,
@@ -420,7 +424,8 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     if (ready.committed.length > 0) {
       const startedAt = this.#clock.now();
       this.#proposals.measureCommits(ready.committed, startedAt);
-      this.#applier.apply(ready.committed, turn);
+      const limits = { costMax: this.#limits.applyBytesMax, msMax: APPLY_SLICE_MS };
+      this.#applier.apply(ready.committed, turn, new Slice(this.#clock, limits));
       const now = this.#clock.now();
       this.#observer.metrics.observe('matrixkv_raft_apply_seconds', (now - startedAt) / 1000);
       if (this.isRemoved) return;
@@ -434,6 +439,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
    * may be deleted only together with a write of the state it produced.
    */
   #flushIfDue(turn: Turn): boolean {
+    if (this.#applier.isWithinEntry) return false;
     const isCompacted = this.#log.compact(turn, [...this.#snapshotsSending.values()]);
     if (!isCompacted && !this.#isFlushDue()) return false;
     this.#applier.flush(turn.batch);

@@ -64,6 +64,8 @@ const SUBMITTED_OPERATIONS_MAX = 4_000;
  * the next turn. The last replica may exceed both limits, up to its own.
  */
 const TURN_OPERATIONS_MAX = 100_000;
+/** The same for the time of the collect phase, in which the thread does nothing else. */
+const COLLECT_MS_MAX = 40;
 
 export class TurnLoop {
   readonly #options: TurnLoopOptions;
@@ -209,6 +211,7 @@ export class TurnLoop {
     for (const replica of this.#nextInQueue(collected.batch, submissions)) {
       collected.taken.push(replica);
       if (this.#collectFrom(replica, collected)) collected.finishing.push(replica);
+      if (clock.now() - begun >= COLLECT_MS_MAX) break;
     }
     if (collected.taken.length > 0) {
       observer.metrics.observe('matrixkv_store_turn_seconds', (clock.now() - begun) / 1000);

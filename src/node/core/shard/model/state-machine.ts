@@ -3,6 +3,7 @@
 
 import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { EntryId, ReplicaId, ShardId, Term } from '../../../../lib/kernel/ids.ts';
+import type { Steps } from '../../../../lib/kernel/steps.ts';
 import type { Epoch, ShardMeta } from './shard-meta.ts';
 
 /** What the core must know about a kind of shard without having a replica of it. */
@@ -44,21 +45,28 @@ export interface ApplyBatch {
 }
 
 /**
- * `apply` must be synchronous and deterministic: no clock, no randomness, and no iteration order
+ * `apply` must be deterministic and never wait: no clock, no randomness, and no iteration order
  * that depends on history. It must return a result for a bad command instead of throwing, which
  * would crash every replica. In-memory state must be reproducible from what it flushes.
  */
 export interface StateMachine {
   /** Loads the in-memory state from disk, at startup and after a snapshot is installed. */
   load(reader: StateReader): Promise<void>;
-  /** Applies one command and returns the encoded result for the proposer. */
-  apply(id: EntryId, command: Uint8Array, batch: ApplyBatch): Uint8Array;
+  /**
+   * Applies one command and returns the encoded result for the proposer. Steps may be spread over
+   * several turns. Reads run between them, but no other command and no `flush`.
+   */
+  apply(id: EntryId, command: Uint8Array, batch: ApplyBatch): Uint8Array | Steps<Uint8Array>;
   /**
    * Writes the unflushed state to the batch, which also carries the applied index. Between two
    * flushes, the engine holds the state as of the earlier one.
    */
   flush(batch: ApplyBatch): void;
 
+  /** Must be set if `apply` returns steps. */
+  readonly appliesInSteps?: boolean;
+  /** A turn ends between two steps. The machine may write records that `load` would ignore. */
+  spill?(batch: ApplyBatch): void;
   /** Called after the last command of each entry. */
   endEntry?(batch: ApplyBatch): void;
   /** What has happened since the last call. The store passes it to the services of the kind. */

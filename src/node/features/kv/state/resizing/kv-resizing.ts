@@ -8,7 +8,6 @@ import type {
   ApplyBatch,
   Resizing,
   ShardEditor,
-  StateMachine,
 } from '../../../../core/shard/model/state-machine.ts';
 import { dataRange, timerRange } from '../../../../core/storage/keys.ts';
 import type { ShardClock } from '../../../machine/shard-clock.ts';
@@ -27,7 +26,8 @@ import {
 import type { MergeParticipant } from './merge-participant.ts';
 
 /** The part of `KvMachine` that these commands change. */
-export interface ResizedState extends Pick<StateMachine, 'apply'> {
+export interface ResizedState {
+  apply(id: EntryId, command: Uint8Array, batch: ApplyBatch): Uint8Array;
   readonly counters: KvCounters;
   readonly clock: ShardClock;
   readonly merges: MergeParticipant;

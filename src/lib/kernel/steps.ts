@@ -1,0 +1,54 @@
+// Long computations that share the thread. One is a generator that yields the cost of each step,
+// and its caller runs it a slice at a time.
+
+import type { Clock } from './clock.ts';
+
+/** A step takes about a millisecond at most. Its cost is in bytes read or written. */
+export type Steps<Result> = Generator<number, Result, void>;
+
+/** The cost of reading or writing one record, in addition to its size. */
+export const RECORD_COST = 2048;
+/** The cost of examining one item in memory. */
+export const ITEM_COST = 32;
+
+export interface SliceLimits {
+  readonly costMax: number;
+  /** Covers what a cost cannot predict, such as a slow disk. */
+  readonly msMax: number;
+}
+
+export class Slice {
+  spentMs = 0;
+  #cost = 0;
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #limits: SliceLimits;
+
+  constructor(clock: Pick<Clock, 'now'>, limits: SliceLimits) {
+    this.#clock = clock;
+    this.#limits = limits;
+  }
+
+  get isOver(): boolean {
+    return this.#cost >= this.#limits.costMax || this.spentMs >= this.#limits.msMax;
+  }
+
+  /** Runs at least one step, and more until the last one or the end of the slice. */
+  run<Result>(steps: Steps<Result>): IteratorResult<number, Result> {
+    const startedAt = this.#clock.now() - this.spentMs;
+    for (;;) {
+      const next = steps.next();
+      this.spentMs = this.#clock.now() - startedAt;
+      if (next.done === true) return next;
+      this.#cost += next.value;
+      if (this.isOver) return next;
+    }
+  }
+}
+
+/** Runs all steps at once, for a caller that shares the thread with nothing. */
+export function finish<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const next = steps.next();
+    if (next.done === true) return next.value;
+  }
+}
