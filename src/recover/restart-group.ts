@@ -24,7 +24,12 @@ import { KvMachine } from '../node/features/kv/state/kv-machine.ts';
 import { encodeRestoreCommand } from '../node/features/kv/state/restore/restore-commands.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
-import { beginVacant, type KeyspaceRestart, restartKeyspace } from './restart-keyspace.ts';
+import {
+  beginVacant,
+  deleteSpilled,
+  type KeyspaceRestart,
+  restartKeyspace,
+} from './restart-keyspace.ts';
 import { type SettledReplica, settle } from './settle.ts';
 import { firstReplicaOf, type Part, type Restart } from './shard-plan.ts';
 import { aboveLostWrites } from './unused-numbers.ts';
@@ -67,6 +72,7 @@ export async function restartGroup(
       machine.apply(last, encodeRestoreCommand(finish), draft.batch);
     }
   } else if (machine instanceof KeyspaceMachine) {
+    await deleteSpilled(draft, applier.meta.id, machine);
     restartKeyspace(machine, { ...restart, end: applier.meta.end });
   }
   await cutOff(draft, settled, parts);

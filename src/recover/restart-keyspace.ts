@@ -5,7 +5,9 @@ import { createHash } from 'node:crypto';
 import { aboveLostRevisions, revisionFloorAt } from '../lib/api/kv/version-floor.ts';
 import type { KeyRange } from '../lib/kernel/bytes.ts';
 import type { ShardId } from '../lib/kernel/ids.ts';
+import { stateReader } from '../node/core/store/replicas/state-reader.ts';
 import { KeyspaceMachine } from '../node/features/etcd/state/keyspace-machine.ts';
+import { CHANGE, Records, VALUE } from '../node/features/etcd/state/records.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 
@@ -22,6 +24,19 @@ export function restartKeyspace(
   const revision = aboveLostRevisions({ revision: machine.state.revision, floor });
   const hash = createHash('sha256').update(`${decision.clusterId}/${revision}`).update(end);
   machine.restartAbove({ revision, id: hash.digest().readBigUInt64BE() });
+}
+
+/** A snapshot can hold a part of a command that this log lacks. A higher revision would show it. */
+export async function deleteSpilled(
+  { engine, batch }: Draft,
+  shardId: ShardId,
+  { state }: KeyspaceMachine,
+): Promise<void> {
+  for (const kind of [CHANGE, VALUE] as const) {
+    const { later } = new Records(shardId).divide(kind, state.revision);
+    for await (const page of stateReader(engine).pages(later))
+      for (const { key } of page) batch.delete(key);
+  }
 }
 
 /** Writes the state of a shard whose keyspace is lost. */

@@ -1,9 +1,14 @@
 // Replicas with the same applied index have the same state (lesson 1): data, sessions, counters,
 // range and members. The first replica to reach an index defines the expected state there.
 
+import { isKeyspaceShard } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import { rangeContains, toHex } from '../../../src/lib/kernel/bytes.ts';
 import { type LogIndex, PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';
+import { KeyspaceState } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
+import { openRecord } from '../../../src/node/core/storage/checksum.ts';
+import { machineStateKey } from '../../../src/node/core/storage/keys.ts';
+import { CHANGE, Records, VALUE } from '../../../src/node/features/etcd/state/records.ts';
 import type { StoredMachine, StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
@@ -68,9 +73,18 @@ function textOf(meta: ShardMeta): string {
 
 function recordsOf(machine: StoredMachine, shard: StoredShard, meta: ShardMeta): number {
   if (meta.id === PROPHET_SHARD) return machine.prophet.sum;
-  let sum = shard.machineRecords.sum;
+  let sum = shard.machineRecords.sum - (isKeyspaceShard(meta) ? spilledOf(shard, meta) : 0);
   for (const { userKey, seal } of machine.data.values()) {
     if (rangeContains(meta, userKey)) sum += seal;
   }
   return sum;
+}
+
+/** The records above a keyspace's revision belong to later entries, and are compared with those. */
+function spilledOf({ machineRecords, machineState }: StoredShard, { id }: ShardMeta): number {
+  if (machineState === undefined) return 0;
+  const { revision } = KeyspaceState.decode(openRecord(machineStateKey(id), machineState).payload);
+  const sumOf = (kind: typeof CHANGE | typeof VALUE): number =>
+    machineRecords.sumWithin(new Records(id).divide(kind, revision).later);
+  return sumOf(CHANGE) + sumOf(VALUE);
 }

@@ -7,8 +7,8 @@ import { KeyspacePhase } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb
 import type { Engine } from '../../../src/node/core/storage/engine.ts';
 import { historyRange } from '../../../src/node/core/storage/keys.ts';
 import { stateReader } from '../../../src/node/core/store/replicas/state-reader.ts';
-import { ALL_KEYS } from '../../../src/node/features/etcd/state/key-index.ts';
 import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
+import { ALL_KEYS } from '../../../src/node/features/etcd/state/positions.ts';
 import { CHANGE, Records, VALUE } from '../../../src/node/features/etcd/state/records.ts';
 import type { Inspection } from '../simulation.ts';
 import { readKeys } from './disk-leftovers.ts';
@@ -37,7 +37,10 @@ export async function inspectKeyspace(
   const reachable =
     state.phase === KeyspacePhase.UNSPECIFIED
       ? []
-      : [...revisions.index.keys(ALL_KEYS, trimmed), ...revisions.changesFrom(trimmed)];
+      : [
+          ...[...revisions.index.scan(ALL_KEYS, trimmed)].flatMap(({ changes }) => changes),
+          ...revisions.changesFrom(trimmed),
+        ];
   const expected = reachable.flatMap((change) => [
     toHex(records.changeKey(CHANGE, change)),
     ...(change.valueBytes > 0 ? [toHex(records.changeKey(VALUE, change))] : []),

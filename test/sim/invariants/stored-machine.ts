@@ -3,7 +3,7 @@
 
 import { crc32 } from 'node:zlib';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { toMapKey } from '../../../src/lib/kernel/bytes.ts';
+import { equalBytes, type KeyRange, toMapKey } from '../../../src/lib/kernel/bytes.ts';
 import type { LogIndex, ShardId } from '../../../src/lib/kernel/ids.ts';
 import type { HardState } from '../../../src/node/core/raft/messages.ts';
 import {
@@ -14,7 +14,7 @@ import {
   type MetaRecord,
 } from '../../../src/node/core/shard/shard-records.ts';
 import type { WriteOperation } from '../../../src/node/core/storage/engine.ts';
-import { ownerKeyOf } from '../../../src/node/core/storage/keys.ts';
+import { machineStateKey, ownerKeyOf } from '../../../src/node/core/storage/keys.ts';
 import { namedBy } from './stored-key.ts';
 
 /** A checksum that represents a key and its record. */
@@ -27,6 +27,8 @@ export interface StoredShard {
   readonly log: Map<LogIndex, Seal>;
   /** The sessions and the state machine's other per-shard records. */
   readonly machineRecords: RecordSet;
+  /** The record among those that has the counters, or a keyspace's revision. */
+  machineState?: Uint8Array | undefined;
 }
 
 export interface StoredValueSeen {
@@ -63,6 +65,13 @@ export class RecordSet {
 
   get sum(): number {
     return this.#sum;
+  }
+
+  sumWithin(range: KeyRange): number {
+    const [start, end] = [toMapKey(range.start), toMapKey(range.end)];
+    let sum = 0;
+    for (const [name, seal] of this.#seals) if (name >= start && name < end) sum += seal;
+    return sum;
   }
 
   set(key: Uint8Array, seal: Seal | undefined): void {
@@ -169,6 +178,7 @@ function changeShard(
     case 'session':
     case 'machine-state':
       shard.machineRecords.set(key, record && sealOf(key, record));
+      if (equalBytes(key, machineStateKey(named.shardId))) shard.machineState = record;
   }
 }
 

@@ -54,8 +54,8 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/etcd/state/revisions.ts',
-        replace: 'changeAt(log, at).revision < reached)',
-        by: 'log[at].revision < reached || (log[at].revision === reached && log.every((one) => one.revision !== reached || one.version === 0)))',
+        replace: 'this.#log.splice(0, this.#countBefore(to));',
+        by: 'this.#log.splice(0, this.#countBefore([...this.changesFrom(to)].every((one) => one.revision !== to.revision || one.version === 0) ? after(to.revision) : to));',
       },
     ],
     scenario: 'keyspaces',
@@ -87,8 +87,8 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: MACHINE,
-        replace: 'await revisions.load(reader, state.trimmed, (change) => leases.follow(change));',
-        by: 'this.state.revision = 0; await revisions.load(reader, state.trimmed, (change) => { leases.follow(change); this.state.revision = change.revision; });',
+        replace: 'await revisions.load(reader, stored, (change) => leases.follow(change));',
+        by: 'this.state.revision = 0; await revisions.load(reader, stored, (change) => { leases.follow(change); this.state.revision = change.revision; });',
       },
     ],
     scenario: 'keyspaces',
@@ -101,8 +101,8 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/etcd/leader/range-page.ts',
-        replace: 'revisions.index.count(rangeOf(request), position).live',
-        by: 'Math.min(limit || Infinity, revisions.index.count(rangeOf(request), position).live)',
+        replace: '(yield* revisions.index.count(rangeOf(request), position)).live',
+        by: 'Math.min(limit || Infinity, (yield* revisions.index.count(rangeOf(request), position)).live)',
       },
     ],
     scenario: 'keyspaces',

@@ -53,7 +53,7 @@ const FAILURES = {
   badCommand: [CODE.invalidArgument, 'The keyspace has rejected a malformed request'],
   tooManyKeys: [
     CODE.resourceExhausted,
-    'A request can compare, delete or sort at most 100,000 keys: use smaller ranges',
+    'A request can compare, copy or sort by value at most 100,000 keys or KiB: use smaller ranges',
   ],
   leaseFull: [CODE.resourceExhausted, 'A lease can have at most 100,000 keys: use more leases'],
   responseTooLarge: [

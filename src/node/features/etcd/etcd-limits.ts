@@ -14,7 +14,7 @@ export const TTL_SECONDS_MAX = 9_000_000_000;
 export const KEY_BYTES_MAX = 4 * KIB;
 /** In a transaction and all its nested ones, including the comparisons. */
 export const TOTAL_OPERATIONS_MAX = 4096;
-/** Bounds comparing, deleting and sorting, which do not yield. A KiB of value counts as a key. */
+/** Bounds what a request compares, copies or sorts by value. A KiB of value counts as a key. */
 export const VISITED_KEYS_MAX = 100_000;
 /** Leases are limited because one `LeaseLeases` response lists all of them. */
 export const LEASES_MAX = 200_000;
@@ -22,7 +22,7 @@ export const LEASES_MAX = 200_000;
 /** The highest revision, version or time that input may set. Counting on from it stays exact. */
 export const START_MAX = 2 ** 52;
 
-/** A leader reads this much without yielding. */
+/** A leader sends this much at a time. */
 export const PAGE_BYTES = MIB;
 export const PAGE_KEYS = 1000;
 /** For a response, and for the events of one revision. */
@@ -30,7 +30,7 @@ export const RESPONSE_BYTES_MAX = 64 * MIB;
 /** The memory of a key in a response, in addition to its key and value. */
 export const ITEM_BYTES = 64;
 
-/** The memory of a change or a lease in the index, in addition to the key. */
+/** What the quota counts for a change or a lease in the index, in addition to the key. */
 export const INDEX_ENTRY_BYTES = 160;
 
 /** The memory that a keyspace may take on each replica. */

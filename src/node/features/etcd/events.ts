@@ -6,7 +6,7 @@ import {
   WatchCreateRequest_FilterType,
 } from '../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { ITEM_BYTES } from './etcd-limits.ts';
-import { contains, rangeOf } from './state/key-index.ts';
+import { contains, rangeOf } from './state/positions.ts';
 
 export type EventFilter = (key: string, type: Event_EventType) => boolean;
 

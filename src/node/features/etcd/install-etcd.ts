@@ -18,6 +18,7 @@ import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './et
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
+import { ThreadShare } from './thread-share.ts';
 import { UsageMeter } from './usage/usage-meter.ts';
 import { Feeds } from './watch/feeds.ts';
 
@@ -44,7 +45,10 @@ export interface InstalledEtcd {
 export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const { clock, store, kind } = options;
   const usage = new UsageMeter();
-  const leader = new KeyspaceLeader({ ...store.context, kind, disk: store.admission, usage });
+  const thread = new ThreadShare({ clock, usage });
+  const { clusterVersion } = options;
+  const disk = store.admission;
+  const leader = new KeyspaceLeader({ ...store.context, kind, disk, thread, clusterVersion });
   store.addService(leader);
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
@@ -53,7 +57,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const router = new KeyspaceRouter({ ...options, memberId });
   const keyspaces = new KeyspaceAdmin({ ...options, router });
   const feeds = new Feeds({ clock, router });
-  const methods = etcdMethods({ ...options, router, feeds, usage });
+  const methods = etcdMethods({ ...options, router, feeds, thread });
   return {
     methods: options.createsDefault ? creatingDefault(methods, { clock, keyspaces }) : methods,
     keyspaces,

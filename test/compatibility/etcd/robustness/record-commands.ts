@@ -19,12 +19,13 @@ const DIRECTORY = must(process.env['ETCD_COMMANDS'], 'ETCD_COMMANDS is set');
 const NOT_ADMITTED: readonly string[] = Object.values(SESSION_FAILURES);
 
 const { apply } = KeyspaceMachine.prototype;
-/** The commands of one entry are applied in a row, with the same object as their id. */
-let last: { readonly id: EntryId; readonly offset: number } | undefined;
+/** The commands of one entry have the same object as their id. */
+const counts = new WeakMap<EntryId, number>();
 
-KeyspaceMachine.prototype.apply = function recorded(this: KeyspaceMachine, id, bytes, batch) {
-  last = { id, offset: last?.id === id ? last.offset + 1 : 0 };
-  const outcome = apply.call(this, id, bytes, batch);
+KeyspaceMachine.prototype.apply = function* recorded(this: KeyspaceMachine, id, bytes, batch) {
+  const offset = counts.get(id) ?? 0;
+  counts.set(id, offset + 1);
+  const outcome = yield* apply.call(this, id, bytes, batch);
   const { session, action } = must(decodeKeyspaceCommand(bytes), 'The command is valid');
   const request = requestOf(action);
   if (request === undefined || NOT_ADMITTED.includes(KeyspaceOutcome.decode(outcome).failure))
@@ -32,7 +33,7 @@ KeyspaceMachine.prototype.apply = function recorded(this: KeyspaceMachine, id, b
   const { clientId, sequence } = must(session, "A client's command has a session");
   const line = JSON.stringify({
     index: id.index,
-    offset: last.offset,
+    offset,
     session: `${toHex(clientId)}/${sequence}`,
     outcome: view(outcome).toString('base64'),
     ...request,

@@ -22,7 +22,7 @@ import { RangeCollector, RangeCursor } from '../client/ranges.ts';
 import { runTransaction } from '../client/transactions.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted } from '../etcd-call.ts';
 import { CODE, EtcdError } from '../etcd-error.ts';
-import { isFiltered, isInKeyOrder } from '../leader/range-page.ts';
+import { isFiltered, isInKeyOrder } from '../leader/range-order.ts';
 import { checkRange } from '../state/transaction.ts';
 
 export class KvCalls {

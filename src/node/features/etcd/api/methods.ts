@@ -23,7 +23,7 @@ import { QueueCalls, type QueueCallsOptions } from './queue-calls.ts';
 export interface MethodsOptions
   extends ClusterCallsOptions,
     LeaseCallsOptions,
-    Pick<QueueCallsOptions, 'feeds' | 'usage'> {}
+    Pick<QueueCallsOptions, 'feeds' | 'thread'> {}
 
 export const ETCD_SERVICES: readonly Service[] = [
   KV,

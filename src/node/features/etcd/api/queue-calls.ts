@@ -36,7 +36,7 @@ import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.
 import { RangeCollector, rangeRequest } from '../client/ranges.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError } from '../etcd-error.ts';
-import type { UsageMeter } from '../usage/usage-meter.ts';
+import type { ThreadShare } from '../thread-share.ts';
 import type { Feeds } from '../watch/feeds.ts';
 import { WatchStream } from '../watch/watch-stream.ts';
 import type { KvCalls } from './kv-calls.ts';
@@ -46,7 +46,7 @@ export interface QueueCallsOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
   readonly feeds: Feeds;
-  readonly usage: UsageMeter;
+  readonly thread: ThreadShare;
   readonly kv: KvCalls;
   readonly leases: LeaseCalls;
 }

@@ -30,7 +30,7 @@ import { VersionGate, type VersionGateOptions } from '../../../core/routing/vers
 import { EtcdError, etcdError, type Failure } from '../etcd-error.ts';
 import { KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
-import { after } from '../state/key-index.ts';
+import { after } from '../state/positions.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import { rangeRequest } from './ranges.ts';
 

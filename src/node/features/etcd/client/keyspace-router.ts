@@ -93,7 +93,7 @@ export class KeyspaceRouter {
     const sized = bytes > SMALL_REQUEST_BYTES ? { ...context, bytes } : context;
     const write = (): Promise<KeyspaceResponse> =>
       this.#sessionOf(context.keyspace).write((session) => {
-        const command = { session, timestamp: undefined, action };
+        const command = { session, timestamp: undefined, action, isSliced: false };
         return this.#attempts({ case: 'command', value: command }, sized);
       });
     const queue = URGENT_ACTIONS.has(action.case) ? this.#urgentCalls : this.#calls;

@@ -7,7 +7,7 @@ import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/key
 import { etcdError } from '../etcd-error.ts';
 import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
 import { sizeOfKey } from '../events.ts';
-import { after, type Position } from '../state/key-index.ts';
+import { after, type Position } from '../state/positions.ts';
 import type { KeyspaceContext, KeyspaceRouter, Reply } from './keyspace-router.ts';
 
 const DEFAULTS = RangeRequest.decode(EMPTY);

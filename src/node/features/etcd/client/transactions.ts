@@ -7,7 +7,7 @@ import { type ResponseOp, TxnRequest, TxnResponse } from '../../../../lib/wire/g
 import type { KeyspaceOutcome } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { CODE, EtcdError, etcdError, failureOf } from '../etcd-error.ts';
 import { revisionAfter } from '../state/commands.ts';
-import { after } from '../state/key-index.ts';
+import { after } from '../state/positions.ts';
 import {
   checkDuplicates,
   hasOperation,

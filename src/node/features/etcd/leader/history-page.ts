@@ -1,13 +1,15 @@
 // Reads a page of watch events. It ends inside a revision only if that revision alone fills it.
 
+import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import { type Event, Event_EventType } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { PAGE_BYTES, PAGE_KEYS } from '../etcd-limits.ts';
 import { filterOf, sizeOfEvent } from '../events.ts';
-import { after, type Change, liveOrNone, type Position } from '../state/key-index.ts';
+import { type Change, liveOrNone } from '../state/keys/change.ts';
+import { after, type Position } from '../state/positions.ts';
 import { toKeyValue } from '../state/revisions.ts';
-import type { Source } from './range-page.ts';
+import type { Source } from './range-order.ts';
 
 export interface HistoryQuery {
   readonly from: Position;
@@ -19,16 +21,16 @@ export interface HistoryQuery {
 /** The changes that one page examines, including those that the watch does not want. */
 const VISITED_CHANGES_MAX = 50_000;
 
-export function readHistoryPage(
+export function* readHistoryPage(
   { from, lastRevision, watch }: HistoryQuery,
   { revisions, flushed }: Source,
-): KeyspaceHistoryPage {
+): Steps<KeyspaceHistoryPage> {
   const isWanted = watch && filterOf(watch);
   const read = (change: Change) => toKeyValue(change, revisions.valueOf(change, flushed));
   const events: Event[] = [];
   let [bytes, visited, earlierEvents] = [0, 0, 0];
   for (const change of revisions.changesFrom(from)) {
-    const { key, revision, subRevision } = change;
+    const { revision, subRevision } = change;
     if (revision > lastRevision) break;
     if (subRevision === 0) earlierEvents = events.length;
     if (bytes >= PAGE_BYTES || events.length >= PAGE_KEYS || visited >= VISITED_CHANGES_MAX) {
@@ -38,11 +40,13 @@ export function readHistoryPage(
     }
     visited += 1;
     const type = change.version === 0 ? Event_EventType.DELETE : Event_EventType.PUT;
-    if (isWanted?.(key, type) === false) continue;
+    yield ITEM_COST;
+    if (isWanted?.(change.key, type) === false) continue;
     const previous = watch?.prevKv === false ? undefined : replacedBy(change);
     const event = { type, kv: read(change), prevKv: previous && read(previous) };
     events.push(event);
     bytes += sizeOfEvent(event);
+    yield RECORD_COST + sizeOfEvent(event);
   }
   return { events, next: after(lastRevision), compacted: 0 };
 }

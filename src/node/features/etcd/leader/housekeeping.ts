@@ -47,6 +47,8 @@ export class Housekeeping {
   #compaction: Mark | undefined;
   /** The revisions that paged reads still need. */
   readonly #holds = new Map<number, Hold>();
+  /** The revision that the read in progress needs. A keyspace runs one at a time. */
+  reading = Number.POSITIVE_INFINITY;
 
   constructor(replica: Replica<KeyspaceMachine>, clock: Clock) {
     this.#replica = replica;
@@ -105,7 +107,7 @@ export class Housekeeping {
     if (this.#compaction === undefined || this.#compaction.revision <= trimmed)
       this.#compaction = { revision: compacted, at: now };
     if (now - this.#compaction.at < TRIM_DELAY_MS) return undefined;
-    let { revision } = this.#compaction;
+    let revision = Math.min(this.#compaction.revision, this.reading);
     for (const held of this.#holds.keys()) revision = Math.min(revision, held);
     return revision > trimmed ? { case: 'trim', value: revision } : undefined;
   }
@@ -136,7 +138,7 @@ export class Housekeeping {
   }
 }
 
-/** Limits an `expire` command, because every replica deletes its keys without yielding. */
+/** Limits an `expire` command, because the keyspace's other commands wait for it. */
 function firstBatch(leases: readonly Lease[]): Lease[] {
   const batch: Lease[] = [];
   let keys = 0;

@@ -9,7 +9,8 @@ import { type KeyRange, keyAfter } from '../../../../lib/kernel/bytes.ts';
 import { invalid } from '../../../../lib/kernel/errors.ts';
 import type { KeyspaceResponse } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ShardOperation } from '../../../core/routing/shard-operation.ts';
-import type { KeyspaceCall, KeyspaceLeader } from './keyspace-leader.ts';
+import type { KeyspaceLeader } from './keyspace-leader.ts';
+import type { KeyspaceCall } from './leader-call.ts';
 
 type Name = 'keyspace' | 'keyspaceRead';
 

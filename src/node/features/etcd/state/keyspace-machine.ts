@@ -6,12 +6,16 @@
 // A command is validated completely before it writes. Its result holds no keys or values: the
 // caller reads those from the history, also after a retry. The revision never decreases,
 // even if the keyspace is deleted and created again.
+//
+// A command runs in steps, between which reads go on. They do not see its changes, which are above
+// `state.revision` until its last step.
 
 import { assert } from '../../../../lib/kernel/assert.ts';
 import { tryDecode } from '../../../../lib/kernel/byte-codec.ts';
 import { EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { EntryId, ShardId, Term } from '../../../../lib/kernel/ids.ts';
+import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
 import {
   type KeyspaceLease,
@@ -40,11 +44,12 @@ import {
   encodeKeyspaceCommand,
   SESSION_FAILURES,
 } from './commands.ts';
-import { after, liveOrNone, type Position, rangeOf } from './key-index.ts';
+import { liveOrNone, type NewChange } from './keys/change.ts';
 import { deadlineOf, type Lease, Leases } from './leases.ts';
 import { checkRevision, type KeyspaceView, planTransaction } from './plan-transaction.ts';
+import { after, type Position, rangeOf } from './positions.ts';
 import { Records } from './records.ts';
-import { type NewChange, Revisions, type Usage } from './revisions.ts';
+import { Revisions, type Usage } from './revisions.ts';
 import { decodeTransaction, type KeyOperation } from './transaction.ts';
 
 type Result = Omit<KeyspaceOutcomeInit, 'revision'>;
@@ -68,6 +73,7 @@ const RESIZING: Resizing = {
 
 export class KeyspaceMachine implements StateMachine, KeyspaceView {
   readonly resizing = RESIZING;
+  readonly appliesInSteps = true;
   readonly clock: ShardClock;
   /** Other components read these. Only applied entries change them. */
   state = KeyspaceState.decode(EMPTY);
@@ -78,6 +84,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   #records: Records;
   /** The sub-revision of the next change. It is 0 between commands. */
   #subRevision = 0;
+  /** Whether the current command has `isSliced`. */
+  #isSliced = false;
   #isDirty = false;
   #hasChanged = false;
   /** What the last write needed, if the quota rejected it. Only `isFull` depends on it. */
@@ -98,7 +106,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   }
 
   get memoryBytes(): number {
-    return this.revisions.stored.indexBytes + this.leases.size * INDEX_ENTRY_BYTES;
+    return this.revisions.memoryBytes + this.leases.memoryBytes;
   }
 
   get unflushedBytes(): number {
@@ -121,6 +129,16 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   /** From a write that exceeds the quota, until it would fit or another one does. */
   get isFull(): boolean {
     return !this.#fits(this.#wanted);
+  }
+
+  /** The history before this position is deleted. */
+  get trimmed(): Position {
+    return { revision: this.state.trimmed, subRevision: this.state.trimmedChanges };
+  }
+
+  /** True between the first change of a revision and its last. */
+  get isWriting(): boolean {
+    return this.#subRevision > 0;
   }
 
   get sessionFloor(): Uint8Array {
@@ -150,14 +168,17 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     // Assigned first, so that the old index is freed before the new one is built.
     [this.#records, this.revisions, this.leases] = [records, revisions, leases];
     this.state = { ...state, sessionFloor: EMPTY };
+    this.#subRevision = 0;
     this.#isDirty = false;
     this.clock.load(this.#shardId, reader);
     this.#sessions.load(await reader.list(sessionRange(this.#shardId)), floor);
     await leases.load(reader);
-    await revisions.load(reader, state.trimmed, (change) => leases.follow(change));
+    const stored = { trimmed: this.trimmed, revision: state.revision };
+    await revisions.load(reader, stored, (change) => leases.follow(change));
   }
 
-  apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
+  *apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Steps<Uint8Array> {
+    yield RECORD_COST;
     const command = decodeKeyspaceCommand(bytes);
     if (command === undefined) return KeyspaceOutcome.encode({ failure: 'badCommand' });
     const { session, timestamp } = command;
@@ -166,11 +187,18 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     if (check !== undefined && check.type !== 'new')
       return KeyspaceOutcome.encode({ failure: SESSION_FAILURES[check.type] });
     this.#isDirty = true;
+    this.#isSliced = command.isSliced;
     if (timestamp !== undefined) this.clock.advance(timestamp);
     const { revision } = this.state;
-    const result = KeyspaceOutcome.encode({ revision, ...this.#attempt(command.action, batch) });
+    const outcome = yield* this.#attempt(command.action, batch);
+    const result = KeyspaceOutcome.encode({ revision, ...outcome });
     if (session !== undefined) this.#sessions.record(session, result, batch);
     return result;
+  }
+
+  /** An older release would load spilled records from a snapshot. */
+  spill(batch: ApplyBatch): void {
+    if (this.#isSliced) this.#records.spill(batch);
   }
 
   flush(batch: ApplyBatch): void {
@@ -224,9 +252,9 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   }
 
   /** Every replica gets the same EtcdError. Other errors, such as a corrupt record, are local. */
-  #attempt(action: Action, batch: ApplyBatch): Result {
+  *#attempt(action: Action, batch: ApplyBatch): Steps<Result> {
     try {
-      return this.#execute(action, batch);
+      return yield* this.#execute(action, batch);
     } catch (error) {
       const failure = failureOf(error);
       if (failure === undefined) throw error;
@@ -235,34 +263,32 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     }
   }
 
-  #execute(action: Action, batch: ApplyBatch): Result {
+  *#execute(action: Action, batch: ApplyBatch): Steps<Result> {
     switch (action.case) {
       case 'create':
         return this.#create(action.value);
       case 'load':
-        return this.#importKeys(action.value);
+        return yield* this.#importKeys(action.value);
       case 'open':
         return this.#open(action.value);
       case 'delete':
         return this.#beginDeletion();
       case 'purge':
-        return this.#purge(action.value.leases);
+        return yield* this.#purge(action.value.leases);
     }
     this.requireOpen();
     const { state } = this;
     switch (action.case) {
       case 'txn':
-        return this.#transact(action.value, batch);
+        return yield* this.#transact(action.value, batch);
       case 'compact':
         if (action.value <= state.compacted) throw etcdError('compacted');
         checkRevision(action.value, state);
         state.compacted = action.value;
         return DONE;
-      case 'trim': {
-        const wanted = Math.min(action.value, state.compacted);
-        if (wanted > state.trimmed) state.trimmed = this.revisions.trim(wanted);
+      case 'trim':
+        yield* this.#trim(Math.min(action.value, state.compacted));
         return DONE;
-      }
       case 'grant':
         if (this.leases.get(action.value.id) !== undefined) throw etcdError('leaseExists');
         if (this.leases.size >= LEASES_MAX) throw etcdError('noSpace');
@@ -271,11 +297,12 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
       case 'renew':
         return this.#startLease(this.#requireLease(action.value));
       case 'revoke':
-        return { changes: [this.#revoke(this.#requireLease(action.value))] };
+        return { changes: [yield* this.#revoke(this.#requireLease(action.value))] };
       case 'expire':
         for (const { id } of action.value.leases) {
           const lease = this.leases.get(id);
-          if (lease && this.clock.hasPassed(deadlineOf(lease, state.openedAt))) this.#revoke(lease);
+          const isOver = lease && this.clock.hasPassed(deadlineOf(lease, state.openedAt));
+          if (isOver) yield* this.#revoke(lease);
         }
         return DONE;
       case 'configure':
@@ -289,24 +316,28 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
 
   // ---- keys and leases -------------------------------------------------------------------------
 
-  #transact(request: Uint8Array, batch: ApplyBatch): Result {
+  *#transact(request: Uint8Array, batch: ApplyBatch): Steps<Result> {
     const transaction = decodeTransaction(request);
-    const { branches, operations, added } = planTransaction(transaction, this, batch);
+    const options = { keyspace: this, flushed: batch, isSliced: this.#isSliced };
+    const { branches, operations, added } = yield* planTransaction(transaction, options);
     if (added.sizeBytes > 0) this.#requireSpace(added);
-    const changes = operations.map((operation) => {
-      this.#write(operation, batch);
-      return this.#subRevision;
-    });
+    const changes: number[] = [];
+    for (const operation of operations) {
+      yield* this.#write(operation, batch);
+      changes.push(this.#subRevision);
+    }
     this.#endRevision();
     return { branches, changes };
   }
 
-  #write({ case: type, value: request }: KeyOperation, batch: ApplyBatch): void {
+  *#write({ case: type, value: request }: KeyOperation, batch: ApplyBatch): Steps<void> {
     const { state, revisions } = this;
     const revision = state.revision + 1;
     if (type === 'requestDeleteRange') {
-      const deleted = [...revisions.index.keys(rangeOf(request), after(revision))];
-      for (const { key } of deleted) this.#delete(key);
+      for (const { changes, cost } of revisions.index.scan(rangeOf(request), after(revision))) {
+        yield cost;
+        for (const { key } of changes) yield this.#delete(key);
+      }
     } else if (type === 'requestPut') {
       const key = toMapKey(request.key);
       // Even with `ignoreLease` or `ignoreValue`, an earlier operation may have deleted the key.
@@ -317,18 +348,21 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
         version: (old?.version ?? 0) + 1,
         lease: request.ignoreLease ? (old?.lease ?? 0n) : request.lease,
       };
-      this.#add(change, old && request.ignoreValue ? revisions.valueOf(old, batch) : request.value);
+      const value = old && request.ignoreValue ? revisions.valueOf(old, batch) : request.value;
+      yield this.#add(change, value);
     }
   }
 
-  #delete(key: string): void {
-    this.#add({ key, createRevision: 0, version: 0, lease: 0n }, EMPTY);
+  #delete(key: string): number {
+    return this.#add({ key, createRevision: 0, version: 0, lease: 0n }, EMPTY);
   }
 
-  #add(change: Omit<NewChange, keyof Position>, value: Uint8Array): void {
+  /** Returns the cost. */
+  #add(change: Omit<NewChange, keyof Position | 'valueBytes'>, value: Uint8Array): number {
     const placed = { ...change, revision: this.state.revision + 1, subRevision: this.#subRevision };
     this.leases.follow(this.revisions.add(placed, value));
     this.#subRevision += 1;
+    return RECORD_COST + change.key.length + value.length;
   }
 
   /** The revision grows only if a key has changed. Returns the number of changes. */
@@ -363,10 +397,21 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return { ttlSeconds: lease.ttlSeconds };
   }
 
-  #revoke({ id, keys }: Lease): number {
-    for (const key of [...keys].sort()) this.#delete(key);
+  *#revoke({ id, keys }: Lease): Steps<number> {
+    const { index } = this.revisions;
+    for (const keyId of yield* index.sortKeys([...keys]))
+      yield this.#delete(index.latestOf(keyId).key);
     this.leases.delete(id);
     return this.#endRevision();
+  }
+
+  /** Deletes one batch of the history below the revision. */
+  *#trim(revision: number): Steps<void> {
+    const { state, revisions, trimmed: from } = this;
+    if (revision <= from.revision) return;
+    const to = revisions.endOfBatch(revision, { dividesRevisions: this.#isSliced });
+    [state.trimmed, state.trimmedChanges] = [to.revision, to.subRevision];
+    yield* revisions.trim(from, to);
   }
 
   // ---- the keyspace itself ---------------------------------------------------------------------
@@ -386,7 +431,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return DONE;
   }
 
-  #importKeys({ source, leases, kvs }: KeyspaceLoad): Result {
+  *#importKeys({ source, leases, kvs }: KeyspaceLoad): Steps<Result> {
     const { state, revisions } = this;
     if (!this.isBulkLoading || source !== state.source) throw etcdError('keyspaceNotLoading');
     if (kvs.some(({ modRevision }) => modRevision >= state.revision)) throw etcdError('badCommand');
@@ -399,6 +444,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
       const change = { ...position, key, createRevision, version, lease };
       this.leases.follow(revisions.add(change, value, { isLoaded: true }));
       state.loaded += 1;
+      yield RECORD_COST + key.length + value.length;
     }
     return DONE;
   }
@@ -421,12 +467,12 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   }
 
   /** Deletes one batch. The command lists the leases, because their order differs by replica. */
-  #purge(leases: readonly KeyspaceLease[]): Result {
+  *#purge(leases: readonly KeyspaceLease[]): Steps<Result> {
     const { state, revisions } = this;
     if (state.phase !== KeyspacePhase.DELETING) return DONE;
     for (const { id } of leases) this.leases.delete(id);
-    if (state.trimmed <= state.revision) state.trimmed = revisions.trim(state.revision + 1);
-    else revisions.purge(state.revision);
+    if (state.trimmed <= state.revision) yield* this.#trim(state.revision + 1);
+    else yield* revisions.purge(state.revision);
     if (revisions.stored.sizeBytes + this.leases.size === 0)
       this.state = { ...KeyspaceState.decode(EMPTY), revision: state.revision };
     return DONE;

@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { SeededRandom } from '../../../../lib/kernel/random.ts';
-import { TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { finish } from '../../../../lib/kernel/steps.ts';
+import { type RequestOpInit, TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import {
   type KeyspaceCommandInit,
   KeyspaceOutcome,
@@ -71,7 +72,10 @@ function memoryOf({ state, revisions, leases }: KeyspaceMachine) {
   const changes = [...revisions.changesFrom({ revision: 0, subRevision: 0 })];
   const all = Array.from(leases.all(), ({ id, deadline, keys }) => {
     // No command reads the keys of a lease while they are purged.
-    const names = state.phase === KeyspacePhase.DELETING ? [] : [...keys].sort();
+    const names =
+      state.phase === KeyspacePhase.DELETING
+        ? []
+        : Array.from(keys, (keyId) => revisions.index.latestOf(keyId).key).sort();
     return `${id} ${deadline} ${names}`;
   });
   return {
@@ -98,11 +102,28 @@ test('a keyspace that restarts has the same results, memory and records as one t
   for (let index = 1; index <= 4000; index += 1) {
     const action = randomAction(random, steady.machine);
     const session = { ...stampOf(1 + random.below(2), index), acknowledgedBelow: index - 1 };
-    const command = encodeKeyspaceCommand({ session, timestamp: index * 200, action });
+    const command = encodeKeyspaceCommand({
+      session,
+      timestamp: index * 200,
+      action,
+      isSliced: index % 3 > 0,
+    });
+    if (random.below(4) === 0) {
+      // A crash within the command, after its first records have reached the disk.
+      await flush(restarting);
+      const { engine, batch, machine } = restarting;
+      const steps = machine.apply({ term: 1, index }, command, batch);
+      for (let count = random.below(6); count > 0; count -= 1) steps.next();
+      machine.spill(batch);
+      await engine.write(batch.operations());
+      batch.truncate(0);
+      await machine.load(engineReader(engine));
+    }
     const [expected, actual] = [steady, restarting].map(({ machine, batch }) => {
+      const result = finish(machine.apply({ term: 1, index }, command, batch));
       // A recovery.
       if (index % 37 === 0) machine.restartAbove({ revision: 0, id: 1n });
-      return machine.apply({ term: 1, index }, command, batch);
+      return result;
     });
     assert.deepEqual(actual, expected, `result ${index}`);
     phases.add(steady.machine.state.phase);
@@ -118,13 +139,50 @@ test('a keyspace that restarts has the same results, memory and records as one t
   assert.equal(phases.size, 4);
 });
 
+test('a restart between the trims of one revision changes neither usage nor records', async () => {
+  const contents = [];
+  for (const restarts of [false, true]) {
+    const engine = new MemoryEngine();
+    const machine = new KeyspaceMachine(7, { now: () => 0 });
+    const seen: unknown[] = [];
+    const apply = async (action: Action) => {
+      const batch = new OverlayBatch(engine);
+      const command = encodeKeyspaceCommand({ action, isSliced: true });
+      finish(machine.apply({ term: 1, index: 1 }, command, batch));
+      machine.flush(batch);
+      await engine.write(batch.operations());
+      if (restarts && action?.case === 'trim') await machine.load(engineReader(engine));
+      seen.push([machine.trimmed, machine.revisions.charged, { ...machine.revisions.stored }]);
+    };
+    const write = (...requests: RequestOpInit['request'][]) => {
+      const success = requests.map((request) => ({ request }));
+      return apply({ case: 'txn', value: TxnRequest.encode({ success }) });
+    };
+    const put = (key: number) => ({ case: 'requestPut', value: { key: utf8(`${key}`) } }) as const;
+    await apply({ case: 'create', value: { id: 1n, quotaBytes: 2 ** 30 } });
+    for (let first = 0; first < 2500; first += 125)
+      await write(...Array.from({ length: 125 }, (_, at) => put(first + at)));
+    await write({ case: 'requestDeleteRange', value: { key: utf8('0'), rangeEnd: utf8('a') } });
+    const deletedAt = machine.state.revision;
+    await write(put(1));
+    for (const revision of [deletedAt, deletedAt + 1]) {
+      await apply({ case: 'compact', value: revision });
+      for (const _ of 'ab') await apply({ case: 'trim', value: revision });
+    }
+    assert.ok(JSON.stringify(seen).includes(`{"revision":${deletedAt},"subRevision":2000}`));
+    assert.equal(machine.revisions.stored.sizeBytes, 1);
+    contents.push({ seen, records: await contentOf(engine) });
+  }
+  assert.deepEqual(contents[1], contents[0]);
+});
+
 test('a malformed transaction is a result, but a failed read is not', async () => {
   const machine = new KeyspaceMachine(7, { now: () => 0 });
   const engine = new MemoryEngine();
   const batch = new OverlayBatch(engine);
   const apply = (action: Action) => {
     const result = machine.apply({ term: 1, index: 1 }, encodeKeyspaceCommand({ action }), batch);
-    return KeyspaceOutcome.decode(result).failure;
+    return KeyspaceOutcome.decode(finish(result)).failure;
   };
   const put = (fields: object): Action => {
     const request = { case: 'requestPut', value: { key: utf8('a'), ...fields } } as const;

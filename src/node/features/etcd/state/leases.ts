@@ -3,12 +3,17 @@
 import { KeyspaceLease } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { StateReader } from '../../../core/shard/model/state-machine.ts';
 import { openRecord } from '../../../core/storage/checksum.ts';
-import type { Change } from './key-index.ts';
+import type { Change } from './keys/change.ts';
 import { LEASE, type Records } from './records.ts';
 
 export interface Lease extends Readonly<KeyspaceLease> {
-  readonly keys: Set<string>;
+  /** The ids of its keys in the index. */
+  readonly keys: Set<number>;
 }
+
+/** The memory of a lease, and of each key in it. */
+const LEASE_BYTES = 320;
+const LEASED_KEY_BYTES = 32;
 
 export class Leases {
   readonly #records: Records;
@@ -16,6 +21,7 @@ export class Leases {
   readonly #leases = new Map<bigint, Lease>();
   /** A lower bound of all deadlines, which lets `overdue` skip most scans. */
   #earliest = 0;
+  #keys = 0;
 
   constructor(records: Records) {
     this.#records = records;
@@ -23,6 +29,10 @@ export class Leases {
 
   get size(): number {
     return this.#leases.size;
+  }
+
+  get memoryBytes(): number {
+    return this.size * LEASE_BYTES + this.#keys * LEASED_KEY_BYTES;
   }
 
   get(id: bigint): Lease | undefined {
@@ -52,13 +62,16 @@ export class Leases {
   }
 
   delete(id: bigint): void {
+    this.#keys -= this.get(id)?.keys.size ?? 0;
     if (this.#leases.delete(id)) this.#records.delete(this.#records.leaseKey(id));
   }
 
   /** Moves the key to the change's lease. At a restart, old changes may name revoked leases. */
-  follow({ key, lease, previous }: Change): void {
-    if (previous !== undefined && previous.lease !== 0n) this.get(previous.lease)?.keys.delete(key);
-    if (lease !== 0n) this.get(lease)?.keys.add(key);
+  follow(change: Change): void {
+    if (this.size === 0) return;
+    const { keyId, lease, previous } = change;
+    if (previous && this.get(previous.lease)?.keys.delete(keyId)) this.#keys -= 1;
+    if (lease !== 0n && this.get(lease)?.keys.add(keyId)) this.#keys += 1;
   }
 
   overdue(now: number, openedAt: number): readonly Lease[] {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../../../lib/kernel/bytes.ts';
+import { finish } from '../../../../lib/kernel/steps.ts';
 import { TxnRequest, type TxnRequestInit } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { VISITED_KEYS_MAX } from '../etcd-limits.ts';
 import { KeyspaceMachine } from './keyspace-machine.ts';
@@ -9,7 +10,8 @@ import { parseTransaction } from './transaction.ts';
 
 function plan(machine: KeyspaceMachine, request: TxnRequestInit) {
   const transaction = parseTransaction(TxnRequest.decode(TxnRequest.encode(request)));
-  return planTransaction(transaction, machine, { get: () => undefined });
+  const flushed = { get: () => undefined };
+  return finish(planTransaction(transaction, { keyspace: machine, flushed, isSliced: false }));
 }
 
 test('the deleted keys that comparisons and deletes step over count against the limit', () => {
@@ -25,10 +27,12 @@ test('the deleted keys that comparisons and deletes step over count against the 
     assert.throws(() => plan(machine, request), { failure: 'tooManyKeys' });
 });
 
-test('a lease takes no more keys than one request may delete', () => {
+test('a lease takes a limited number of keys', () => {
   const machine = new KeyspaceMachine(1, { now: () => 0 });
   machine.leases.start({ id: 7n, ttlSeconds: 60 }, 0);
-  for (let key = 0; key < VISITED_KEYS_MAX; key += 1) machine.leases.get(7n)?.keys.add(`${key}`);
+  const own = { key: '5', revision: 1, subRevision: 0, createRevision: 1, version: 1, lease: 7n };
+  machine.leases.follow(machine.revisions.add(own, EMPTY));
+  for (let keyId = 1; keyId < VISITED_KEYS_MAX; keyId += 1) machine.leases.get(7n)?.keys.add(keyId);
   const put = (key: string) =>
     plan(machine, {
       success: [{ request: { case: 'requestPut', value: { key: utf8(key), lease: 7n } } }],

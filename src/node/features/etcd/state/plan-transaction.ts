@@ -3,6 +3,7 @@
 // would apply a transaction that the others reject (etcd#18667).
 
 import { compareBytes, EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
+import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import {
   type Compare,
   Compare_CompareResult,
@@ -12,8 +13,9 @@ import type { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspac
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { etcdError } from '../etcd-error.ts';
 import { INDEX_ENTRY_BYTES, VISITED_KEYS_MAX } from '../etcd-limits.ts';
-import { after, type Change, type IndexRange, liveOrNone, rangeOf } from './key-index.ts';
+import { type Change, liveOrNone } from './keys/change.ts';
 import type { Lease, Leases } from './leases.ts';
+import { after, type IndexRange, rangeOf } from './positions.ts';
 import type { Revisions, Usage } from './revisions.ts';
 import type { KeyOperation, Transaction } from './transaction.ts';
 
@@ -31,21 +33,29 @@ export interface Plan {
   readonly added: Usage;
 }
 
+export interface PlanOptions {
+  readonly keyspace: KeyspaceView;
+  readonly flushed: RecordReader;
+  /** Without it, deleted keys count against the limit on visits, as older replicas count them. */
+  readonly isSliced: boolean;
+}
+
+type Bounds = Pick<KeyspaceState, 'revision' | 'compacted'>;
+
 const TOMBSTONES_PER_VISIT = 16;
 
-/** Throws EtcdError or CorruptRecordError. */
-export function planTransaction(
-  transaction: Transaction,
-  keyspace: KeyspaceView,
-  flushed: RecordReader,
-): Plan {
-  const planner = new Planner(keyspace, flushed);
-  planner.add(transaction);
+/**
+ * Only a transaction that does not write may see later commands applied between its steps. Throws
+ * EtcdError or CorruptRecordError.
+ */
+export function* planTransaction(transaction: Transaction, options: PlanOptions): Steps<Plan> {
+  const planner = new Planner(options);
+  yield* planner.add(transaction);
   return planner.plan;
 }
 
 /** A revision of 0 or less means the newest. */
-export function checkRevision(revision: number, state: Readonly<KeyspaceState>): void {
+export function checkRevision(revision: number, state: Bounds): void {
   if (revision > state.revision) throw etcdError('futureRevision');
   if (revision > 0 && revision < state.compacted) throw etcdError('compacted');
 }
@@ -54,37 +64,45 @@ class Planner {
   readonly plan: Plan = { branches: [], operations: [], added: { sizeBytes: 0, indexBytes: 0 } };
   readonly #keyspace: KeyspaceView;
   readonly #flushed: RecordReader;
+  readonly #isSliced: boolean;
+  /** As of the first step. */
+  readonly #state: Bounds;
   #visited = 0;
 
-  constructor(keyspace: KeyspaceView, flushed: RecordReader) {
+  constructor({ keyspace, flushed, isSliced }: PlanOptions) {
     this.#keyspace = keyspace;
     this.#flushed = flushed;
+    this.#isSliced = isSliced;
+    this.#state = { revision: keyspace.state.revision, compacted: keyspace.state.compacted };
   }
 
-  add({ compare, success, failure }: Transaction): void {
-    const hasHeld = compare.every((one) => this.#holds(one));
+  *add({ compare, success, failure }: Transaction): Steps<void> {
+    let hasHeld = true;
+    for (const one of compare) hasHeld &&= yield* this.#holds(one);
     this.plan.branches.push(hasHeld);
     for (const operation of hasHeld ? success : failure) {
-      if (operation.case === 'requestTxn') this.add(operation.value);
-      else this.#addOperation(operation);
+      if (operation.case === 'requestTxn') yield* this.add(operation.value);
+      else yield* this.#addOperation(operation);
     }
   }
 
-  #addOperation(operation: KeyOperation): void {
-    const { state, revisions, leases } = this.#keyspace;
+  *#addOperation(operation: KeyOperation): Steps<void> {
+    const { revisions, leases } = this.#keyspace;
+    const state = this.#state;
     this.plan.operations.push(operation);
     if (operation.case === 'requestRange') {
       checkRevision(operation.value.revision, state);
       // In a transaction, etcd also checks a negative revision. Its compacted one starts at -1.
       if (operation.value.revision < (state.compacted > 0 ? 0 : -1)) throw etcdError('compacted');
     } else if (operation.case === 'requestDeleteRange') {
-      this.#visit(this.#visitTombstones(rangeOf(operation.value)));
+      if (!this.#isSliced) this.#visit(yield* this.#visitTombstones(rangeOf(operation.value)));
     } else {
       const { key, value, lease, ignoreValue, ignoreLease } = operation.value;
-      if (lease !== 0n) checkLease(leases.get(lease), key);
+      const latest = (): Change | undefined => revisions.index.latest(toMapKey(key));
+      if (lease !== 0n) checkLease(leases.get(lease), latest);
       let valueBytes = value.length;
       if (ignoreValue || ignoreLease) {
-        const current = liveOrNone(revisions.index.latest(rangeOf({ key }).start));
+        const current = liveOrNone(latest());
         if (current === undefined) throw etcdError('keyNotFound');
         if (ignoreValue) valueBytes = this.#visitValue(current);
       }
@@ -94,17 +112,21 @@ class Planner {
   }
 
   /** As in etcd, an empty range fails a comparison of values, and has 0 in all other fields. */
-  #holds(compare: Compare): boolean {
-    const { state, revisions } = this.#keyspace;
+  *#holds(compare: Compare): Steps<boolean> {
+    const { index } = this.#keyspace.revisions;
+    const isByValue = compare.target === Compare_CompareTarget.VALUE;
     let isEmpty = true;
-    if (compare.rangeEnd.length > 0) this.#visitTombstones(rangeOf(compare));
-    for (const change of revisions.index.keys(rangeOf(compare), after(state.revision))) {
-      isEmpty = false;
-      this.#visit(1);
-      if (!isMet(compare, this.#order(compare, change))) return false;
+    if (compare.rangeEnd.length > 0) yield* this.#visitTombstones(rangeOf(compare));
+    for (const { changes, cost } of index.scan(rangeOf(compare), after(this.#state.revision))) {
+      yield cost;
+      for (const change of changes) {
+        isEmpty = false;
+        this.#visit(1);
+        if (isByValue) yield RECORD_COST + change.valueBytes;
+        if (!isMet(compare, this.#order(compare, change))) return false;
+      }
     }
-    if (!isEmpty) return true;
-    return compare.target !== Compare_CompareTarget.VALUE && isMet(compare, this.#order(compare));
+    return !isEmpty || (!isByValue && isMet(compare, this.#order(compare)));
   }
 
   #order({ target, targetUnion: operand }: Compare, change?: Change): number {
@@ -129,9 +151,9 @@ class Planner {
   }
 
   /** Counts the range's tombstones against the visit limit. Returns the number of live keys. */
-  #visitTombstones(range: IndexRange): number {
-    const { state, revisions } = this.#keyspace;
-    const { live, absent } = revisions.index.count(range, after(state.revision));
+  *#visitTombstones(range: IndexRange): Steps<number> {
+    const { index } = this.#keyspace.revisions;
+    const { live, absent } = yield* index.count(range, after(this.#state.revision));
     this.#visit(Math.floor(absent / TOMBSTONES_PER_VISIT));
     return live;
   }
@@ -147,11 +169,11 @@ class Planner {
   }
 }
 
-/** The keys of a lease are limited, because one command deletes them all when it is revoked. */
-function checkLease(lease: Lease | undefined, key: Uint8Array): void {
+/** The keys of a lease are limited, because a revocation and `LeaseTimeToLive` list them all. */
+function checkLease(lease: Lease | undefined, latest: () => Change | undefined): void {
   if (lease === undefined) throw etcdError('leaseNotFound');
-  const { keys } = lease;
-  if (keys.size >= VISITED_KEYS_MAX && !keys.has(toMapKey(key))) throw etcdError('leaseFull');
+  const isFull = lease.keys.size >= VISITED_KEYS_MAX;
+  if (isFull && latest()?.lease !== lease.id) throw etcdError('leaseFull');
 }
 
 function isMet({ result }: Compare, order: number): boolean {

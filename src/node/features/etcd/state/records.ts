@@ -11,7 +11,7 @@ import {
 } from '../../../core/storage/checksum.ts';
 import { historyRange } from '../../../core/storage/keys.ts';
 import { type RecordReader, WriteBuffer } from '../../../core/storage/write-buffer.ts';
-import type { Position } from './key-index.ts';
+import { after, type Position } from './positions.ts';
 
 export const CHANGE = 0x68;
 export const LEASE = 0x6c;
@@ -24,14 +24,17 @@ const WRITE_OVERHEAD_BYTES = 135;
 /** Builds the keys of the records, and buffers their writes until the state machine flushes. */
 export class Records {
   readonly #prefix: Uint8Array;
-  readonly #buffer = new WriteBuffer();
+  /** The records of new revisions, which `spill` may write early. They precede all other writes. */
+  readonly #appended = new WriteBuffer();
+  readonly #others = new WriteBuffer();
 
   constructor(shardId: ShardId) {
     this.#prefix = historyRange(shardId).start;
   }
 
   get unflushedBytes(): number {
-    return this.#buffer.bytes + this.#buffer.size * WRITE_OVERHEAD_BYTES;
+    const [appended, others] = [this.#appended, this.#others];
+    return appended.bytes + others.bytes + (appended.size + others.size) * WRITE_OVERHEAD_BYTES;
   }
 
   changeKey(kind: typeof CHANGE | typeof VALUE, { revision, subRevision }: Position): Uint8Array {
@@ -50,26 +53,37 @@ export class Records {
     return { start: this.#key(kind, 0), end: this.#key(kind + 1, 0) };
   }
 
-  /** Throws CorruptRecordError. */
+  /** Divides the records of a kind into those up to this revision, and the later ones. */
+  divide(kind: typeof CHANGE | typeof VALUE, revision: number): Record<'upTo' | 'later', KeyRange> {
+    const { start, end } = this.range(kind);
+    const bound = this.changeKey(kind, after(revision));
+    return { upTo: { start, end: bound }, later: { start: bound, end } };
+  }
+
+  /** Only for a record that is not deleted. Throws CorruptRecordError. */
   get(key: Uint8Array, flushed: RecordReader): Uint8Array {
-    const record = this.#buffer.get(key, flushed);
+    const record = this.#others.find(key) ?? this.#appended.get(key, flushed);
     if (record === undefined) throw new CorruptRecordError(key, 'it is missing');
     return openRecord(key, record).payload;
   }
 
-  put(key: Uint8Array, payload: Uint8Array): void {
-    this.#buffer.put(key, checksummedRecord(RECORD_VERSION, key, payload));
+  put(key: Uint8Array, payload: Uint8Array, isOfNewRevision = false): void {
+    const buffer = isOfNewRevision ? this.#appended : this.#others;
+    buffer.put(key, checksummedRecord(RECORD_VERSION, key, payload));
   }
 
   delete(key: Uint8Array): void {
-    this.#buffer.delete(key);
+    this.#others.delete(key);
+  }
+
+  /** Safe at any time, because a load ignores the records above the stored revision. */
+  spill(batch: ApplyBatch): void {
+    move(this.#appended, batch);
   }
 
   flush(batch: ApplyBatch): void {
-    for (const write of this.#buffer.truncate(0)) {
-      if (write.type === 'put') batch.put(write.key, write.value);
-      else batch.delete(write.key);
-    }
+    move(this.#appended, batch);
+    move(this.#others, batch);
   }
 
   #key(kind: number, suffixBytes: number): Buffer {
@@ -77,6 +91,13 @@ export class Records {
     key.set(this.#prefix);
     key[this.#prefix.length] = kind;
     return key;
+  }
+}
+
+function move(buffer: WriteBuffer, batch: ApplyBatch): void {
+  for (const write of buffer.truncate(0)) {
+    if (write.type === 'put') batch.put(write.key, write.value);
+    else batch.delete(write.key);
   }
 }
 

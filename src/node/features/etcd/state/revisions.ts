@@ -3,7 +3,7 @@
 //
 // A compaction has two steps. `compact` only raises `state.compacted`, below which new reads fail.
 // The leader proposes `trim` later, so that reads in progress can finish. It deletes the data and
-// raises `state.trimmed` (etcd: physical compaction). For the example in key-index.ts:
+// raises `state.trimmed` (etcd: physical compaction). For the example in keys/key-index.ts:
 //
 //                key a                   key b         log
 //   compact 4    4.0(t) ─► 3.0 ─► 2.0    5.0 ─► 3.1    2.0 3.0 3.1 4.0 5.0
@@ -13,24 +13,30 @@
 // that it replaced stay until a trim passes revision 4.
 
 import { search } from '../../../../lib/collections/binary-search.ts';
-import { take } from '../../../../lib/collections/take.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY, mapKeyBytes, toMapKey } from '../../../../lib/kernel/bytes.ts';
+import { finish, ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import { KeyspaceChange } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { StateReader } from '../../../core/shard/model/state-machine.ts';
 import { openRecord } from '../../../core/storage/checksum.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { INDEX_ENTRY_BYTES } from '../etcd-limits.ts';
-import type { Change, Position } from './key-index.ts';
-import { ALL_KEYS, after, changeAt, isBefore, KeyIndex, liveOrNone } from './key-index.ts';
+import { type Change, liveOrNone, type NewChange } from './keys/change.ts';
+import { KeyIndex, SLOT_BYTES } from './keys/key-index.ts';
+import { ALL_KEYS, after, isBefore, type Position } from './positions.ts';
 import { CHANGE, positionOf, type Records, VALUE } from './records.ts';
 
-export type NewChange = Omit<Change, 'previous' | 'valueBytes'>;
-
-/** The size of keys and values on disk, and the memory of their entries in the index. */
+/** The size of keys and values on disk, and what the quota counts for their index entries. */
 export interface Usage {
   sizeBytes: number;
   indexBytes: number;
+}
+
+/** The part of the history that is stored. */
+export interface Stored {
+  readonly trimmed: Position;
+  readonly revision: number;
 }
 
 /** One `trim` or `purge` command deletes about this many changes. */
@@ -48,8 +54,10 @@ export class Revisions {
   /** The bytes deleted since the state machine's last `takeDeletedBytes`. */
   deletedBytes = 0;
   readonly #records: Records;
-  /** The changes from the trimmed revision on, in order. */
-  readonly #log: Change[] = [];
+  /** The ids of the changes from the trimmed position on, in order. */
+  readonly #log: number[] = [];
+  /** How many changes have left the log, so that a paused read keeps its place. */
+  #trimmedChanges = 0;
 
   constructor(records: Records) {
     this.#records = records;
@@ -62,27 +70,41 @@ export class Revisions {
     return { sizeBytes: sizeBytes - kept.sizeBytes, indexBytes: indexBytes - kept.indexBytes };
   }
 
+  get memoryBytes(): number {
+    return this.index.memoryBytes + this.#log.length * SLOT_BYTES;
+  }
+
   /** Rebuilds the index and the log, and visits each change in order. Throws CorruptRecordError. */
-  async load(reader: StateReader, trimmed: number, visit: (change: Change) => void): Promise<void> {
-    for await (const page of reader.pages(this.#records.range(CHANGE))) {
+  async load(
+    reader: StateReader,
+    { trimmed, revision }: Stored,
+    visit: (change: Change) => void,
+  ): Promise<void> {
+    // Later records were spilled. The log has their commands, which write them again.
+    for await (const page of reader.pages(this.#records.divide(CHANGE, revision).upTo)) {
       for (const record of page) {
         const stored = KeyspaceChange.decode(openRecord(record.key, record.value).payload);
         const change = { ...stored, ...positionOf(record.key), key: toMapKey(stored.key) };
-        visit(this.#link(change, stored.valueBytes, change.revision >= trimmed));
+        visit(this.#link(change, !isBefore(change, trimmed)));
       }
     }
-    this.#measureRetained(trimmed);
+    finish(this.#measureRetained(trimmed.revision));
   }
 
   /** Stores the newest change of a key. A key from a restore (`isLoaded`) is not a watch event. */
-  add(change: NewChange, value: Uint8Array, { isLoaded } = { isLoaded: false }): Change {
+  add(
+    fields: Omit<NewChange, 'valueBytes'>,
+    value: Uint8Array,
+    { isLoaded } = { isLoaded: false },
+  ): Change {
     const records = this.#records;
-    const { key, createRevision, version, lease } = change;
+    const { key, revision, subRevision, createRevision, version, lease } = fields;
     const valueBytes = value.length;
     const stored = { key: mapKeyBytes(key), createRevision, version, lease, valueBytes };
-    records.put(records.changeKey(CHANGE, change), KeyspaceChange.encode(stored));
-    if (valueBytes > 0) records.put(records.changeKey(VALUE, change), value);
-    return this.#link(change, valueBytes, !isLoaded);
+    records.put(records.changeKey(CHANGE, fields), KeyspaceChange.encode(stored), !isLoaded);
+    if (valueBytes > 0) records.put(records.changeKey(VALUE, fields), value, !isLoaded);
+    const change = { key, revision, subRevision, createRevision, version, lease, valueBytes };
+    return this.#link(change, !isLoaded);
   }
 
   /** Throws CorruptRecordError. */
@@ -91,71 +113,86 @@ export class Revisions {
     return this.#records.get(this.#records.changeKey(VALUE, change), flushed);
   }
 
-  /** The log must not change meanwhile. */
+  /** The log may change meanwhile, unless a trim passes the position. */
   *changesFrom(position: Position): Generator<Change> {
-    const log = this.#log;
-    const first = search(log.length, (at) => isBefore(changeAt(log, at), position));
-    for (let at = first; at < log.length; at += 1) yield changeAt(log, at);
+    let next = this.#trimmedChanges + this.#countBefore(position);
+    for (; next - this.#trimmedChanges < this.#log.length; next += 1)
+      yield this.#changeAt(next - this.#trimmedChanges);
   }
 
   /** The revision that divides the history after `revision` into halves. */
   middleAfter(revision: number): number | undefined {
-    const log = this.#log;
-    const first = search(log.length, (at) => changeAt(log, at).revision <= revision);
-    return log[(first + log.length) >> 1]?.revision;
+    const middle = (this.#countBefore(after(revision)) + this.#log.length) >> 1;
+    return middle < this.#log.length ? this.#changeAt(middle).revision : undefined;
   }
 
-  /** Trims one batch of the history below `revision`. Returns the new trimmed revision. */
-  trim(revision: number): number {
-    const log = this.#log;
-    const reached = Math.min(revision, (log[BATCH_CHANGES]?.revision ?? revision) + 1);
-    const length = search(log.length, (at) => changeAt(log, at).revision < reached);
-    for (const change of log.splice(0, length)) {
-      // A previous tombstone is already gone: it was dropped when it left the log.
+  /** Where one batch of the history below `revision` ends. */
+  endOfBatch(revision: number, { dividesRevisions }: { dividesRevisions: boolean }): Position {
+    const next = this.#log.length > BATCH_CHANGES ? this.#changeAt(BATCH_CHANGES) : undefined;
+    if (next === undefined || next.revision >= revision) return after(revision - 1);
+    if (!dividesRevisions) return after(next.revision);
+    return { revision: next.revision, subRevision: next.subRevision };
+  }
+
+  /** Deletes the history between two positions. Reads before `to` must fail already. */
+  *trim(from: Position, to: Position): Steps<void> {
+    const ids = this.#log.splice(0, this.#countBefore(to));
+    this.#trimmedChanges += ids.length;
+    for (const id of ids) {
+      const change = this.index.change(id);
+      if (change.revision === from.revision) this.#countRetained(change, -1);
+      // A previous tombstone has only its row left: it was dropped when it left the log.
       const replaced = liveOrNone(change.previous);
       if (replaced !== undefined) this.#drop(replaced);
-      change.previous = undefined;
+      change.removePrevious();
       if (change.version === 0) this.#drop(change);
+      yield RECORD_COST;
     }
-    this.#measureRetained(reached);
-    return reached;
+    if (to.revision > from.revision) yield* this.#measureRetained(to.revision);
   }
 
   /** Erases one batch of keys, without tombstones. The history must be trimmed past `revision`. */
-  purge(revision: number): void {
-    for (const change of take(this.index.keys(ALL_KEYS, after(revision)), BATCH_CHANGES)) {
-      this.#countLive(change, -1);
-      this.#drop(change);
+  *purge(revision: number): Steps<void> {
+    let left = BATCH_CHANGES;
+    for (const { changes } of this.index.scan(ALL_KEYS, after(revision))) {
+      for (const change of changes) {
+        this.#countLive(change, -1);
+        this.#drop(change);
+        yield RECORD_COST;
+        left -= 1;
+        if (left === 0) return;
+      }
     }
   }
 
-  #measureRetained(trimmed: number): void {
+  #countBefore(position: Position): number {
+    return search(this.#log.length, (at) => isBefore(this.#changeAt(at), position));
+  }
+
+  #changeAt(at: number): Change {
+    return this.index.change(must(this.#log[at], 'The index of a change must be within the log'));
+  }
+
+  *#measureRetained(trimmed: number): Steps<void> {
     this.#retained = { sizeBytes: 0, indexBytes: 0 };
-    for (const change of this.#log) {
+    for (const change of this.changesFrom(after(trimmed - 1))) {
       if (change.revision !== trimmed) break;
-      const replaced = liveOrNone(change.previous);
-      if (replaced !== undefined) count(this.#retained, replaced, 1);
-      if (change.version === 0) count(this.#retained, change, 1);
+      this.#countRetained(change, 1);
+      yield ITEM_COST;
     }
   }
 
-  #link(fields: NewChange, valueBytes: number, isLogged: boolean): Change {
-    const previous = this.index.latest(fields.key);
-    const change: Change = {
-      // To save memory, the changes of a key share one string, and those without a lease one 0n.
-      key: previous?.key ?? fields.key,
-      revision: fields.revision,
-      subRevision: fields.subRevision,
-      createRevision: fields.createRevision,
-      version: fields.version,
-      lease: fields.lease === 0n ? 0n : fields.lease,
-      valueBytes,
-      previous,
-    };
-    this.index.set(change);
-    if (isLogged) this.#log.push(change);
+  #countRetained(change: Change, sign: 1 | -1): void {
+    const replaced = liveOrNone(change.previous);
+    if (replaced !== undefined) count(this.#retained, replaced, sign);
+    if (change.version === 0) count(this.#retained, change, sign);
+  }
+
+  #link(fields: NewChange, isLogged: boolean): Change {
+    const change = this.index.add(fields);
+    if (isLogged) this.#log.push(change.id);
     count(this.stored, change, 1);
-    this.#countLive(previous, -1);
+    this.#countLive(change.previous, -1);
     this.#countLive(change, 1);
     return change;
   }
@@ -164,9 +201,9 @@ export class Revisions {
     const records = this.#records;
     records.delete(records.changeKey(CHANGE, change));
     if (change.valueBytes > 0) records.delete(records.changeKey(VALUE, change));
-    this.index.remove(change);
     count(this.stored, change, -1);
     this.deletedBytes += sizeOf(change);
+    this.index.removeIfNewest(change);
   }
 
   #countLive(change: Change | undefined, sign: 1 | -1): void {
@@ -176,8 +213,8 @@ export class Revisions {
   }
 }
 
-export function sizeOf({ key, valueBytes }: Change): number {
-  return key.length + valueBytes;
+export function sizeOf({ keyBytes, valueBytes }: Change): number {
+  return keyBytes + valueBytes;
 }
 
 export function toKeyValue(change: Change, value: Uint8Array): KeyValue {
@@ -187,5 +224,5 @@ export function toKeyValue(change: Change, value: Uint8Array): KeyValue {
 
 function count(usage: Usage, change: Change, sign: 1 | -1): void {
   usage.sizeBytes += sign * sizeOf(change);
-  usage.indexBytes += sign * (INDEX_ENTRY_BYTES + change.key.length);
+  usage.indexBytes += sign * (INDEX_ENTRY_BYTES + change.keyBytes);
 }

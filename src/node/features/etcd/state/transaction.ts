@@ -13,7 +13,7 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { etcdError } from '../etcd-error.ts';
 import { KEY_BYTES_MAX, TOTAL_OPERATIONS_MAX, TXN_OPERATIONS_MAX } from '../etcd-limits.ts';
-import { contains, type IndexRange, rangeOf } from './key-index.ts';
+import { contains, type IndexRange, rangeOf } from './positions.ts';
 
 export interface Transaction {
   readonly compare: readonly Compare[];

@@ -12,7 +12,7 @@ import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/k
 import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
 import { sizeOfEvent } from '../events.ts';
 import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
-import { after, type IndexRange } from '../state/key-index.ts';
+import { after, type IndexRange } from '../state/positions.ts';
 
 export interface FeedOptions {
   readonly clock: Clock;

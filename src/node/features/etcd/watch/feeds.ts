@@ -10,7 +10,7 @@ import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.
 import { etcdError } from '../etcd-error.ts';
 import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
 import { sizeOfEvent } from '../events.ts';
-import type { Position } from '../state/key-index.ts';
+import type { Position } from '../state/positions.ts';
 import { Feed } from './feed.ts';
 
 export interface FeedsOptions {

@@ -5,6 +5,7 @@
 import { must } from '../../../../lib/kernel/assert.ts';
 import { type Clock, every, sleep } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type {
   ResponseHeader,
@@ -18,8 +19,8 @@ import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-c
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
 import { type EventFilter, filterOf, sizeOfEvent } from '../events.ts';
-import { type IndexRange, rangeOf } from '../state/key-index.ts';
-import type { UsageMeter } from '../usage/usage-meter.ts';
+import { type IndexRange, rangeOf } from '../state/positions.ts';
+import type { ThreadShare } from '../thread-share.ts';
 import type { Feed } from './feed.ts';
 import type { Batch, Feeds } from './feeds.ts';
 
@@ -27,7 +28,7 @@ export interface WatchStreamOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
   readonly feeds: Feeds;
-  readonly usage: UsageMeter;
+  readonly thread: ThreadShare;
   readonly call: EtcdCall;
   readonly sink: ResponseSink<WatchResponseInit>;
 }
@@ -192,26 +193,45 @@ export class WatchStream {
 
   /** Sends one batch of events to each watch that is behind the feed. */
   async #sendEvents(feed: Feed): Promise<void> {
-    const { call, sink } = this.#options;
+    const { call, sink, thread } = this.#options;
     if (feed.failure !== undefined) throw feed.failure;
     if (feed.isLeaderless && call.requiresLeader) throw etcdError('noLeader');
-    for (const watch of this.#watches.values()) {
-      if (watch.next > feed.header.revision) continue;
-      const waiting = sink.ready();
-      if (waiting !== undefined) await waiting;
+    const watches = [...this.#watches.values()].reverse();
+    for (;;) {
+      const blocked = await thread.run(call.keyspace, this.#sendFromFeed(feed, watches));
+      if (blocked === undefined) break;
+      await sink.ready();
       if (call.signal.aborted) return;
       // The client decides how long a wait lasts, and may have lost its permission meanwhile.
-      if (waiting !== undefined) call.authorize();
-      if (watch.next >= feed.firstRevision) this.#send(feed, watch, readFeed(feed, watch));
+      call.authorize();
+      if (blocked.next >= feed.firstRevision) watches.push(blocked);
       else {
-        await this.#sendBacklog(feed, watch);
+        await this.#sendBacklog(feed, blocked);
         call.authorize();
+        this.#wake();
       }
-      if (watch.next <= feed.header.revision) this.#wake();
     }
     // Progress notifications must not pile up for a client that does not read.
     await sink.ready();
     this.#sendProgress(feed.header);
+  }
+
+  /** Takes watches from the end of the list. Returns one that needs the client or the leader. */
+  *#sendFromFeed(feed: Feed, watches: Watch[]): Steps<Watch | undefined> {
+    const { sink } = this.#options;
+    for (let watch = watches.pop(); watch !== undefined; watch = watches.pop()) {
+      if (watch.next > feed.header.revision) continue;
+      if (this.#watches.get(watch.id) !== watch) continue;
+      if (watch.next < feed.firstRevision || sink.ready() !== undefined) return watch;
+      const batch = readFeed(feed, watch);
+      this.#send(feed, watch, batch);
+      if (watch.next <= feed.header.revision) this.#wake();
+      yield batch.events.reduce(
+        (cost, event) => cost + RECORD_COST + sizeOfEvent(event),
+        ITEM_COST,
+      );
+    }
+    return undefined;
   }
 
   async #sendBacklog(feed: Feed, watch: Watch): Promise<void> {

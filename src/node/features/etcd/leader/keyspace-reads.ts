@@ -1,0 +1,179 @@
+// Executes the reads of the keyspaces that a store leads. A read runs in steps, on its keyspace's
+// share of the thread. Commands are applied between them, so it reads at one position.
+
+import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
+import { TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type {
+  KeyspaceHistory,
+  KeyspaceRange,
+  KeyspaceResponse,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { ShardAccess } from '../../../core/store/shard-access.ts';
+import type { StoreContext } from '../../../core/store/store-context.ts';
+import { etcdError, failureOf } from '../etcd-error.ts';
+import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import { checkRevision, planTransaction } from '../state/plan-transaction.ts';
+import { after, isBefore, type Position } from '../state/positions.ts';
+import { parseTransaction } from '../state/transaction.ts';
+import type { ThreadShare } from '../thread-share.ts';
+import { readHistoryPage } from './history-page.ts';
+import type { Housekeeping } from './housekeeping.ts';
+import { type Call, hasReached, type Leader, type Result, respond } from './leader-call.ts';
+import { listLeases, timeToLive } from './lease-reads.ts';
+import { readRangePage } from './range-page.ts';
+
+export interface KeyspaceReadsOptions extends Pick<StoreContext, 'clock' | 'flushed'> {
+  readonly shards: ShardAccess<KeyspaceMachine>;
+  readonly thread: ThreadShare;
+  housekeepingOf(leader: Leader): Housekeeping;
+}
+
+/** The values that all sorts by value hold together. It fits the largest one. */
+const SORT_BYTES_MAX = 200 * 1024 * 1024;
+
+export class KeyspaceReads {
+  readonly #options: KeyspaceReadsOptions;
+  readonly #sortMemory = new SharedLimit(SORT_BYTES_MAX);
+
+  constructor(options: KeyspaceReadsOptions) {
+    this.#options = options;
+  }
+
+  async run(call: Call): Promise<KeyspaceResponse> {
+    const { shards, thread } = this.#options;
+    const start = (leader: Leader): Promise<KeyspaceResponse> =>
+      thread.run(call.name, this.#steps(leader, call));
+    const leader = shards.leaderAt(call);
+    const position = positionOf(call);
+    // Applied changes are committed, so a read of a position that is applied needs no quorum.
+    if (position !== undefined && hasReached(leader, position) && leader.hasAppliedOwnTerm)
+      return await start(leader);
+    const wantsEngine = call.call.case === 'lease';
+    return await shards.whenReadable(call, { deadline: call.deadline, wantsEngine }, start);
+  }
+
+  *#steps(leader: Leader, call: Call): Steps<KeyspaceResponse> {
+    const { clock, shards } = this.#options;
+    const { budget } = call;
+    if (clock.now() > call.deadline)
+      throw new MatrixError(
+        'TIMEOUT',
+        'The read has waited too long behind others of its keyspace',
+      );
+    requireReadable(leader);
+    budget?.check();
+    const { revision } = leader.machine.state;
+    let result: Result;
+    try {
+      result = yield* this.#read(leader, call);
+    } catch (error) {
+      return shards.checked(call.shardId, () => {
+        throw error;
+      });
+    }
+    const response = respond(leader, result, revision);
+    budget?.claim(response.sizeBytes);
+    return response;
+  }
+
+  *#read(leader: Leader, call: Call): Steps<Result> {
+    const { machine } = leader;
+    const { revision } = machine.state;
+    const { case: type, value } = call.call;
+    const atNewest = <Value>(steps: Steps<Value>): Steps<Value> =>
+      this.#holding(leader, after(revision), steps);
+    switch (type) {
+      case 'range':
+        return yield* this.#range(leader, value, call);
+      case 'history':
+        return yield* this.#history(leader, value);
+      case 'lease':
+        return { case: 'lease', value: yield* atNewest(timeToLive(leader, value)) };
+      case 'leases':
+        return { case: 'leases', value: { leases: yield* listLeases(machine) } };
+      case 'evaluate': {
+        const transaction = parseTransaction(TxnRequest.decode(value));
+        const options = { keyspace: machine, flushed: this.#options.flushed, isSliced: true };
+        const { branches } = yield* atNewest(planTransaction(transaction, options));
+        yield RECORD_COST + value.length;
+        const outcome = { failure: '', revision, branches, changes: [], ttlSeconds: 0 };
+        return { case: 'outcome', value: outcome };
+      }
+      default:
+        throw new MatrixError('UNSUPPORTED', 'The leader of the keyspace runs an older release');
+    }
+  }
+
+  *#range(leader: Leader, query: KeyspaceRange, { name }: Call): Steps<Result> {
+    const { flushed, housekeepingOf } = this.#options;
+    const { request, position, offset, lastKey } = query;
+    const { state, revisions } = leader.machine;
+    if (request === undefined) throw invalid('Field request is missing');
+    if (position === undefined) checkRevision(request.revision, state);
+    else if (!hasReached(leader, position)) throw etcdError('futureRevision');
+    const at = position ?? after(request.revision > 0 ? request.revision : state.revision);
+    let heldBytes = 0;
+    const hold = (bytes: number): void => {
+      if (!this.#sortMemory.take(name, bytes)) throw etcdError('tooManyRequests');
+      heldBytes += bytes;
+    };
+    try {
+      const source = { revisions, flushed, hold };
+      const steps = readRangePage({ request, position: at, offset, lastKey }, source);
+      const page = yield* this.#holding(leader, at, steps);
+      housekeepingOf(leader).pageRead(at.revision, { isFirst: offset === 0, isLast: page.isLast });
+      return { case: 'range', value: page };
+    } finally {
+      if (heldBytes > 0) this.#sortMemory.release(name, heldBytes);
+    }
+  }
+
+  *#history(leader: Leader, { from, lastRevision, watch }: KeyspaceHistory): Steps<Result> {
+    const { state, revisions } = leader.machine;
+    if (from === undefined) throw invalid('Field from is missing');
+    const last = Math.min(lastRevision || state.revision, state.revision);
+    const source = { revisions, flushed: this.#options.flushed };
+    const steps = readHistoryPage({ from, lastRevision: last, watch }, source);
+    try {
+      return { case: 'history', value: yield* this.#holding(leader, from, steps) };
+    } catch (error) {
+      if (failureOf(error) !== 'compacted') throw error;
+      return { case: 'history', value: { events: [], next: from, compacted: state.compacted } };
+    }
+  }
+
+  /** Keeps the history from the position on, and ends the read if a step would not find it. */
+  *#holding<Value>(leader: Leader, position: Position, steps: Steps<Value>): Steps<Value> {
+    const { machine } = leader;
+    const { revisions } = machine;
+    const housekeeping = this.#options.housekeepingOf(leader);
+    housekeeping.reading = position.revision;
+    try {
+      for (;;) {
+        if (machine.revisions !== revisions) throw leader.notLeader();
+        requireReadable(leader);
+        // A trim that was proposed before the hold, or by another leader.
+        if (isBefore(position, machine.trimmed)) throw etcdError('compacted');
+        const next = steps.next();
+        if (next.done === true) return next.value;
+        yield next.value;
+      }
+    } finally {
+      housekeeping.reading = Number.POSITIVE_INFINITY;
+    }
+  }
+}
+
+/** The position that the read needs. Undefined for the newest one. */
+export function positionOf({ call: { case: type, value } }: Call): Position | undefined {
+  if (type === 'range') return value.position;
+  return type === 'history' ? after(value.lastRevision || (value.from?.revision ?? 0)) : undefined;
+}
+
+/** The records of a replica that is removed or replaced disappear. */
+function requireReadable(leader: Leader): void {
+  if (!leader.isActive || leader.isInstalling) throw leader.notLeader();
+  leader.machine.requireOpen();
+}

@@ -1,0 +1,43 @@
+// A call at the leader of a keyspace, and its response.
+
+import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
+import type {
+  KeyspaceRequest,
+  KeyspaceResponse,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { Replica } from '../../../core/shard/replica.ts';
+import type { Address, ShardAddress } from '../../../core/store/shard-access.ts';
+import { ITEM_BYTES } from '../etcd-limits.ts';
+import { sizeOfKey } from '../events.ts';
+import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import type { Position } from '../state/positions.ts';
+
+export interface KeyspaceCall extends KeyspaceRequest, Pick<Address, 'range'> {
+  /** Each result is counted immediately, because one turn may release thousands of reads. */
+  readonly budget?: ReadBudget | undefined;
+}
+
+export type Call = KeyspaceCall & ShardAddress & { readonly deadline: number };
+export type Leader = Replica<KeyspaceMachine>;
+export type Result = KeyspaceResponse['result'];
+
+/** True if all changes before the position are applied. */
+export function hasReached({ machine }: Leader, { revision, subRevision }: Position): boolean {
+  return machine.state.revision >= (subRevision === 0 ? revision - 1 : revision);
+}
+
+/** A paused read passes the revision at which it began. */
+export function respond(
+  { machine, term }: Leader,
+  result: Result,
+  revision = machine.state.revision,
+): KeyspaceResponse {
+  const header = { clusterId: machine.state.id, memberId: 0n, revision, raftTerm: term };
+  return { header, sizeBytes: sizeOfResult(result), result };
+}
+
+function sizeOfResult({ case: type, value }: Result): number {
+  if (type === 'range') return value.kvs.reduce((sum, kv) => sum + sizeOfKey(kv), 0);
+  if (type === 'lease') return value.keys.reduce((sum, key) => sum + ITEM_BYTES + key.length, 0);
+  return type === 'leases' ? value.leases.length * ITEM_BYTES : 0;
+}

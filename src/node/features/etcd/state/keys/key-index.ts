@@ -1,0 +1,223 @@
+// The sorted keys of a keyspace, each with a list of its changes (etcd: treeIndex). It is in memory
+// because `apply` cannot wait for a scan, and because Kubernetes asks for the count of every range.
+//
+// As in etcd, a change is identified by revision.sub-revision, and a delete leaves a tombstone (t):
+//
+//   revision 2: put a           revision 4: delete a           a ─► 4.0(t) ─► 3.0 ─► 2.0
+//   revision 3: put a, put b    revision 5: put b              b ─► 5.0 ─► 3.1
+//
+// A read takes the first change in each list that is before its position. A read at revision 3 has
+// position 4.0, and finds a at 3.0 and b at 3.1. One at revision 4 finds that a is deleted.
+
+import { search } from '../../../../../lib/collections/binary-search.ts';
+import { sortInSteps } from '../../../../../lib/collections/sort-in-steps.ts';
+import { assert, must } from '../../../../../lib/kernel/assert.ts';
+import { ITEM_COST, type Steps } from '../../../../../lib/kernel/steps.ts';
+import { type IndexRange, isBefore, type Position } from '../positions.ts';
+import { Change, liveOrNone, type NewChange, Tables } from './change.ts';
+
+/** Consecutive keys, with a summary that lets a read skip them. */
+interface Chunk {
+  /** The ids of the keys. */
+  readonly keys: number[];
+  /** The number of those whose newest change is not a tombstone. */
+  live: number;
+  /** No change in the chunk is newer. */
+  revision: number;
+}
+
+/** The keys of a chunk that are in a range. */
+interface Span {
+  readonly chunk: Chunk;
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface Batch {
+  readonly changes: readonly Change[];
+  /** What it took to find them, for the caller to yield. */
+  readonly cost: number;
+}
+
+const CHUNK_KEYS_MAX = 512;
+/** An id in an array that grows. */
+export const SLOT_BYTES = 10;
+
+/** Invariants: the keys ascend across all chunks, and no chunk is empty. */
+export class KeyIndex {
+  readonly #tables = new Tables();
+  readonly #chunks: Chunk[] = [];
+  #keys = 0;
+  /** Grows when a key is added or removed, so that a paused read knows when to seek again. */
+  #edits = 0;
+
+  get memoryBytes(): number {
+    const { changes, keys } = this.#tables;
+    return changes.memoryBytes + keys.memoryBytes + this.#keys * SLOT_BYTES;
+  }
+
+  change(id: number): Change {
+    return new Change(this.#tables, id);
+  }
+
+  /** The newest change of the key, which may be a tombstone. */
+  latest(key: string): Change | undefined {
+    const chunk = this.#chunks[this.#findChunk(key)];
+    return chunk && this.#latestAt(chunk, this.#findKey(chunk, key), key);
+  }
+
+  latestOf(keyId: number): Change {
+    return this.change(this.#tables.keys.newestOf(keyId));
+  }
+
+  /** The change must be the newest of its key. */
+  add(fields: NewChange): Change {
+    if (this.#chunks.length === 0) this.#chunks.push(this.#chunkOf([]));
+    const number = this.#findChunk(fields.key);
+    const chunk = this.#chunkAt(number);
+    const at = this.#findKey(chunk, fields.key);
+    const previous = this.#latestAt(chunk, at, fields.key);
+    const change = Change.add(this.#tables, fields, previous);
+    chunk.live += countOf(change) - countOf(previous);
+    chunk.revision = Math.max(chunk.revision, fields.revision);
+    if (previous !== undefined) return change;
+    const { keys } = chunk;
+    keys.splice(at, 0, change.keyId);
+    this.#keys += 1;
+    this.#edits += 1;
+    if (keys.length <= CHUNK_KEYS_MAX) return change;
+    const halves = [keys.slice(0, keys.length >> 1), keys.slice(keys.length >> 1)];
+    this.#chunks.splice(number, 1, ...halves.map((half) => this.#chunkOf(half)));
+    return change;
+  }
+
+  /** Removes a change without predecessors, and its key. Does nothing if it has a successor. */
+  removeIfNewest(change: Change): void {
+    const { id, keyId } = change;
+    if (this.#tables.keys.newestOf(keyId) !== id) return;
+    const number = this.#findChunk(change.key);
+    const chunk = this.#chunkAt(number);
+    const at = chunk.keys.indexOf(keyId);
+    assert(at >= 0 && change.previous === undefined, 'A key must be indexed, with one change');
+    chunk.keys.splice(at, 1);
+    chunk.live -= countOf(change);
+    if (chunk.keys.length === 0) this.#chunks.splice(number, 1);
+    this.#tables.keys.remove(keyId);
+    this.#tables.changes.remove(id);
+    this.#keys -= 1;
+    this.#edits += 1;
+  }
+
+  /**
+   * The keys that exist at the position, in order. The index may change between two batches, unless
+   * a trim passes the position.
+   */
+  *scan(range: IndexRange, position: Position, isReverse = false): Generator<Batch> {
+    for (const { chunk, from, to } of this.#spans(range, isReverse)) {
+      const changes: Change[] = [];
+      const isDeleted = chunk.live === 0 && chunk.revision < position.revision;
+      const keyIds = isDeleted ? [] : chunk.keys.slice(from, to);
+      for (const keyId of isReverse ? keyIds.reverse() : keyIds) {
+        const change = this.#visibleAt(keyId, position);
+        if (change !== undefined) changes.push(change);
+      }
+      yield { changes, cost: (1 + keyIds.length) * ITEM_COST };
+    }
+  }
+
+  /**
+   * Counts the indexed keys in the range that exist at the position, and those that do not. It
+   * visits single keys only in the first and last chunk, and in chunks that have changed since.
+   */
+  *count(range: IndexRange, position: Position): Steps<{ live: number; absent: number }> {
+    let [live, all] = [0, 0];
+    for (const { chunk, from, to } of this.#spans(range, false)) {
+      const isSummed = to - from === chunk.keys.length && chunk.revision < position.revision;
+      const keyIds = isSummed ? [] : chunk.keys.slice(from, to);
+      all += to - from;
+      if (isSummed) live += chunk.live;
+      for (const keyId of keyIds) live += countOf(this.#visibleAt(keyId, position));
+      yield (1 + keyIds.length) * ITEM_COST;
+    }
+    return { live, absent: all - live };
+  }
+
+  /** Accurate to about a chunk or a factor of two. */
+  estimateKeys({ start, end }: IndexRange): number {
+    return Math.max(0, this.#findChunk(end) - this.#findChunk(start)) * CHUNK_KEYS_MAX;
+  }
+
+  /** Sorts the ids by their keys, which must not be removed meanwhile. */
+  sortKeys(keyIds: number[]): Steps<number[]> {
+    return sortInSteps(keyIds, (a, b) => this.#tables.keys.compare(a, b));
+  }
+
+  *#spans(range: IndexRange, isReverse: boolean): Generator<Span> {
+    const { keys: table } = this.#tables;
+    let { start, end } = range;
+    let [number, edits] = [0, -1];
+    while (start < end) {
+      const isSeeking = edits !== this.#edits;
+      if (isSeeking) number = this.#findChunk(isReverse ? end : start);
+      edits = this.#edits;
+      const chunk = this.#chunks[number];
+      if (chunk === undefined) return;
+      const { length } = chunk.keys;
+      const [first, last] = [keyAt(chunk, 0), keyAt(chunk, length - 1)];
+      const from = table.compareTo(first, start) >= 0 ? 0 : this.#findKey(chunk, start);
+      const to = table.compareTo(last, end) < 0 ? length : this.#findKey(chunk, end);
+      const isLast = isReverse ? from > 0 : to < length;
+      if (isLast) start = end;
+      else if (isReverse && to > 0) end = table.textOf(first);
+      else if (!isReverse && from < length) start = `${table.textOf(last)}\0`;
+      number += isReverse ? -1 : 1;
+      if (from < to) yield { chunk, from, to };
+    }
+  }
+
+  /** The number of the first chunk that does not end before the key, or else of the last one. */
+  #findChunk(key: string): number {
+    return search(this.#chunks.length - 1, (number) => {
+      const chunk = this.#chunkAt(number);
+      return this.#tables.keys.compareTo(keyAt(chunk, chunk.keys.length - 1), key) < 0;
+    });
+  }
+
+  #findKey(chunk: Chunk, key: string): number {
+    const { keys } = this.#tables;
+    return search(chunk.keys.length, (at) => keys.compareTo(keyAt(chunk, at), key) < 0);
+  }
+
+  #latestAt(chunk: Chunk, at: number, key: string): Change | undefined {
+    const keyId = chunk.keys[at];
+    const isFound = keyId !== undefined && this.#tables.keys.compareTo(keyId, key) === 0;
+    return isFound ? this.latestOf(keyId) : undefined;
+  }
+
+  #visibleAt(keyId: number, position: Position): Change | undefined {
+    let change: Change | undefined = this.latestOf(keyId);
+    while (change !== undefined && !isBefore(change, position)) change = change.previous;
+    return liveOrNone(change);
+  }
+
+  #chunkAt(number: number): Chunk {
+    return must(this.#chunks[number], 'The number of a chunk must be within the index');
+  }
+
+  #chunkOf(keys: number[]): Chunk {
+    const changes = keys.map((keyId) => this.latestOf(keyId));
+    return {
+      keys,
+      live: changes.reduce((sum, change) => sum + countOf(change), 0),
+      revision: changes.reduce((newest, { revision }) => Math.max(newest, revision), 0),
+    };
+  }
+}
+
+function keyAt({ keys }: Chunk, at: number): number {
+  return must(keys[at], 'The index of a key must be within its chunk');
+}
+
+function countOf(change: Change | undefined): number {
+  return liveOrNone(change) === undefined ? 0 : 1;
+}
