@@ -13,6 +13,7 @@ import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import type { LogLimits } from '../log-compaction.ts';
 import { readLog } from '../log-store.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
+import type { KindOf, ShardKind } from '../model/state-machine.ts';
 import type { Waiter } from '../proposals.ts';
 import { Replica } from '../replica.ts';
 import {
@@ -60,15 +61,21 @@ export class ReplicaRig {
   isWatched = true;
   readonly #meta: ShardMeta;
   readonly #limits: LogLimits;
+  readonly #kindOf: KindOf;
   #replica: Replica | undefined;
 
-  private constructor(meta: ShardMeta, limits: Partial<LogLimits>) {
+  private constructor(meta: ShardMeta, limits: Partial<LogLimits>, kind?: ShardKind) {
+    this.#kindOf = kind === undefined ? shardKinds().kindOf : () => kind;
     this.#meta = meta;
     this.#limits = { ...RIG_LIMITS, ...limits };
   }
 
-  static async open(meta: ShardMeta, limits: Partial<LogLimits> = {}): Promise<ReplicaRig> {
-    const rig = new ReplicaRig(meta, limits);
+  static async open(
+    meta: ShardMeta,
+    limits: Partial<LogLimits> = {},
+    kind?: ShardKind,
+  ): Promise<ReplicaRig> {
+    const rig = new ReplicaRig(meta, limits, kind);
     const batch = new OverlayBatch(rig.engine);
     writeFirstState(batch, meta, 10);
     await rig.engine.write(batch.operations());
@@ -106,7 +113,7 @@ export class ReplicaRig {
       shardId: id,
       replicaId: record?.replicaId ?? 10,
       log: await readLog(this.engine, id),
-      kindOf: shardKinds().kindOf,
+      kindOf: this.#kindOf,
       timing: { electionTicks: 10, heartbeatTicks: 2 },
       limits: this.#limits,
       clock,
