@@ -23,6 +23,8 @@ export interface EtcdClient extends Omit<ActorContext, 'history'> {
   readonly keyspace: string;
   /** Defaults to a random node for each call. */
   readonly node?: string;
+  /** Defaults to a random one for each call. */
+  readonly timeoutMs?: number;
 }
 
 /** `fail` promises that nothing was applied. `failure` is set if the keyspace has refused. */
@@ -161,14 +163,14 @@ export function recode<Message>(codec: MessageCodec<never, Message>, init: unkno
 }
 
 function callNode<Result>(
-  { world, clock, random, node }: EtcdClient,
+  { world, clock, random, node, timeoutMs: fixedMs }: EtcdClient,
   run: (etcd: InstalledEtcd, limit: { deadline: number }) => Promise<Result>,
   onError: (error: unknown) => Ending<never>,
 ): Promise<Ending<Result>> {
   const targets = world.targets().filter(({ name }) => name === (node ?? name));
   const endpoint = pick(random, targets).endpoint();
   if (endpoint?.etcd === undefined) return Promise.resolve({ type: 'fail' });
-  const timeoutMs = between(random, TIMEOUT_MS_MIN, TIMEOUT_MS_MAX);
+  const timeoutMs = fixedMs ?? between(random, TIMEOUT_MS_MIN, TIMEOUT_MS_MAX);
   const limit = { deadline: endpoint.clock.now() + timeoutMs };
   const ending = endpoint
     .etcd((etcd) => run(etcd, limit))

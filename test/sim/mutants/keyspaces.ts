@@ -3,6 +3,7 @@
 import type { Mutant } from './mutant.ts';
 
 const STREAM = 'node/features/etcd/watch/watch-stream.ts';
+const THREAD = 'node/features/etcd/thread-share.ts';
 const MACHINE = 'node/features/etcd/state/keyspace-machine.ts';
 
 export const KEYSPACES: readonly Mutant[] = [
@@ -137,6 +138,62 @@ export const KEYSPACES: readonly Mutant[] = [
     ],
     scenario: 'keyspaces',
     check: /keyspaceNotFound/,
+    runsMax: 8,
+  },
+  {
+    name: 'commands-unsliced',
+    text: 'A turn applies all steps of its commands',
+    edits: [
+      {
+        file: 'node/core/shard/applier.ts',
+        replace: 'if (slice === undefined) return finish(steps);',
+        by: 'return finish(steps);',
+      },
+    ],
+    scenario: 'hostile-tenant',
+    check: /holds the thread/,
+    runsMax: 3,
+  },
+  {
+    name: 'reads-unsliced',
+    text: 'A read that has begun runs to its end',
+    edits: [
+      {
+        file: THREAD,
+        replace: 'const next = slice.run(steps);',
+        by: 'let next = slice.run(steps); while (!next.done) next = steps.next();',
+      },
+    ],
+    scenario: 'hostile-tenant',
+    check: /holds the thread/,
+    runsMax: 3,
+  },
+  {
+    name: 'one-queue-of-reads',
+    text: 'The reads of all keyspaces wait in one queue',
+    edits: [
+      {
+        file: THREAD,
+        replace: 'const queue = this.#queues.get(keyspace);',
+        by: "keyspace = ''; const queue = this.#queues.get(keyspace);",
+      },
+    ],
+    scenario: 'hostile-tenant',
+    check: /A call of the quiet keyspace/,
+    runsMax: 8,
+  },
+  {
+    name: 'spilled-records-loaded',
+    text: 'A restart loads the records of a command that is not applied yet',
+    edits: [
+      {
+        file: MACHINE,
+        replace: 'revision: state.revision };\n    await',
+        by: 'revision: state.revision + 1 };\n    await',
+      },
+    ],
+    scenario: 'sliced-commands',
+    check: /The states of shard .* differ/,
     runsMax: 8,
   },
 ];

@@ -6,6 +6,7 @@ import { runCluster, runMemberChanges } from '../cluster-run.ts';
 import { COUNTER_PREFIXES } from '../counters/counter-clients.ts';
 import { NOTHING_LOST } from '../faults/fault-plan.ts';
 import type { PlannedFault } from '../faults/faults.ts';
+import { HostileTenant } from '../keyspaces/hostile-tenant.ts';
 import { once, simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
 import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
@@ -505,6 +506,33 @@ const SCENARIOS = {
     strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 100 }] as const),
     fromMs: 3_000,
     gapMsMax: 2_000,
+  },
+  /** One keyspace sends costly requests beside a quiet one. Nothing fails. */
+  'hostile-tenant': {
+    scene: {
+      keys: 1,
+      clients: 1,
+      pauseMsMax: 200,
+      actors: [(context) => new HostileTenant(context)],
+      faultsMs: 4_000,
+    },
+    strikes: [[]],
+    gapMsMax: 4_000,
+  },
+  /** Replicas restart while they are within a command, of which they have written a part. */
+  'sliced-commands': {
+    scene: {
+      keys: 1,
+      clients: 1,
+      pauseMsMax: 200,
+      oneByOne: true,
+      logEntriesMax: 8,
+      keyspaces: { fromMs: 1_000, pauseMsMax: 20, hasLargeValues: false },
+      faultsMs: 6_000,
+    },
+    strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 300 }] as const),
+    fromMs: 2_500,
+    gapMsMax: 1_000,
   },
   /** Connections break while clients increment and touch keys in several shards. */
   counters: {

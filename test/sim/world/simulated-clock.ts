@@ -19,6 +19,8 @@ export interface SimulatedClockOptions {
 }
 
 export class SimulatedClock implements Clock {
+  /** The clock of the process whose callback has run last. */
+  static running: SimulatedClock | undefined;
   readonly #scheduler: Scheduler;
   readonly #rate: number;
   #wallOffsetMs: number;
@@ -90,6 +92,7 @@ export class SimulatedClock implements Clock {
 
   /** Ignores an error from the callback during which the process died. */
   #call(callback: () => void): void {
+    SimulatedClock.running = this;
     try {
       callback();
     } catch (error) {

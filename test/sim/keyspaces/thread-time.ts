@@ -1,0 +1,52 @@
+// Gives the work of keyspaces a duration, because simulated code takes no time. A process is paused
+// for as long as its last event would have held the thread.
+
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { KeyIndex } from '../../../src/node/features/etcd/state/keys/key-index.ts';
+import { Revisions } from '../../../src/node/features/etcd/state/revisions.ts';
+import type { Scheduler } from '../world/scheduler.ts';
+import { SimulatedClock } from '../world/simulated-clock.ts';
+
+/** Slower than a real node, so that a run needs little data. */
+const RECORD_MS = 0.02;
+const BYTE_MS = 0.000_004;
+const KEY_MS = 0.000_5;
+
+const { add, valueOf: read } = Revisions.prototype;
+const { latestOf } = KeyIndex.prototype;
+
+/** Calls `onHeld` with the duration of each event that does such work, until `stopCharging`. */
+export function chargeThreadTime(scheduler: Scheduler, onHeld: (ms: number) => void): void {
+  const held = new Map<SimulatedClock, number>();
+  const charge = (ms: number): void => {
+    const clock = must(SimulatedClock.running, 'A process does the work');
+    const before = held.get(clock);
+    held.set(clock, (before ?? 0) + ms);
+    if (before !== undefined) return;
+    clock.pause();
+    // By then the event's promise jobs have run too.
+    scheduler.after(0, () => {
+      const heldMs = held.get(clock) ?? 0;
+      held.delete(clock);
+      onHeld(heldMs);
+      scheduler.after(heldMs, () => clock.resume());
+    });
+  };
+  Revisions.prototype.add = function (this: Revisions, ...args) {
+    charge(RECORD_MS + args[1].length * BYTE_MS);
+    return add.apply(this, args);
+  };
+  Revisions.prototype.valueOf = function (this: Revisions, ...args) {
+    charge(RECORD_MS + args[0].valueBytes * BYTE_MS);
+    return read.apply(this, args);
+  };
+  KeyIndex.prototype.latestOf = function (this: KeyIndex, keyId) {
+    charge(KEY_MS);
+    return latestOf.call(this, keyId);
+  };
+}
+
+export function stopCharging(): void {
+  Object.assign(Revisions.prototype, { add, valueOf: read });
+  Object.assign(KeyIndex.prototype, { latestOf });
+}
