@@ -221,6 +221,11 @@ export const OPTIONS = {
     default: 'auto',
     help: 'memory that the budget for requests and responses is derived from, capped at 4GiB; auto: the cgroup limit, or 1GiB',
   },
+  'index-memory': {
+    value: 'SIZE',
+    default: 'auto',
+    help: 'memory that the indexes of all keyspaces may take on this node; auto: derived from --memory, the cgroup limit, the machine and the heap limit',
+  },
   'log-level': { value: 'LEVEL', default: 'info', help: 'debug, info, warn or error' },
   'log-format': {
     value: 'FORMAT',

@@ -74,6 +74,8 @@ export interface Config extends SecurityConfig {
   readonly requestsMax: number;
   /** Replaces the memory limit of the process as the basis of the budget. */
   readonly memoryBytes?: number;
+  /** Replaces the allowance for indexes that is derived from the memory. */
+  readonly indexMemoryBytes?: number;
   readonly log: { readonly level: LogLevel; readonly format: LogFormat };
   /** Shut down when standard input ends. A supervisor holds the other end of the pipe. */
   readonly exitWithParent: boolean;
@@ -159,9 +161,14 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
   });
 }
 
-function readMemory(source: OptionSource): Pick<Config, 'memoryBytes'> {
-  if (source.text('memory') === 'auto') return {};
-  return { memoryBytes: source.size('memory', { min: 2 ** 20, max: 2 ** 50 }) };
+function readMemory(source: OptionSource): Pick<Config, 'memoryBytes' | 'indexMemoryBytes'> {
+  const range = { min: 2 ** 20, max: 2 ** 50 };
+  return {
+    ...(source.text('memory') !== 'auto' && { memoryBytes: source.size('memory', range) }),
+    ...(source.text('index-memory') !== 'auto' && {
+      indexMemoryBytes: source.size('index-memory', range),
+    }),
+  };
 }
 
 function readRoles(source: OptionSource): Config['roles'] {

@@ -56,6 +56,8 @@ export interface NodeConfig {
   readonly valueBytesMax: number;
   /** The memory that the process may use; undefined if it has no limit. */
   readonly memoryBytes?: number | undefined;
+  /** The memory that the indexes of all keyspaces may take. Without it, there is no limit. */
+  readonly indexMemoryBytes?: number | undefined;
   /** Absent without `--auth`. */
   readonly auth?: {
     /** How long the node uses its copy of the policy without a confirmation from Prophet. */

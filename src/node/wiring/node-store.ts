@@ -70,6 +70,7 @@ export class NodeStore {
       runsProphet: config.roles.isProphet,
       onBulkBytes: ports.onRestoredBytes,
       space: this.disk.account,
+      memoryAllowanceBytes: config.indexMemoryBytes,
       listener: options.listener,
       send: (envelope) => {
         const address = this.#addressOf(envelope.shardId, envelope.to);
@@ -119,7 +120,11 @@ export class NodeStore {
     const { sending, receiving } = this.store.snapshots;
     const { space, level } = this.disk;
     const snapshots = { snapshotsSending: sending, snapshotsReceiving: receiving };
-    return { ...space, diskLevel: level, ...snapshots };
+    const memory = {
+      memoryBytes: this.store.memory.neededBytes,
+      memoryAllowanceBytes: this.#options.config.indexMemoryBytes ?? 0,
+    };
+    return { ...space, diskLevel: level, ...snapshots, ...memory };
   }
 
   #diskIsAt(level: DiskLevel): void {

@@ -1,7 +1,10 @@
 // The node program: opens the real storage and network, builds the node, and serves until a
 // shutdown is requested. main.ts provides the process around it.
 
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
 import { SystemClock } from '../../lib/kernel/clock.ts';
+import { indexAllowance } from '../../lib/kernel/cluster/index-memory.ts';
 import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import type { Metrics } from '../../lib/kernel/observer.ts';
 import { formatHostPort, formatSize } from '../../lib/kernel/quantity.ts';
@@ -81,6 +84,7 @@ export async function runNode(
   host.hasOpened();
   const memoryBytes = config.memoryBytes ?? host.memoryBytesMax;
   const limits = serverLimits({ ...config, memoryBytes });
+  const indexMemoryBytes = config.indexMemoryBytes ?? defaultIndexMemory(memoryBytes);
   let grpc: readonly KvServiceHandle[] = [];
   const { etcdListen = [] } = config;
   const boundKeyspaces = new Map(
@@ -122,7 +126,7 @@ export async function runNode(
       auditLog: observed.auditLog,
       tlsHealth: tls && (() => tls.health()),
     },
-    { ...config, replicaLimits, isUpgraded, memoryBytes, version, tlsMode },
+    { ...config, replicaLimits, isUpgraded, memoryBytes, indexMemoryBytes, version, tlsMode },
   );
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
@@ -144,7 +148,11 @@ export async function runNode(
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
   const addresses = { http: config.httpAdvertise, peers: config.advertise, tls: config.tls?.mode };
-  observer.log.info({ ...addresses, ...describeBudget(memoryBytes, limits) }, 'Node has started');
+  const budget = {
+    ...describeBudget(memoryBytes, limits),
+    indexMemory: formatSize(indexMemoryBytes),
+  };
+  observer.log.info({ ...addresses, ...budget }, 'Node has started');
   await host.stopWanted;
   observer.log.info({}, 'Node is stopping');
   await stopServing({ node, http, grpc });
@@ -166,6 +174,11 @@ async function startSecurity(
   if (security !== undefined) host.onReloadWanted(() => void security.reload());
   if (config.isUnprotected) ports.observer.log.warn({ reason: UNPROTECTED }, 'Node is unprotected');
   return security;
+}
+
+function defaultIndexMemory(limitBytes: number | undefined): number {
+  const heapBytes = getHeapStatistics().heap_size_limit;
+  return indexAllowance({ limitBytes, machineBytes: totalmem(), heapBytes });
 }
 
 function describeBudget(

@@ -19,6 +19,8 @@ export interface SnapshotHeader {
   readonly term: number;
   /** The approximate size of the keys and values. Older senders omit it. */
   readonly sizeBytes?: number;
+  /** The `memoryBytes` of the sender's state machine, if it has any. It needs `sizeBytes`. */
+  readonly memoryBytes?: number | undefined;
 }
 
 export type SnapshotPart =
@@ -38,6 +40,7 @@ export function encodeHeader(header: SnapshotHeader): Uint8Array {
   writer.u64(header.last.term).u64(header.last.index);
   writer.u64(header.from).u64(header.to).u64(header.term);
   if (header.sizeBytes !== undefined) writer.u64(header.sizeBytes);
+  if (header.memoryBytes !== undefined) writer.u64(header.memoryBytes);
   return checksummedRecord(FORMAT_VERSION, HEADER_NAME, writer.finish());
 }
 
@@ -51,6 +54,7 @@ export function decodeHeader(bytes: Uint8Array): SnapshotHeader {
     to: reader.u64(),
     term: reader.u64(),
     ...(reader.remaining() > 0 && { sizeBytes: reader.u64() }),
+    ...(reader.remaining() > 0 && { memoryBytes: reader.u64() }),
   };
 }
 

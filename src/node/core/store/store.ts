@@ -54,6 +54,7 @@ import { AppendAdmission } from './space/append-admission.ts';
 import { DiskAdmission } from './space/disk-admission.ts';
 import { checkLimits, STORE_LIMITS, type StoreLimits } from './space/limits.ts';
 import { LogBudget } from './space/log-budget.ts';
+import { MemoryAdmission } from './space/memory-admission.ts';
 import { SnapshotAdmission } from './space/snapshot-admission.ts';
 import { SpaceReclaimer } from './space/space-reclaimer.ts';
 import type { StoreContext } from './store-context.ts';
@@ -74,6 +75,8 @@ export interface StoreOptions {
   readonly limits?: Partial<StoreLimits>;
   /** If omitted, disk space is treated as unlimited. */
   readonly space?: SpaceAccount;
+  /** The memory that all state machines may take. If omitted, it is unlimited. */
+  readonly memoryAllowanceBytes?: number | undefined;
   /** Reports the data of a bulk load that has left a log, and is now garbage. */
   readonly onBulkBytes?: ((bytes: number) => void) | undefined;
   readonly listener: StoreListener;
@@ -95,6 +98,7 @@ export class Store implements LocalStore {
   readonly context: StoreContext;
   readonly limits: StoreLimits;
   readonly admission: DiskAdmission;
+  readonly memory: MemoryAdmission;
   readonly #options: StoreOptions;
   readonly #services: ShardService[] = [];
   readonly #host = new ReplicaHost();
@@ -159,11 +163,18 @@ export class Store implements LocalStore {
     this.#mergeGate = new MergeGate({ ...context, lifecycle });
 
     // Sources of work: peers, ticks and requests.
-    const messages = new RaftMessages({ ...context, factory, quarantine, transmit: options.send });
+    const health = (leader: Replica): LocalShard['health'] => this.#describe(leader).health;
+    const memory = new MemoryAdmission({
+      ...context,
+      allowanceBytes: options.memoryAllowanceBytes ?? Number.POSITIVE_INFINITY,
+      downMs: (leader, id) => health(leader).find((one) => one.replicaId === id)?.downMs ?? 0,
+    });
+    this.memory = memory;
+    const transmit = (envelope: Envelope): void => options.send(memory.withLimit(envelope));
+    const messages = new RaftMessages({ ...context, factory, quarantine, transmit });
     this.#messages = messages;
     this.#rounds = new StoreRounds({ ...context, limits, peers: options.termPeers });
     this.#hibernation = new Hibernation({ ...context, messages, loop, timing });
-    const health = (leader: Replica): LocalShard['health'] => this.#describe(leader).health;
     const admission = new DiskAdmission({ ...context, space, health });
     this.#appends = new AppendAdmission({ ...context, space });
     this.admission = admission;
@@ -171,7 +182,12 @@ export class Store implements LocalStore {
     // Snapshots, consistency checks and space management.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });
     this.#incoming = new SnapshotAdmission({ ...context, admission, space });
-    this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission: this.#incoming });
+    this.#receiver = new SnapshotReceiver({
+      ...context,
+      lifecycle,
+      admission: this.#incoming,
+      memory,
+    });
     this.#hashes = new HashChecks(context);
     this.#logs = new LogBudget({ ...context, limits, loop });
   }
@@ -359,6 +375,7 @@ export class Store implements LocalStore {
   receive(envelope: Envelope): void {
     if (this.#isStopped) return;
     this.#hibernation.recordContact(envelope.from.storeId);
+    this.memory.noteLimit(envelope);
     if (this.#appends.admits(envelope)) this.#messages.receive(envelope);
   }
 

@@ -51,6 +51,7 @@ export function toWireEnvelope(envelope: Envelope): EnvelopeInit {
     isEndReserved: isReserved(shard.end),
     epoch: shard.epoch,
     term: message.term,
+    memoryLimit: envelope.memoryLimit,
     body: toBody(message),
   };
 }
@@ -70,6 +71,7 @@ export function fromWireEnvelope(wire: WireEnvelope): Envelope {
       epoch: fromEpoch(wire.epoch),
     },
     message: fromBody(wire.body, sender),
+    ...(wire.memoryLimit !== undefined && { memoryLimit: wire.memoryLimit }),
   };
 }
 

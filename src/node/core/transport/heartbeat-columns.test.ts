@@ -62,6 +62,15 @@ test('heartbeats and their responses round-trip through the columns', () => {
   assert.equal(read[0]?.isKnown, true);
 });
 
+test('a memory limit stays with its row', () => {
+  const columns = new HeartbeatColumns();
+  const limits = [undefined, 0, undefined, 2 ** 33, undefined];
+  for (const memoryLimit of limits)
+    columns.add({ ...envelope(RESPONSE), ...(memoryLimit !== undefined && { memoryLimit }) });
+  const read = readHeartbeats(overTheWire(columns), 1).map(({ memoryLimit }) => memoryLimit);
+  assert.deepEqual(read, limits);
+});
+
 test('hibernation is signalled in both directions, and a node without support for it stays awake', () => {
   const columns = new HeartbeatColumns();
   const messages = [

@@ -13,6 +13,7 @@ import type { HeartbeatRequest, HeartbeatResponse } from '../raft/messages.ts';
 import type { Envelope } from './transport.ts';
 
 const UNKNOWN_SHARD = { start: EMPTY, end: EMPTY, epoch: { generation: 0, confVersion: 0 } };
+const NO_LIMIT = -1;
 
 /** Collects the heartbeats of one frame. */
 export class HeartbeatColumns {
@@ -25,15 +26,20 @@ export class HeartbeatColumns {
   readonly #readSequence: number[] = [];
   readonly #isResponse: boolean[] = [];
   readonly #sleep: boolean[] = [];
+  readonly #memoryLimit: number[] = [];
 
   get size(): number {
     return this.#shardId.length;
   }
 
   /** Returns false if the message must be sent as a full envelope. */
-  add({ shardId, toStoreId, message, isKnown }: Envelope): boolean {
+  add({ shardId, toStoreId, message, isKnown, memoryLimit }: Envelope): boolean {
     if (isKnown !== true) return false;
     if (message.type !== 'heartbeat' && message.type !== 'heartbeat-response') return false;
+    if (memoryLimit !== undefined) {
+      while (this.#memoryLimit.length < this.size) this.#memoryLimit.push(NO_LIMIT);
+      this.#memoryLimit.push(memoryLimit);
+    }
     this.#shardId.push(shardId);
     this.#toStoreId.push(toStoreId);
     this.#fromReplicaId.push(message.from);
@@ -61,6 +67,7 @@ export class HeartbeatColumns {
         readSequence: this.#readSequence,
         isResponse: this.#isResponse,
         sleep: this.#sleep,
+        memoryLimit: this.#memoryLimit,
       },
     };
   }
@@ -79,6 +86,7 @@ function readRow(wire: Heartbeats, row: number, fromStoreId: StoreId): Envelope 
   const toStoreId = checkedInteger(wire.toStoreId[row]);
   const message = readMessage(wire, row);
   const isProphet = shardId === PROPHET_SHARD;
+  const memoryLimit = wire.memoryLimit[row] ?? NO_LIMIT;
   return {
     shardId,
     toStoreId,
@@ -91,6 +99,7 @@ function readRow(wire: Heartbeats, row: number, fromStoreId: StoreId): Envelope 
     shard: UNKNOWN_SHARD,
     message,
     isKnown: true,
+    ...(memoryLimit !== NO_LIMIT && { memoryLimit: checkedInteger(memoryLimit) }),
   };
 }
 

@@ -39,6 +39,8 @@ export interface Envelope {
    * all.
    */
   readonly isKnown?: boolean;
+  /** In a follower's response: the `memoryBytes` at which its state machine is full. */
+  readonly memoryLimit?: number;
 }
 
 export interface CallOptions {

@@ -15,6 +15,7 @@ import { etcdMethods } from './api/methods.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
 import { KeyspaceRouter } from './client/keyspace-router.ts';
 import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
+import { IndexMemoryReview } from './leader/index-memory.ts';
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
@@ -47,9 +48,10 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const usage = new UsageMeter();
   const thread = new ThreadShare({ clock, usage });
   const { clusterVersion } = options;
-  const disk = store.admission;
-  const leader = new KeyspaceLeader({ ...store.context, kind, disk, thread, clusterVersion });
+  const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
+  const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion });
   store.addService(leader);
+  store.addService(new IndexMemoryReview(onStore));
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
   // The member id is the store id. A node without a store still needs one that is not 0.

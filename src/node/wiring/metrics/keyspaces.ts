@@ -15,4 +15,8 @@ export const KEYSPACE_METRICS: MetricTable = {
     type: 'gauge',
     help: 'The estimated memory of the indexes of all keyspace replicas on this node.',
   },
+  matrixkv_keyspace_index_allowance_bytes: {
+    type: 'gauge',
+    help: 'The memory that these indexes may take. From two thirds of it, the large keyspaces reject new data.',
+  },
 };

@@ -68,7 +68,9 @@ export const STORE_METRICS: MetricTable = {
   matrixkv_store_writes_refused_total: {
     type: 'counter',
     help: 'Writes that a leader on this node rejected before proposing them, by reason.',
-    labels: { reason: ['disk-full', 'disk-reserved', 'shard-too-large'] },
+    labels: {
+      reason: ['disk-full', 'disk-reserved', 'memory-full', 'memory-reserved', 'shard-too-large'],
+    },
   },
   matrixkv_store_messages_refused_total: {
     type: 'counter',

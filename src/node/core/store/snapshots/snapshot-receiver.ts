@@ -20,6 +20,7 @@ import { requireAboveFence } from '../replicas/forgotten-replicas.ts';
 import type { Lifecycle } from '../replicas/lifecycle.ts';
 import { type StateSweepOptions, sweepRanges } from '../replicas/range-sweep.ts';
 import { clearStaging, putFilling, putStaging } from '../replicas/staging.ts';
+import type { MemoryAdmission } from '../space/memory-admission.ts';
 import type { SnapshotAdmission } from '../space/snapshot-admission.ts';
 import type { StoreContext } from '../store-context.ts';
 
@@ -27,6 +28,7 @@ export interface SnapshotReceiverOptions
   extends StateSweepOptions,
     Pick<StoreContext, 'clock' | 'host' | 'storeId' | 'enqueue' | 'nextTurn' | 'maybeStale'> {
   readonly admission: Pick<SnapshotAdmission, 'admits' | 'admitsChunk'>;
+  readonly memory: Pick<MemoryAdmission, 'admitsSnapshot'>;
   readonly lifecycle: Pick<Lifecycle, 'forSnapshot' | 'installed'>;
 }
 
@@ -132,8 +134,9 @@ export class SnapshotReceiver {
 
   #objection(header: SnapshotHeader): string | undefined {
     const { meta, to } = header;
-    const { host, engine, storeId, admission } = this.#options;
+    const { host, engine, storeId, admission, memory } = this.#options;
     if (!admission.admits(header)) return `the disk of store ${storeId()} is nearly full`;
+    if (!memory.admitsSnapshot(header)) return `store ${storeId()} lacks the index memory for it`;
     const replica = host.get(meta.id);
     if (replica?.isInstalling === true) return 'another snapshot is being installed';
     if (meta.id === PROPHET_SHARD) {

@@ -129,6 +129,7 @@ export class SnapshotSender {
       to: receiver.replicaId,
       term: replica.term,
       sizeBytes: replica.sizeBytes,
+      memoryBytes: replica.machine.memoryBytes,
     });
     observer.log.info(
       { shard: shardId, to: receiver.replicaId, index: flushed.index },

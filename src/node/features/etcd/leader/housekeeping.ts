@@ -5,12 +5,21 @@
 import { take } from '../../../../lib/collections/take.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { SLICED_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
+import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
 import { LEASE_GRACE_MS } from '../../machine/lease-grace.ts';
 import type { Action } from '../state/commands.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Lease } from '../state/leases.ts';
+import { isShortOfMemory } from './index-memory.ts';
+
+export interface HousekeepingOptions {
+  readonly clock: Clock;
+  readonly memory: MemoryAdmission;
+  readonly clusterVersion: () => number;
+}
 
 /** A revision, and when this replica observed it. */
 interface Mark {
@@ -41,6 +50,7 @@ const EARLY_COMPACTION = { usedMin: 0.8, historyMin: 0.1 };
 export class Housekeeping {
   readonly #replica: Replica<KeyspaceMachine>;
   readonly #clock: Clock;
+  readonly #options: HousekeepingOptions;
   /** Periodic samples of the current revision, oldest first. They give the age of a revision. */
   #marks: Mark[] = [];
   /** The compaction that is trimmed next. */
@@ -50,9 +60,10 @@ export class Housekeeping {
   /** The revision that the read in progress needs. A keyspace runs one at a time. */
   reading = Number.POSITIVE_INFINITY;
 
-  constructor(replica: Replica<KeyspaceMachine>, clock: Clock) {
+  constructor(replica: Replica<KeyspaceMachine>, options: HousekeepingOptions) {
     this.#replica = replica;
-    this.#clock = clock;
+    this.#clock = options.clock;
+    this.#options = options;
   }
 
   /** Prevents hibernation. Automatic compaction does not, because an idle history does not grow. */
@@ -103,22 +114,39 @@ export class Housekeeping {
 
   #trim(now: number): Action | undefined {
     const { compacted, trimmed } = this.#replica.machine.state;
-    if (trimmed >= compacted) return undefined;
+    const goal = trimmed === compacted && this.#retainsTooMuch() ? compacted + 1 : compacted;
+    if (trimmed >= goal) return undefined;
     if (this.#compaction === undefined || this.#compaction.revision <= trimmed)
-      this.#compaction = { revision: compacted, at: now };
+      this.#compaction = { revision: goal, at: now };
     if (now - this.#compaction.at < TRIM_DELAY_MS) return undefined;
     let revision = Math.min(this.#compaction.revision, this.reading);
     for (const held of this.#holds.keys()) revision = Math.min(revision, held);
     return revision > trimmed ? { case: 'trim', value: revision } : undefined;
   }
 
+  /**
+   * A compacted delete stays in memory until a later revision is compacted. There may never be one,
+   * because that memory makes the leader reject puts.
+   */
+  #retainsTooMuch(): boolean {
+    const { memory, clusterVersion } = this.#options;
+    const { stored, charged } = this.#replica.machine.revisions;
+    const retainedBytes = stored.indexBytes - charged.indexBytes;
+    if (retainedBytes <= EARLY_COMPACTION.historyMin * stored.indexBytes) return false;
+    return clusterVersion() >= SLICED_VERSION && isShortOfMemory(this.#replica, memory);
+  }
+
   #compact(expired: number): Action | undefined {
     const { machine } = this.#replica;
     const { state, revisions } = machine;
     if (state.retentionMs === 0) return undefined;
-    const share = machine.shareOf(revisions.charged);
+    const { charged, live } = revisions;
+    const share = machine.shareOf(charged);
     const { usedMin, historyMin } = EARLY_COMPACTION;
-    const isEarly = share >= usedMin && share - machine.shareOf(revisions.live) >= historyMin;
+    const freesQuota = share >= usedMin && share - machine.shareOf(live) >= historyMin;
+    const hasHistory = charged.indexBytes - live.indexBytes >= historyMin * charged.indexBytes;
+    const isEarly =
+      freesQuota || (hasHistory && isShortOfMemory(this.#replica, this.#options.memory));
     const isTrimmed = state.trimmed >= state.compacted;
     const early = isEarly && isTrimmed ? revisions.middleAfter(state.compacted) : 0;
     const revision = Math.max(expired, early ?? 0);

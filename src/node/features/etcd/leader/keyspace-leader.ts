@@ -19,15 +19,17 @@ import type { Replica } from '../../../core/shard/replica.ts';
 import { ShardAccess, type ShardAddress } from '../../../core/store/shard-access.ts';
 import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts';
+import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { encodeKeyspaceCommand, needsTime, SESSION_FAILURES } from '../state/commands.ts';
-import { addsData } from '../state/keyspace-kind.ts';
+import { indexGrowthOf } from '../state/index-growth.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { decodeTransaction } from '../state/transaction.ts';
 import type { ThreadShare } from '../thread-share.ts';
 import { estimateCost } from './command-cost.ts';
 import { Housekeeping } from './housekeeping.ts';
+import { needsMemory } from './index-memory.ts';
 import { KeyspaceReads, positionOf } from './keyspace-reads.ts';
 import {
   type Call,
@@ -42,6 +44,7 @@ import { splitOff } from './split-off.ts';
 export interface KeyspaceLeaderOptions extends StoreContext {
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly disk: DiskAdmission;
+  readonly memory: MemoryAdmission;
   readonly thread: ThreadShare;
   readonly clusterVersion: () => number;
 }
@@ -91,17 +94,20 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   }
 
   publishGauges(): void {
-    const { metrics } = this.#options.observer;
-    let [leaders, fullest, indexBytes] = [0, 0, 0];
+    const {
+      observer: { metrics },
+      memory,
+    } = this.#options;
+    let [leaders, fullest] = [0, 0];
     for (const { machine, isLeader } of this.#shards.all()) {
-      indexBytes += machine.revisions.stored.indexBytes;
       if (!isLeader || machine.state.phase !== KeyspacePhase.OPEN) continue;
       leaders += 1;
       fullest = Math.max(fullest, machine.shareOf(machine.revisions.charged));
     }
     metrics.gauge('matrixkv_keyspace_leaders', leaders);
     metrics.gauge('matrixkv_keyspace_quota_ratio', fullest);
-    metrics.gauge('matrixkv_keyspace_index_bytes', indexBytes);
+    metrics.gauge('matrixkv_keyspace_index_bytes', memory.usedBytes);
+    metrics.gauge('matrixkv_keyspace_index_allowance_bytes', memory.allowanceBytes);
   }
 
   onTick(replica: Leader): void {
@@ -176,23 +182,26 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   }
 
   async #propose(command: KeyspaceCommand, call: Call, copiedBytes = 0): Promise<KeyspaceResponse> {
-    const { disk, enqueue } = this.#options;
+    const { disk, memory, enqueue } = this.#options;
     const { deadline } = call;
     const { session, action } = command;
     while (needsTime(action) && !this.#shards.leaderAt(call).hasAppliedOwnTerm)
       await this.#shards.whenReadable(call, { deadline, wantsEngine: true }, () => {});
     const leader = this.#shards.leaderAt(call);
     const bytes = this.#encode(leader, command);
-    if (addsData(action)) {
+    const growthBytes = indexGrowthOf(action);
+    if (growthBytes > 0) {
       disk.checkNotFull(leader);
       disk.reserve(leader, bytes.length + copiedBytes);
     } else disk.checkNotExhausted(leader);
+    const isCounted = needsMemory(leader, action, growthBytes);
+    const release = isCounted ? memory.reserve(leader, growthBytes) : undefined;
     const isLarge = session !== undefined && bytes.length >= LARGE_COMMAND_BYTES;
     const callId = isLarge ? `${session.sequence}/${toMapKey(session.clientId)}` : undefined;
     const result = await new Promise<Uint8Array>((resolve, reject) => {
       leader.propose(bytes, { deadline, resolve, reject }, false, callId);
       enqueue(leader);
-    });
+    }).finally(release);
     return respond(leader, resultOf(KeyspaceOutcome.decode(result), leader));
   }
 
@@ -219,6 +228,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   }
 
   #describe(leader: Replica): KeyspaceResponse {
+    const { disk, memory } = this.#options;
     const { shardId, meta } = leader;
     const machine = leader.is(this.kind) ? leader.machine : undefined;
     const value = {
@@ -231,7 +241,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       shardId,
       leaderStoreId: this.#options.storeId(),
       appliedIndex: leader.status().commit,
-      isFull: machine !== undefined && (machine.isFull || this.#options.disk.isFull(leader)),
+      isFull:
+        machine !== undefined && (machine.isFull || disk.isFull(leader) || memory.isFull(leader)),
     };
     const header = leader.is(this.kind) ? respond(leader, { case: undefined }).header : undefined;
     return { header, sizeBytes: 0, result: { case: 'description', value } };
@@ -240,7 +251,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   #housekeepingOf(replica: Leader): Housekeeping {
     const known = this.#housekeeping.get(replica);
     if (known !== undefined) return known;
-    const created = new Housekeeping(replica, this.#options.clock);
+    const created = new Housekeeping(replica, this.#options);
     this.#housekeeping.set(replica, created);
     return created;
   }

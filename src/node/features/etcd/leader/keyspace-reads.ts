@@ -140,7 +140,8 @@ export class KeyspaceReads {
       return { case: 'history', value: yield* this.#holding(leader, from, steps) };
     } catch (error) {
       if (failureOf(error) !== 'compacted') throw error;
-      return { case: 'history', value: { events: [], next: from, compacted: state.compacted } };
+      const compacted = Math.max(state.compacted, state.trimmed);
+      return { case: 'history', value: { events: [], next: from, compacted } };
     }
   }
 

@@ -3,10 +3,9 @@
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
 import { historyRange, machineRange } from '../../../core/storage/keys.ts';
-import { EtcdError } from '../etcd-error.ts';
-import { type Action, decodeKeyspaceCommand } from './commands.ts';
+import { decodeKeyspaceCommand } from './commands.ts';
+import { indexGrowthOf } from './index-growth.ts';
 import { KeyspaceMachine } from './keyspace-machine.ts';
-import { decodeTransaction, hasOperation } from './transaction.ts';
 
 /**
  * A keyspace uses only storage ranges that a native shard with the same id would also use, so the
@@ -17,17 +16,7 @@ export function keyspaceKind(clock: Pick<Clock, 'now'>): ShardKind<KeyspaceMachi
     create: (shardId) => new KeyspaceMachine(shardId, clock),
     stateRanges: ({ id }) => [machineRange(id), historyRange(id)],
     valueRange: ({ id }) => historyRange(id),
-    addsData: (bytes) => addsData(decodeKeyspaceCommand(bytes)?.action ?? { case: undefined }),
+    addsData: (bytes) =>
+      indexGrowthOf(decodeKeyspaceCommand(bytes)?.action ?? { case: undefined }) > 0,
   };
-}
-
-/** Deletes and compactions must still work on a full disk. */
-export function addsData(action: Action): boolean {
-  if (action.case !== 'txn') return action.case === 'grant' || action.case === 'load';
-  try {
-    return hasOperation(decodeTransaction(action.value), (one) => one.case === 'requestPut');
-  } catch (error) {
-    if (error instanceof EtcdError) return false;
-    throw error;
-  }
 }

@@ -122,6 +122,10 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return this.state.phase === KeyspacePhase.LOADING;
   }
 
+  get isVacant(): boolean {
+    return this.state.phase === KeyspacePhase.UNSPECIFIED;
+  }
+
   get isOpen(): boolean {
     return this.state.phase === KeyspacePhase.OPEN;
   }
@@ -287,7 +291,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
         state.compacted = action.value;
         return DONE;
       case 'trim':
-        yield* this.#trim(Math.min(action.value, state.compacted));
+        // One more than `compacted` also deletes what is kept for a watch from that revision.
+        yield* this.#trim(Math.min(action.value, state.compacted + 1));
         return DONE;
       case 'grant':
         if (this.leases.get(action.value.id) !== undefined) throw etcdError('leaseExists');

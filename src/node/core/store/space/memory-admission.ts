@@ -1,0 +1,202 @@
+// Keeps the memory of a store's state machines (`memoryBytes`) within its allowance.
+//
+// Each replica has a limit: what it holds plus what is left of the shared part, or its share of the
+// reserve if that is more. So the large replicas stop first. A follower sends its limit with every
+// response, and the leader admits new data below the lowest one. Unlike a list from Prophet, that
+// is one round trip old, and also right for a follower that lags. A follower never rejects an
+// append for memory, because the deletes that free it come later in the same log.
+
+import { SHARED_PART } from '../../../../lib/kernel/cluster/index-memory.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { ReplicaId, ShardId, StoreId } from '../../../../lib/kernel/ids.ts';
+import type { Replica } from '../../shard/replica.ts';
+import type { SnapshotHeader } from '../../shard/snapshot-codec.ts';
+import type { Envelope } from '../../transport/transport.ts';
+import type { StoreContext } from '../store-context.ts';
+
+export interface MemoryAdmissionOptions
+  extends Pick<StoreContext, 'host' | 'observer' | 'storeId'> {
+  readonly allowanceBytes: number;
+  /** For how long the leader has missed this follower. */
+  readonly downMs: (leader: Replica, follower: ReplicaId) => number;
+}
+
+/** The size at which a replica is full, and the store that has set it. */
+export interface MemoryLimit {
+  readonly bytes: number;
+  readonly storeId: StoreId;
+}
+
+/** The limit of a follower outlasts its restart, but one that stays down must not block writes. */
+const DOWN_MS_MAX = 10_000;
+const RETRY_AFTER_MS = 1000;
+const RESERVED_RETRY_AFTER_MS = 50;
+
+export class MemoryAdmission {
+  readonly allowanceBytes: number;
+  readonly #options: MemoryAdmissionOptions;
+  readonly #followerLimits = new WeakMap<Replica, Map<ReplicaId, number>>();
+  /** What the admitted commands of each leader may add, until they are applied. */
+  readonly #reserved = new Map<Replica, number>();
+  /** The memory that each incoming snapshot will take. */
+  readonly #incoming = new Map<ShardId, number>();
+  /** The memory of the snapshot that a lagging replica needs, and that did not fit. */
+  readonly #rejected = new WeakMap<Replica, number>();
+  /** The few replicas that report their memory, and the list that they were selected from. */
+  #holders: readonly Replica[] = [];
+  #ordered: readonly Replica[] = [];
+
+  constructor(options: MemoryAdmissionOptions) {
+    this.#options = options;
+    this.allowanceBytes = options.allowanceBytes;
+  }
+
+  get usedBytes(): number {
+    return this.#allHolders().reduce((sum, replica) => sum + bytesOf(replica), 0);
+  }
+
+  /** What the replicas would take if all had caught up. Prophet moves them by this. */
+  get neededBytes(): number {
+    const neededBy = (one: Replica): number => Math.max(bytesOf(one), this.#rejected.get(one) ?? 0);
+    return this.#allHolders().reduce((sum, replica) => sum + neededBy(replica), 0);
+  }
+
+  // ---- on a follower ---------------------------------------------------------------------------
+
+  /** Adds the sender's limit to a response for its leader. */
+  withLimit(envelope: Envelope): Envelope {
+    const { type } = envelope.message;
+    if (type !== 'append-response' && type !== 'heartbeat-response') return envelope;
+    const replica = this.#options.host.get(envelope.shardId);
+    if (replica?.machine.memoryBytes === undefined) return envelope;
+    const memoryLimit = this.#ownLimit(replica);
+    return Number.isFinite(memoryLimit) ? { ...envelope, memoryLimit } : envelope;
+  }
+
+  /** A snapshot may use the reserve too, because redundancy matters more than new data. */
+  admitsSnapshot({ meta, memoryBytes = 0 }: SnapshotHeader): boolean {
+    if (memoryBytes === 0) return true;
+    const replica = this.#options.host.userShard(meta.id);
+    const [ownBytes, shareBytes] = replica ? [bytesOf(replica), this.#shareOf(replica)] : [0, 0];
+    this.#incoming.delete(meta.id);
+    const freeBytes = this.allowanceBytes - this.usedBytes - this.#incomingBytes();
+    const fits = memoryBytes <= Math.max(ownBytes + Math.max(freeBytes, 0), shareBytes);
+    if (fits) this.#incoming.set(meta.id, memoryBytes);
+    if (replica !== undefined) this.#rejected.set(replica, fits ? 0 : memoryBytes);
+    return fits;
+  }
+
+  // ---- on the leader ---------------------------------------------------------------------------
+
+  noteLimit({ shardId, from, memoryLimit }: Envelope): void {
+    if (memoryLimit === undefined) return;
+    const leader = this.#options.host.get(shardId);
+    if (leader === undefined) return;
+    const limits = this.#followerLimits.get(leader) ?? new Map<ReplicaId, number>();
+    this.#followerLimits.set(leader, limits.set(from.replicaId, memoryLimit));
+    if (limits.size <= leader.meta.replicas.length) return;
+    const members = leader.meta.replicas.map(({ replicaId }) => replicaId);
+    for (const replicaId of limits.keys())
+      if (!members.includes(replicaId)) limits.delete(replicaId);
+  }
+
+  /** The lowest limit among the shard's replicas. */
+  limitOf(leader: Replica): MemoryLimit {
+    const { storeId: ownId, downMs } = this.#options;
+    const limits = this.#followerLimits.get(leader);
+    let lowest = { bytes: this.#ownLimit(leader), storeId: ownId() };
+    for (const { replicaId, storeId } of leader.meta.replicas) {
+      const bytes = limits?.get(replicaId);
+      if (bytes !== undefined && bytes < lowest.bytes && downMs(leader, replicaId) < DOWN_MS_MAX)
+        lowest = { bytes, storeId };
+    }
+    return lowest;
+  }
+
+  isFull(leader: Replica): boolean {
+    return bytesOf(leader) >= this.limitOf(leader).bytes;
+  }
+
+  /**
+   * Admits a command that adds up to `bytes`, or throws DISK_FULL or OVERLOADED. The caller calls
+   * the result once the command has ended. The last one may exceed the limit, so that a shard is
+   * either full or not, whatever the size of the next command.
+   */
+  reserve(leader: Replica, bytes: number): () => void {
+    const limit = this.limitOf(leader);
+    const roomBytes = limit.bytes - bytesOf(leader);
+    if (roomBytes <= 0) throw this.#full(leader, limit);
+    if (roomBytes <= (this.#reserved.get(leader) ?? 0)) throw this.#delayed(leader, limit);
+    this.#addReserved(leader, bytes);
+    return () => this.#addReserved(leader, -bytes);
+  }
+
+  #addReserved(leader: Replica, bytes: number): void {
+    const sum = (this.#reserved.get(leader) ?? 0) + bytes;
+    if (sum === 0) this.#reserved.delete(leader);
+    else this.#reserved.set(leader, sum);
+  }
+
+  #ownLimit(replica: Replica): number {
+    const othersBytes = this.usedBytes - bytesOf(replica) + this.#incomingBytes();
+    const sharedBytes = this.allowanceBytes * SHARED_PART - othersBytes;
+    return Math.floor(Math.max(sharedBytes, this.#shareOf(replica)));
+  }
+
+  /** A vacant replica has none, so a full store gets no more tenants, and no share shrinks. */
+  #shareOf({ machine }: Replica): number {
+    if (machine.isVacant === true) return 0;
+    const tenants = this.#allHolders().reduce(
+      (sum, one) => sum + (one.machine.isVacant ? 0 : 1),
+      0,
+    );
+    return (this.allowanceBytes * (1 - SHARED_PART)) / Math.max(tenants, 1);
+  }
+
+  /** The receiver's claim lasts until the snapshot is installed or has failed. */
+  #incomingBytes(): number {
+    const { host } = this.#options;
+    let sum = 0;
+    for (const [shardId, bytes] of this.#incoming) {
+      const loadedBytes = host.userShard(shardId)?.machine.memoryBytes ?? 0;
+      if (host.claimOf(shardId) === 'snapshot') sum += Math.max(0, bytes - loadedBytes);
+      else this.#incoming.delete(shardId);
+    }
+    return sum;
+  }
+
+  #allHolders(): readonly Replica[] {
+    const ordered = this.#options.host.ordered();
+    if (ordered !== this.#ordered)
+      this.#holders = ordered.filter(({ machine }) => machine.memoryBytes !== undefined);
+    this.#ordered = ordered;
+    return this.#holders;
+  }
+
+  /** With the code of a full disk, which routers and clients of all releases handle alike. */
+  #full({ shardId }: Replica, { storeId }: MemoryLimit): MatrixError {
+    const text =
+      `Shard ${shardId} rejects new data because the index memory of store ${storeId} is full: ` +
+      'delete and compact keys, add stores or give the node more memory';
+    const error = new MatrixError('DISK_FULL', text, { retryAfterMs: RETRY_AFTER_MS });
+    return this.#counted(error, 'memory-full');
+  }
+
+  /** Not DISK_FULL, because the commands in flight may add less than they have reserved. */
+  #delayed({ shardId }: Replica, { storeId }: MemoryLimit): MatrixError {
+    const text =
+      `Shard ${shardId} delays new data because writes in flight may fill ` +
+      `the index memory of store ${storeId}`;
+    const error = new MatrixError('OVERLOADED', text, { retryAfterMs: RESERVED_RETRY_AFTER_MS });
+    return this.#counted(error, 'memory-reserved');
+  }
+
+  #counted(error: MatrixError, reason: 'memory-full' | 'memory-reserved'): MatrixError {
+    this.#options.observer.metrics.count('matrixkv_store_writes_refused_total', 1, { reason });
+    return error;
+  }
+}
+
+function bytesOf({ machine }: Replica): number {
+  return machine.memoryBytes ?? 0;
+}

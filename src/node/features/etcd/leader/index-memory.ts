@@ -1,0 +1,76 @@
+// The keyspaces' side of the store's `MemoryAdmission`: what happens when the memory for the
+// indexes runs short.
+
+import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { every, type Timer } from '../../../../lib/kernel/clock.ts';
+import type { StoreId } from '../../../../lib/kernel/ids.ts';
+import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
+import { ShardAccess } from '../../../core/store/shard-access.ts';
+import type { ShardService } from '../../../core/store/shard-service.ts';
+import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
+import type { StoreContext } from '../../../core/store/store-context.ts';
+import type { Action } from '../state/commands.ts';
+import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import type { Leader } from './leader-call.ts';
+
+export interface IndexMemoryOptions extends StoreContext {
+  readonly kind: ShardKind<KeyspaceMachine>;
+  readonly memory: MemoryAdmission;
+}
+
+const REVIEW_MS = 1000;
+/** A keyspace that hovers at its limit is logged this often. */
+const LOG_EVERY_MS = 60_000;
+/** The used part of its limit from which a keyspace is compacted early. */
+const SHORT_PART = 0.8;
+
+/** Of a vacant keyspace, only the creation needs memory. Any other command fails anyway. */
+export function needsMemory({ machine }: Leader, action: Action, growthBytes: number): boolean {
+  return machine.isVacant ? action.case === 'create' : growthBytes > 0;
+}
+
+export function isShortOfMemory(leader: Leader, memory: MemoryAdmission): boolean {
+  return leader.machine.memoryBytes >= SHORT_PART * memory.limitOf(leader).bytes;
+}
+
+/** Logs the keyspaces that are full, and keeps those awake that are short of memory. */
+export class IndexMemoryReview implements ShardService<KeyspaceMachine> {
+  readonly kind: ShardKind<KeyspaceMachine>;
+  readonly #options: IndexMemoryOptions;
+  readonly #shards: ShardAccess<KeyspaceMachine>;
+  readonly #loggedAt = new WeakMap<Leader, number>();
+
+  constructor(options: IndexMemoryOptions) {
+    this.kind = options.kind;
+    this.#options = options;
+    this.#shards = new ShardAccess(options.kind, options);
+  }
+
+  start(): readonly Timer[] {
+    return [every(this.#options.clock, REVIEW_MS, () => this.#review())];
+  }
+
+  #review(): void {
+    const { memory, enqueue } = this.#options;
+    for (const replica of this.#shards.all()) {
+      if (!replica.isLeader || !isShortOfMemory(replica, memory)) continue;
+      // In hibernation it would neither compact nor learn that a follower has room again.
+      replica.wake(0);
+      enqueue(replica);
+      const { bytes, storeId } = memory.limitOf(replica);
+      const { memoryBytes, isVacant } = replica.machine;
+      if (memoryBytes >= bytes && !isVacant) this.#logFull(replica, storeId);
+    }
+  }
+
+  #logFull(leader: Leader, store: StoreId): void {
+    const { clock, observer } = this.#options;
+    const loggedAt = this.#loggedAt.get(leader);
+    if (loggedAt !== undefined && clock.now() - loggedAt < LOG_EVERY_MS) return;
+    this.#loggedAt.set(leader, clock.now());
+    observer.log.warn(
+      { keyspace: keyspaceOf(leader.meta), indexBytes: leader.machine.memoryBytes, store },
+      'The keyspace rejects new data because the index memory of a store is full',
+    );
+  }
+}

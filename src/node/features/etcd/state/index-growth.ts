@@ -1,0 +1,37 @@
+// What a command adds to the index. A command adds data if, and only if, it adds to the index.
+
+import { EtcdError } from '../etcd-error.ts';
+import { INDEX_ENTRY_BYTES } from '../etcd-limits.ts';
+import type { Action } from './commands.ts';
+import { decodeTransaction, type Transaction } from './transaction.ts';
+
+/** An upper bound. It is 0 for deletes and compactions, which must work on a full node. */
+export function indexGrowthOf(action: Action): number {
+  switch (action.case) {
+    case 'grant':
+      return INDEX_ENTRY_BYTES;
+    case 'load': {
+      const { leases, kvs } = action.value;
+      const keyBytes = kvs.reduce((sum, { key }) => sum + key.length, 0);
+      return keyBytes + (leases.length + kvs.length) * INDEX_ENTRY_BYTES;
+    }
+    case 'txn':
+      try {
+        return growthOfPuts(decodeTransaction(action.value));
+      } catch (error) {
+        if (error instanceof EtcdError) return 0;
+        throw error;
+      }
+    default:
+      return 0;
+  }
+}
+
+function growthOfPuts({ success, failure }: Transaction): number {
+  let bytes = 0;
+  for (const { case: type, value } of [...success, ...failure]) {
+    if (type === 'requestTxn') bytes += growthOfPuts(value);
+    else if (type === 'requestPut') bytes += INDEX_ENTRY_BYTES + value.key.length;
+  }
+  return bytes;
+}
