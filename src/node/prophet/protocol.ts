@@ -63,6 +63,8 @@ export interface ShardReport {
   readonly health: readonly ReplicaHealth[];
   readonly sizeBytes: number;
   readonly keys: number;
+  /** What the state takes in the memory of each replica. */
+  readonly memoryBytes?: number | undefined;
 }
 
 export interface LoadReport extends ShardLoad {
@@ -115,6 +117,9 @@ export interface StoreHeartbeatRequest {
   readonly loads?: readonly LoadReport[];
   /** The node and its host have the CPU time to take over a part of a hot shard. */
   readonly hasIdleCpu?: boolean;
+  /** The memory that the states of all replicas need, and how much they may take; 0 if unknown. */
+  readonly memoryBytes?: number;
+  readonly memoryAllowanceBytes?: number;
 }
 
 export type Step =

@@ -25,6 +25,7 @@ export function describeShard(replica: Replica, options: DescribeOptions): Local
     leaderlessMs: replica.leader === NO_ID ? replica.leaderlessMs : 0,
     sizeBytes: replica.sizeBytes,
     keys: replica.machine.counters?.keys ?? 0,
+    memoryBytes: replica.machine.memoryBytes,
     health: replica.isLeader ? healthOf(replica, options) : [],
   };
 }

@@ -22,6 +22,7 @@ export interface LocalShard extends LocalRoute {
   readonly leaderlessMs: number;
   readonly sizeBytes: number;
   readonly keys: number;
+  readonly memoryBytes?: number | undefined;
   /** The health of the followers. Empty unless this replica is the leader. */
   readonly health: readonly ReplicaHealth[];
 }

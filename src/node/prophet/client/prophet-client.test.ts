@@ -81,6 +81,7 @@ const REPORT: protocol.ShardReport = {
   shard: SHARD,
   term: 8,
   leaderReplicaId: 41,
+  memoryBytes: 2 ** 32,
   health: [{ replicaId: 42, downSeconds: 12, isPending: true }],
   sizeBytes: 77,
   keys: 3,
@@ -117,6 +118,8 @@ const HEARTBEAT: protocol.StoreHeartbeatRequest = {
     },
   ],
   hasIdleCpu: true,
+  memoryBytes: 2 ** 33,
+  memoryAllowanceBytes: 2 ** 34,
   isComplete: true,
 };
 

@@ -30,7 +30,11 @@ import type { ProphetService } from './prophet-calls.ts';
 import { type ReportBatch, ShardReports } from './shard-reports.ts';
 
 /** The store-level statistics in a heartbeat. */
-export interface StoreStats extends Pick<StoreHeartbeatRequest, 'loads' | 'hasIdleCpu'> {
+export interface StoreStats
+  extends Pick<
+    StoreHeartbeatRequest,
+    'loads' | 'hasIdleCpu' | 'memoryBytes' | 'memoryAllowanceBytes'
+  > {
   readonly capacityBytes: number;
   readonly freeBytes: number;
   readonly diskLevel: DiskLevel;

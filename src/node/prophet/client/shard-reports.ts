@@ -18,6 +18,9 @@ export interface ReportBatch {
   readonly shards: readonly LocalShard[];
 }
 
+/** Prophet learns of this much growth at once, because the memory decides where a shard fits. */
+const MEMORY_STEP_BYTES = 1024 * 1024;
+
 export class ShardReports {
   readonly #completeEveryMs: number;
   /**
@@ -62,7 +65,8 @@ export class ShardReports {
     // A hibernating shard is the same object on every call.
     if (reported === undefined || reported === shard) return reported === undefined;
     const isSame = reported.term === shard.term && sameEpoch(reported.meta.epoch, shard.meta.epoch);
-    return !isSame || hasUnhealthyReplica(reported);
+    const grownBytes = (shard.memoryBytes ?? 0) - (reported.memoryBytes ?? 0);
+    return !isSame || grownBytes >= MEMORY_STEP_BYTES || hasUnhealthyReplica(reported);
   }
 }
 
@@ -88,5 +92,6 @@ function reportOf(shard: LocalShard): ShardReport {
     })),
     sizeBytes: shard.sizeBytes,
     keys: shard.keys,
+    ...(shard.memoryBytes !== undefined && { memoryBytes: shard.memoryBytes }),
   };
 }

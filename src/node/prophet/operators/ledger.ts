@@ -29,6 +29,9 @@ export class Ledger {
   readonly loads: LoadLedger;
   readonly #replicas = new Map<StoreId, number>();
   readonly #leaders = new Map<StoreId, number>();
+  /** The memory of the present and planned replicas, and of those among them that will leave. */
+  readonly #memory = new Map<StoreId, number>();
+  readonly #leaving = new Map<StoreId, number>();
   /** Snapshot bytes in flight to and from each store. */
   readonly #receiving = new Map<StoreId, number>();
   readonly #sending = new Map<StoreId, number>();
@@ -44,7 +47,8 @@ export class Ledger {
     this.loads = new LoadLedger(cluster, running.loadHistory);
     this.#adds = new Map(running.addBytesPerStore);
     this.#addBytesMax = running.addBytesMax;
-    for (const id of cluster.stores.keys()) {
+    for (const { id, memoryBytes } of cluster.stores.values()) {
+      this.#memory.set(id, memoryBytes);
       this.#replicas.set(id, cluster.shards.heldBy(id).size);
       this.#leaders.set(id, cluster.shards.ledBy(id).size);
     }
@@ -76,6 +80,15 @@ export class Ledger {
     return this.#leaders.get(storeId) ?? 0;
   }
 
+  /** It errs on the high side, because a new replica may be in its store's report already. */
+  memoryBytes(storeId: StoreId): number {
+    return this.#memory.get(storeId) ?? 0;
+  }
+
+  leavingMemoryBytes(storeId: StoreId): number {
+    return this.#leaving.get(storeId) ?? 0;
+  }
+
   canBalance(): boolean {
     return this.#balancing < LIMITS.balanceOperatorsMax;
   }
@@ -96,6 +109,7 @@ export class Ledger {
   ): void {
     const target = addedTo(plan);
     if (target !== undefined && !seen.isAdded) change(this.#replicas, target, 1);
+    if (target !== undefined) change(this.#memory, target, shard.memoryBytes);
     if (target !== undefined && !seen.isVoter) {
       change(this.#receiving, target, copyBytes(shard));
       change(this.#copiesTo, target, 1);
@@ -106,7 +120,10 @@ export class Ledger {
     }
     const goneId = removedReplica(plan);
     const gone = goneId === undefined ? undefined : replicaById(shard.meta, goneId);
-    if (gone !== undefined) change(this.#replicas, gone.storeId, -1);
+    if (gone !== undefined) {
+      change(this.#replicas, gone.storeId, -1);
+      change(this.#leaving, gone.storeId, shard.memoryBytes);
+    }
     this.loads.enter(plan, shard);
     if (plan.isBalance) this.#balancing += 1;
     if (plan.type === 'transfer-leader') this.#moveLeader(plan, shard);

@@ -1,6 +1,7 @@
 // Selects the store for a new replica. A candidate is up, has free space, is within its snapshot
 // limits, and neither it nor its host holds the shard yet. Candidates are ranked by the fewest
-// replicas of the shard in the same zone, then on the same host, and then by the lowest load.
+// replicas of the shard in the same zone, then on the same host, then by whether they have memory
+// to spare, and then by the lowest load.
 
 import { isKeyspaceShard } from '../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../lib/kernel/assert.ts';
@@ -12,6 +13,7 @@ import {
   replicaOn,
 } from '../../core/shard/model/shard-meta.ts';
 import { type ClusterInfo, isGone, type ShardInfo, type StoreInfo } from '../view/cluster-info.ts';
+import { isMemoryCrowded, needsIndexMemory } from '../view/shard-conditions.ts';
 import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
@@ -31,6 +33,7 @@ export function chooseStore(
   let best: StoreInfo | undefined;
   for (const store of cluster.stores.values()) {
     if (!mayHold(store) || !ledger.canReceive(store.id)) continue;
+    if (!hasMemory(store, shard, ledger.memoryBytes(store.id))) continue;
     if (best === undefined || isBetter(store, best)) best = store;
   }
   return best;
@@ -38,6 +41,7 @@ export function chooseStore(
   function isBetter(a: StoreInfo, b: StoreInfo): boolean {
     const difference =
       compareSiblings(countSiblings(a, others), countSiblings(b, others)) ||
+      Number(wouldCrowd(a, shard, context)) - Number(wouldCrowd(b, shard, context)) ||
       ledger.replicas(a.id) - ledger.replicas(b.id) ||
       b.freeBytes - a.freeBytes ||
       a.id - b.id;
@@ -76,20 +80,25 @@ function eligibleFor(
     replicaOn(meta, store.id) === undefined &&
     !store.corrupt.has(meta.id) &&
     countSiblings(store, others).host <= siblingsMax &&
-    hasRoom(store, shard);
+    hasRoom(store, shard) &&
+    hasMemory(store, shard, store.memoryBytes);
 }
 
-/** For rebalancing: the target must be eligible, and must not worsen the shard's spread. */
+/** For rebalancing: an eligible target with memory to spare that does not worsen the spread. */
 export function acceptsReplica(
   { shard, from }: { readonly shard: ShardInfo; readonly from: StoreInfo },
-  { cluster, ledger }: PolicyContext,
+  context: PolicyContext,
 ): (to: StoreInfo) => boolean {
+  const { cluster, ledger } = context;
   if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return () => false;
   const { replicaId } = replicaOf(shard, from);
   const others = placesOf(cluster, shard, replicaId);
   const before = countSiblings(from, others);
   const mayHold = eligibleFor(cluster, shard, replicaId);
-  return (to) => compareSiblings(countSiblings(to, others), before) <= 0 && mayHold(to);
+  return (to) =>
+    compareSiblings(countSiblings(to, others), before) <= 0 &&
+    mayHold(to) &&
+    !wouldCrowd(to, shard, context);
 }
 
 export function replicaOf({ meta }: ShardInfo, store: StoreInfo): ReplicaDescriptor {
@@ -119,6 +128,16 @@ function hasRoom(store: StoreInfo, { meta, sizeBytes }: ShardInfo): boolean {
   if (!isKeyspaceShard(meta)) return true;
   const after = { capacityBytes: store.capacityBytes, freeBytes: store.freeBytes - sizeBytes };
   return usedPercent(after) < DEFAULT_DISK_THRESHOLDS.fullPercent;
+}
+
+function hasMemory(store: StoreInfo, { memoryBytes }: ShardInfo, usedBytes: number): boolean {
+  return memoryBytes === 0 || usedBytes + memoryBytes <= store.memoryAllowanceBytes;
+}
+
+/** True if `balanceMemory` would want to move the replica, or another one, off the store again. */
+function wouldCrowd(store: StoreInfo, shard: ShardInfo, { ledger }: PolicyContext): boolean {
+  const afterBytes = ledger.memoryBytes(store.id) + shard.memoryBytes;
+  return needsIndexMemory(shard) && isMemoryCrowded(store, afterBytes);
 }
 
 /** True if the store can be a target: it is serving, up, reachable and has free space. */

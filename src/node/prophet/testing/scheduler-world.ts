@@ -2,7 +2,8 @@
 // after every step that no shard has lost its quorum.
 
 import assert from 'node:assert/strict';
-import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { keyspaceKey } from '../../../lib/api/keyspace/keyspace-name.ts';
+import { EMPTY, keyAfter } from '../../../lib/kernel/bytes.ts';
 import type { ShardLoad } from '../../../lib/kernel/cluster/shard-load.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
@@ -33,6 +34,8 @@ export class World {
   readonly metas = new Map<number, ShardMeta>();
   readonly leaders = new Map<number, number>();
   readonly loads = new Map<number, ShardLoad>();
+  /** The memory of each shard that is a keyspace. */
+  readonly memory = new Map<number, number>();
   /** Replicas that are still receiving a snapshot. */
   readonly pending = new Set<number>();
   readonly log: string[] = [];
@@ -78,6 +81,16 @@ export class World {
     this.leaders.set(id, replicas[0]?.replicaId ?? 0);
   }
 
+  addKeyspace(id: number, voters: readonly number[], memoryBytes: number): void {
+    this.addShard(id, voters);
+    const meta = this.metas.get(id);
+    assert.ok(meta);
+    const start = keyspaceKey(`k${id}`);
+    this.metas.set(id, { ...meta, start, end: keyAfter(start) });
+    this.memory.set(id, memoryBytes);
+    this.#reportMemory();
+  }
+
   /** Makes the store report its replica of the shard as corrupt and quarantined. */
   damage(storeId: number, shardId: number): void {
     const meta = this.metas.get(shardId);
@@ -113,10 +126,18 @@ export class World {
           ] as const,
       );
       const { sizeBytes } = this;
+      const memoryBytes = this.memory.get(id) ?? 0;
       const load = this.loads.get(id);
       const healthById = new Map(health);
       shards.set(
-        { meta, leader: isLed ? leader : undefined, health: healthById, sizeBytes, load },
+        {
+          meta,
+          leader: isLed ? leader : undefined,
+          health: healthById,
+          sizeBytes,
+          memoryBytes,
+          load,
+        },
         cluster,
       );
     }
@@ -208,6 +229,15 @@ export class World {
     const next = { ...meta, replicas, epoch: { ...epoch, confVersion: epoch.confVersion + 1 } };
     this.#assertQuorum(next, 'after');
     this.metas.set(shardId, next);
+    if (this.memory.has(shardId)) this.#reportMemory();
+  }
+
+  #reportMemory(): void {
+    for (const [id, store] of this.stores) {
+      const held = [...this.memory].filter(([shardId]) => this.storesOf(shardId).includes(id));
+      const memoryBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
+      this.stores.set(id, { ...store, memoryBytes });
+    }
   }
 
   /** Whether a per-minute rate limit may be all that delays the next move. */

@@ -32,6 +32,8 @@ export interface ShardInfo {
   readonly health: ReadonlyMap<ReplicaId, ReplicaHealth>;
   /** The size in the leader's last report, or 0 before the first one. */
   readonly sizeBytes: number;
+  /** Likewise, what the state takes in the memory of each replica. */
+  readonly memoryBytes: number;
   /** Undefined unless a leader has recently reported it among its busiest shards. */
   readonly load?: ShardLoad | undefined;
 }
@@ -60,6 +62,7 @@ export type ShardCondition =
   | 'under-replicated'
   | 'needs-repair'
   | 'needs-eviction'
+  | 'short-of-memory'
   | 'colocated'
   | 'hot';
 

@@ -12,7 +12,12 @@ import { ShardIndex } from './shard-index.ts';
 
 const ZONE_LABEL = 'zone';
 const HOST_LABEL = 'host';
-const UNREPORTED: Omit<ShardInfo, 'meta'> = { leader: undefined, health: new Map(), sizeBytes: 0 };
+const UNREPORTED: Omit<ShardInfo, 'meta'> = {
+  leader: undefined,
+  health: new Map(),
+  sizeBytes: 0,
+  memoryBytes: 0,
+};
 
 export class ClusterView {
   readonly #known: { readonly state: ProphetState };
@@ -84,10 +89,10 @@ export class ClusterView {
   #shardInfo(id: ShardId): ShardInfo | undefined {
     const meta = this.#heartbeats.meta(id);
     if (meta === undefined) return undefined;
-    const { leader, health, sizeBytes } = this.#heartbeats.status(id) ?? UNREPORTED;
+    const { leader, health, sizeBytes, memoryBytes } = this.#heartbeats.status(id) ?? UNREPORTED;
     const isUp = leader !== undefined && this.#stores.get(leader.storeId)?.liveness === 'up';
     const load = this.#heartbeats.loads.get(id);
-    return { meta, leader: isUp ? leader : undefined, health, sizeBytes, load };
+    return { meta, leader: isUp ? leader : undefined, health, sizeBytes, memoryBytes, load };
   }
 
   #invalidateAll(ids: Iterable<ShardId>): void {

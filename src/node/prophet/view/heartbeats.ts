@@ -29,6 +29,9 @@ export interface StoreStats {
   readonly snapshotsSending: number;
   readonly snapshotsReceiving: number;
   readonly hasIdleCpu: boolean;
+  readonly memoryBytes: number;
+  /** Infinity if the store has not reported one. */
+  readonly memoryAllowanceBytes: number;
   /** The store's corrupt replicas, which are permanently quarantined. */
   readonly corrupt: ReadonlyMap<ShardId, ReplicaId>;
 }
@@ -41,6 +44,7 @@ export interface ShardStatus {
   readonly health: ReadonlyMap<ReplicaId, ReplicaHealth>;
   readonly sizeBytes: number;
   readonly keys: number;
+  readonly memoryBytes: number;
 }
 
 export interface HeartbeatsOptions {
@@ -67,6 +71,8 @@ export const NO_STATS: StoreStats = {
   snapshotsSending: 0,
   snapshotsReceiving: 0,
   hasIdleCpu: false,
+  memoryBytes: 0,
+  memoryAllowanceBytes: Number.POSITIVE_INFINITY,
   corrupt: new Map(),
 };
 
@@ -112,6 +118,8 @@ export class Heartbeats {
       snapshotsSending: request.snapshotsSending,
       snapshotsReceiving: request.snapshotsReceiving,
       hasIdleCpu: request.hasIdleCpu === true,
+      memoryBytes: request.memoryBytes ?? 0,
+      memoryAllowanceBytes: request.memoryAllowanceBytes || Number.POSITIVE_INFINITY,
       corrupt: new Map(
         request.damagedReplicas.map(({ shardId, replicaId }) => [shardId, replicaId]),
       ),
@@ -147,6 +155,7 @@ export class Heartbeats {
       health: healthOf(report),
       sizeBytes: report.sizeBytes,
       keys: report.keys,
+      memoryBytes: report.memoryBytes ?? 0,
     });
     return true;
   }
@@ -317,6 +326,7 @@ function repeats(report: ShardReport, known: ShardStatus): boolean {
     known.leader?.replicaId === report.leaderReplicaId &&
     known.sizeBytes === report.sizeBytes &&
     known.keys === report.keys &&
+    known.memoryBytes === (report.memoryBytes ?? 0) &&
     known.health.size === report.health.length &&
     report.health.every((health) => isSameHealth(health, known.health.get(health.replicaId)))
   );

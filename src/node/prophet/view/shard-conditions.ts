@@ -2,7 +2,9 @@
 // condition, so it never has to visit the others.
 
 import { rejectsWrites } from '../../../lib/kernel/cluster/disk-level.ts';
+import { CROWDED_PART } from '../../../lib/kernel/cluster/index-memory.ts';
 import { costOf } from '../../../lib/kernel/cluster/shard-load.ts';
+import { isReserved } from '../../../lib/kernel/native-range.ts';
 import type { ClusterInfo, ShardCondition, ShardInfo, StoreInfo } from './cluster-info.ts';
 import { isDead, isFullyReplicated } from './quorum.ts';
 
@@ -13,6 +15,7 @@ export const SHARD_CONDITIONS: ReadonlyMap<ShardCondition, Test> = new Map<Shard
   ['under-replicated', (cluster, shard) => !isFullyReplicated(cluster, shard)],
   ['needs-repair', needsRepair],
   ['needs-eviction', needsEviction],
+  ['short-of-memory', isShortOfMemory],
   ['colocated', isColocated],
   ['hot', (_, shard) => isHot(shard)],
 ]);
@@ -24,12 +27,18 @@ export function isHot({ load }: ShardInfo): boolean {
   return load !== undefined && costOf(load, 'leader') >= HOT_COST_MIN;
 }
 
+/** True if the store is, or with this much memory in use would be, close to rejecting writes. */
+export function isMemoryCrowded(store: StoreInfo, memoryBytes = store.memoryBytes): boolean {
+  return memoryBytes > CROWDED_PART * store.memoryAllowanceBytes;
+}
+
 /** Compares the fields of a store that the conditions read, except for its corrupt replicas. */
 export function affectsConditions(before: StoreInfo | undefined, after: StoreInfo): boolean {
   return (
     before?.state !== after.state ||
     before.liveness !== after.liveness ||
     rejectsWrites(before.diskLevel) !== rejectsWrites(after.diskLevel) ||
+    isMemoryCrowded(before) !== isMemoryCrowded(after) ||
     before.zone !== after.zone ||
     before.host !== after.host
   );
@@ -49,6 +58,19 @@ function needsEviction({ stores }: ClusterInfo, { meta }: ShardInfo): boolean {
   return meta.replicas.some(({ storeId }) => {
     const store = stores.get(storeId);
     return store !== undefined && (store.state === 'draining' || rejectsWrites(store.diskLevel));
+  });
+}
+
+/** True for a keyspace, even an empty one, and for the last shard, from which new ones split. */
+export function needsIndexMemory({ meta }: ShardInfo): boolean {
+  return isReserved(meta.start);
+}
+
+function isShortOfMemory({ stores }: ClusterInfo, shard: ShardInfo): boolean {
+  if (!needsIndexMemory(shard)) return false;
+  return shard.meta.replicas.some(({ storeId }) => {
+    const store = stores.get(storeId);
+    return store !== undefined && isMemoryCrowded(store);
   });
 }
 
