@@ -2,6 +2,7 @@
 // test/deploy/monitoring/alert-cases.yaml. The rules cover every cluster in a Prometheus
 // separately.
 
+import { CROWDED_PART } from '../../src/lib/kernel/cluster/index-memory.ts';
 import { warningThreshold } from '../../src/node/prophet/cluster-limits.ts';
 import { LIMITS } from '../../src/node/prophet/prophet-config.ts';
 import { ORDINARY_CODES } from '../../src/node/server/request-metrics.ts';
@@ -57,6 +58,7 @@ export function ruleFile(): object {
     ...resourceAlerts(),
     shardLimitAlert(),
     keyspaceAlert(),
+    indexMemoryAlert(),
     hotShardAlert(),
     ...integrityAlerts(),
   ];
@@ -227,6 +229,18 @@ function keyspaceAlert(): Alert {
     for: '5m',
     summary: 'A MatrixKV keyspace is approaching its quota.',
     description: `A keyspace of ${CLUSTER_NAME} uses {{ $value | humanizePercentage }} of its quota.`,
+  };
+}
+
+function indexMemoryAlert(): Alert {
+  const used = 'matrixkv_keyspace_index_bytes / matrixkv_keyspace_index_allowance_bytes';
+  return {
+    name: 'MatrixKVIndexMemoryFilling',
+    severity: 'warning',
+    when: [`max ${BY_NODE} (${used}) > ${CROWDED_PART}`],
+    for: '5m',
+    summary: 'A MatrixKV node is running out of memory for the indexes of keyspaces.',
+    description: `Node ${NODE_NAME} uses {{ $value | humanizePercentage }} of its index memory. From 67 %, its large keyspaces reject new data.`,
   };
 }
 

@@ -470,6 +470,26 @@ tests:
       - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95 0.95 0.5x37}
     promql_expr_test: *silent
 
+  - name: MatrixKVIndexMemoryFilling fires for the node with less memory
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_keyspace_index_bytes{matrixkv_cluster="a",instance="n0"}', values: 65x40}
+      - {series: 'matrixkv_keyspace_index_allowance_bytes{matrixkv_cluster="a",instance="n0"}', values: 100x40}
+      - {series: 'matrixkv_keyspace_index_bytes{matrixkv_cluster="a",instance="n1"}', values: 65x40}
+      - {series: 'matrixkv_keyspace_index_allowance_bytes{matrixkv_cluster="a",instance="n1"}', values: 200x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVIndexMemoryFilling",severity="warning",matrixkv_cluster="a",instance="n0"}', value: 1}
+
+  - name: MatrixKVIndexMemoryFilling is silent when Prophet moves a keyspace away
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_keyspace_index_bytes{matrixkv_cluster="a",instance="n0"}', values: 65 65 30x38}
+      - {series: 'matrixkv_keyspace_index_allowance_bytes{matrixkv_cluster="a",instance="n0"}', values: 100x40}
+    promql_expr_test: *silent
+
   - name: MatrixKVHotShard fires although the leader changes
     interval: 1m
     input_series:

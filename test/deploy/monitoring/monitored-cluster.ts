@@ -22,7 +22,7 @@ const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_60
 /** In the namespace `large`, one real shard stands for many. */
 const SCALED_SHARDS = '(90000 * matrixkv_prophet_shards{namespace="large"})';
 const NODES = [0, 1, 2, 3];
-const FLAGS = ['--shard-capacity=64KiB', '--hash-check-interval=3s'];
+const FLAGS = ['--shard-capacity=64KiB', '--hash-check-interval=3s', '--index-memory=1MiB'];
 
 export interface MonitoredCluster extends Sources {
   /** The cluster `kv/demo`. The first three nodes are also the members of Prophet. */

@@ -280,6 +280,15 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
       /^MatrixKVKeyspaceFilling warning: A keyspace of cluster kv\/demo uses 95% /,
     ]);
     await post('/v1/keyspaces/default/configure', { quotaBytes: 1_000_000 });
+
+    await post('/v1/keyspaces', { name: 'large' });
+    for (let key = 0; key < 160; key += 1) {
+      const body = JSON.stringify({ key: btoa(String(key).padEnd(4000, 'x')) });
+      const headers = { 'matrixkv-keyspace': 'large' };
+      await call(`${nodes.url(0)}/v3/kv/put`, { method: 'POST', headers, body });
+    }
+    await untilFiring([/^MatrixKVIndexMemoryFilling warning: Node node\d of cluster kv\/demo /]);
+    await call(`${nodes.url(0)}/v1/keyspaces/large`, { method: 'DELETE' });
   });
 
   test('a hot key fires an alert', async (t) => {

@@ -144,6 +144,15 @@ groups:
           summary: A MatrixKV keyspace is approaching its quota.
           description: A keyspace of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} uses {{ $value | humanizePercentage }} of its quota.
           runbook: docs/operate/runbook.md#matrixkvkeyspacefilling
+      - alert: MatrixKVIndexMemoryFilling
+        expr: max by (namespace, matrixkv_cluster, instance) (matrixkv_keyspace_index_bytes / matrixkv_keyspace_index_allowance_bytes) > 0.6
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A MatrixKV node is running out of memory for the indexes of keyspaces.
+          description: Node {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} uses {{ $value | humanizePercentage }} of its index memory. From 67 %, its large keyspaces reject new data.
+          runbook: docs/operate/runbook.md#matrixkvindexmemoryfilling
       - alert: MatrixKVHotShard
         expr: sum by (namespace, matrixkv_cluster) (avg_over_time(matrixkv_store_unsplittable_hot_shards[5m])) > 0.5
         for: 10m
