@@ -104,6 +104,20 @@ describe('npm run bench', { timeout: 1_800_000 }, () => {
     });
   }
 
+  test('measures idle tenants, and a quiet one beside each load', { skip: GO.skip }, async () => {
+    const options = '--tenants --size 2 --keys 500 --seconds 2 --rounds 1 --output json';
+    const { tenants } = await reportOf(startProgram([BENCH, ...options.split(' ')]));
+    assert.ok(isObject(tenants));
+    const [idle, quiet] = [objectsIn(tenants, 'idle'), objectsIn(tenants, 'quiet')];
+    assert.deepEqual([idle.length, quiet.length], [2, 5]);
+    for (const measurement of [...idle, ...quiet]) {
+      const { system, load, failures, lostLeases, failedPerSecond, ...figures } = measurement;
+      const text = JSON.stringify(measurement);
+      assert.deepEqual([failures, lostLeases], [0, 0], text);
+      for (const figure of Object.values(figures)) assert.ok(Number(figure) > 0, text);
+    }
+  });
+
   test('measures the recovery time of a cluster', async () => {
     const options = ['--recover', '--data', '1MB', '--rounds', '1', '--output', 'json'];
     const { recovery } = await reportOf(startProgram([BENCH, ...options]));

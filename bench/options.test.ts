@@ -28,6 +28,17 @@ test('each mode has its own default duration and data size', () => {
   assert.deepEqual(parse('--shards', '5000').shards, { shards: 5_000, seconds: 30 });
 });
 
+test('--tenants has its own defaults, and takes the number of tenants from --size', () => {
+  assert.deepEqual(parse('--tenants').tenants, {
+    tenants: 30,
+    keys: 90_000,
+    rounds: 3,
+    seconds: 30,
+  });
+  const small = parse(...'--tenants --size 2 --keys 500 --quick --seconds 1'.split(' '));
+  assert.deepEqual(small.tenants, { tenants: 2, keys: 500, rounds: 1, seconds: 1 });
+});
+
 test('each scenario has its own defaults, and can run against etcd', () => {
   const { mode, scenarios } = parse(
     '--scenarios',
@@ -65,6 +76,7 @@ test('invalid arguments are rejected with the valid alternatives', () => {
     [['--scenarios', 'txn,ttl'], /"ttl" is not known: use any of txn,watch,/],
     [['--scenarios', 'txn', '--grow'], /choose one/],
     [['--size', '10'], /--size needs --scenarios/],
+    [['--tenants', '--size', '500'], /--size 500 is not an integer from 1 to 100/],
     [['--fast'], /--fast/],
   ] as const) {
     assert.throws(

@@ -15,6 +15,7 @@ import type { ScaleOutPlan } from './modes/scale-out/scale-out-run.ts';
 import { isScenario, SCENARIOS, type Scenario } from './modes/scenarios/scenario-plan.ts';
 import type { ScenariosPlan } from './modes/scenarios/scenario-run.ts';
 import type { ShardsPlan } from './modes/shards/many-shards.ts';
+import type { TenantsPlan } from './modes/tenants/tenant-run.ts';
 import { ASKED, type Asked } from './systems/bench-system.ts';
 
 export interface BenchOptions {
@@ -32,6 +33,7 @@ export interface BenchOptions {
   readonly prophet: readonly ClusterSize[];
   readonly queue: QueuePlan;
   readonly keyspaces: KeyspacesPlan;
+  readonly tenants: TenantsPlan;
   readonly scaleOut: ScaleOutPlan;
   readonly scenarios: ScenariosPlan;
 }
@@ -52,12 +54,13 @@ const SPECIAL_MODES = [
   'queue',
   'counter',
   'keyspaces',
+  'tenants',
   'scale-out',
   'adapt',
   'scenarios',
 ] as const;
 /** The defaults that differ between modes. */
-const DEFAULTS = { seconds: '1.5', data: '1GB', shards: '1' };
+const DEFAULTS = { seconds: '1.5', data: '1GB', shards: '1', keys: '10000' };
 const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULTS>>> = {
   backup: { data: '500MB', shards: '1000' },
   grow: { seconds: '5', data: '100MB,1GB,4GB' },
@@ -65,6 +68,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   queue: { data: '32MB' },
   counter: { seconds: '5' },
   keyspaces: { data: '1GiB' },
+  tenants: { seconds: '30', keys: '90000' },
   'scale-out': { seconds: '2' },
   adapt: { seconds: '10' },
 };
@@ -79,6 +83,8 @@ const VALUE_BYTES_MAX = 2 ** 20;
 const DATA_BYTES_MIN = 1e6;
 const DATA_BYTES_MAX = 1e12;
 const SHARDS_MAX = 50_000;
+const TENANTS = '30';
+const TENANTS_MAX = 100;
 
 export const HELP = `Benchmarks a three-node MatrixKV cluster on this machine. Every write is fsynced before it is acknowledged.
 Use an idle machine: check the load average that the benchmark prints first.
@@ -103,6 +109,8 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --counter [options]        64 clients that increment one counter, beside 64 clients that put
   npm run bench -- --keyspaces [--data SIZE]  the etcd API beside etcd, with etcd's benchmark tool; 100 idle keyspaces; and the
                                               restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
+  npm run bench -- --tenants [--size N]       30 (or N) idle control planes as keyspaces of one cluster, and as one etcd each; and a
+                                              quiet tenant beside one that saturates its keyspace. Needs Go and Linux. About 20 minutes
   npm run bench -- --scale-out                CPU time per get and put at the busiest of 3, 6 and 12 nodes, and the capacity that
                                               it projects. Needs Linux. About 3 minutes (--quick: 3 and 6 nodes)
   npm run bench -- --adapt                    how three saturated nodes with CPU quotas use three more, and merge their shards
@@ -117,9 +125,9 @@ Use an idle machine: check the load average that the benchmark prints first.
   --workloads NAMES   any of ${ALL_WORKLOADS.join(',')} (default: all)
   --values SIZES      value sizes (default 128B,1KiB,16KiB)
   --clients NUMBERS   concurrent clients, each with one operation in flight (default 1,64,256)
-  --keys N            number of keys (default 10000)
+  --keys N            number of keys (default 10000; 90000 for the saturating tenant of --tenants)
   --seconds N         duration of each measurement, excluding warm-up (default 1.5; 2 with --scale-out, 5 with --grow and
-                      --counter, 30 with --shards). The phases of --adapt are multiples of it (default 10)
+                      --counter, 30 with --shards and --tenants). The phases of --adapt are multiples of it (default 10)
   --data SIZE         data size for --recover (default 1GB) and --backup (500MB); a list for --grow, such as 100MB,1GB
   --rounds N          number of repetitions; the median is reported (default 3)
   --quick             default to one round, values of 128 B and 100MB of data; with --prophet, only 1000 shards
@@ -152,7 +160,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     max: SHARDS_MAX,
   });
   const api = readApi(values.api, mode);
-  const grid = readGrid(values);
+  const grid = readGrid(values, mode);
   return {
     mode,
     output,
@@ -167,6 +175,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     prophet: values.quick ? PROPHET_SIZES.slice(0, 1) : PROPHET_SIZES,
     queue: { liveBytes: Math.max(...sizes), passes: values.quick ? 5 : 100 },
     keyspaces: { rounds, dataBytes: Math.max(...sizes) },
+    tenants: { tenants: readTenants(values, mode), keys: grid.keys, rounds, seconds },
     scaleOut: { sizes: values.quick ? [3, 6] : [3, 6, 12], keys: grid.keys, rounds, seconds },
     scenarios: {
       scenarios: readScenarios(values, { shards, seconds }),
@@ -179,8 +188,8 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
 /** `given` applies only where the command line has the option. */
 function readScenarios(values: Values, given: ShardsPlan): readonly Scenario[] {
   if (values.scenarios === undefined) {
-    if (values.size === undefined) return [];
-    throw new UsageError('--size needs --scenarios');
+    if (values.size === undefined || values.tenants) return [];
+    throw new UsageError('--size needs --scenarios or --tenants');
   }
   return listOf(values.scenarios).map((name) => {
     if (!isScenario(name)) {
@@ -195,6 +204,11 @@ function readScenarios(values: Values, given: ShardsPlan): readonly Scenario[] {
       seconds: values.seconds === undefined ? usual.seconds : given.seconds,
     };
   });
+}
+
+function readTenants({ size }: Values, mode: BenchOptions['mode']): number {
+  const given = mode === 'tenants' ? size : undefined;
+  return readNumber('size', given ?? TENANTS, { min: 1, max: TENANTS_MAX });
 }
 
 function defaultsOf(mode: BenchOptions['mode']): typeof DEFAULTS {
@@ -214,7 +228,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --scale-out, --adapt and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --tenants, --scale-out, --adapt and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -275,6 +289,7 @@ function parse(argv: readonly string[]) {
       grow: { type: 'boolean', default: false },
       prophet: { type: 'boolean', default: false },
       keyspaces: { type: 'boolean', default: false },
+      tenants: { type: 'boolean', default: false },
       'scale-out': { type: 'boolean', default: false },
       adapt: { type: 'boolean', default: false },
       counter: { type: 'boolean', default: false },
@@ -286,7 +301,7 @@ function parse(argv: readonly string[]) {
       workloads: { type: 'string', default: ALL_WORKLOADS.join(',') },
       values: { type: 'string' },
       clients: { type: 'string', default: '1,64,256' },
-      keys: { type: 'string', default: '10000' },
+      keys: { type: 'string' },
       rounds: { type: 'string' },
       seconds: { type: 'string' },
       quick: { type: 'boolean', default: false },
@@ -298,7 +313,10 @@ function parse(argv: readonly string[]) {
 
 type Values = ReturnType<typeof parse>['values'];
 
-function readGrid(values: Values): Omit<ComparisonPlan, 'rounds' | 'seconds'> {
+function readGrid(
+  values: Values,
+  mode: BenchOptions['mode'],
+): Omit<ComparisonPlan, 'rounds' | 'seconds'> {
   const sizes = values.values ?? (values.quick ? '128B' : '128B,1KiB,16KiB');
   return {
     workloads: listOf(values.workloads).map(readWorkload),
@@ -306,7 +324,10 @@ function readGrid(values: Values): Omit<ComparisonPlan, 'rounds' | 'seconds'> {
     clients: listOf(values.clients).map((text) =>
       readNumber('clients', text, { min: 1, max: CLIENTS_MAX }),
     ),
-    keys: readNumber('keys', values.keys, { min: KEYS_MIN, max: KEYS_MAX }),
+    keys: readNumber('keys', values.keys ?? defaultsOf(mode).keys, {
+      min: KEYS_MIN,
+      max: KEYS_MAX,
+    }),
   };
 }
 

@@ -25,6 +25,11 @@ export async function readOwnBytes(pid: number): Promise<number> {
   return await readMemory(pid, 'RssAnon');
 }
 
+/** Divides each shared page, such as one of a binary, among the processes that map it (PSS). */
+export async function readProportionalBytes(pid: number): Promise<number> {
+  return await readMemory(pid, 'Pss');
+}
+
 /** The peak resident size since the process started, or since `resetPeakBytes`. */
 export async function readPeakBytes(pid: number): Promise<number> {
   return await readMemory(pid, 'VmHWM');
@@ -59,12 +64,15 @@ export async function watchIdle(
   }));
 }
 
-async function readMemory(pid: number, field: 'VmRSS' | 'VmHWM' | 'RssAnon'): Promise<number> {
-  const status = await readProcess(pid, 'status');
-  return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]) * 1024;
+async function readMemory(
+  pid: number,
+  field: 'VmRSS' | 'VmHWM' | 'RssAnon' | 'Pss',
+): Promise<number> {
+  const text = await readProcess(pid, field === 'Pss' ? 'smaps_rollup' : 'status');
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(text)?.[1]) * 1024;
 }
 
-async function readProcess(pid: number, file: 'stat' | 'status'): Promise<string> {
+async function readProcess(pid: number, file: 'stat' | 'status' | 'smaps_rollup'): Promise<string> {
   if (process.platform !== 'linux') return '';
   return await readFile(`/proc/${pid}/${file}`, 'utf8');
 }

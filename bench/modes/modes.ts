@@ -30,6 +30,8 @@ import { measureScenarios, type ScenariosPlan } from './scenarios/scenario-run.t
 import { formatScenarios } from './scenarios/scenario-table.ts';
 import { measureShards } from './shards/many-shards.ts';
 import { formatShards } from './shards/shards-table.ts';
+import { measureTenants } from './tenants/tenant-run.ts';
+import { formatTenants } from './tenants/tenant-table.ts';
 
 export interface Findings {
   readonly text: string;
@@ -76,6 +78,11 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
       return await withEtcd({ stop }, async (etcd) => {
         const keyspaces = await measureKeyspaces(options.keyspaces, { etcd, stop });
         return findingsOf(formatKeyspaces(keyspaces), { keyspaces }, [MATRIXKV, etcd]);
+      });
+    case 'tenants':
+      return await withEtcd({ stop }, async (etcd) => {
+        const tenants = await measureTenants(options.tenants, { etcd, stop });
+        return findingsOf(formatTenants(options.tenants, tenants), { tenants }, [MATRIXKV, etcd]);
       });
     case 'scale-out': {
       const slices = await measureScaleOut(options.scaleOut, stop);

@@ -13,6 +13,7 @@ import type { Recovery } from '../modes/recover/recovery.ts';
 import type { Slice } from '../modes/scale-out/scale-out-run.ts';
 import type { ScenarioMeasurement } from '../modes/scenarios/scenario-run.ts';
 import type { IdleShards } from '../modes/shards/many-shards.ts';
+import type { TenantCosts } from '../modes/tenants/tenant-run.ts';
 import type { BenchOptions } from '../options.ts';
 
 /** Increment this when older readers would misinterpret a result. */
@@ -32,6 +33,7 @@ export interface Result {
   readonly queue?: readonly QueueStage[];
   readonly counter?: readonly CounterRound[];
   readonly keyspaces?: KeyspaceCosts;
+  readonly tenants?: TenantCosts;
   readonly slices?: readonly Slice[];
   readonly adaptation?: Adaptation;
   readonly prophetLoads?: readonly ProphetLoad[];

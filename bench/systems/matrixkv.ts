@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseObject, stringIn } from '../../src/lib/kernel/json-reader.ts';
 import { readStores, replicationProblem } from '../../test/harness/cluster-views.ts';
+import { call } from '../../test/harness/http-calls.ts';
 import { PlainNodes } from '../../test/harness/plain-nodes.ts';
 import { type Started, startCommand, startProgram } from '../../test/harness/started-processes.ts';
 import { until } from '../../test/harness/until.ts';
@@ -93,4 +94,11 @@ export async function untilReplicated(
     const live = stores.filter(({ name }) => names.includes(name)).map(({ id }) => id);
     return await replicationProblem(url, { live, replicas: MEMBERS });
   });
+}
+
+export async function createKeyspace(nodes: PlainNodes, name: string): Promise<void> {
+  const headers = { 'Content-Type': 'application/json' };
+  const request = { method: 'POST', headers, body: JSON.stringify({ name }) } as const;
+  const { status, body } = await call(`${nodes.url(0)}/v1/keyspaces`, request);
+  if (status >= 300) throw new Error(`Cannot create the keyspace ${name}: ${body}`);
 }

@@ -41,3 +41,7 @@ export function median(values: readonly number[]): number {
   const high = sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
   return (low + high) / 2;
 }
+
+export function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

@@ -7,7 +7,7 @@ import { type IdleUsage, readProcessorSeconds, watchIdle } from '../../harness/p
 import { Progress } from '../../harness/progress.ts';
 import { MEMBERS, type RunningSystem } from '../../systems/bench-system.ts';
 import type { BuiltEtcd } from '../../systems/etcd.ts';
-import { startMembers } from '../../systems/matrixkv.ts';
+import { createKeyspace, startMembers } from '../../systems/matrixkv.ts';
 import { MemoryWatch } from '../grow/memory-watch.ts';
 import { measureReplication, measureRestart, prepareWithSpare } from '../recover/recovery.ts';
 import { untilAsleep } from '../shards/many-shards.ts';
@@ -121,7 +121,8 @@ async function measureIdle({ progress, stop }: Run): Promise<KeyspaceCosts['idle
     await untilAsleep(nodes, { shards: 1, stop });
     const before = await watchIdle(pids, IDLE_MS);
     progress.step(`${IDLE_KEYSPACES} idle keyspaces`);
-    for (let index = 0; index < IDLE_KEYSPACES; index += 1) await create(nodes, `idle-${index}`);
+    for (let index = 0; index < IDLE_KEYSPACES; index += 1)
+      await createKeyspace(nodes, `idle-${index}`);
     await untilAsleep(nodes, { shards: IDLE_KEYSPACES, stop });
     return [before, await watchIdle(pids, IDLE_MS)];
   } finally {
@@ -160,13 +161,6 @@ async function measureLarge(bytes: number, { tool, progress, stop }: Run): Promi
 async function startKeyspace(prepared?: PlainNodes): Promise<RunningSystem> {
   const nodes = prepared ?? (await PlainNodes.prepare({ nodes: MEMBERS }));
   const system = await startMembers(nodes);
-  await create(nodes, 'default');
+  await createKeyspace(nodes, 'default');
   return { ...system, endpoints: nodes.urls().slice(0, MEMBERS) };
-}
-
-async function create(nodes: PlainNodes, name: string): Promise<void> {
-  const headers = { 'Content-Type': 'application/json' };
-  const request = { method: 'POST', headers, body: JSON.stringify({ name }) } as const;
-  const { status, body } = await call(`${nodes.url(0)}/v1/keyspaces`, request);
-  if (status >= 300) throw new Error(`Cannot create the keyspace ${name}: ${body}`);
 }

@@ -14,6 +14,7 @@ import { lastLineOf, untilEnded } from '../../load/load-run.ts';
 import { MEMBERS, type RunningSystem } from '../../systems/bench-system.ts';
 import type { BuiltEtcd } from '../../systems/etcd.ts';
 import { MATRIXKV, startMembers, untilReplicated } from '../../systems/matrixkv.ts';
+import { sum } from '../compare/figures.ts';
 import { countShards } from '../shards/many-shards.ts';
 import type { Scenario, ScenarioFigures, ScenarioName } from './scenario-plan.ts';
 
@@ -148,8 +149,4 @@ async function sampleHibernation(urls: readonly string[], milliseconds: number):
     counts.push(...(await Promise.all(urls.map(countShards))));
   }
   return 1 - sum(counts.map(({ awake }) => awake - 1)) / sum(counts.map(({ held }) => held));
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }

@@ -5,6 +5,8 @@
 //	etcd-bench member '{"name": "m0", ...}'
 //	etcd-bench load '{"endpoints": [...], ...}'
 //	etcd-bench scenario '{"name": "txn", ...}'
+//	etcd-bench tenants '{"tenants": [...], ...}'
+//	etcd-bench noise '{"load": "put", ...}'
 //
 // It exits when its standard input closes, so that it cannot outlive the benchmark.
 package main
@@ -33,7 +35,7 @@ func exitOn(err error) {
 
 func run(args []string) error {
 	if len(args) != 2 {
-		return fmt.Errorf("usage: etcd-bench member|load|scenario JSON, but there are %d arguments", len(args))
+		return fmt.Errorf("usage: etcd-bench member|load|scenario|tenants|noise JSON, but there are %d arguments", len(args))
 	}
 	switch args[0] {
 	case "member":
@@ -42,8 +44,12 @@ func run(args []string) error {
 		return runWith(args[1], runLoad)
 	case "scenario":
 		return runWith(args[1], runScenario)
+	case "tenants":
+		return runWith(args[1], runTenants)
+	case "noise":
+		return runWith(args[1], runNoise)
 	default:
-		return fmt.Errorf("%q is not member, load or scenario", args[0])
+		return fmt.Errorf("%q is not member, load, scenario, tenants or noise", args[0])
 	}
 }
 
