@@ -4,6 +4,9 @@ import { STATUS_CODES } from 'node:http';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import type { RouteResponse } from '../routes/route.ts';
 
+const LINE_END = Buffer.from('\r\n');
+export const LAST_CHUNK = Buffer.from('0\r\n\r\n');
+
 /**
  * `connection` holds the Date, Connection and Keep-Alive header lines. Returns the chunks to write,
  * of which the first has the head and `body`.
@@ -21,6 +24,12 @@ export function encodeResponse(
   encoded.write(head, 'latin1');
   encoded.set(bytes, head.length);
   return [encoded, ...moreChunks];
+}
+
+/** For `transfer-encoding: chunked`, in which an empty chunk would end the body. */
+export function encodeChunk(piece: Uint8Array): Uint8Array {
+  if (piece.length === 0) return EMPTY;
+  return Buffer.concat([Buffer.from(`${piece.length.toString(16)}\r\n`), piece, LINE_END]);
 }
 
 export function contentLength({ body = EMPTY, moreChunks = [] }: RouteResponse): number {

@@ -5,13 +5,14 @@
 
 import type { Socket } from 'node:net';
 import type { Credential } from '../../../lib/auth/credential.ts';
+import { must } from '../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../lib/kernel/clock.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
-import { encodeResponse, lengthOf } from './encode-response.ts';
+import { encodeChunk, encodeResponse, LAST_CHUNK, lengthOf } from './encode-response.ts';
 import { type FastPathRequest, LastHeaders, readFastPathRequest } from './fast-path-request.ts';
 import { endInStages, HALF_OPEN_PROBE, PROBE_INTERVAL_MS } from './http-connection.ts';
 import { payerOf } from './socket-accounts.ts';
@@ -218,6 +219,10 @@ export class FastPathConnection {
     const socket = this.#socket;
     if (socket.destroyed) return;
     this.#probe?.cancel();
+    if (response.stream !== undefined) {
+      void this.#stream(response, response.stream);
+      return;
+    }
     const isLast = this.#service.isClosing || socket.readableEnded;
     const chunks = encodeResponse(response, this.#service.connectionLines(isLast));
     this.#unsentBytes = lengthOf(chunks);
@@ -227,6 +232,35 @@ export class FastPathConnection {
     for (const chunk of chunks) socket.write(chunk);
     if (isLast) this.#endWith(lastChunk);
     else socket.write(lastChunk, this.#finish);
+  }
+
+  /** As in `send-stream.ts`, the response is the last of its connection. */
+  async #stream(response: RouteResponse, stream: NonNullable<RouteResponse['stream']>) {
+    const socket = this.#socket;
+    // No probe may get between the chunks.
+    socket.off('end', this.#end);
+    const headers = { ...response.headers, 'transfer-encoding': 'chunked' };
+    let hasHead = false;
+    const writeHead = (status: number): void => {
+      if (hasHead) return;
+      hasHead = true;
+      socket.write(
+        Buffer.concat(encodeResponse({ status, headers }, this.#service.connectionLines(true))),
+      );
+    };
+    const last = await stream({
+      account: this.#payer,
+      ticket: must(this.#incoming?.ticket, 'A stream has no ticket'),
+      setStatus: writeHead,
+      write: (piece, onSent) => {
+        writeHead(response.status);
+        socket.write(encodeChunk(piece), onSent);
+      },
+      abort: () => socket.destroy(),
+    });
+    if (socket.destroyed) return;
+    writeHead(response.status);
+    this.#endWith(Buffer.concat([encodeChunk(Buffer.from(last)), LAST_CHUNK]));
   }
 
   readonly #finish = (): void => {

@@ -90,7 +90,7 @@ export class FastPath implements FastPathHost, ClosesIdle {
 
   routeOf({ method, url }: FastPathRequest): Route | undefined {
     const route = this.#matcher.findExact(method, url);
-    // Only Node's server streams responses.
+    // Only Node's server admits watchers.
     return route?.kind === 'watch' ? undefined : route;
   }
 

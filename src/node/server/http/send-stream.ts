@@ -31,6 +31,7 @@ export async function sendStream(
       writeHead(status);
       response.write(piece, onSent);
     },
+    abort: () => socket.destroy(),
   });
   if (socket.destroyed) return;
   writeHead(status);

@@ -102,7 +102,7 @@ export interface RouteResponse {
   readonly moreChunks?: readonly Uint8Array[];
   /** The code under which the request is counted, unless it is OK. */
   readonly code?: ErrorCode;
-  /** Writes the body of a `watch` route, and resolves with its last piece. Never rejects. */
+  /** Writes a body of unknown length, and resolves with its last piece. Never rejects. */
   readonly stream?: (body: BodyStream) => Promise<string>;
 }
 
@@ -114,6 +114,8 @@ export interface BodyStream {
   setStatus(status: number): void;
   /** `onSent` is called when the piece has left the socket, unless the connection closes first. */
   write(piece: Uint8Array, onSent: () => void): void;
+  /** Closes the connection without ending the body, so that the client sees a failure. */
+  abort(): void;
 }
 
 type ResponseHeaders = Readonly<Record<string, string>>;
