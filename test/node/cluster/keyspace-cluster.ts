@@ -8,6 +8,7 @@ import type { KeyValue } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
 import type { EtcdCall } from '../../../src/node/features/etcd/etcd-call.ts';
+import { receive, receiveLarge } from '../../harness/large-responses.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
 interface Rpc<Init, Response> {
@@ -49,7 +50,7 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
       authorize: target.authorize ?? (() => {}),
       checkToken: undefined,
     };
-    return { method, call: { ...call, deadline: clock.now() + 30_000 }, abort };
+    return { method, call: { ...call, deadline: clock.now() + 30_000 }, abort, clock };
   };
 
   /** Starts a unary call without running the cluster. */
@@ -58,18 +59,18 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
     init: NoInfer<Init>,
     target: Target = {},
   ) => {
-    const { method, call } = open(rpc, target);
+    const { method, call, clock } = open(rpc, target);
     assert.ok(method.kind !== 'stream');
     const result = method
       .run(rpc.request.decode(rpc.request.encode(init)) as never, call)
-      .then((response) => rpc.response.decode(rpc.response.encode(response as never)));
+      .then((response) => receive(response, { codec: rpc.response, clock, call }));
     result.catch(() => {}); // The test awaits it later.
     return result;
   };
   const call: typeof begin = (rpc, init, target) => cluster.settle(begin(rpc, init, target));
 
   const stream = <Init, Response>(rpc: Rpc<Init, Response>, target: Target = {}) => {
-    const { method, call: context, abort } = open(rpc, target);
+    const { method, call: context, abort, clock } = open(rpc, target);
     assert.ok(method.kind === 'stream');
     const queue: never[] = [];
     const responses: Response[] = [];
@@ -82,8 +83,13 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
         arrived = Promise.withResolvers();
       }
     }
+    const ready = () => stalled?.promise;
     const sink = {
-      ready: () => stalled?.promise,
+      ready,
+      sendLarge: async (message: object, call: EtcdCall) =>
+        void responses.push(
+          await receiveLarge(message, { codec: rpc.response, clock, call, ready }),
+        ),
       send: (response: object) =>
         void responses.push(rpc.response.decode(rpc.response.encode(response as never))),
     };

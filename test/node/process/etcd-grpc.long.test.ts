@@ -354,7 +354,7 @@ test('Lock waits as a watcher, and a client that goes away leaves the queue', as
   }
 });
 
-test('a response of 60 MiB arrives, and a client that does not read holds little memory', async () => {
+test('responses of 70 MiB arrive, and a client that does not read holds little memory', async () => {
   const session = connectRaw();
   const prefix = { key: utf8('big/'), rangeEnd: utf8('big0') };
   const stalled = openRaw(session, Watch.methods.watch);
@@ -362,7 +362,7 @@ test('a response of 60 MiB arrives, and a client that does not read holds little
   stalled.write(framed(Watch.methods.watch.request.encode(create)));
   await once(stalled, 'response');
   const value = new Uint8Array(1.25 * MIB);
-  for (let index = 0; index < 48; index += 1) await asAdmin.call(put, pair(`big/${index}`, value));
+  for (let index = 0; index < 56; index += 1) await asAdmin.call(put, pair(`big/${index}`, value));
   const responseBytes = await metric('node_response_bytes');
   assert.ok(responseBytes > 0 && responseBytes < 4 * MIB, `${responseBytes} bytes are unsent`);
 
@@ -375,7 +375,20 @@ test('a response of 60 MiB arrives, and a client that does not read holds little
   await untilIdle();
 
   const { kvs } = await asAdmin.call(range, prefix);
-  assert.equal(kvs.filter((kv) => kv.value.length === value.length).length, 48);
+  assert.equal(kvs.filter((kv) => kv.value.length === value.length).length, 56);
+  const watch = asAdmin.open(Watch.methods.watch);
+  watch.stream.write({
+    requestUnion: { case: 'createRequest', value: { ...prefix, prevKv: true } },
+  });
+  await eventually('the watch is created', async () => watch.responses.length === 1);
+  const { prevKvs } = await asAdmin.call(KV.methods.deleteRange, { ...prefix, prevKv: true });
+  assert.deepEqual(prevKvs, kvs);
+  await eventually('the events arrive', async () => watch.responses.length === 2);
+  assert.deepEqual(
+    watch.responses[1]?.events.map(({ prevKv }) => prevKv),
+    kvs,
+  );
+  watch.stream.cancel();
   await untilIdle();
 });
 

@@ -2,7 +2,7 @@
 
 import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { type Clock, sleep } from '../../../src/lib/kernel/clock.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { between } from '../../../src/lib/kernel/random.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
@@ -14,6 +14,7 @@ import {
   toEtcdError,
 } from '../../../src/node/features/etcd/etcd-error.ts';
 import type { InstalledEtcd } from '../../../src/node/features/etcd/install-etcd.ts';
+import { receive, receiveLarge } from '../../harness/large-responses.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { violated } from '../invariants/violation.ts';
 import type { ActorContext } from '../simulation.ts';
@@ -65,16 +66,26 @@ export function callEtcd<Init, Response>(
   rpc: Rpc<Init, Response>,
   request: NoInfer<Init>,
 ): Promise<Ending<Response>> {
-  const run = async (etcd: InstalledEtcd, limit: { deadline: number }): Promise<Response> => {
+  const run = async (
+    etcd: InstalledEtcd,
+    limit: { deadline: number },
+    clock: Clock,
+  ): Promise<Response> => {
     const method = must(
       etcd.methods.find((one) => one.method === (rpc as unknown)),
       'The node has the method',
     );
     const call = { ...callOf(client, new AbortController().signal), ...limit };
     const decoded = recode(rpc.request, request) as never;
-    if (method.kind !== 'stream') return recode(rpc.response, await method.run(decoded, call));
+    const reader = { codec: rpc.response, clock, call };
+    if (method.kind !== 'stream') return await receive(await method.run(decoded, call), reader);
     const responses: object[] = [];
-    const sink = { ready: () => undefined, send: (one: object) => void responses.push(one) };
+    const sink = {
+      ready: () => undefined,
+      send: (one: object) => void responses.push(one),
+      sendLarge: async (one: object) =>
+        void responses.push((await receiveLarge(one, reader)) as object),
+    };
     const requests = async function* (): AsyncGenerator<never> {
       yield decoded;
     };
@@ -125,6 +136,11 @@ export function openStream<Init, Response>(
   const sink = {
     ready: () => stalled,
     send: (response: object) => (isOver ? undefined : onResponse(recode(rpc.response, response))),
+    sendLarge: async (message: object, call: EtcdCall) => {
+      const reader = { codec: rpc.response, clock, call, ready: () => stalled };
+      const response = await receiveLarge(message, reader);
+      if (!isOver) onResponse(response);
+    },
   };
   enter(({ methods }) => {
     const method = methods.find((one) => one.method === (rpc as unknown));
@@ -164,7 +180,7 @@ export function recode<Message>(codec: MessageCodec<never, Message>, init: unkno
 
 function callNode<Result>(
   { world, clock, random, node, timeoutMs: fixedMs }: EtcdClient,
-  run: (etcd: InstalledEtcd, limit: { deadline: number }) => Promise<Result>,
+  run: (etcd: InstalledEtcd, limit: { deadline: number }, clock: Clock) => Promise<Result>,
   onError: (error: unknown) => Ending<never>,
 ): Promise<Ending<Result>> {
   const targets = world.targets().filter(({ name }) => name === (node ?? name));
@@ -173,7 +189,7 @@ function callNode<Result>(
   const timeoutMs = fixedMs ?? between(random, TIMEOUT_MS_MIN, TIMEOUT_MS_MAX);
   const limit = { deadline: endpoint.clock.now() + timeoutMs };
   const ending = endpoint
-    .etcd((etcd) => run(etcd, limit))
+    .etcd((etcd) => run(etcd, limit, endpoint.clock))
     .then((result) => ({ type: 'ok', result }) as const, onError);
   return new Promise((resolve, reject) => {
     const timer = clock.after(timeoutMs + PATIENCE_MS, () => resolve({ type: 'unknown' }));

@@ -338,6 +338,16 @@ export class MessageWriter {
   }
 }
 
+/** The tag and length of a field whose content the caller writes itself. */
+export function delimitedHead(field: number, length: number): Uint8Array {
+  const bytes: number[] = [];
+  for (let rest of [field * 8 + WIRE_TYPES.bytes, length]) {
+    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes.push((rest % 0x80) | 0x80);
+    bytes.push(rest);
+  }
+  return Uint8Array.from(bytes);
+}
+
 /** The encoded size of a varint. */
 export function varintBytes(value: number): number {
   let bytes = 1;

@@ -22,7 +22,7 @@ export function encodedKeyBytes(key: KeyShape): number {
 }
 
 /** A field that holds this many bytes, with its tag and length. */
-export function delimitedBytes(length: number): number {
+function delimitedBytes(length: number): number {
   return 1 + varintBytes(length) + length;
 }
 

@@ -4,6 +4,8 @@ import type { ReadBudget } from '../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import type { Method } from '../../../lib/wire/protobuf/service.ts';
 import type { KeyspaceContext } from './client/keyspace-router.ts';
+import { etcdError } from './etcd-error.ts';
+import type { PagedList } from './large-response.ts';
 
 export interface EtcdCall {
   /** A valid name. */
@@ -36,6 +38,11 @@ export interface ResponseSink<Response> {
   ready(): Promise<void> | undefined;
   /** The response must not change afterwards. It does nothing once the call has ended. */
   send(response: Response): void;
+  /**
+   * Sends a message with paged lists. Nothing else may be sent meanwhile. After an error the call
+   * must fail, unless that is `responseTooLarge`, which comes before the first byte.
+   */
+  sendLarge(message: object, call: EtcdCall): Promise<void>;
   /** Runs a step that reads and sends a response, and reserves its memory until it is queued. */
   withBudget?<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result>;
 }
@@ -53,6 +60,7 @@ export type EtcdMethod = {
   | {
       /** `write`: a timeout leaves its outcome unknown. */
       readonly kind: 'read' | 'write';
+      /** The result is a message or a `LargeResponse`. */
       run(request: never, call: UnaryEtcdCall): Promise<object>;
     }
   | {
@@ -75,10 +83,10 @@ export function stepOf({ keyspace, signal }: EtcdCall, clock: Clock): KeyspaceCo
   return { keyspace, signal, deadline: clock.now() + STEP_MS };
 }
 
-interface Stream {
+export interface Stream {
   readonly clock: Clock;
   readonly call: EtcdCall;
-  readonly sink: Pick<ResponseSink<never>, 'withBudget'>;
+  readonly sink: Pick<ResponseSink<never>, 'ready' | 'withBudget'>;
 }
 
 /**
@@ -86,7 +94,7 @@ interface Stream {
  * read at once. It repeats if the keys do not fit, with a new permission check and deadline.
  */
 export function runBudgeted<Result>(
-  { clock, call, sink }: Stream,
+  { clock, call, sink }: Omit<Stream, 'sink'> & { sink: Omit<Stream['sink'], 'ready'> },
   step: (context: KeyspaceContext) => Promise<Result>,
 ): Promise<Result> {
   const attempt = (budget: ReadBudget | undefined): Promise<Result> => {
@@ -95,4 +103,18 @@ export function runBudgeted<Result>(
   };
   const limit = { deadline: clock.now() + MEMORY_WAIT_MS, signal: call.signal };
   return sink.withBudget?.((one) => one.run(() => attempt(one), limit)) ?? attempt(undefined);
+}
+
+/** Reads each page when the client and the memory budget can take it. */
+export async function readPages<Item extends object>(
+  list: PagedList<Item>,
+  stream: Stream,
+  use: (items: readonly Item[], isLast: boolean) => void | Promise<void>,
+): Promise<void> {
+  const { signal } = stream.call;
+  for (const cursor = list.open(); !cursor.isDone; ) {
+    if (!signal.aborted) await stream.sink.ready();
+    if (signal.aborted) throw etcdError('stopped');
+    await runBudgeted(stream, async (context) => use(await cursor.next(context), cursor.isDone));
+  }
 }

@@ -25,8 +25,10 @@ export const START_MAX = 2 ** 52;
 /** A leader sends this much at a time. */
 export const PAGE_BYTES = MIB;
 export const PAGE_KEYS = 1000;
-/** For a response, and for the events of one revision. */
-export const RESPONSE_BYTES_MAX = 64 * MIB;
+/** A larger response is sent page by page. As JSON, this one takes about 8 MiB. */
+export const HELD_BYTES_MAX = 6 * MIB;
+/** etcd's limit for a gRPC message. */
+export const RESPONSE_BYTES_MAX = 2 ** 31 - 1;
 /** The memory of a key in a response, in addition to its key and value. */
 export const ITEM_BYTES = 64;
 

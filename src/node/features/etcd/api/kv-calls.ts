@@ -6,9 +6,7 @@ import {
   type CompactionRequest,
   type CompactionResponseInit,
   type DeleteRangeRequest,
-  type DeleteRangeResponseInit,
   type PutRequest,
-  type PutResponseInit,
   type RangeRequest,
   RangeRequest_SortOrder,
   type RangeResponse,
@@ -18,10 +16,11 @@ import {
   type TxnResponse,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { budgeted, type KeyspaceContext, type KeyspaceRouter } from '../client/keyspace-router.ts';
-import { RangeCollector, RangeCursor } from '../client/ranges.ts';
-import { runTransaction } from '../client/transactions.ts';
+import { isPaged, RangeCursor, readRanges } from '../client/ranges.ts';
+import { type PagedTxnResponse, runTransaction } from '../client/transactions.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted } from '../etcd-call.ts';
 import { CODE, EtcdError } from '../etcd-error.ts';
+import { LargeResponse } from '../large-response.ts';
 import { isFiltered, isInKeyOrder } from '../leader/range-order.ts';
 import { checkRange } from '../state/transaction.ts';
 
@@ -35,9 +34,15 @@ export class KvCalls {
   }
 
   /** Linearizable, even if the request would accept a stale result. */
-  async range(request: RangeRequest, context: KeyspaceContext): Promise<RangeResponse> {
+  async range(
+    request: RangeRequest,
+    context: KeyspaceContext,
+  ): Promise<RangeResponse | LargeResponse> {
     checkRange(request);
-    return await budgeted(context, () => new RangeCollector(this.#router, context).read(request));
+    const [first] = await budgeted(context, () => readRanges(this.#router, [{ request }], context));
+    const result = must(first, 'A range must have a result');
+    // Without a paged list, it has the keys.
+    return isPaged(result) ? new LargeResponse(result) : (result as RangeResponse);
   }
 
   /** Only the last response has the header, the count and `more`. */
@@ -50,7 +55,7 @@ export class KvCalls {
     if (request.sortOrder !== RangeRequest_SortOrder.NONE && !isInKeyOrder(request))
       throw unsupported('custom sort orders');
     if (isFiltered(request)) throw unsupported('revision filters');
-    const cursor = new RangeCursor(this.#router, request);
+    const cursor = new RangeCursor(this.#router, { request });
     let summary: Omit<RangeResponse, 'kvs'> | undefined;
     while (!cursor.isDone) {
       await sink.ready();
@@ -62,18 +67,15 @@ export class KvCalls {
     }
   }
 
-  put(value: PutRequest, context: KeyspaceContext): Promise<PutResponseInit> {
+  put(value: PutRequest, context: KeyspaceContext): Promise<object> {
     return this.#only({ case: 'requestPut', value }, context);
   }
 
-  deleteRange(
-    value: DeleteRangeRequest,
-    context: KeyspaceContext,
-  ): Promise<DeleteRangeResponseInit> {
+  deleteRange(value: DeleteRangeRequest, context: KeyspaceContext): Promise<object> {
     return this.#only({ case: 'requestDeleteRange', value }, context);
   }
 
-  txn(request: TxnRequest, context: KeyspaceContext): Promise<TxnResponse> {
+  txn(request: TxnRequest, context: KeyspaceContext): Promise<TxnResponse | LargeResponse> {
     return runTransaction(this.#router, request, context);
   }
 
@@ -87,9 +89,15 @@ export class KvCalls {
 
   async #only(request: RequestOp['request'], context: KeyspaceContext): Promise<object> {
     const transaction = { compare: [], success: [{ request }], failure: [] };
-    const { header, responses } = await this.txn(transaction, context);
-    return { ...must(responses[0], 'An operation must have a response').response.value, header };
+    const response = await this.txn(transaction, context);
+    if (!(response instanceof LargeResponse)) return onlyResponse(response);
+    // `txn` has built the message.
+    return new LargeResponse(onlyResponse(response.message as PagedTxnResponse), response.explain);
   }
+}
+
+function onlyResponse({ header, responses }: TxnResponse | PagedTxnResponse): object {
+  return { ...must(responses[0], 'An operation must have a response').response.value, header };
 }
 
 function unsupported(what: string): EtcdError {

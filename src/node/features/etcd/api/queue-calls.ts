@@ -1,7 +1,7 @@
 // etcd's Lock and Election services. Both are a queue of keys `NAME/LEASE`, in the order of their
 // creation. etcd's client libraries build the same keys, so they share a lock with these calls.
 
-import { must } from '../../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../../lib/kernel/assert.ts';
 import { concatBytes, EMPTY, equalBytes, prefixEnd, utf8 } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type {
@@ -33,9 +33,10 @@ import {
   type WatchResponseInit,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
-import { RangeCollector, rangeRequest } from '../client/ranges.ts';
+import { RangeCursor, rangeRequest } from '../client/ranges.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError } from '../etcd-error.ts';
+import { whole } from '../large-response.ts';
 import type { ThreadShare } from '../thread-share.ts';
 import type { Feeds } from '../watch/feeds.ts';
 import { WatchStream } from '../watch/watch-stream.ts';
@@ -91,7 +92,7 @@ export class QueueCalls {
         ahead = await this.#keyAhead(leader, call);
       }
       const own = rangeRequest({ key: leader.key });
-      const { header, kvs } = await kv.range(own, stepOf(call, clock));
+      const { header, kvs } = whole(await kv.range(own, stepOf(call, clock)));
       if (kvs[0]?.createRevision !== leader.rev) throw etcdError('sessionExpired');
       return { header, leader };
     } catch (error) {
@@ -118,7 +119,9 @@ export class QueueCalls {
   }
 
   async leader({ name }: LeaderRequest, context: KeyspaceContext): Promise<LeaderResponse> {
-    const { header, kvs } = await this.#options.kv.range(queueOf(name, Order.ASCEND), context);
+    const { header, kvs } = whole(
+      await this.#options.kv.range(queueOf(name, Order.ASCEND), context),
+    );
     if (kvs[0] === undefined) throw etcdError('noneElected');
     return { header, kv: kvs[0] };
   }
@@ -134,8 +137,8 @@ export class QueueCalls {
     while (!call.signal.aborted) {
       await sink.ready();
       const { header, key } = await runBudgeted({ clock, call, sink }, async (context) => {
-        const { header, kvs } = await new RangeCollector(router, context).read(queue);
-        const [first] = kvs;
+        const { header, value } = await new RangeCursor(router, { request: queue }).next(context);
+        const [first] = value.kvs;
         if (first !== undefined) sink.send({ header, kv: first });
         // The key is copied, because a view would keep the value's buffer alive during the watch.
         return { header, key: first && Uint8Array.from(first.key) };
@@ -173,7 +176,7 @@ export class QueueCalls {
   async #keyAhead({ name, rev }: LeaderKey, call: EtcdCall): Promise<Watched | undefined> {
     const { clock, kv } = this.#options;
     const ahead = { ...queueOf(name, Order.DESCEND), maxCreateRevision: rev - 1 };
-    const { header, kvs } = await kv.range(ahead, stepOf(call, clock));
+    const { header, kvs } = whole(await kv.range(ahead, stepOf(call, clock)));
     return kvs[0] && { key: kvs[0].key, rangeEnd: EMPTY, header };
   }
 
@@ -192,13 +195,20 @@ export class QueueCalls {
       if (canceled || events.some((event) => isLast(event, event.kv?.modRevision ?? 0))) end();
     };
     const startRevision = revisionOf(header) + 1;
-    const value = { ...WatchCreateRequest.decode(EMPTY), key, rangeEnd, startRevision };
+    const value = {
+      ...WatchCreateRequest.decode(EMPTY),
+      key,
+      rangeEnd,
+      startRevision,
+      fragment: true,
+    };
     const stream = new WatchStream({
       ...this.#options,
       call: { ...call, signal: ended.signal },
       sink: {
         ready: () => sink?.ready(),
         send,
+        sendLarge: async () => assert(false, 'A watch with `fragment` sends no large response'),
         ...(sink?.withBudget && { withBudget: sink.withBudget.bind(sink) }),
       },
     });
@@ -228,7 +238,7 @@ export class QueueCalls {
       success: [{ request: success }],
       failure: failure ? [{ request: failure }] : [],
     };
-    return this.#options.kv.txn({ compare: [compare], ...branches }, context);
+    return this.#options.kv.txn({ compare: [compare], ...branches }, context).then(whole);
   }
 }
 

@@ -135,6 +135,7 @@ export class KeyspaceAdmin implements KeyspaceService {
         position: cursor && after(cursor.revision),
         offset: cursor === undefined ? 0 : 1,
         lastKey: cursor?.lastKey ?? EMPTY,
+        isRestarted: false,
       };
       const call = { case: 'range', value: query } as const;
       const { header, value } = await this.#options.router.read(call, 'range', context);

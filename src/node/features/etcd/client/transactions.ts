@@ -1,11 +1,12 @@
 // Runs a transaction, and builds its response. The leader reports only what the transaction did,
 // and each operation's keys are then read at the position at which it ran.
 
+import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
-import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import { type ResponseOp, TxnRequest, TxnResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceOutcome } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { CODE, EtcdError, etcdError, failureOf } from '../etcd-error.ts';
+import { LargeResponse, PagedList } from '../large-response.ts';
 import { revisionAfter } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
 import {
@@ -22,13 +23,25 @@ import {
   type KeyspaceRouter,
   NO_HEADER,
 } from './keyspace-router.ts';
-import { RangeCollector, rangeRequest } from './ranges.ts';
+import { isPaged, type RangeQuery, type RangeResult, rangeRequest, readRanges } from './ranges.ts';
+
+/** A `TxnResponse` whose keys may be paged lists, and whose nested ones are not encoded. */
+export interface PagedTxnResponse extends Omit<TxnResponse, 'responses'> {
+  readonly responses: readonly { readonly response: PagedResponse }[];
+}
+
+type PagedResponse =
+  | { readonly case: 'responseTxn'; readonly value: PagedTxnResponse }
+  | {
+      readonly case: 'responseRange' | 'responsePut' | 'responseDeleteRange';
+      readonly value: object;
+    };
 
 export async function runTransaction(
   router: KeyspaceRouter,
   request: TxnRequest,
   context: KeyspaceContext,
-): Promise<TxnResponse> {
+): Promise<TxnResponse | LargeResponse> {
   const transaction = parseTransaction(request);
   checkDuplicates(transaction);
   const bytes = TxnRequest.encode(request);
@@ -37,16 +50,21 @@ export async function runTransaction(
   const { header, value: outcome } = await (isWrite
     ? router.command({ case: 'txn', value: bytes }, context, operations)
     : router.read({ case: 'evaluate', value: bytes }, 'outcome', context, operations));
-  const build = (): Promise<TxnResponse> =>
-    new ResponseBuilder(outcome, new RangeCollector(router, context)).build(transaction);
-  const reads = hasOperation(transaction, ({ value }) => !('prevKv' in value) || value.prevKv);
-  try {
-    return { ...(await (reads ? budgeted(context, build) : build())), header };
-  } catch (error) {
-    // The transaction was valid, so `compacted` means that a trim has overtaken these reads.
+  const explain = (error: unknown): unknown => {
+    // The transaction was valid, so `compacted` means that a trim has overtaken its reads.
     const isLate = failureOf(error) === 'compacted';
-    throw isLate || header.revision > outcome.revision ? afterWrite(error) : error;
+    return isLate || header.revision > outcome.revision ? afterWrite(error) : error;
+  };
+  const queries = queriesOf(transaction, outcome);
+  let ranges: RangeResult[] = [];
+  try {
+    if (queries.length > 0)
+      ranges = await budgeted(context, () => readRanges(router, queries, context));
+  } catch (error) {
+    throw explain(error);
   }
+  const response = { ...responseOf(transaction, outcome, ranges), header };
+  return ranges.some(isPaged) ? new LargeResponse(response, explain) : encodeNested(response);
 }
 
 /** Of all branches, including the comparisons. */
@@ -64,50 +82,81 @@ function afterWrite(error: unknown): unknown {
   return error instanceof MatrixError || error instanceof EtcdError ? etcdError('timeout') : error;
 }
 
-class ResponseBuilder {
-  readonly #outcome: KeyspaceOutcome;
-  readonly #ranges: RangeCollector;
-  #branches = 0;
-  #operations = 0;
+/** Visits the operations that ran, with their numbers, and nests the results as they were. */
+function mapOperations<Result>(
+  transaction: Transaction,
+  { branches }: KeyspaceOutcome,
+  visit: {
+    operation(operation: KeyOperation, number: number): Result;
+    transaction(succeeded: boolean, results: Result[]): Result;
+  },
+): Result {
+  let [branch, number] = [0, 0];
+  const walk = ({ success, failure }: Transaction): Result => {
+    const succeeded = branches[branch++] === true;
+    const results = (succeeded ? success : failure).map((one) =>
+      one.case === 'requestTxn' ? walk(one.value) : visit.operation(one, number++),
+    );
+    return visit.transaction(succeeded, results);
+  };
+  return walk(transaction);
+}
 
-  constructor(outcome: KeyspaceOutcome, ranges: RangeCollector) {
-    this.#outcome = outcome;
-    this.#ranges = ranges;
-  }
-
-  async build({ success, failure }: Transaction): Promise<TxnResponse> {
-    const succeeded = this.#outcome.branches[this.#branches] === true;
-    this.#branches += 1;
-    const responses: ResponseOp[] = [];
-    for (const operation of succeeded ? success : failure) {
-      const response: ResponseOp['response'] =
-        operation.case === 'requestTxn'
-          ? { case: 'responseTxn', value: TxnResponse.encode(await this.build(operation.value)) }
-          : await this.#respond(operation);
-      responses.push({ response });
-    }
-    return { header: NO_HEADER, succeeded, responses };
-  }
-
-  async #respond({ case: type, value }: KeyOperation): Promise<ResponseOp['response']> {
-    const { revision, changes } = this.#outcome;
-    const number = this.#operations;
-    this.#operations += 1;
-    const position = { revision: revision + 1, subRevision: changes[number - 1] ?? 0 };
-    const header = { ...NO_HEADER, revision: revisionAfter(this.#outcome, number + 1) };
-    if (type === 'requestRange') {
-      const at = value.revision > 0 ? after(value.revision) : position;
-      return { case: 'responseRange', value: { ...(await this.#ranges.read(value, at)), header } };
-    }
-    let previous: KeyValue[] = [];
-    if (value.prevKv) {
+/** One for each range, and for each write that returns the previous keys. */
+function queriesOf(transaction: Transaction, outcome: KeyspaceOutcome): RangeQuery[] {
+  const { revision, changes } = outcome;
+  return mapOperations<RangeQuery[]>(transaction, outcome, {
+    operation: ({ case: type, value }, number) => {
+      const position = { revision: revision + 1, subRevision: changes[number - 1] ?? 0 };
+      if (type === 'requestRange') {
+        const at = value.revision > 0 ? after(value.revision) : position;
+        return [{ request: value, position: at }];
+      }
+      if (!value.prevKv) return [];
       const range = type === 'requestPut' ? {} : { rangeEnd: value.rangeEnd };
-      const request = rangeRequest({ key: value.key, ...range });
-      previous = (await this.#ranges.read(request, position)).kvs;
-    }
-    if (type === 'requestPut')
-      return { case: 'responsePut', value: { header, prevKv: previous[0] } };
-    const deleted = (changes[number] ?? 0) - position.subRevision;
-    return { case: 'responseDeleteRange', value: { header, deleted, prevKvs: previous } };
-  }
+      return [{ request: rangeRequest({ key: value.key, ...range }), position }];
+    },
+    transaction: (_, queries) => queries.flat(),
+  });
+}
+
+/** `ranges` has the result of each query. */
+function responseOf(
+  transaction: Transaction,
+  outcome: KeyspaceOutcome,
+  ranges: readonly RangeResult[],
+): PagedTxnResponse {
+  const { changes } = outcome;
+  let used = 0;
+  const nextRange = (): RangeResult => must(ranges[used++], 'Each query must have a result');
+  const { value } = mapOperations<PagedResponse>(transaction, outcome, {
+    operation: ({ case: type, value }, number) => {
+      const header = { ...NO_HEADER, revision: revisionAfter(outcome, number + 1) };
+      if (type === 'requestRange')
+        return { case: 'responseRange', value: { ...nextRange(), header } };
+      const prevKvs = value.prevKv ? nextRange().kvs : [];
+      if (type === 'requestPut') {
+        const prevKv = prevKvs instanceof PagedList ? prevKvs : prevKvs[0];
+        return { case: 'responsePut', value: { header, prevKv } };
+      }
+      const deleted = (changes[number] ?? 0) - (changes[number - 1] ?? 0);
+      return { case: 'responseDeleteRange', value: { header, deleted, prevKvs } };
+    },
+    transaction: (succeeded, results) => {
+      const responses = results.map((response) => ({ response }));
+      return { case: 'responseTxn', value: { header: NO_HEADER, succeeded, responses } };
+    },
+  });
+  // The outermost result is that of a transaction.
+  return value as PagedTxnResponse;
+}
+
+/** For a response without paged lists. The codec takes a nested transaction as bytes. */
+function encodeNested({ header, succeeded, responses }: PagedTxnResponse): TxnResponse {
+  const encoded = responses.map((one) => {
+    const { case: type, value } = one.response;
+    if (type !== 'responseTxn') return one as ResponseOp;
+    return { response: { case: type, value: TxnResponse.encode(encodeNested(value)) } };
+  });
+  return { header, succeeded, responses: encoded };
 }

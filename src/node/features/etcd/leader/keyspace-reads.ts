@@ -121,9 +121,10 @@ export class KeyspaceReads {
     };
     try {
       const source = { revisions, flushed, hold };
-      const steps = readRangePage({ request, position: at, offset, lastKey }, source);
+      const isFirst = offset === 0 && !query.isRestarted;
+      const steps = readRangePage({ request, position: at, offset, lastKey, isFirst }, source);
       const page = yield* this.#holding(leader, at, steps);
-      housekeepingOf(leader).pageRead(at.revision, { isFirst: offset === 0, isLast: page.isLast });
+      housekeepingOf(leader).pageRead(at.revision, { isFirst, isLast: page.isLast });
       return { case: 'range', value: page };
     } finally {
       if (heldBytes > 0) this.#sortMemory.release(name, heldBytes);

@@ -11,11 +11,14 @@ import { rangeOf } from '../state/positions.ts';
 import { toKeyValue } from '../state/revisions.ts';
 import { type PageQuery, type RangeSource, remainingKeys } from './range-order.ts';
 
-export function* readRangePage(query: PageQuery, source: RangeSource): Steps<KeyspaceRangePage> {
-  const { request, position, offset } = query;
+export function* readRangePage(
+  query: PageQuery & { readonly isFirst: boolean },
+  source: RangeSource,
+): Steps<KeyspaceRangePage> {
+  const { request, position, offset, isFirst } = query;
   const { revisions, flushed } = source;
   const { limit, keysOnly, countOnly } = request;
-  const count = offset === 0 ? (yield* revisions.index.count(rangeOf(request), position)).live : 0;
+  const count = isFirst ? (yield* revisions.index.count(rangeOf(request), position)).live : 0;
   const kvs: KeyValue[] = [];
   const page = { kvs, isLast: true, count, more: false, totalBytes: 0, encodedBytes: 0 };
   if (countOnly) return page;
@@ -30,7 +33,7 @@ export function* readRangePage(query: PageQuery, source: RangeSource): Steps<Key
       left -= 1;
       page.isLast &&= page.totalBytes < PAGE_BYTES && kvs.length < PAGE_KEYS;
       // The first page keeps iterating when it is full, to measure the size of the complete result.
-      if (!page.isLast && offset > 0) return page;
+      if (!page.isLast && !isFirst) return page;
       const { keyBytes, createRevision, revision: modRevision, version } = change;
       const valueBytes = keysOnly ? 0 : change.valueBytes;
       const lease = hidesLease ? 0n : change.lease;

@@ -3,29 +3,36 @@
 
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.ts';
 import type { Account } from '../../../server/admission.ts';
 import { Reservation } from '../../../server/budget/reservation.ts';
 import type { Waiter } from '../../../server/budget/response-pool.ts';
-import type { ResponseSink } from '../etcd-call.ts';
-import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
+import type { EtcdCall, ResponseSink } from '../etcd-call.ts';
+import { frameParts } from './grpc-parts.ts';
 import type { ResponseWriter } from './grpc-writer.ts';
+import { sendParts } from './response-parts.ts';
 
 export interface GrpcSinkOptions {
+  readonly clock: Clock;
   readonly codec: MessageCodec<unknown, unknown>;
   readonly writer: ResponseWriter;
   readonly account: Account;
-  readonly queue: SinkQueue;
+  /** The queue of each connection, which its first sink creates. */
+  readonly sinkQueues: WeakMap<Account, SinkQueue>;
   readonly fail: (error: MatrixError) => void;
 }
 
 const UNSENT_BYTES_MAX = 64 * 1024;
 /** Many streams can pass `ready` before any sends, so together they may exceed the budget. */
-const EXCESS_BYTES_MAX = 2 * RESPONSE_BYTES_MAX;
+const EXCESS_BYTES_MAX = 128 * 1024 * 1024;
 
 export class GrpcSink implements ResponseSink<object> {
+  /** What `sendLarge` has written. */
+  largeBytes = 0;
   readonly #options: GrpcSinkOptions;
+  readonly #queue: SinkQueue;
   #ready: PromiseWithResolvers<void> | undefined;
   /** The estimate for the next response. */
   #lastBytes = 0;
@@ -42,6 +49,9 @@ export class GrpcSink implements ResponseSink<object> {
 
   constructor(options: GrpcSinkOptions) {
     this.#options = options;
+    const { sinkQueues, account } = options;
+    this.#queue = sinkQueues.get(account) ?? new SinkQueue(account);
+    sinkQueues.set(account, this.#queue);
     options.writer.onProgress = () => this.#resume();
   }
 
@@ -70,6 +80,15 @@ export class GrpcSink implements ResponseSink<object> {
     this.#unreserve();
   }
 
+  async sendLarge(message: object, call: EtcdCall): Promise<void> {
+    const { clock, codec, writer } = this.#options;
+    const stream = { clock, call, sink: this };
+    await sendParts(await frameParts(codec, message, stream), stream, (pieces) => {
+      this.#lastBytes = writer.writeBytes(pieces);
+      this.largeBytes += this.#lastBytes;
+    });
+  }
+
   async withBudget<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result> {
     // Streams would deadlock if each kept its reservation while it waits for more memory.
     this.#unreserve();
@@ -84,7 +103,7 @@ export class GrpcSink implements ResponseSink<object> {
   /** Idempotent. */
   close(): void {
     this.#isClosed = true;
-    this.#options.queue.remove(this.#waiter);
+    this.#queue.remove(this.#waiter);
     this.#unreserve();
     this.#wake();
   }
@@ -99,11 +118,10 @@ export class GrpcSink implements ResponseSink<object> {
 
   #resume(): void {
     if (this.#ready === undefined || this.#isBehind) return;
-    const { queue } = this.#options;
     if (this.#hasMemory) {
-      queue.remove(this.#waiter);
+      this.#queue.remove(this.#waiter);
       this.#wake();
-    } else queue.add(this.#waiter);
+    } else this.#queue.add(this.#waiter);
   }
 
   #unreserve(): void {

@@ -18,7 +18,7 @@ import { LAST_READ_MS } from '../../../server/watch-stream.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError, etcdError } from '../etcd-error.ts';
 import { RequestReader } from './grpc-requests.ts';
-import { GrpcSink, SinkQueue } from './grpc-sink.ts';
+import { GrpcSink, type SinkQueue } from './grpc-sink.ts';
 import { NO_REQUEST, OK, statusOf } from './grpc-status.ts';
 import { ResponseWriter } from './grpc-writer.ts';
 import type { OpenedCall } from './open-call.ts';
@@ -72,10 +72,16 @@ async function run(
     else if (error instanceof EtcdError) end(statusOf(error));
     else end(statusOf(toFailure(error, { ...ports, route: `gRPC ${call.path}` })));
   };
-  const queue = ports.sinkQueues.get(account) ?? new SinkQueue(account);
-  ports.sinkQueues.set(account, queue);
+  const { clock, sinkQueues } = ports;
   const reader = new RequestReader(call, { account, limit, fail });
-  const sink = new GrpcSink({ codec: method.method.response, writer, account, queue, fail });
+  const sink = new GrpcSink({
+    clock,
+    codec: method.method.response,
+    writer,
+    account,
+    sinkQueues,
+    fail,
+  });
   // Each request in flight adds a listener, and a stream may renew many leases at once.
   setMaxListeners(0, signal);
   // If the client can still read the status, the abort comes from a shutdown.

@@ -5,8 +5,10 @@ import type { Credential } from '../../../../lib/auth/credential.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
 import type { NewCall } from '../../../../lib/wire/grpc/grpc-host.ts';
-import type { Account } from '../../../server/admission.ts';
+import type { Account, Ticket } from '../../../server/admission.ts';
+import { toFailure } from '../../../server/failure.ts';
 import { discardRequest } from '../../../server/grpc/call-authorizer.ts';
 import type { MessageLimit } from '../../../server/grpc/request-message.ts';
 import { UnaryIntake } from '../../../server/grpc/unary-intake.ts';
@@ -14,6 +16,8 @@ import type { Rpc, UnaryRunner } from '../../../server/grpc/unary-runner.ts';
 import type { RequestCode, RequestMeter } from '../../../server/request-metrics.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError, etcdError } from '../etcd-error.ts';
+import { LargeResponse } from '../large-response.ts';
+import { GrpcSink, type SinkQueue } from './grpc-sink.ts';
 import { NO_REQUEST, OK, requestCodeOf, statusOf } from './grpc-status.ts';
 import { ResponseWriter } from './grpc-writer.ts';
 import type { OpenedCall } from './open-call.ts';
@@ -27,7 +31,12 @@ export interface UnaryOptions {
   readonly account: Account;
   readonly limit: MessageLimit;
   readonly meter: Meter;
-  readonly ports: { readonly clock: Clock; readonly runner: UnaryRunner };
+  readonly ports: {
+    readonly clock: Clock;
+    readonly observer: Observer;
+    readonly runner: UnaryRunner;
+    readonly sinkQueues: WeakMap<Account, SinkQueue>;
+  };
 }
 
 export function serveUnary(newCall: NewCall, options: UnaryOptions): ServerListener {
@@ -59,15 +68,19 @@ export function serveUnary(newCall: NewCall, options: UnaryOptions): ServerListe
       finish(requestCodeOf(error), status.details.length);
       writer.end(status);
     };
-    const respond = (response: object): void => {
-      if (response instanceof EtcdError) {
-        fail(response);
-        return;
-      }
-      finish('OK', writer.write(method.method.response, response));
+    const succeed = (sentBytes: number): void => {
+      finish('OK', sentBytes);
       writer.end(OK);
     };
     const abort = new AbortController();
+    const respond = (response: object): void => {
+      if (response instanceof EtcdError) fail(response);
+      else if (response instanceof LargeResponse)
+        sendLarge(response, { ...options, writer, ticket, abort }).then(succeed, (error) =>
+          abort.signal.aborted ? finish('CANCELLED', 0) : fail(error),
+        );
+      else succeed(writer.write(method.method.response, response));
+    };
     running = abort;
     runner.run(rpcOf(options), { request, credential, ticket, timeoutMs, abort, respond, fail });
   };
@@ -85,6 +98,42 @@ export function serveUnary(newCall: NewCall, options: UnaryOptions): ServerListe
       writer.close();
     },
   };
+}
+
+/**
+ * Resolves with the size of the response. The client sets the pace, so only its own deadline
+ * applies. A frame that ends early is an error for every gRPC client.
+ */
+async function sendLarge(
+  { message, explain }: LargeResponse,
+  options: UnaryOptions & { writer: ResponseWriter; ticket: Ticket; abort: AbortController },
+): Promise<number> {
+  const { method, opened, account, writer, ticket, abort, ports } = options;
+  const { clock, sinkQueues } = ports;
+  const { name, response: codec } = method.method;
+  const sink = new GrpcSink({
+    clock,
+    codec,
+    writer,
+    account,
+    sinkQueues,
+    fail: () => abort.abort(),
+  });
+  const { signal } = abort;
+  signal.addEventListener('abort', () => sink.close());
+  ticket.retain();
+  // Calls would deadlock if each kept this memory while it waits for that of a page.
+  ticket.reads?.release();
+  try {
+    await sink.sendLarge(message, { ...opened, signal });
+    return sink.largeBytes;
+  } catch (error) {
+    const route = `gRPC ${name}`;
+    throw explain(error instanceof EtcdError ? error : toFailure(error, { ...ports, route }));
+  } finally {
+    sink.close();
+    ticket.release();
+  }
 }
 
 /** Returns an EtcdError as a result, because the runner treats all but MatrixErrors as bugs. */

@@ -38,11 +38,21 @@ export class ResponseWriter {
   write(codec: MessageCodec<unknown, unknown>, response: object): number {
     if (this.#hasEnded || !this.#isWritable) return 0;
     const parts = codec.encodeWithHeader(HEAD_BYTES, response);
-    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
     const prefix = view(must(parts[0], 'A message has no prefix'));
     prefix.writeUInt8(0, 0);
-    prefix.writeUInt32BE(bytes - HEAD_BYTES, 1);
+    prefix.writeUInt32BE(
+      parts.reduce((sum, part) => sum + part.length, -HEAD_BYTES),
+      1,
+    );
+    return this.writeBytes(parts);
+  }
+
+  /** Like `write`, for any piece of a frame. */
+  writeBytes(parts: readonly Uint8Array[]): number {
+    if (this.#hasEnded || !this.#isWritable) return 0;
+    let bytes = 0;
     for (const part of parts) {
+      bytes += part.length;
       for (let at = 0; at < part.length; at += SLICE_BYTES) {
         this.#parts.push(part.subarray(at, at + SLICE_BYTES));
       }

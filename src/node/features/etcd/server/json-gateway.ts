@@ -5,6 +5,7 @@ import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import {
+  type BodyStream,
   type Route,
   type RouteRequest,
   type RouteResponse,
@@ -16,6 +17,7 @@ import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { CODE, EtcdError, toEtcdError } from '../etcd-error.ts';
 import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import { LargeResponse } from '../large-response.ts';
 import { toJsonError } from './json-errors.ts';
 import { splitRequests } from './json-requests.ts';
 import { JsonStream } from './json-stream.ts';
@@ -93,18 +95,18 @@ async function serve(
   const call = { ...opener.open({ socket, headers, credential }), signal };
   if (etcdMethod.isPublic !== true) call.authorize();
   const transcoder = await options.loadTranscoder();
+  const streamOf = (sent: BodyStream): JsonStream =>
+    new JsonStream({ clock, observer, transcoder, method, call, body: sent });
   if (etcdMethod.kind === 'stream') {
     const requests = method.isRequestStream ? splitRequests(body) : [onlyRequest(body)];
-    const stream = { clock, observer, transcoder, etcdMethod, call };
-    return streamResponse(
-      (sent) => new JsonStream({ ...stream, body: sent }).run(requests),
-      JSON_HEADERS,
-    );
+    return streamResponse((sent) => streamOf(sent).run(etcdMethod, requests), JSON_HEADERS);
   }
   // The method's own codec has decoded it.
   const request = transcoder.decode(onlyRequest(body), method) as never;
   const { deadline, budget } = context;
   const response = await etcdMethod.run(request, { ...call, deadline, budget });
+  if (response instanceof LargeResponse)
+    return streamResponse((sent) => streamOf(sent).respond(response), JSON_HEADERS);
   const [first = '', ...moreChunks] = await transcoder.encode(response, { method, clock, signal });
   // A new connection presents the certificate that the client may have renewed.
   const isCurrent = opener.certificateStateOf(socket, headers) === 'current';

@@ -1,22 +1,26 @@
-// Runs a method of the kind `stream` on an HTTP response. The status goes out with the first
-// response or error, so a lock that fails after a long wait still has the status of its error.
+// Runs a method of the kind `stream` on an HTTP response, or sends a large response of another
+// method. The status goes out with the first response or error, so a lock that fails after a long
+// wait still has the status of its error.
 
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { Method } from '../../../../lib/wire/protobuf/service.ts';
 import { Reservation } from '../../../server/budget/reservation.ts';
 import { toFailure } from '../../../server/failure.ts';
 import type { BodyStream } from '../../../server/routes/route.ts';
 import type { EtcdCall, EtcdMethod, ResponseSink } from '../etcd-call.ts';
 import { EtcdError, etcdError, toEtcdError } from '../etcd-error.ts';
+import type { LargeResponse } from '../large-response.ts';
 import { toJsonError } from './json-errors.ts';
 import type { JsonTranscoder } from './json-transcoder.ts';
+import { type Pieces, sendParts } from './response-parts.ts';
 
 export interface JsonStreamOptions {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly transcoder: JsonTranscoder;
-  readonly etcdMethod: Extract<EtcdMethod, { kind: 'stream' }>;
+  readonly method: Method;
   readonly call: EtcdCall;
   readonly body: BodyStream;
 }
@@ -39,6 +43,8 @@ export class JsonStream implements ResponseSink<object> {
   #sent = Promise.resolve();
   #unsentBytes = 0;
   #hasWritten = false;
+  /** Only a part of a large response has been written. */
+  #isIncomplete = false;
   /** True while `withBudget` has already reserved the memory of the responses. */
   #isBudgeted = false;
   #onSent: () => void = () => {};
@@ -50,8 +56,21 @@ export class JsonStream implements ResponseSink<object> {
   }
 
   /** Takes the JSON of each request, and resolves with the end of the body. Never rejects. */
-  async run(requests: Iterable<string>): Promise<string> {
-    const { etcdMethod, call } = this.#options;
+  run(etcdMethod: EtcdMethod & { kind: 'stream' }, requests: Iterable<string>): Promise<string> {
+    return this.#serve((call) => etcdMethod.run(this.#decode(requests), this, call));
+  }
+
+  /** Like `run`, for the result of a unary method. */
+  respond({ message, explain }: LargeResponse): Promise<string> {
+    // Calls would deadlock if each kept this memory while it waits for that of a page.
+    this.#options.body.ticket.reads?.release();
+    return this.#serve((call) =>
+      this.sendLarge(message, call).catch((error: unknown) => Promise.reject(explain(error))),
+    );
+  }
+
+  async #serve(work: (call: EtcdCall) => Promise<void>): Promise<string> {
+    const { method, call, body } = this.#options;
     const stop = (): void => {
       this.#abort.abort(call.signal.reason);
       this.#onSent();
@@ -60,8 +79,7 @@ export class JsonStream implements ResponseSink<object> {
     let failure: unknown;
     try {
       const { signal } = this.#abort;
-      if (!call.signal.aborted)
-        await etcdMethod.run(this.#decode(requests), this, { ...call, signal });
+      if (!call.signal.aborted) await work({ ...call, signal });
     } catch (error) {
       failure = error;
     }
@@ -69,7 +87,8 @@ export class JsonStream implements ResponseSink<object> {
     stop();
     failure = this.#failure ?? failure;
     const error = failure === undefined ? undefined : this.#toEtcdError(failure);
-    if (this.#hasWritten && !etcdMethod.method.isResponseStream) return '';
+    if (this.#isIncomplete) body.abort();
+    if (this.#isIncomplete || (this.#hasWritten && !method.isResponseStream)) return '';
     // If the client still listens, the abort comes from a shutdown.
     if (call.signal.aborted) return this.#endWith(etcdError('stopped'));
     return error === undefined ? '' : this.#endWith(error);
@@ -93,6 +112,18 @@ export class JsonStream implements ResponseSink<object> {
     });
   }
 
+  async sendLarge(message: object, call: EtcdCall): Promise<void> {
+    const { clock, transcoder, method } = this.#options;
+    await this.#sent;
+    const parts = await transcoder.encodeLarge(message, { method, clock, signal: call.signal });
+    await sendParts(parts, { clock, call, sink: this }, (pieces) => {
+      if (call.signal.aborted) throw etcdError('stopped');
+      this.#isIncomplete = true;
+      this.#sent = this.#writePieces(pieces);
+    });
+    this.#isIncomplete = false;
+  }
+
   /** One step at a time. */
   async withBudget<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result> {
     const budget = new Reservation(this.#options.body.account);
@@ -108,60 +139,60 @@ export class JsonStream implements ResponseSink<object> {
   }
 
   async *#decode(requests: Iterable<string>): AsyncGenerator<never, void> {
-    const { clock, transcoder, etcdMethod } = this.#options;
+    const { clock, transcoder, method } = this.#options;
     for (const json of requests) {
       if (this.#abort.signal.aborted) return;
       // The method's own codec has decoded it.
-      yield transcoder.decode(json, etcdMethod.method) as never;
+      yield transcoder.decode(json, method) as never;
       await yieldToEventLoop(clock);
     }
   }
 
   /** Memory is reserved first, because every watcher makes its own copy of a shared event. */
   async #write(response: object, bytes: number): Promise<void> {
-    const { clock, transcoder, etcdMethod, body } = this.#options;
+    const { clock, transcoder, method, body } = this.#options;
     const { signal } = this.#abort;
     const budget = new Reservation(body.account);
     const limit = { deadline: clock.now() + MEMORY_WAIT_MS, signal };
     try {
       if (!this.#isBudgeted) await budget.run(async () => budget.claim(bytes), limit);
-      const chunks = await transcoder.encode(response, {
-        method: etcdMethod.method,
-        clock,
-        signal,
-      });
+      const chunks = await transcoder.encode(response, { method, clock, signal });
       if (signal.aborted) return;
       const isJoined = chunks.length > 1 && bytes <= JOINED_BYTES_MAX;
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#onSent = resolve;
-      const pieces = isJoined ? [Buffer.concat(chunks)] : chunks;
-      for (const [at, piece] of pieces.entries()) this.#writePiece(piece, at === pieces.length - 1);
-      return promise;
+      return this.#writePieces(isJoined ? [Buffer.concat(chunks)] : chunks);
     } finally {
       budget.release();
     }
   }
 
-  #writePiece(piece: Buffer, isLast: boolean): void {
+  /** Resolves when they have left the socket, or the call has ended. */
+  #writePieces(pieces: Pieces): Promise<void> {
     const { body } = this.#options;
-    const { length } = piece;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#onSent = resolve;
     this.#hasWritten = true;
-    body.account.queued(length);
-    body.write(piece, () => {
-      body.account.sent(length);
-      if (isLast) this.#onSent();
-    });
+    let left = pieces.length;
+    for (const piece of pieces) {
+      const { length } = piece;
+      body.account.queued(length);
+      body.write(piece, () => {
+        body.account.sent(length);
+        left -= 1;
+        if (left === 0) resolve();
+      });
+    }
+    return promise;
   }
 
   /** It also logs an unexpected error. */
   #toEtcdError(error: unknown): EtcdError {
     if (error instanceof EtcdError) return error;
-    const { clock, observer, etcdMethod } = this.#options;
-    return toEtcdError(toFailure(error, { clock, observer, route: etcdMethod.method.name }));
+    const { clock, observer, method } = this.#options;
+    return toEtcdError(toFailure(error, { clock, observer, route: method.name }));
   }
 
   #endWith(error: EtcdError): string {
-    const { status, body } = toJsonError(error, this.#options.etcdMethod.method.isResponseStream);
+    const { status, body } = toJsonError(error, this.#options.method.isResponseStream);
     this.#options.body.setStatus(status);
     return body;
   }

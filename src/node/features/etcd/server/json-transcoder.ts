@@ -13,7 +13,7 @@ import {
   toJsonString,
 } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
-import { must } from '../../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../../lib/kernel/assert.ts';
 import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
 import { messageOf } from '../../../../lib/kernel/error-text.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -22,7 +22,9 @@ import { fileDescriptorsOf, type Method } from '../../../../lib/wire/protobuf/se
 import { abortReason } from '../../../server/watch-poller.ts';
 import { ETCD_SERVICES } from '../api/methods.ts';
 import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import { PagedList } from '../large-response.ts';
 import { JSON_DEPTH_MAX } from './json-requests.ts';
+import type { ListPart, Part } from './response-parts.ts';
 
 export interface EncodeOptions {
   readonly method: Method;
@@ -32,6 +34,14 @@ export interface EncodeOptions {
 
 /** The generated codecs and the library give fields the same names. */
 type Fields = Readonly<Record<string, unknown>>;
+
+/** A paged list, within the text of its message. */
+interface Gap {
+  readonly field: DescField;
+  readonly list: PagedList;
+}
+
+type Text = Generator<string | Gap, void>;
 
 const READ_OPTIONS = { ignoreUnknownFields: true, recursionLimit: JSON_DEPTH_MAX };
 const WRITE_OPTIONS = { useProtoFieldName: true };
@@ -66,21 +76,19 @@ export class JsonTranscoder {
   }
 
   /** A response of a stream becomes a line. Other work runs between the chunks. */
-  async encode(response: object, { method, clock, signal }: EncodeOptions): Promise<Buffer[]> {
-    const [head, tail] = method.isResponseStream ? ['{"result":', '}\n'] : ['', ''];
-    const chunks: Buffer[] = [];
-    let text = head;
-    for (const part of partsOf(this.#schemaOf(method.response.typeName), response)) {
-      if (text.length >= CHUNK_LENGTH) {
-        chunks.push(Buffer.from(text));
-        text = '';
-        await yieldToEventLoop(clock);
-        if (signal.aborted) throw abortReason(signal);
-      }
-      text += part;
-    }
-    chunks.push(Buffer.from(text + tail));
-    return chunks;
+  encode(response: object, options: EncodeOptions): Promise<Buffer[]> {
+    return chunksOf(this.#textOf(response, options.method), options, noGap);
+  }
+
+  /** Like `encode`, for a message with paged lists. */
+  encodeLarge(message: object, options: EncodeOptions): Promise<Part[]> {
+    return chunksOf(this.#textOf(message, options.method), options, (gap) => partOf(gap, options));
+  }
+
+  *#textOf(message: object, { response, isResponseStream }: Method): Text {
+    if (isResponseStream) yield '{"result":';
+    yield* partsOf(this.#schemaOf(response.typeName), message);
+    if (isResponseStream) yield '}\n';
   }
 
   #schemaOf(typeName: string): DescMessage {
@@ -88,11 +96,51 @@ export class JsonTranscoder {
   }
 }
 
+async function chunksOf<Filling>(
+  parts: Text,
+  { clock, signal }: EncodeOptions,
+  fill: (gap: Gap) => Filling,
+): Promise<(Buffer | Filling)[]> {
+  const chunks: (Buffer | Filling)[] = [];
+  let [text, length] = ['', 0];
+  for (const part of parts) {
+    if (length >= CHUNK_LENGTH) {
+      chunks.push(Buffer.from(text));
+      [text, length] = ['', 0];
+      await yieldToEventLoop(clock);
+      if (signal.aborted) throw abortReason(signal);
+    }
+    if (typeof part === 'string') {
+      text += part;
+      length += part.length;
+    } else {
+      chunks.push(Buffer.from(text), fill(part));
+      text = '';
+    }
+  }
+  chunks.push(Buffer.from(text));
+  return chunks;
+}
+
+function noGap(): never {
+  assert(false, 'Only a large response has paged lists');
+}
+
+function partOf({ field, list }: Gap, options: EncodeOptions): ListPart {
+  let before = 0;
+  const encode = (items: readonly object[]): Promise<Buffer[]> => {
+    const text = itemsOf(field, items, before);
+    before += items.length;
+    return chunksOf(text, options, noGap);
+  };
+  return { list, encode };
+}
+
 /** The library cannot pause, so it gets the items of a list one at a time. */
-function* partsOf(schema: DescMessage, init: unknown): Generator<string, void> {
+function* partsOf(schema: DescMessage, init: unknown): Text {
   // The method has returned the `Init` of this schema, in which a nested transaction is encoded.
   const message = (init instanceof Uint8Array ? TxnResponse.decode(init) : init) as Fields;
-  if (!hasLists(schema)) {
+  if (!hasLists(schema) && !(message['prevKv'] instanceof PagedList)) {
     yield jsonOf(schema, message);
     return;
   }
@@ -100,7 +148,12 @@ function* partsOf(schema: DescMessage, init: unknown): Generator<string, void> {
   for (const field of schema.fields) {
     const value = fieldOf(message, field);
     if (value === undefined) continue;
-    if (Array.isArray(value)) {
+    if (value instanceof PagedList) {
+      const isList = field.fieldKind === 'list';
+      yield `${before}"${field.name}":${isList ? '[' : ''}`;
+      yield { field, list: value };
+      if (isList) yield ']';
+    } else if (Array.isArray(value)) {
       if (value.length === 0) continue;
       yield `${before}"${field.name}":[`;
       yield* itemsOf(field, value);
@@ -119,9 +172,9 @@ function* partsOf(schema: DescMessage, init: unknown): Generator<string, void> {
   yield before === '{' ? '{}' : '}';
 }
 
-function* itemsOf(field: DescField, items: readonly unknown[]): Generator<string, void> {
+function* itemsOf(field: DescField, items: readonly unknown[], before = 0): Text {
   for (const [at, item] of items.entries()) {
-    if (at > 0) yield ',';
+    if (before + at > 0) yield ',';
     if (field.message !== undefined) yield* partsOf(field.message, item);
     else {
       const json = jsonOf(field.parent, { [field.localName]: [item] });

@@ -8,9 +8,10 @@ import type { ResponseHeader, WatchCreateRequest } from '../../../../lib/wire/ge
 import { FairQueue } from '../client/fair-queue.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
 import { etcdError } from '../etcd-error.ts';
-import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
+import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import { sizeOfEvent } from '../events.ts';
-import type { Position } from '../state/positions.ts';
+import { type ListCursor, PagedList } from '../large-response.ts';
+import { after, type Position } from '../state/positions.ts';
 import { Feed } from './feed.ts';
 
 export interface FeedsOptions {
@@ -24,6 +25,8 @@ export interface Batch {
   readonly lastRevision: number;
   /** Set instead of the others if the history no longer reaches back to the watch. */
   readonly compacted?: number;
+  /** Set instead of `events` if the first revision is too large to hold. It is then the last. */
+  readonly isLarge?: boolean;
 }
 
 export interface Backlog {
@@ -98,12 +101,35 @@ export class Feeds {
         if (page.compacted > 0) return { events: [], lastRevision: 0, compacted: page.compacted };
         events.push(...page.events);
         bytes = page.events.reduce((sum, event) => sum + sizeOfEvent(event), bytes);
-        if (bytes > RESPONSE_BYTES_MAX) throw etcdError('responseTooLarge');
         from = page.next ?? from;
-        if (from.subRevision !== 0) continue;
+        if (from.subRevision !== 0) {
+          if (bytes <= HELD_BYTES_MAX) continue;
+          return { events: [], lastRevision: firstRevision, isLarge: true };
+        }
         budget?.claim(bytes);
         return { events, lastRevision: from.revision - 1 };
       }
+    });
+  }
+
+  /** The events of a revision for which `readBacklog` has returned `isLarge`. */
+  eventsOf(watch: WatchCreateRequest, revision: number): PagedList<Event> {
+    return new PagedList((): ListCursor<Event> => {
+      let from = after(revision - 1);
+      return {
+        get isDone() {
+          return from.revision > revision;
+        },
+        next: async ({ budget, ...context }) => {
+          const call = { case: 'history', value: { from, lastRevision: revision, watch } } as const;
+          const read = () => this.#options.router.read(call, 'history', context);
+          const { value: page } = await this.#reads.run(context, read);
+          if (page.compacted > 0) throw etcdError('compacted');
+          budget?.claim(page.events.reduce((sum, event) => sum + sizeOfEvent(event), 0));
+          from = page.next ?? from;
+          return page.events;
+        },
+      };
     });
   }
 }

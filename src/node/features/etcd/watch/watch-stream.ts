@@ -15,7 +15,7 @@ import type {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceDescription } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
-import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
+import { type EtcdCall, type ResponseSink, readPages, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
 import { type EventFilter, filterOf, sizeOfEvent } from '../events.ts';
@@ -68,6 +68,8 @@ export class WatchStream {
   readonly #wake = (): void => this.#woken.resolve();
   #failure: unknown;
   #isOver = false;
+  /** Set while a large revision is sent, between whose pages no other response may come. */
+  #sending: Promise<void> | undefined;
 
   constructor(options: WatchStreamOptions) {
     this.#options = options;
@@ -111,6 +113,7 @@ export class WatchStream {
       const isRead = request.case === 'createRequest' || request.case === 'progressRequest';
       const status = isRead ? await this.#status() : undefined;
       await sink.ready();
+      while (this.#sending !== undefined) await this.#sending;
       if (this.#isOver) return;
       call.authorize();
       if (request.case === 'cancelRequest') this.#cancel(request.value.watchId, {});
@@ -238,15 +241,51 @@ export class WatchStream {
     const { clock, feeds, call, sink } = this.#options;
     const lastRevision = feed.header.revision;
     const backlog = { watch: watch.request, firstRevision: watch.next, lastRevision };
+    let isLarge = false;
     try {
       await runBudgeted({ clock, call, sink }, async (context) => {
-        this.#send(feed, watch, await feeds.readBacklog(backlog, context));
+        const batch = await feeds.readBacklog(backlog, context);
+        isLarge = batch.isLarge === true;
+        if (!isLarge) this.#send(feed, watch, batch);
       });
     } catch (error) {
-      if (error instanceof MatrixError) await sleep(clock, RETRY_MS, call.signal);
-      else if (failureOf(error) !== 'responseTooLarge') throw error;
-      else if (this.#watches.get(watch.id) === watch)
-        this.#cancel(watch.id, { cancelReason: 'The events of one revision exceed 64 MiB' });
+      if (!(error instanceof MatrixError)) throw error;
+      await sleep(clock, RETRY_MS, call.signal);
+    }
+    if (!isLarge || this.#watches.get(watch.id) !== watch) return;
+    this.#sending = this.#sendLarge(feed, watch).finally(() => {
+      this.#sending = undefined;
+    });
+    await this.#sending;
+  }
+
+  /** Sends the watch's next revision page by page, as fragments or as one response. */
+  async #sendLarge(feed: Feed, watch: Watch): Promise<void> {
+    const { clock, feeds, call, sink } = this.#options;
+    const { id: watchId, request, next: revision } = watch;
+    const prevKv = request.prevKv && revision !== watch.compacted;
+    const events = feeds.eventsOf({ ...request, prevKv }, revision);
+    const header = { ...feed.header, revision };
+    const sendPage = (page: readonly Event[], isLast: boolean): void => {
+      const parts = isLast && page.length === 0 ? [page] : fragmentsOf(page);
+      for (const part of parts)
+        sink.send({ header, watchId, events: part, fragment: !isLast || part !== parts.at(-1) });
+    };
+    try {
+      if (request.fragment) await readPages(events, { clock, call, sink }, sendPage);
+      else await sink.sendLarge({ header, watchId, events }, call);
+      watch.next = revision + 1;
+      watch.isQuiet = false;
+    } catch (error) {
+      if (call.signal.aborted) return;
+      const failure = failureOf(error);
+      if (failure === 'responseTooLarge') {
+        this.#cancel(watchId, { cancelReason: 'The events of one revision exceed 2 GiB' });
+        return;
+      }
+      call.authorize();
+      // The client may have a part of the revision. This error makes it resume on a new stream.
+      throw error instanceof MatrixError || failure === 'compacted' ? etcdError('timeout') : error;
     }
   }
 
