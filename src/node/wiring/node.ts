@@ -245,9 +245,11 @@ export class Node {
       router,
       policyAdmin,
       kv: kv.leader,
+      beforeFinish: (limit) => this.etcd.skipLostRevisions(limit),
     });
     this.etcd = installEtcd({
       ...cluster,
+      origin: (limit) => backup.restore.origin(limit),
       store,
       router,
       kind: kinds.keyspace,

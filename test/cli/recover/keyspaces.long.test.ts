@@ -78,7 +78,7 @@ async function start() {
   const beforeE = await copy('n1');
   for (const keyspace of ['e', 't']) await fill(keyspace);
   const [newest, current] = [await copy('n1'), await copy('n2')];
-  /** Replaces the cluster by the recovered disks. Node n2 must be among them. */
+  /** Replaces the cluster by the recovered disks. */
   const restart = async (disks: Disks, plan: Plan) => {
     await cluster.settle(Promise.all([...cluster.members.values()].map(({ node }) => node.stop())));
     for (const name of [...cluster.members.keys()]) cluster.kill(name);
@@ -181,6 +181,18 @@ for (const [stale, gone] of [
     assert.equal((await rig.list()).map(({ name }) => name).join(), 'a,e,m,t,x');
   });
 }
+
+test('a keyspace that no survivor knows is created again above its lost revisions', async () => {
+  const { beforeE, restart, admin, put, watch, cluster } = await start();
+  const target = { keyspace: 'e', node: 'n1' };
+  const lostRevision = await put('lost', 'write', target);
+  const disks = { n1: beforeE };
+  await restart(disks, await recover(disks, { acceptsEmpty: false }));
+  await admin((keyspaces, limit) => keyspaces.create({ name: 'e' }, limit), 'n1');
+  assert.ok((await put('new', 'write', target)) > FLOOR);
+  const { responses } = await watch({ ...ALL, startRevision: lostRevision + 1 }, target);
+  await cluster.until(() => responses.some((one) => one.compactRevision > FLOOR), 'compacted');
+});
 
 test('every choice of survivors gives each key a shard of its kind', async () => {
   const { beforeAll, beforeE, newest, current } = await start();

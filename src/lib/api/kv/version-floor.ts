@@ -17,7 +17,11 @@ export function versionFloorAt(now: number): number {
 
 /** The same for the revisions of a keyspace. Lua's JSON encoder keeps only 14 digits of them. */
 export function revisionFloorAt(now: number): number {
-  return Math.floor(versionFloorAt(now) / 2 ** 5);
+  return revisionFloorOf(versionFloorAt(now));
+}
+
+export function revisionFloorOf(versionFloor: number): number {
+  return Math.floor(versionFloor / 2 ** 5);
 }
 
 /** A revision can be ahead of the floor after a wrong clock, or a copy from another etcd. */

@@ -67,7 +67,10 @@ export function createKeyspace(context: ImportContext, job: Import): Promise<Key
   // With a wrong clock, the floor of the backup's time is still far above any lost revision.
   const isPlausible = now >= backup.takenAt && Number.isSafeInteger(versionFloorAt(now));
   const floor = revisionFloorAt(isPlausible ? now : backup.takenAt);
-  const revision = aboveLostRevisions({ revision: keyspace.revision, floor });
+  const atBackup = revisionFloorAt(backup.takenAt);
+  // A revision that was ahead of the clock keeps its lead, or two restores would choose the same.
+  const elapsed = keyspace.revision > atBackup ? floor - atBackup : 0;
+  const revision = aboveLostRevisions({ revision: keyspace.revision + elapsed, floor });
   const from = { source: sourceOf(job), revision };
   return callWithRetries(context, {
     action: `create keyspace ${name}`,

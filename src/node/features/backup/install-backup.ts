@@ -1,6 +1,5 @@
 // Adds backups and restores to a node. `src/lib/backup` has the side that runs in `mkv`.
 
-import type { RestoreService } from '../../../lib/backup/api/restore-service.ts';
 import type { SnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
 import type { Router } from '../../core/routing/router.ts';
 import type { Store } from '../../core/store/store.ts';
@@ -30,7 +29,7 @@ export interface BackupOptions
 export interface InstalledBackup {
   readonly participant: StoreParticipant;
   readonly snapshots: SnapshotService;
-  readonly restore: RestoreService;
+  readonly restore: RestoreCoordinator;
 }
 
 export function installBackup(options: BackupOptions): InstalledBackup {

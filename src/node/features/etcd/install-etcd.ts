@@ -3,6 +3,7 @@
 
 import { DEFAULT_KEYSPACE } from '../../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
+import type { WaitLimit } from '../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
@@ -14,6 +15,7 @@ import type { AddressBook } from '../../prophet/client/address-book.ts';
 import { etcdMethods } from './api/methods.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
 import { KeyspaceRouter } from './client/keyspace-router.ts';
+import type { RevisionFloorOptions } from './client/revision-floor.ts';
 import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
 import { IndexMemoryReview } from './leader/index-memory.ts';
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
@@ -23,7 +25,7 @@ import { ThreadShare } from './thread-share.ts';
 import { UsageMeter } from './usage/usage-meter.ts';
 import { Feeds } from './watch/feeds.ts';
 
-export interface EtcdOptions extends VersionGateOptions {
+export interface EtcdOptions extends VersionGateOptions, RevisionFloorOptions {
   /** Real randomness, for ids. */
   readonly random: Random;
   readonly store: Store;
@@ -38,6 +40,7 @@ export interface EtcdOptions extends VersionGateOptions {
 export interface InstalledEtcd {
   readonly methods: readonly EtcdMethod[];
   readonly keyspaces: KeyspaceService;
+  skipLostRevisions(limit: WaitLimit): Promise<void>;
   publishGauges(): void;
   /** Ends all watches. */
   close(): void;
@@ -63,6 +66,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   return {
     methods: options.createsDefault ? creatingDefault(methods, { clock, keyspaces }) : methods,
     keyspaces,
+    skipLostRevisions: (limit) => keyspaces.skipLostRevisions(limit),
     publishGauges: () => leader.publishGauges(),
     close: () => feeds.close(),
   };

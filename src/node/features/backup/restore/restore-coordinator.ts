@@ -35,6 +35,8 @@ export interface RestoreCoordinatorOptions extends VersionWaitOptions {
   readonly router: Pick<Router, 'find' | 'attempts'>;
   readonly policyAdmin: Pick<PolicyService, 'change'>;
   readonly config: { readonly valueBytesMax: number; readonly awaitsRestore?: boolean };
+  /** Runs before the cluster opens to clients, and again if the restore is resumed. */
+  readonly beforeFinish: (options: CallOptions) => Promise<void>;
 }
 
 type WalkOptions = CallOptions & Pick<Walk, 'until'>;
@@ -53,6 +55,13 @@ export class RestoreCoordinator implements RestoreService {
   async status(options: CallOptions): Promise<RestoreStatus> {
     const status = await this.#status(options);
     return this.#options.config.awaitsRestore === true ? { ...status, awaited: true } : status;
+  }
+
+  /** Asks only the first shard, whose version is above the floor of a restore that has begun. */
+  async origin(options: CallOptions): Promise<{ isRestored: boolean; lastVersion: number }> {
+    const { state, lastVersion } = await this.#send(EMPTY, { call: INSPECT, options });
+    const isAwaited = this.#options.config.awaitsRestore === true && state.phase === 'unwritten';
+    return { isRestored: isAwaited || 'backupId' in state, lastVersion };
   }
 
   async begin(request: BeginRestore, options: CallOptions): Promise<void> {
@@ -126,6 +135,7 @@ export class RestoreCoordinator implements RestoreService {
     requirePart(first.state, backupId);
     // No shard may open unless `begin` has reached them all.
     for (const state of await this.#rest(first, INSPECT, options)) requirePart(state, backupId);
+    if (isRestoring(first.state)) await this.#options.beforeFinish(options);
     const call: RestoreCall = { action: 'finish', backupId };
     await this.#rest(first, call, options);
     await this.#finishFirst(first.end, { call, options });

@@ -21,7 +21,7 @@ export const RESTORE: ShardOperation<'restore', RestoreRequests, Restore, Restor
   run: (restores, request, deadline) => restores.execute(request, deadline).catch(rethrowAsInvalid),
   encodeRequest: ({ key, call }) => ({ value: { key, ...call } }),
   decodeRequest: (request) => ({ key: request.key, call: readCall(request) }),
-  encodeResult: ({ state, end }) => ({ case: 'restore', value: { ...state, end } }),
+  encodeResult: ({ state, ...shard }) => ({ case: 'restore', value: { ...state, ...shard } }),
   decodeResult: (result) => (result.case === 'restore' ? readOutcome(result.value) : undefined),
 };
 
@@ -50,8 +50,9 @@ function readCall(request: wire.RestoreRequest): RestoreCall {
   }
 }
 
-function readOutcome({ phase, backupId, end }: wire.RestoreResponse): RestoreOutcome | undefined {
-  if (phase === 'unwritten' || phase === 'written') return { state: { phase }, end };
+function readOutcome(response: wire.RestoreResponse): RestoreOutcome | undefined {
+  const { phase, backupId, ...shard } = response;
+  if (phase === 'unwritten' || phase === 'written') return { state: { phase }, ...shard };
   const isKnown = phase === 'begun' || phase === 'loading' || phase === 'finished';
-  return isKnown ? { state: { phase, backupId }, end } : undefined;
+  return isKnown ? { state: { phase, backupId }, ...shard } : undefined;
 }

@@ -37,6 +37,7 @@ export interface RestoreOutcome {
   readonly state: ShardPhase;
   /** The call covered the keys below this one. Except after a split, it is the shard's end. */
   readonly end: Uint8Array;
+  readonly lastVersion: number;
 }
 
 export type RestoreRequestsOptions = Pick<KvLeader, 'shards' | 'admission' | 'splitter'>;
@@ -70,7 +71,8 @@ export class RestoreRequests {
       if (call.action === 'split') end = await this.#split(replica, call.keys);
       else await this.#propose(replica, { change: call, deadline });
     }
-    return { state: replica.machine.phase, end: nativeEnd(end) };
+    const { phase, counters } = replica.machine;
+    return { state: phase, end: nativeEnd(end), lastVersion: counters.lastVersion };
   }
 
   /** Returns the key below which no split is missing. */

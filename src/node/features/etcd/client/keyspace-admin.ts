@@ -17,7 +17,10 @@ import {
 import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
-import { KEYSPACE_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
+import {
+  KEYSPACE_VERSION,
+  SLICED_VERSION,
+} from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { type ErrorCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../../lib/kernel/quantity.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
@@ -33,8 +36,9 @@ import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import { rangeRequest } from './ranges.ts';
+import { type RevisionFloorOptions, revisionFloor } from './revision-floor.ts';
 
-export interface KeyspaceAdminOptions extends VersionGateOptions {
+export interface KeyspaceAdminOptions extends VersionGateOptions, RevisionFloorOptions {
   /** Real randomness, because the ids of keyspaces must not repeat. */
   readonly random: Random;
   readonly router: KeyspaceRouter;
@@ -52,14 +56,17 @@ const CODES: Partial<Record<Failure, ErrorCode>> = {
   compacted: 'HISTORY_GONE',
   badCommand: 'INVALID_ARGUMENT',
 };
-const FEATURES = { keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION } };
+const FEATURES = {
+  keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION },
+  floor: { subject: 'A keyspace in a restored or recovered cluster', version: SLICED_VERSION },
+};
 const ZERO = Uint8Array.of(0);
 const RETENTION_MS_MIN = 1000;
 const DELETION_POLL_MS = 50;
 
 export class KeyspaceAdmin implements KeyspaceService {
   readonly #options: KeyspaceAdminOptions;
-  readonly #gate: VersionGate<'keyspace'>;
+  readonly #gate: VersionGate<keyof typeof FEATURES>;
 
   constructor(options: KeyspaceAdminOptions) {
     this.#options = options;
@@ -100,9 +107,14 @@ export class KeyspaceAdmin implements KeyspaceService {
     if (request.from !== undefined) checkSource(source);
     if (!isWithin(revision, 0, START_MAX)) throw invalid('The revision is out of range');
     const id = view(generateBytes(random, 8)).readBigUInt64BE();
-    const value = { ...KeyspaceState.decode(EMPTY), id, source, revision, quotaBytes, retentionMs };
+    const state = { ...KeyspaceState.decode(EMPTY), id, source, quotaBytes, retentionMs };
     await this.#run(name, limit, async (context) => {
-      await router.read({ case: 'split', value: true }, 'description', context);
+      const shard = await router.read({ case: 'split', value: true }, 'description', context);
+      // The floor needs the first native shard, which a keyspace that is open must not wait for.
+      if (source === '' && statusOf(shard.value)?.phase === 'open')
+        throw etcdError('keyspaceExists', name);
+      const floor = source === '' ? this.#floor(context) : revisionFloor(this.#options, context);
+      const value = { ...state, revision: Math.max(revision, await floor) };
       await router.command({ case: 'create', value }, context);
     });
     return await this.#statusAfter('created', name, limit);
@@ -161,6 +173,28 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   async open({ name, source }: RequestOf<'open'>, limit: WaitLimit): Promise<void> {
     await this.#command(name, { case: 'open', value: checkSource(source) }, limit);
+  }
+
+  /** For a restore: the names of keyspaces that were created before it may have been in use. */
+  async skipLostRevisions(limit: WaitLimit): Promise<void> {
+    for (const { name, phase, source } of await this.list(limit)) {
+      if (phase !== 'open' || source !== '') continue;
+      const value = await this.#floor(contextOf(name, limit));
+      if (value === 0) return;
+      await this.#command(name, { case: 'skipTo', value }, limit);
+    }
+  }
+
+  /** 0 until all nodes are upgraded, because an older replica applies it only to an import. */
+  async #floor(context: KeyspaceContext): Promise<number> {
+    const floor = await revisionFloor(this.#options, context);
+    if (floor === 0) return 0;
+    try {
+      return await this.#gate.run('floor', context, () => Promise.resolve(floor));
+    } catch (error) {
+      if (error instanceof MatrixError && error.code === 'UNSUPPORTED') return 0;
+      throw error;
+    }
   }
 
   /** Replaces the error of a failed read, which would claim that the change was not applied. */

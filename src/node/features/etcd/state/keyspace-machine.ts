@@ -310,6 +310,12 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
           if (isOver) yield* this.#revoke(lease);
         }
         return DONE;
+      case 'skipTo':
+        this.restartAbove({ revision: action.value, id: state.id });
+        // Only a trimmed history ends the watches that are under way.
+        while (state.trimmed < state.compacted) yield* this.#trim(state.compacted);
+        this.#hasChanged = true;
+        return DONE;
       case 'configure':
         state.quotaBytes = action.value.quotaBytes ?? state.quotaBytes;
         state.retentionMs = action.value.retentionMs ?? state.retentionMs;
@@ -430,7 +436,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     }
     const phase = source === '' ? KeyspacePhase.OPEN : KeyspacePhase.LOADING;
     this.state = { ...old, phase, id, source, quotaBytes, retentionMs };
-    if (old.revision === 0 && source === '') this.state.revision = 1;
+    if (old.revision === 0 && revision === 0 && source === '') this.state.revision = 1;
     else this.restartAbove({ revision, id });
     this.state.trimmed = this.state.compacted;
     return DONE;
