@@ -2,6 +2,7 @@
 
 import { type Command, Option } from 'commander';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import { SystemClock } from '../../lib/kernel/clock.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
@@ -70,7 +71,8 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
     hasBegun = true;
     progress.update(state);
   };
-  const copy = { name, keyspaces, etcd, onProgress };
+  const { random } = context;
+  const copy = { name, keyspaces, etcd, clock: new SystemClock(), random, onProgress };
   const isImport = options.from !== undefined;
   const copying = isImport ? copyFromEtcd(copy, settingsOf(options)) : copyToEtcd(copy);
   const result = await copying.catch((error: unknown) => {

@@ -152,13 +152,13 @@ test('a copy from an etcd keeps revisions, versions and leases', async () => {
   await fails(copy('default', '--from', node.url), 1, /exists already.*keyspace delete default/);
 });
 
-test('a copy continues with a larger quota, although a lease has ended meanwhile', async () => {
+test('a copy continues with a larger quota, without the keys of a lease that has ended', async () => {
   await fails(copy('small', '--from', node.url, '--quota', '1MiB'), 1, /1 MiB is too small/);
   assert.equal((await statusOf('small')).phase, 'loading');
   await revoke(LEASES[0].id);
   await node.ok(copy('small', '--from', node.url, '--quota', '2MiB'));
   assert.equal((await statusOf('small')).quotaBytes, 2 * 2 ** 20);
-  assert.deepEqual(await contentOf('small'), await contentOf('in'));
+  assert.deepEqual(await contentOf('small'), await contentOf('default'));
 });
 
 test('a copy stays closed after a put or a delete in its source', async () => {
@@ -204,7 +204,7 @@ test('a copy starts above the revisions at which leases of its source end later'
   await etcd.put(ids.map((id) => keyOf(`held/${id}`, 'v', id)));
   await node.ok(copy('moved', '--from', node.url));
   for (const id of ids) await revoke(id);
-  assert.ok((await statusOf('moved')).compactedRevision > (await etcd.revision()) + 1);
+  assert.ok((await statusOf('moved')).compactedRevision > (await etcd.summary()).revision + 1);
 });
 
 test('get and scan read a keyspace, through the first node that responds', async () => {

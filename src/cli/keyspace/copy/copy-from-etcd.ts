@@ -1,5 +1,5 @@
-// Copies an etcd into a new keyspace, which stays closed until it is complete. Its source names the
-// etcd's cluster and revision, so a second run continues with the same content.
+// Copies an etcd into a new keyspace, which stays closed until it is complete. Each attempt
+// starts with an empty keyspace, because nothing proves that the etcd still has the earlier keys.
 
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import {
@@ -12,9 +12,12 @@ import {
   QUOTA_BYTES_MAX,
 } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { describeKey } from '../../../lib/api/kv/batches.ts';
-import { aboveLostRevisions } from '../../../lib/api/kv/version-floor.ts';
+import { aboveLostRevisions, revisionFloorAt } from '../../../lib/api/kv/version-floor.ts';
+import { toHex } from '../../../lib/kernel/bytes.ts';
+import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../lib/kernel/quantity.ts';
+import { generateBytes, type Random } from '../../../lib/kernel/random.ts';
 import {
   INDEX_ENTRY_BYTES,
   indexBytesMax,
@@ -23,12 +26,14 @@ import {
 import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
 import { type CopyResult, hasChanged, sizeOf, Tally } from './copy.ts';
-import { type EtcdClient, type EtcdSummary, hasCode } from './etcd-client.ts';
+import { type EtcdClient, hasCode } from './etcd-client.ts';
 
 export interface Copy {
   readonly name: string;
   readonly keyspaces: Keyspaces;
   readonly etcd: EtcdClient;
+  readonly clock: Clock;
+  readonly random: Random;
   /** First called when the target may have changed. */
   readonly onProgress: (state: ProgressState) => void;
 }
@@ -41,21 +46,24 @@ interface Load extends Copy {
 }
 
 const BATCH = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: 1024 * 1024 };
+const DELETION_POLL_MS = 200;
 
 export async function copyFromEtcd(
   copy: Copy,
   settings: Partial<KeyspaceSettings>,
 ): Promise<CopyResult> {
-  const { name, etcd } = copy;
+  const { name, etcd, clock, random } = copy;
   const { service, limit } = copy.keyspaces;
   const summary = await etcd.summary();
-  const revision = await revisionToCopy(copy, summary);
-  const source = `${sourcePrefix(summary)}${revision}`;
-  // The watchers of the etcd see a later revision for each lease that ends until they move.
-  const from = { source, revision: aboveLostRevisions({ revision, floor: 0 }) };
-  const created = await service.create({ name, ...settings, from }, limit());
+  const prefix = `etcd ${summary.clusterId.toString(16)} at revision `;
+  const unfinished = await discardUnfinished(copy, prefix);
+  // The first attempt's revision reveals the writers that were not stopped.
+  const { revision = summary.revision, ...earlier } = unfinished ?? {};
+  // The keyspace rejects the late calls of other attempts, because their source differs.
+  const source = `${prefix}${revision} (attempt ${toHex(generateBytes(random, 4))})`;
+  const from = { source, revision: startAbove(revision, clock.wallNow()) };
+  const { quotaBytes } = await service.create({ name, ...earlier, ...settings, from }, limit());
   copy.onProgress({ done: 0 });
-  const { quotaBytes = created.quotaBytes, retentionMs = created.retentionMs } = settings;
   const tally = await loadAll({ ...copy, source, revision, quotaBytes, total: summary.keys }).catch(
     (error: unknown) => {
       throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
@@ -63,26 +71,46 @@ export async function copyFromEtcd(
   );
   if (await hasChanged(etcd, { revision, tally })) throw sourceChanged(copy, revision);
   const { keys, sizeBytes, leases } = await service.status(name, limit());
+  // A recovery of the cluster can lose loads.
+  if (keys !== tally.keys) {
+    const text = `Keyspace ${name} has ${keys} keys instead of ${tally.keys}, so it stays closed: run the copy again`;
+    throw new MatrixError('PRECONDITION_FAILED', text);
+  }
   await service.open({ name, source }, limit());
-  // An earlier run has created the keyspace with other settings, and only an open one can change.
-  if (quotaBytes !== created.quotaBytes || retentionMs !== created.retentionMs)
-    await service.configure({ name, quotaBytes, retentionMs }, limit());
   return { revision, keys, sizeBytes, leases };
 }
 
-function sourcePrefix({ clusterId }: EtcdSummary): string {
-  return `etcd ${clusterId.toString(16)} at revision `;
+/** Deletes the keyspace of an earlier attempt, and returns its revision and settings. */
+async function discardUnfinished(
+  copy: Copy,
+  prefix: string,
+): Promise<(KeyspaceSettings & { readonly revision: number }) | undefined> {
+  const { name, keyspaces, clock } = copy;
+  const found = await findKeyspace(copy);
+  if (found?.phase === 'open') throw alreadyExists(found, prefix);
+  if (!found?.source.startsWith(prefix)) return undefined;
+  copy.onProgress({ done: 0 });
+  const { phase, source, quotaBytes, retentionMs } = found;
+  if (phase === 'loading') await keyspaces.service.delete(name, keyspaces.limit());
+  while ((await findKeyspace(copy))?.phase === 'deleting') await sleep(clock, DELETION_POLL_MS);
+  if (phase === 'deleting') return undefined;
+  return { revision: Number.parseInt(source.slice(prefix.length), 10), quotaBytes, retentionMs };
 }
 
-/** The revision of an unfinished copy, or else the newest. */
-async function revisionToCopy({ name, keyspaces }: Copy, summary: EtcdSummary): Promise<number> {
-  const found = await keyspaces.service.status(name, keyspaces.limit()).catch((error: unknown) => {
+function findKeyspace({ name, keyspaces }: Copy): Promise<KeyspaceStatus | undefined> {
+  return keyspaces.service.status(name, keyspaces.limit()).catch((error: unknown) => {
     if (!hasCode(error, 'NOT_FOUND')) throw error;
+    return undefined;
   });
-  const prefix = sourcePrefix(summary);
-  if (found?.phase === 'open') throw alreadyExists(found, prefix);
-  if (!found?.source.startsWith(prefix) || found.phase === 'deleting') return summary.revision;
-  return Number(found.source.slice(prefix.length));
+}
+
+/**
+ * The watchers of the etcd see a later revision for each lease that ends until they move. The
+ * margin for those stops at the floor of the clock, because a restore may continue from there.
+ */
+function startAbove(revision: number, now: number): number {
+  const floors = [0, revisionFloorAt(now)];
+  return Math.min(...floors.map((floor) => aboveLostRevisions({ revision, floor })));
 }
 
 async function loadAll(load: Load): Promise<Tally> {
@@ -99,12 +127,13 @@ async function loadAll(load: Load): Promise<Tally> {
   const tally = new Tally();
   for await (const page of etcd.pages(load.revision)) {
     for (const key of page.keys) checkKey(key);
-    tally.add(page.keys);
-    // etcd's list of leases is not linearizable, and a key without its lease would be dropped.
+    // etcd's list of leases is not linearizable, so only a second call shows that one has ended.
     const unknown = new Set(page.keys.map(({ lease }) => lease).filter((id) => !known.has(id)));
     await loadLeases(await etcd.findLeases([...unknown]));
+    const alive = page.keys.filter(({ lease }) => known.has(lease));
+    tally.add(alive);
     checkQuota(load, { tally, leases: known.size });
-    for (const keys of batchesOf(page.keys, BATCH, sizeOf))
+    for (const keys of batchesOf(alive, BATCH, sizeOf))
       await keyspaces.service.load({ name, source, leases: [], keys }, keyspaces.limit());
     load.onProgress({ done: tally.keys, total: load.total });
   }

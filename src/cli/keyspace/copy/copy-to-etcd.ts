@@ -1,12 +1,20 @@
-// Copies a keyspace into an empty etcd, in key order. An interrupted copy therefore leaves the
-// first keys of the keyspace, which a second run recognizes without a marker.
+// Copies a keyspace into an empty etcd. An interrupted copy leaves a part of the keyspace's keys,
+// which a second run recognizes without a marker. At the end, it reads both sides again.
 
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceCursor, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { describeKey } from '../../../lib/api/kv/batches.ts';
 import { compareBytes, equalBytes } from '../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
-import { type CopyResult, type CopySource, hasChanged, sizeOf, Tally } from './copy.ts';
+import {
+  type CopyResult,
+  type CopySource,
+  differs,
+  hasChanged,
+  type Page,
+  sizeOf,
+  Tally,
+} from './copy.ts';
 import type { Copy } from './copy-from-etcd.ts';
 import { type EtcdClient, hasCode } from './etcd-client.ts';
 
@@ -17,73 +25,50 @@ export async function copyToEtcd(copy: Copy): Promise<CopyResult> {
   const { name, etcd, keyspaces } = copy;
   const source = sourceOf(copy);
   const { keys: total } = await keyspaces.service.status(name, keyspaces.limit());
-  const existing = await ExistingKeys.open(etcd);
+  // Nothing is written until the etcd is known to hold no other keys.
+  if ((await etcd.summary()).keys > 0)
+    await Tally.of(compare(source, etcd, (key) => notEmpty(etcd, key)));
   copy.onProgress({ done: 0 });
   const tally = new Tally();
   let revision = 0;
   let leases: number | undefined;
-  for await (const page of source.pages()) {
+  for await (const page of compare(source, etcd, () => incomplete(copy))) {
     revision = page.revision;
     tally.add(page.keys);
-    const missing = await existing.skip(page.keys);
-    // Nothing is written until the etcd is known to hold no other keys.
-    if (existing.isDone) leases ??= await grantAll(source, etcd);
-    for (const keys of batchesOf(missing, BATCH, sizeOf)) await putAlive(keys, etcd);
+    leases ??= await grantAll(source, etcd);
+    for (const keys of batchesOf(page.missing, BATCH, sizeOf)) await putAlive(keys, etcd);
     copy.onProgress({ done: tally.keys, total });
   }
-  existing.requireDone();
   if (await hasChanged(source, { revision, tally })) {
     const text = `Keyspace ${name} has changed since revision ${revision}: stop the writers, empty the etcd, and copy again`;
     throw new MatrixError('PRECONDITION_FAILED', text);
   }
+  if (await differs(await Tally.of(etcd.pages()), { tally, source })) throw incomplete(copy);
   return { revision, keys: tally.keys, sizeBytes: tally.sizeBytes, leases: leases ?? 0 };
 }
 
-/** Walks through the keys that the etcd had at the start, and matches them with the source's. */
-class ExistingKeys {
-  readonly #etcd: EtcdClient;
-  readonly #keys: AsyncGenerator<KeyspaceKey, undefined>;
-  #next: KeyspaceKey | undefined;
-
-  private constructor(etcd: EtcdClient) {
-    this.#etcd = etcd;
-    this.#keys = keysOf(etcd);
-  }
-
-  static async open(etcd: EtcdClient): Promise<ExistingKeys> {
-    const existing = new ExistingKeys(etcd);
-    await existing.#advance();
-    return existing;
-  }
-
-  get isDone(): boolean {
-    return this.#next === undefined;
-  }
-
-  /** Returns the keys after the etcd's last one. Throws if the etcd differs before that. */
-  async skip(keys: readonly KeyspaceKey[]): Promise<readonly KeyspaceKey[]> {
-    for (const [at, wanted] of keys.entries()) {
-      const next = this.#next;
-      if (next === undefined) return keys.slice(at);
-      const order = compareBytes(wanted.key, next.key);
-      // Its lease has ended in the etcd since the first run.
-      if (order < 0 && wanted.lease !== 0n) continue;
-      if (order !== 0 || wanted.lease !== next.lease || !equalBytes(wanted.value, next.value))
-        this.requireDone();
-      await this.#advance();
+/** The source's pages, with the keys that the etcd lacked at the start. Throws if it had others. */
+async function* compare(
+  source: CopySource,
+  etcd: EtcdClient,
+  errorOf: (foreign: KeyspaceKey) => MatrixError,
+): AsyncGenerator<Page & { readonly missing: readonly KeyspaceKey[] }> {
+  const existing = keysOf(etcd);
+  let { value: next } = await existing.next();
+  for await (const page of source.pages()) {
+    const missing: KeyspaceKey[] = [];
+    for (const wanted of page.keys) {
+      if (next === undefined || compareBytes(wanted.key, next.key) < 0) missing.push(wanted);
+      else if (isSame(wanted, next)) next = (await existing.next()).value;
+      else throw errorOf(next);
     }
-    return [];
+    yield { ...page, missing };
   }
+  if (next !== undefined) throw errorOf(next);
+}
 
-  requireDone(): void {
-    if (this.#next === undefined) return;
-    const text = `${this.#etcd.description} is not empty, and its key ${describeKey(this.#next.key)} does not belong to an unfinished copy. Nothing was written`;
-    throw new MatrixError('PRECONDITION_FAILED', text);
-  }
-
-  async #advance(): Promise<void> {
-    this.#next = (await this.#keys.next()).value;
-  }
+function isSame(a: KeyspaceKey, b: KeyspaceKey): boolean {
+  return a.lease === b.lease && equalBytes(a.key, b.key) && equalBytes(a.value, b.value);
 }
 
 async function* keysOf(etcd: EtcdClient): AsyncGenerator<KeyspaceKey, undefined> {
@@ -92,8 +77,11 @@ async function* keysOf(etcd: EtcdClient): AsyncGenerator<KeyspaceKey, undefined>
 
 function sourceOf({ name, keyspaces: { service, limit } }: Copy): CopySource {
   return {
-    revision: async () => (await service.status(name, limit())).revision,
     leases: () => service.leases(name, limit()),
+    async findLeases(ids) {
+      const wanted = new Set(ids);
+      return (await service.leases(name, limit())).filter(({ id }) => wanted.has(id));
+    },
     async *pages() {
       for (let after: KeyspaceCursor | undefined; ; ) {
         const page = await service.read({ name, after }, limit());
@@ -124,4 +112,14 @@ async function putAlive(keys: readonly KeyspaceKey[], etcd: EtcdClient): Promise
     if (rest.length === keys.length) throw error;
     await putAlive(rest, etcd);
   }
+}
+
+function notEmpty(etcd: EtcdClient, { key }: KeyspaceKey): MatrixError {
+  const text = `${etcd.description} is not empty, and its key ${describeKey(key)} does not belong to an unfinished copy. Nothing was written`;
+  return new MatrixError('PRECONDITION_FAILED', text);
+}
+
+function incomplete({ name, etcd }: Copy): MatrixError {
+  const text = `${etcd.description} differs from keyspace ${name}, because a client has written to one of them, or a lease has ended only in the etcd: stop all clients, and copy again`;
+  return new MatrixError('PRECONDITION_FAILED', text);
 }

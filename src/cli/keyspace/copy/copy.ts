@@ -1,5 +1,6 @@
 // What both directions of a copy share: its source, its totals, and the check that it is current.
 
+import { createHash } from 'node:crypto';
 import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
 
 export interface Page {
@@ -9,10 +10,11 @@ export interface Page {
 }
 
 export interface CopySource {
-  revision(): Promise<number>;
   /** All keys of the newest revision, on at least one page. */
   pages(): AsyncIterable<Page>;
   leases(): Promise<readonly KeyspaceLease[]>;
+  /** Leaves out the leases that have ended. */
+  findLeases(ids: readonly bigint[]): Promise<readonly KeyspaceLease[]>;
 }
 
 export interface CopyResult {
@@ -27,15 +29,24 @@ export class Tally {
   keys = 0;
   keyBytes = 0;
   sizeBytes = 0;
-  /** The keys without a lease count under 0. */
-  readonly keysByLease = new Map<bigint, number>();
+  /** The highest revision at which a key was written. */
+  modRevision = 0;
+  /** A hash of the keys and values of each lease. The keys without a lease count under 0. */
+  readonly hashes = new Map<bigint, bigint>();
+
+  static async of(pages: AsyncIterable<Page>): Promise<Tally> {
+    const tally = new Tally();
+    for await (const { keys } of pages) tally.add(keys);
+    return tally;
+  }
 
   add(keys: readonly KeyspaceKey[]): void {
     for (const one of keys) {
       this.keys += 1;
       this.keyBytes += one.key.length;
       this.sizeBytes += sizeOf(one);
-      this.keysByLease.set(one.lease, (this.keysByLease.get(one.lease) ?? 0) + 1);
+      this.modRevision = Math.max(this.modRevision, one.modRevision);
+      this.hashes.set(one.lease, (this.hashes.get(one.lease) ?? 0n) ^ hashOf(one));
     }
   }
 }
@@ -45,19 +56,32 @@ export function sizeOf({ key, value }: KeyspaceKey): number {
 }
 
 /**
- * Whether the source differs from what was read at the revision. Leases keep ending after the
- * writers have stopped, so the loss of their keys does not count: they end in the copy too.
+ * Whether the source differs from what was read at the revision. It reads all keys again, because
+ * another etcd behind the same address can have the same cluster id and revision.
  */
 export async function hasChanged(
   source: CopySource,
   { revision, tally }: { readonly revision: number; readonly tally: Tally },
 ): Promise<boolean> {
-  if ((await source.revision()) === revision) return false;
-  const current = new Tally();
-  for await (const { keys } of source.pages()) {
-    if (keys.some(({ modRevision }) => modRevision > revision)) return true;
-    current.add(keys);
-  }
-  const alive = [0n, ...(await source.leases()).map(({ id }) => id)];
-  return alive.some((id) => current.keysByLease.get(id) !== tally.keysByLease.get(id));
+  const current = await Tally.of(source.pages());
+  return current.modRevision > revision || (await differs(current, { tally, source }));
+}
+
+/**
+ * Whether `current` has other keys than were copied. Leases keep ending after the writers have
+ * stopped, so it may lack all keys of a lease that the source no longer has.
+ */
+export async function differs(
+  current: Tally,
+  { tally, source }: { readonly tally: Tally; readonly source: CopySource },
+): Promise<boolean> {
+  for (const [id, hash] of current.hashes) if (tally.hashes.get(id) !== hash) return true;
+  const missing = [...tally.hashes.keys()].filter((id) => !current.hashes.has(id));
+  if (missing.length === 0) return false;
+  return missing.includes(0n) || (await source.findLeases(missing)).length > 0;
+}
+
+function hashOf({ key, value }: KeyspaceKey): bigint {
+  const hash = createHash('sha256').update(`${key.length}:`).update(key).update(value);
+  return hash.digest().readBigUInt64BE();
 }

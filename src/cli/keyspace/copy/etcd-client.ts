@@ -16,20 +16,21 @@ export interface EtcdSummary {
   readonly keys: number;
 }
 
+export type EtcdChannel = Pick<UnaryChannel, 'call' | 'close'>;
+
 const LEASE_CALLS_AT_ONCE = 64;
 
 export class EtcdClient implements CopySource, Disposable {
   readonly #target: EtcdTarget;
   readonly #timeoutMs: number;
-  readonly #channel: UnaryChannel;
+  readonly #channel: EtcdChannel;
   #token: Promise<string> | undefined;
 
   /** The timeout applies to each call. */
-  constructor(target: EtcdTarget, timeoutMs: number) {
+  constructor(target: EtcdTarget, timeoutMs: number, channel = channelTo(target)) {
     this.#target = target;
     this.#timeoutMs = timeoutMs;
-    const channel = { ...target, responseBytesMax: RESPONSE_BYTES_MAX };
-    this.#channel = new UnaryChannel(channel, new SystemClock());
+    this.#channel = channel;
   }
 
   get description(): string {
@@ -42,10 +43,6 @@ export class EtcdClient implements CopySource, Disposable {
     return { clusterId: header?.clusterId ?? 0n, revision: header?.revision ?? 0, keys: count };
   }
 
-  async revision(): Promise<number> {
-    return (await this.summary()).revision;
-  }
-
   /** Reads the newest revision unless one is given. Fails with HISTORY_GONE if it is compacted. */
   pages(revision = 0): AsyncGenerator<Page> {
     return rangePages((request) => this.#call(KV, KV.methods.range, request), { revision });
@@ -56,7 +53,6 @@ export class EtcdClient implements CopySource, Disposable {
     return await this.findLeases(leases.map(({ ID }) => ID));
   }
 
-  /** Leaves out the leases that have ended. */
   async findLeases(ids: readonly bigint[]): Promise<readonly KeyspaceLease[]> {
     const found: KeyspaceLease[] = [];
     await inGroups(ids, async (id) => {
@@ -66,13 +62,21 @@ export class EtcdClient implements CopySource, Disposable {
     return found;
   }
 
-  /** Keeps the leases that exist. */
+  /** Keeps the leases that exist, unless their keys would expire early. */
   grant(leases: readonly KeyspaceLease[]): Promise<void> {
     return inGroups(leases, async ({ id: ID, ttlSeconds: TTL }) => {
-      await this.#call(Lease, Lease.methods.leaseGrant, { ID, TTL }).catch((error: unknown) => {
-        const exists = error instanceof MatrixError && error.text.endsWith('lease already exists');
-        if (!exists) throw error;
-      });
+      await this.#call(Lease, Lease.methods.leaseGrant, { ID, TTL }).catch(
+        async (error: unknown) => {
+          const exists =
+            error instanceof MatrixError && error.text.endsWith('lease already exists');
+          if (!exists) throw error;
+          const [found] = await this.findLeases([ID]);
+          // etcd may have raised a short TTL to its minimum.
+          if (found === undefined || found.ttlSeconds >= TTL) return;
+          const text = `${this.description} has lease ${BigInt.asUintN(64, ID).toString(16)} with a TTL of ${found.ttlSeconds} s instead of ${TTL} s: revoke it, and copy again`;
+          throw new MatrixError('PRECONDITION_FAILED', text);
+        },
+      );
     });
   }
 
@@ -135,6 +139,10 @@ export class EtcdClient implements CopySource, Disposable {
     const call = { service: Auth.typeName, request, headers: {}, timeoutMs: this.#timeoutMs };
     return (await this.#channel.call(Auth.methods.authenticate, call)).token;
   }
+}
+
+function channelTo(target: EtcdTarget): EtcdChannel {
+  return new UnaryChannel({ ...target, responseBytesMax: RESPONSE_BYTES_MAX }, new SystemClock());
 }
 
 export function hasCode(error: unknown, code: ErrorCode): boolean {
