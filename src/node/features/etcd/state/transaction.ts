@@ -1,5 +1,7 @@
 // Decodes and validates a transaction. A put and a delete are transactions of one operation.
 
+import { search } from '../../../../lib/collections/binary-search.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import {
   type Compare,
@@ -13,7 +15,7 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { etcdError } from '../etcd-error.ts';
 import { KEY_BYTES_MAX, TOTAL_OPERATIONS_MAX, TXN_OPERATIONS_MAX } from '../etcd-limits.ts';
-import { contains, type IndexRange, rangeOf } from './positions.ts';
+import { rangeOf } from './positions.ts';
 
 export interface Transaction {
   readonly compare: readonly Compare[];
@@ -28,10 +30,13 @@ export type KeyOperation =
 
 export type Operation = KeyOperation | { readonly case: 'requestTxn'; readonly value: Transaction };
 
-/** What the operations of a branch may write, whichever nested branches run. */
+/**
+ * What the operations of a branch may write, whichever nested branches run. Each bit stands for one
+ * of the sorted keys that the request puts, because comparing each put with each delete is slow.
+ */
 interface Writes {
-  readonly puts: Set<string>;
-  readonly deletes: IndexRange[];
+  readonly puts: bigint;
+  readonly deletes: bigint;
 }
 
 /** Throws EtcdError, or a MatrixError for a malformed nested transaction. */
@@ -72,7 +77,10 @@ export function checkRange(request: RangeRequest): void {
 
 /** Rejects a branch that could put a key and write it again. */
 export function checkDuplicates({ success, failure }: Transaction): void {
-  for (const branch of [success, failure]) if (branch.length > 0) writesOf(branch);
+  for (const branch of [success, failure]) {
+    if (branch.length > 1 || branch[0]?.case === 'requestTxn')
+      writesOf(branch, keysPutBy(branch).sort());
+  }
 }
 
 /** True if any branch has an operation for which `matches` is true. */
@@ -100,26 +108,37 @@ function checkKey({ key }: { readonly key: Uint8Array }): void {
   if (key.length === 0) throw etcdError('emptyKey');
 }
 
+function keysPutBy(branch: readonly Operation[], keys: string[] = []): string[] {
+  for (const { case: type, value } of branch) {
+    if (type === 'requestPut') keys.push(rangeOf(value).start);
+    else if (type === 'requestTxn') keysPutBy([...value.success, ...value.failure], keys);
+  }
+  return keys;
+}
+
 /** Has the gaps of etcd's check: one nested transaction may put a key that a later one deletes. */
-function writesOf(branch: readonly Operation[]): Writes {
-  const puts = new Set<string>();
-  const deletes: IndexRange[] = [];
-  const add = (key: string): void => {
-    if (puts.has(key) || deletes.some((range) => contains(range, key)))
-      throw etcdError('duplicateKey');
-    puts.add(key);
+function writesOf(branch: readonly Operation[], keys: readonly string[]): Writes {
+  let [puts, deletes] = [0n, 0n];
+  const bitOf = (key: string): bigint =>
+    1n << BigInt(search(keys.length, (at) => must(keys[at], 'A key must exist') < key));
+  const add = (bits: bigint): void => {
+    if ((bits & (puts | deletes)) !== 0n) throw etcdError('duplicateKey');
+    puts |= bits;
   };
   for (const { case: type, value } of branch) {
     // etcd's check also misses a delete of all keys from one key on.
-    if (type === 'requestDeleteRange' && !isZero(value.rangeEnd)) deletes.push(rangeOf(value));
+    if (type !== 'requestDeleteRange' || isZero(value.rangeEnd)) continue;
+    const { start, end } = rangeOf(value);
+    if (start < end) deletes |= bitOf(end) - bitOf(start);
   }
   for (const { case: type, value } of branch) {
     if (type !== 'requestTxn') continue;
-    const [success, failure] = [writesOf(value.success), writesOf(value.failure)];
-    for (const key of new Set([...success.puts, ...failure.puts])) add(key);
-    deletes.push(...success.deletes, ...failure.deletes);
+    const [success, failure] = [writesOf(value.success, keys), writesOf(value.failure, keys)];
+    add(success.puts | failure.puts);
+    deletes |= success.deletes | failure.deletes;
   }
-  for (const { case: type, value } of branch) if (type === 'requestPut') add(rangeOf(value).start);
+  for (const { case: type, value } of branch)
+    if (type === 'requestPut') add(bitOf(rangeOf(value).start));
   return { puts, deletes };
 }
 
