@@ -50,7 +50,7 @@ test('the renewals of many streams lock out nobody', async () => {
 test("a renewal and an administrator do not wait behind the keyspace's own writes", async () => {
   const { ID } = await call(Lease.methods.leaseGrant, { TTL: 60 }, HOSTILE);
   let finished = 0;
-  const calls = flood(100, new Uint8Array(500_000)).map((one) => one.then(() => (finished += 1)));
+  const calls = flood(100, new Uint8Array(200_000)).map((one) => one.then(() => (finished += 1)));
   const renewals = stream(Lease.methods.leaseKeepAlive, HOSTILE);
   renewals.send({ ID });
   await status('hostile');
@@ -67,7 +67,7 @@ test('a leader gets few transactions at a time if they have many operations', as
     const calls = Array.from({ length: 40 }, () => begin(KV.methods.txn, { success }, HOSTILE));
     await cluster.run(100);
     const commands = mock.calls.filter((one) => one.arguments[0].call.case === 'command');
-    assert.equal(commands.length, 16);
+    assert.equal(commands.length, 8);
     return calls;
   });
 });

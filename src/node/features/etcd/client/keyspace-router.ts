@@ -58,7 +58,7 @@ const SMALL_REQUEST_BYTES = 1024;
  * One keyspace gets half. That fills a leader's batches, and their responses still take so little
  * time that the calls of others get through. A call weighs 1, and more if it is large.
  */
-const CALLS_CAPACITY = 512;
+const CALLS_CAPACITY = 256;
 const BYTES_PER_WEIGHT = 16 * 1024;
 const OPERATIONS_PER_WEIGHT = 8;
 /** Renewals and the commands of administrators, which must not wait behind reads and writes. */
