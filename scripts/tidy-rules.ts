@@ -268,7 +268,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'lib/kernel',
     'lib/api',
     'node/features/etcd/etcd-limits.ts',
-    'node/features/etcd/server/select-keyspace.ts',
+    'node/features/etcd/select-keyspace.ts',
     'node/server/routes/input/batch-json.ts',
     'node/core/storage/buffer-garbage.ts',
     'lib/telemetry/signals.ts',

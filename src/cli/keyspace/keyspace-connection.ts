@@ -7,7 +7,7 @@ import { KV } from '../../lib/wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel, type UnaryMethod } from '../../lib/wire/grpc/unary-channel.ts';
 import { NotTlsError } from '../../lib/wire/tcp/connector.ts';
 import { trustOnly } from '../../lib/wire/tcp/server-trust.ts';
-import { headersFor } from '../../node/features/etcd/server/select-keyspace.ts';
+import { headersFor } from '../../node/features/etcd/select-keyspace.ts';
 import { CliError } from '../exit-codes.ts';
 import { isHttps, type Target, unreachableError } from '../http/endpoints.ts';
 import { RESPONSE_BYTES_MAX } from './range-pages.ts';

@@ -1,18 +1,27 @@
 // Decides who may use a keyspace through the etcd API.
 
+import type { Caller } from './caller.ts';
 import type { Credential } from './credential.ts';
 
 const ACTION = 'etcd';
+
+/** Whether `authorizeKeyspace` would succeed now. It logs no denial. */
+export function mayUseKeyspace(credential: Credential, name: string): boolean {
+  return credential.allows('authenticated') && covers(credential.authenticate(ACTION), name);
+}
 
 /**
  * Logs a denial and throws like `Credential.authorize`, unless the caller may use the keyspace now.
  * `name` must be a valid keyspace name, because it appears in the error and in the audit log.
  */
 export function authorizeKeyspace(credential: Credential, name: string): void {
-  const caller = credential.authenticate(ACTION);
-  if (caller === undefined || caller.isSuperuser || caller.grants.coversKeyspace(name)) return;
+  if (covers(credential.authenticate(ACTION), name)) return;
   throw credential.forbid(ACTION, {
     lack: `lacks the permission for keyspace ${name}`,
     flags: `--keyspace ${name}`,
   });
+}
+
+function covers(caller: Caller | undefined, name: string): boolean {
+  return caller === undefined || caller.isSuperuser === true || caller.grants.coversKeyspace(name);
 }

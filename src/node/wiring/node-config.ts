@@ -2,6 +2,7 @@
 
 import type { DiskThresholds } from '../../lib/kernel/cluster/disk-level.ts';
 import type { MemberAddress } from '../../lib/kernel/cluster/membership.ts';
+import type { EtcdListener } from '../config/etcd-listen.ts';
 import type { StoreLimits } from '../core/store/space/limits.ts';
 import type { LeaderLimits } from '../features/kv/leader-limits.ts';
 
@@ -11,6 +12,7 @@ export interface NodeConfig {
   readonly roles: { readonly isProphet: boolean; readonly isData: boolean };
   readonly advertise: string;
   readonly httpAdvertise: string;
+  readonly etcdListen?: readonly EtcdListener[];
   readonly prophetMembers: readonly MemberAddress[];
   /** The cluster already exists, so this node never founds one, even with an empty disk. */
   readonly isJoining?: boolean;

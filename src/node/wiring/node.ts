@@ -255,10 +255,12 @@ export class Node {
       kind: kinds.keyspace,
       clusterVersion,
       committedVersion,
+      ownPorts: (config.etcdListen ?? []).map((one) => ({ keyspace: '', ...one })),
       createsDefault: config.createsDefaultKeyspace === true,
     });
     this.#data.addJob(kv.merger);
     this.#data.addJob(load);
+    this.#data.addJob(this.etcd.ports);
     this.kv = kv.router;
     this.snapshots = backup.snapshots;
     this.restore = backup.restore;
@@ -309,6 +311,7 @@ export class Node {
       merges: kv.leader.merges,
       reports,
       authReports,
+      etcdPorts: { name: nodeName, ports: this.etcd.ports.own },
       onFatal,
     });
   }

@@ -5,6 +5,7 @@
 
 import { AssertionError } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
+import type { EtcdPortsResponseInit } from '../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type {
   PeerRequest,
   PeerResponseInit,
@@ -51,6 +52,8 @@ export interface PeerHandlersOptions {
   readonly reports?: LocalReports;
   /** Absent in tests that need no access policy. */
   readonly authReports?: AuthReports;
+  /** Absent in tests without the etcd API. */
+  readonly etcdPorts?: EtcdPortsResponseInit;
   /** Called when an invariant is violated. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -96,6 +99,8 @@ async function dispatch(
       return handleEventsCall(request.value, options.reports);
     case 'stats':
       return handleStatsCall(options.reports);
+    case 'etcdPorts':
+      return { case: 'etcdPorts', value: options.etcdPorts ?? {} };
     case 'authStatus': {
       const query = { minRevision: request.value.minRevision, deadline: call.deadline };
       return { case: 'authStatus', value: (await options.authReports?.local(query)) ?? {} };

@@ -23,6 +23,7 @@ import { TcpWire } from '../core/transport/tcp-wire.ts';
 import { addEtcdServices } from '../features/etcd/server/grpc-services.ts';
 import { gatewayRoutes } from '../features/etcd/server/json-gateway.ts';
 import { CallOpener } from '../features/etcd/server/open-call.ts';
+import { probeRoutes } from '../features/etcd/server/probe-routes.ts';
 import { readCpuTimes } from '../features/load/read-cpu-times.ts';
 import { addKvService, type KvServiceHandle } from '../server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from '../server/http/http-server.ts';
@@ -87,9 +88,7 @@ export async function runNode(
   const indexMemoryBytes = config.indexMemoryBytes ?? defaultIndexMemory(memoryBytes);
   let grpc: readonly KvServiceHandle[] = [];
   const { etcdListen = [] } = config;
-  const boundKeyspaces = new Map(
-    etcdListen.flatMap(({ port, keyspace }) => (keyspace === undefined ? [] : [[port, keyspace]])),
-  );
+  const boundKeyspaces = new Map(etcdListen.map(({ port, keyspace }) => [port, keyspace]));
   const wire = new TcpWire({
     clock,
     security: tls,
@@ -131,6 +130,8 @@ export async function runNode(
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
   const opener = new CallOpener({ access: node.access, boundKeyspaces });
+  const metricsText = (): Promise<MetricsText> => metricsOf(observed, { node, tls });
+  const gateway = { ...node.etcd, admin: node.admin, opener, clock, observer, metricsText };
   const http = await startHttpServer({
     ...(await anyAddressOf(config.http)),
     extraAddresses: await Promise.all(etcdListen.map((address) => anyAddressOf(address))),
@@ -141,10 +142,10 @@ export async function runNode(
     clock,
     observer,
     limits,
-    metricsText: () => metricsOf(observed, { node, tls }),
+    metricsText,
     detect: tls?.detectOnClientPort,
     openConnections,
-    extraRoutes: gatewayRoutes({ ...node.etcd, admin: node.admin, opener, clock, observer }),
+    extraRoutes: [...gatewayRoutes(gateway), ...probeRoutes(gateway)],
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
   const addresses = { http: config.httpAdvertise, peers: config.advertise, tls: config.tls?.mode };

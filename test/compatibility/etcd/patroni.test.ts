@@ -30,10 +30,9 @@ async function findLeader(): Promise<number> {
 
 test('Patroni keeps its primary when a node dies, and fails over when the primary dies', async (t) => {
   const startMember = await installPatroni(t);
-  // Patroni uses the first host until it fails, so it loses its connection and the leader at once.
+  // Patroni knows only the node that dies, so it must learn the others from `MemberList`.
   const victim = await findLeader();
-  const hosts = [victim, victim + 1, victim + 2].map(hostOf);
-  const etcd3 = { hosts, use_proxies: true };
+  const etcd3 = { hosts: [hostOf(victim)] };
   const readLeaderKey = async (): Promise<{ value: string; create_revision: string }> => {
     const body = { key: btoa('/service/test/leader') };
     const { kvs } = (await post(victim + 1, { path: 'kv/range', body })) as { kvs: [never] };

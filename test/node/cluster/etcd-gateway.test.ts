@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { after, mock, test } from 'node:test';
 import { AccessControl } from '../../../src/lib/auth/access-control.ts';
+import type { Permission } from '../../../src/lib/auth/policy.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
@@ -12,6 +13,7 @@ import type { EtcdMethod, UnaryEtcdCall } from '../../../src/node/features/etcd/
 import { gatewayRoutes } from '../../../src/node/features/etcd/server/json-gateway.ts';
 import { JsonTranscoder } from '../../../src/node/features/etcd/server/json-transcoder.ts';
 import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
+import { probeRoutes } from '../../../src/node/features/etcd/server/probe-routes.ts';
 import { Admission } from '../../../src/node/server/admission.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { MemoryPolicy } from '../../../src/node/server/testing/memory-policy.ts';
@@ -25,6 +27,7 @@ type HeaderInit = Record<string, string>;
 const PORTS = { clock: new SystemClock(), observer: NOOP_OBSERVER };
 /** JSON.parse would round it. */
 const LEASE = '7587869165210533377';
+const NODE_METRICS = 'matrixkv_node_ready 1\n';
 
 const cluster = await NodeCluster.start(1);
 const { node, clock } = cluster.member('n1');
@@ -59,7 +62,9 @@ async function startGateway({
 } = {}) {
   const admission = new Admission({ ...DEFAULT_SERVER_LIMITS, watchersMax, requestsInFlightMax });
   const opener = new CallOpener({ access });
-  const extraRoutes = gatewayRoutes({ ...PORTS, methods, opener, admin: node.admin });
+  const metricsText = async () => ({ contentType: 'text/plain', body: NODE_METRICS });
+  const options = { ...PORTS, ...node.etcd, methods, opener, admin: node.admin, metricsText };
+  const extraRoutes = [...gatewayRoutes(options), ...probeRoutes(options)];
   const served = await startTestServer({ access, admission, extraRoutes });
   /** With the content type of `curl -d`. */
   const post = (path: string, body: object | string = '', headers: HeaderInit = {}) =>
@@ -318,6 +323,44 @@ test('with --auth, a token without Bearer opens only its own keyspace', async ()
   const { admission } = secured;
   await eventually('it is not charged to other', () => admission.anonymous.requestsInFlight === 1);
   stalled.destroy();
+});
+
+test('with --auth, only its users and monitors learn about a keyspace from the probes', async () => {
+  await node.etcd.keyspaces.create({ name: 'full', quotaBytes: 2 ** 20 }, limit());
+  const full = { 'matrixkv-keyspace': 'full' };
+  await failure('kv/put', { key: btoa('a'), value: btoa('x'.repeat(2 ** 20)) }, full);
+  const { alarms } = await call('maintenance/alarm', {}, full);
+  assert.deepEqual(alarms, [{ memberID: String(node.admin.storeId), alarm: 'NOSPACE' }]);
+
+  const policy = new MemoryPolicy();
+  const userWith = async (name: string, permission: Permission) => {
+    await policy.change({ type: 'grant-permissions', role: { name, permissions: [permission] } });
+    await policy.change({ type: 'grant-roles', user: { name, roles: [name] } });
+    const { secret } = await policy.createToken({ user: name, description: '', ttlMs: 3_600_000 });
+    return { authorization: `Bearer ${secret}` };
+  };
+  const tenant = await userWith('tenant', { type: 'keyspace', name: 'full' });
+  const stranger = await userWith('stranger', { type: 'keyspace', name: 'other' });
+  const monitor = await userWith('watcher', { type: 'monitor' });
+  const access = new AccessControl({ ...PORTS, policy });
+  const connect = access.connect.bind(access);
+  mock.method(access, 'connect', () => connect({ encrypted: true }));
+  const secured = await startGateway({ access });
+  const get = async (path: string, headers: HeaderInit) => {
+    const response = await secured.fetch(path, { headers });
+    return `${response.status} ${await response.text()}`;
+  };
+  for (const user of [tenant, monitor])
+    assert.match(await get('/health', { ...full, ...user }), /^503 .*NOSPACE/);
+  for (const user of [{}, stranger])
+    assert.match(await get('/health', { ...full, ...user }), /^200/);
+  assert.match(await get('/metrics', full), /^401/);
+  assert.match(await get('/metrics', { ...full, ...stranger }), /^403/);
+  assert.match(await get('/metrics', tenant), /^403/);
+  assert.equal(await get('/metrics', monitor), `200 ${NODE_METRICS}`);
+  const own = await get('/metrics', { ...full, ...tenant });
+  assert.match(own, /^etcd_server_has_leader 1$/m);
+  assert.equal(await get('/metrics', { ...full, ...monitor }), own + NODE_METRICS);
 });
 
 test("/version, /health and /v3beta are etcd's, and the list of routes is unchanged", async () => {

@@ -40,7 +40,7 @@ const ports = { clock, observer: NOOP_OBSERVER, methods: node.etcd.methods, acce
 const admission = new Admission(limits, ports);
 const { share: other } = admission.openClient(() => {}, 'default');
 
-const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports), admin: node.admin });
+const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports) });
 const gateway = await startTestServer({ admission, extraRoutes });
 const host = new GrpcHost({});
 addEtcdServices(host, { ...ports, admission, limits, requests: node.requests });

@@ -21,6 +21,8 @@ export interface Target {
   readonly keyspace?: string;
   readonly node?: string;
   readonly requiresLeader?: boolean;
+  readonly origin?: string;
+  readonly keyspaceHeader?: string;
   readonly authorize?: () => void;
 }
 
@@ -44,7 +46,8 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
     const abort = new AbortController();
     const call: EtcdCall = {
       keyspace,
-      origin: 'http://node',
+      origin: target.origin ?? 'http://node',
+      keyspaceHeader: target.keyspaceHeader,
       signal: abort.signal,
       requiresLeader,
       authorize: target.authorize ?? (() => {}),

@@ -280,6 +280,16 @@ test('an API token over plain text is rejected, even without --auth', () => {
   assert.equal(open({}).requiresLeader, false);
 });
 
+test("the ports of --etcd-listen add etcd's metrics to those of the node", async () => {
+  for (const port of [openPort, boundPort]) {
+    await dial({ port, isAdmin: true }).begin(put, {}).ended;
+    const { body } = await https('/metrics', { port });
+    assert.match(body, /^etcd_server_has_leader 1$/m);
+    assert.match(body, /^matrixkv_node_ready 1$/m);
+  }
+  assert.doesNotMatch((await https('/metrics')).body, /^etcd_/m);
+});
+
 test('errors have the code and the text of etcd', async () => {
   assert.deepEqual(await asAdmin.begin(put, {}).ended, {
     code: status.INVALID_ARGUMENT,

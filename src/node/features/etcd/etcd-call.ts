@@ -12,9 +12,11 @@ export interface EtcdCall {
   readonly keyspace: string;
   /** The URL by which the client has reached this node, such as `http://127.0.0.1:2379`. */
   readonly origin: string;
+  /** The keyspace that the client's header names, which it would send to other nodes too. */
+  readonly keyspaceHeader?: string | undefined;
   /** The server aborts it when the client goes away or its deadline passes, and at shutdown. */
   readonly signal: AbortSignal;
-  /** The client has sent `hasleader: true`, and prefers an error to a silent watch. */
+  /** The client has sent `hasleader: true`, and prefers an error to waiting for a leader. */
   readonly requiresLeader: boolean;
   /** Throws a MatrixError unless the caller may use the keyspace now. Streams call it often. */
   authorize(): void;

@@ -11,10 +11,12 @@ import type { Router } from '../../core/routing/router.ts';
 import type { VersionGateOptions } from '../../core/routing/version-gate.ts';
 import type { ShardKind } from '../../core/shard/model/state-machine.ts';
 import type { Store } from '../../core/store/store.ts';
-import type { AddressBook } from '../../prophet/client/address-book.ts';
 import { etcdMethods } from './api/methods.ts';
+import { requiringLeader } from './api/require-leader.ts';
+import { EtcdPorts, type EtcdPortsOptions } from './client/etcd-ports.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
 import { KeyspaceRouter } from './client/keyspace-router.ts';
+import { LeaderMonitor } from './client/leader-monitor.ts';
 import type { RevisionFloorOptions } from './client/revision-floor.ts';
 import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
 import { IndexMemoryReview } from './leader/index-memory.ts';
@@ -25,14 +27,12 @@ import { ThreadShare } from './thread-share.ts';
 import { UsageMeter } from './usage/usage-meter.ts';
 import { Feeds } from './watch/feeds.ts';
 
-export interface EtcdOptions extends VersionGateOptions, RevisionFloorOptions {
+export interface EtcdOptions extends VersionGateOptions, RevisionFloorOptions, EtcdPortsOptions {
   /** Real randomness, for ids. */
   readonly random: Random;
   readonly store: Store;
   readonly router: Router;
   readonly kind: ShardKind<KeyspaceMachine>;
-  readonly addressBook: AddressBook;
-  readonly nodeName: string;
   /** The first call to the keyspace `default` creates it. */
   readonly createsDefault: boolean;
 }
@@ -40,6 +40,8 @@ export interface EtcdOptions extends VersionGateOptions, RevisionFloorOptions {
 export interface InstalledEtcd {
   readonly methods: readonly EtcdMethod[];
   readonly keyspaces: KeyspaceService;
+  readonly leaders: LeaderMonitor;
+  readonly ports: EtcdPorts;
   skipLostRevisions(limit: WaitLimit): Promise<void>;
   publishGauges(): void;
   /** Ends all watches. */
@@ -60,12 +62,18 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   // The member id is the store id. A node without a store still needs one that is not 0.
   const memberId = (): bigint => BigInt(store.storeId) || 1n << 62n;
   const router = new KeyspaceRouter({ ...options, memberId });
+  const leaders = new LeaderMonitor({ clock, router, store, kind, memberId });
+  const ports = new EtcdPorts(options);
   const keyspaces = new KeyspaceAdmin({ ...options, router });
   const feeds = new Feeds({ clock, router });
-  const methods = etcdMethods({ ...options, router, feeds, thread });
+  const plain = etcdMethods({ ...options, router, feeds, thread, leaders, ports });
+  const parts = { clock, keyspaces, leaders };
+  const methods = options.createsDefault ? creatingDefault(plain, parts) : plain;
   return {
-    methods: options.createsDefault ? creatingDefault(methods, { clock, keyspaces }) : methods,
+    methods: requiringLeader(methods, parts),
     keyspaces,
+    leaders,
+    ports,
     skipLostRevisions: (limit) => keyspaces.skipLostRevisions(limit),
     publishGauges: () => leader.publishGauges(),
     close: () => feeds.close(),
@@ -75,11 +83,18 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
 /** Each process creates `default` once, so a deleted one stays deleted until a node restarts. */
 function creatingDefault(
   methods: readonly EtcdMethod[],
-  { clock, keyspaces }: { readonly clock: Clock; readonly keyspaces: KeyspaceService },
+  {
+    clock,
+    keyspaces,
+    leaders,
+  }: Pick<InstalledEtcd, 'keyspaces' | 'leaders'> & { readonly clock: Clock },
 ): readonly EtcdMethod[] {
   let creation: Promise<unknown> | undefined;
   const prepare = async (call: EtcdCall): Promise<void> => {
     if (call.keyspace !== DEFAULT_KEYSPACE) return;
+    // An attempt to create it would need a quorum, which `Status` must not wait for.
+    if (creation === undefined && leaders.localView(DEFAULT_KEYSPACE) !== undefined)
+      creation = Promise.resolve();
     // Without the call's signal, because other calls wait for it too.
     const { deadline } = stepOf(call, clock);
     creation ??= keyspaces.create({ name: DEFAULT_KEYSPACE }, { deadline }).catch((error) => {

@@ -48,7 +48,10 @@ export interface HttpServerOptions extends RouteOptions {
   readonly acceptHttp2?: SharedPortOptions['acceptHttp2'];
   /** Ends TLS before the protocol is detected. It applies only with `acceptHttp2`. */
   readonly detect?: SharedPortOptions['detect'];
-  /** The routes of other APIs on this port. The list of routes at `/` leaves them out. */
+  /**
+   * The routes of other APIs on this port. The list of routes at `/` leaves them out. One replaces
+   * a native route with the same method and path.
+   */
   readonly extraRoutes?: readonly Route[];
   /** Counts all connections of the process. */
   readonly openConnections?: OpenConnections;
@@ -93,9 +96,12 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
   const requests = options.requests ?? new RequestMetrics(observer.metrics);
-  const routes = allRoutes({ ...options, kv: authorizedKv(options) });
+  const { extraRoutes = [] } = options;
+  const routes = allRoutes({ ...options, kv: authorizedKv(options) }).filter(
+    ({ method, path }) => !extraRoutes.some((one) => one.method === method && one.path === path),
+  );
   const service = {
-    matcher: new RouteMatcher([...routes, ...(options.extraRoutes ?? [])]),
+    matcher: new RouteMatcher([...routes, ...extraRoutes]),
     runner: new RouteRunner({ ...options, requests }),
     accountOf: socketAccounts(admission),
   };

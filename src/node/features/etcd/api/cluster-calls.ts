@@ -1,25 +1,25 @@
-// What etcd's Cluster, Maintenance and Auth services mean for a keyspace. A member is a store.
+// What etcd's Maintenance and Auth services mean for a keyspace. A member is a store.
 
-import { DEFAULT_KEYSPACE } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import {
   type AlarmRequest,
   AlarmRequest_AlarmAction,
+  type AlarmResponseInit,
+  AlarmType,
   type AuthenticateRequest,
   type AuthenticateResponseInit,
-  type MemberListResponseInit,
   type ResponseHeader,
   type StatusResponseInit,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
-import type { AddressBook } from '../../../prophet/client/address-book.ts';
 import type { KeyspaceRouter } from '../client/keyspace-router.ts';
+import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import type { UnaryEtcdCall } from '../etcd-call.ts';
 import { CODE, EtcdError, etcdError } from '../etcd-error.ts';
 
 export interface ClusterCallsOptions {
   readonly router: KeyspaceRouter;
-  readonly addressBook: AddressBook;
-  readonly nodeName: string;
+  readonly leaders: LeaderMonitor;
 }
 
 /** The release of etcd whose behavior a keyspace has. Kubernetes checks it for features. */
@@ -51,28 +51,15 @@ export class ClusterCalls {
     this.#options = options;
   }
 
-  /** Clients dial these URLs, and only `default` is reachable at a node's own address. */
-  async memberList(call: UnaryEtcdCall): Promise<MemberListResponseInit> {
-    const { addressBook, nodeName } = this.#options;
-    const { header } = await this.header(call);
-    const scheme = call.origin.slice(0, call.origin.indexOf('://'));
-    const stores = addressBook.stores.filter(({ address }) => address !== '');
-    const members = stores.map(({ id, name, address, httpAddress }) => ({
-      ID: BigInt(id),
-      name,
-      peerURLs: [`${scheme}://${address}`],
-      clientURLs: [`${scheme}://${httpAddress}`],
-    }));
-    if (call.keyspace === DEFAULT_KEYSPACE && members.length > 0) return { header, members };
-    const urls = [call.origin];
-    const own = { ID: header.memberId, name: nodeName, peerURLs: urls, clientURLs: urls };
-    return { header, members: [own] };
-  }
-
+  /** As in etcd, it needs no quorum. */
   async status(call: UnaryEtcdCall): Promise<StatusResponseInit> {
-    const { header, value } = await this.#options.router.status(call);
+    const { header, value } = await this.#options.leaders.view(call.keyspace);
+    const errors = value.leaderStoreId === NO_ID ? [etcdError('noLeader').message] : [];
+    if (value.isFull)
+      errors.push(`memberID:${value.leaderStoreId || header.memberId} alarm:NOSPACE`);
     return {
       header,
+      errors,
       version: ETCD_VERSION.server,
       storageVersion: ETCD_VERSION.cluster,
       // `etcdctl` divides by the size, which is never 0 in etcd.
@@ -87,10 +74,13 @@ export class ClusterCalls {
     };
   }
 
-  /** A keyspace has no alarms: it accepts writes again as soon as it has space. */
-  async alarm({ action }: AlarmRequest, call: UnaryEtcdCall): Promise<object> {
+  /** The alarm ends by itself once the keyspace has space, so there is nothing to deactivate. */
+  async alarm({ action, alarm }: AlarmRequest, call: UnaryEtcdCall): Promise<AlarmResponseInit> {
     if (action === AlarmRequest_AlarmAction.ACTIVATE) throw notImplemented('Alarm ACTIVATE');
-    return await this.header(call);
+    const { header, value } = await this.#options.router.status(call);
+    const isWanted = action === AlarmRequest_AlarmAction.GET && alarm !== AlarmType.CORRUPT;
+    const noSpace = { memberID: BigInt(value.leaderStoreId), alarm: AlarmType.NOSPACE };
+    return { header, alarms: isWanted && value.isFull ? [noSpace] : [] };
   }
 
   async header(call: UnaryEtcdCall): Promise<{ readonly header: ResponseHeader }> {

@@ -18,11 +18,13 @@ import { WatchStream } from '../watch/watch-stream.ts';
 import { ClusterCalls, type ClusterCallsOptions } from './cluster-calls.ts';
 import { KvCalls } from './kv-calls.ts';
 import { LeaseCalls, type LeaseCallsOptions } from './lease-calls.ts';
+import { type MemberListOptions, memberList } from './member-list.ts';
 import { QueueCalls, type QueueCallsOptions } from './queue-calls.ts';
 
 export interface MethodsOptions
   extends ClusterCallsOptions,
     LeaseCallsOptions,
+    MemberListOptions,
     Pick<QueueCallsOptions, 'feeds' | 'thread'> {}
 
 export const ETCD_SERVICES: readonly Service[] = [
@@ -111,7 +113,7 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
     write(resign, ['election/resign'], queues.resign.bind(queues)),
 
     read(Cluster.methods.memberList, ['cluster/member/list'], (_, call) =>
-      cluster.memberList(call),
+      memberList(call, options),
     ),
     read(alarm, ['maintenance/alarm'], cluster.alarm.bind(cluster)),
     read(status, ['maintenance/status'], (_, call) => cluster.status(call)),

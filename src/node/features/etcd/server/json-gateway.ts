@@ -23,9 +23,8 @@ import { splitRequests } from './json-requests.ts';
 import { JsonStream } from './json-stream.ts';
 import type { JsonTranscoder } from './json-transcoder.ts';
 import type { CallOpener } from './open-call.ts';
-import { type ProbeOptions, probeRoutes } from './probe-routes.ts';
 
-export interface GatewayOptions extends ProbeOptions {
+export interface GatewayOptions {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly methods: readonly EtcdMethod[];
@@ -59,7 +58,7 @@ export function gatewayRoutes(options: GatewayOptions): Route[] {
     PREFIXES.map((prefix) => ({ ...route, path: route.path.replace('/v3/', prefix) })),
   );
   const credentialOf = options.opener.credentialOf.bind(options.opener);
-  return [...calls, ...probeRoutes(options)].map((route) => ({ ...route, credentialOf }));
+  return calls.map((route) => ({ ...route, credentialOf }));
 }
 
 function methodRoutes(etcdMethod: EtcdMethod, gateway: Gateway): Route[] {

@@ -12,12 +12,17 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { type Headers, headerOf } from '../../../server/routes/route.ts';
 import type { EtcdCall } from '../etcd-call.ts';
 import { CODE, EtcdError } from '../etcd-error.ts';
-import { KEYSPACE_HEADER, STRICT_HEADER, selectKeyspace } from './select-keyspace.ts';
+import {
+  KEYSPACE_HEADER,
+  keyspaceOfHost,
+  STRICT_HEADER,
+  selectKeyspace,
+} from '../select-keyspace.ts';
 
 export interface CallOpenerOptions {
   readonly access: AccessControl;
-  /** The keyspaces to which `--etcd-listen` has bound ports, by port. */
-  readonly boundKeyspaces?: ReadonlyMap<number, string> | undefined;
+  /** The ports of `--etcd-listen`, with the keyspaces to which they are bound. */
+  readonly boundKeyspaces?: ReadonlyMap<number, string | undefined> | undefined;
 }
 
 export interface EtcdSocket extends ClientSocket {
@@ -45,7 +50,7 @@ interface Connection {
 }
 
 const AUTHENTICATE = 'etcd Authenticate';
-/** Older Go clients send an authority such as `#initially=[a;b]`. */
+/** `MemberList` returns it in a URL. */
 const AUTHORITY = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
 
 export class CallOpener {
@@ -83,6 +88,16 @@ export class CallOpener {
     }
   }
 
+  isBound(socket: EtcdSocket): boolean {
+    return this.#connectionOf(socket).bound !== undefined;
+  }
+
+  /** Whether the port, the header or the host shows that a request is meant for a keyspace. */
+  isForEtcd({ localPort = 0 }: EtcdSocket, headers: Headers): boolean {
+    if (this.#options.boundKeyspaces?.has(localPort) === true) return true;
+    return (headers[KEYSPACE_HEADER] ?? keyspaceOfHost(hostOf(headers))) !== undefined;
+  }
+
   /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
   open({ socket, headers, credential }: IncomingRequest): OpenedCall {
     const { scheme, address, checkToken, rejectExposed } = this.#connectionOf(socket);
@@ -92,6 +107,7 @@ export class CallOpener {
     return {
       keyspace,
       origin: `${scheme}://${host !== undefined && AUTHORITY.test(host) ? host : address}`,
+      keyspaceHeader: headerOf(headers, KEYSPACE_HEADER),
       requiresLeader: hasLeader === 'true',
       authorize: () => authorizeKeyspace(credential, keyspace),
       checkToken,

@@ -1,18 +1,40 @@
-// The routes that etcd serves to monitors: `/version` and `/health`.
+// The routes that etcd serves to monitors: `/version`, `/health` and `/metrics`.
 
+import { mayUseKeyspace } from '../../../../lib/auth/keyspace-access.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import type { AdminService } from '../../../server/admin/admin-service.ts';
-import { jsonResponse, PROBE, type Route } from '../../../server/routes/route.ts';
+import type { HealthOptions } from '../../../server/routes/health-routes.ts';
+import {
+  jsonResponse,
+  PROBE,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+  rawResponse,
+} from '../../../server/routes/route.ts';
 import { ETCD_VERSION } from '../api/cluster-calls.ts';
+import type { KeyspaceView, LeaderMonitor } from '../client/leader-monitor.ts';
+import { EtcdError } from '../etcd-error.ts';
+import { etcdMetricsOf } from './etcd-metrics.ts';
+import type { CallOpener } from './open-call.ts';
 
-export interface ProbeOptions {
+export interface ProbeOptions extends Pick<HealthOptions, 'metricsText'> {
   readonly admin: Pick<AdminService, 'health'>;
+  readonly opener: CallOpener;
+  readonly leaders: LeaderMonitor;
 }
 
-/** The probes need no credentials, so they describe only the node and never a keyspace. */
-export function probeRoutes({ admin }: ProbeOptions): Route[] {
+const NO_LEADER = 'RAFT NO LEADER';
+const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+
+/** Their `/metrics` replaces that of the node, and includes it. */
+export function probeRoutes(options: ProbeOptions): Route[] {
   const probe = { ...PROBE, permission: 'none', allowsAnyOrigin: true } as const;
   const { server, cluster } = ETCD_VERSION;
-  return [
+  const credentialOf = options.opener.credentialOf.bind(options.opener);
+  const routes: Route[] = [
     {
       ...probe,
       path: '/version',
@@ -22,13 +44,74 @@ export function probeRoutes({ admin }: ProbeOptions): Route[] {
     {
       ...probe,
       path: '/health',
-      summary: 'The readiness of the node, or with ?serializable=true its liveness',
-      handle: ({ query }) => {
-        const { isLive, isReady } = admin.health();
-        return (query.text('serializable') === 'true' ? isLive : isReady)
-          ? jsonResponse({ health: 'true', reason: '' })
-          : jsonResponse({ health: 'false', reason: 'The node is not ready: see /readyz' }, 503);
+      summary: 'Whether the keyspace has space and a leader, and the node is ready',
+      handle: async (request) => {
+        const reason = await problemOf(request, options);
+        return jsonResponse({ health: String(reason === ''), reason }, reason === '' ? 200 : 503);
       },
     },
+    {
+      ...PROBE,
+      path: '/metrics',
+      permission: 'authenticated',
+      summary: "Prometheus metrics, with etcd's if the request selects a keyspace",
+      handle: (request) => metrics(request, options),
+    },
   ];
+  return routes.map((route) => ({ ...route, credentialOf }));
+}
+
+/** Empty if there is none. The reasons and their order are etcd's. */
+async function problemOf(request: RouteRequest, options: ProbeOptions): Promise<string> {
+  const { query } = request;
+  const needsLeader = query.text('serializable') !== 'true';
+  const needsSpace = !query.all('exclude').includes('NOSPACE');
+  if (needsLeader || needsSpace) {
+    const { isFull, hasLeader } = await healthOf(request, options);
+    if (needsSpace && isFull) return 'ALARM NOSPACE';
+    if (needsLeader && !hasLeader) return NO_LEADER;
+  }
+  const { isLive, isReady } = options.admin.health();
+  return (needsLeader ? isReady : isLive) ? '' : 'The node is not ready: see /readyz';
+}
+
+/**
+ * A bound port shows the health of its keyspace to anyone, as etcd does. Elsewhere the caller picks
+ * the name, so one without a permission must neither learn about a tenant nor cause a request.
+ */
+async function healthOf(
+  { socket, headers, context }: RouteRequest,
+  { opener, leaders }: ProbeOptions,
+): Promise<{ readonly isFull: boolean; readonly hasLeader: boolean }> {
+  const keyspace = opener.keyspaceOf(socket, headers);
+  const credential = must(context.credential, 'A request has no credential');
+  const isAllowed =
+    opener.isBound(socket) || credential.allows('monitor') || mayUseKeyspace(credential, keyspace);
+  if (!isAllowed) return { isFull: false, hasLeader: !leaders.isLeaderlessLocally(keyspace) };
+  const { value } = (await viewOf(keyspace, leaders)) ?? {};
+  return { isFull: value?.isFull === true, hasLeader: value?.leaderStoreId !== NO_ID };
+}
+
+/** A tenant gets the metrics of its keyspace, but not those of the node, which all share. */
+async function metrics(
+  { socket, headers, context }: RouteRequest,
+  { opener, leaders, metricsText }: ProbeOptions,
+): Promise<RouteResponse> {
+  const credential = must(context.credential, 'A request has no credential');
+  const isForEtcd = opener.isForEtcd(socket, headers);
+  const keyspace = isForEtcd ? opener.keyspaceOf(socket, headers) : undefined;
+  if (keyspace === undefined || !mayUseKeyspace(credential, keyspace))
+    credential.authorize('monitor', 'GET /metrics');
+  const view = keyspace === undefined ? undefined : await viewOf(keyspace, leaders);
+  const node = credential.allows('monitor') ? await metricsText() : undefined;
+  const body = (view === undefined ? '' : etcdMetricsOf(view)) + (node?.body ?? '');
+  return rawResponse(body, { 'content-type': node?.contentType ?? METRICS_TYPE });
+}
+
+/** Undefined if the keyspace is not open or the node is overloaded. Neither fails a probe. */
+function viewOf(keyspace: string, leaders: LeaderMonitor): Promise<KeyspaceView | undefined> {
+  return leaders.view(keyspace).catch((error: unknown) => {
+    if (error instanceof EtcdError || error instanceof MatrixError) return undefined;
+    throw error;
+  });
 }

@@ -51,6 +51,12 @@ export class Query {
     return Object.fromEntries([...this.#values].map(([name, [value]]) => [name, value]));
   }
 
+  /** The values of a parameter that may be repeated. */
+  all(name: string): readonly string[] {
+    const values = this.#values.get(name) ?? [];
+    return values.map((value) => view(decode(value, `Parameter ${name}`)).toString('utf8'));
+  }
+
   bytes(name: string): Uint8Array | undefined {
     const values = this.#values.get(name);
     const [value] = values ?? [];

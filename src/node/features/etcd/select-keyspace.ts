@@ -5,8 +5,8 @@ import {
   checkKeyspaceName,
   DEFAULT_KEYSPACE,
   isKeyspaceName,
-} from '../../../../lib/api/keyspace/keyspace-name.ts';
-import { invalid } from '../../../../lib/kernel/errors.ts';
+} from '../../../lib/api/keyspace/keyspace-name.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
 
 export const KEYSPACE_HEADER = 'matrixkv-keyspace';
 /** With `true`, a port that is bound to another keyspace rejects the call. */
@@ -24,14 +24,26 @@ export interface Selectors {
 }
 
 /** The first selector that is present decides. Throws INVALID_ARGUMENT. */
-export function selectKeyspace({ bound, header, strict, host = '' }: Selectors): string {
+export function selectKeyspace({ bound, header, strict, host }: Selectors): string {
   if (bound !== undefined) {
     if (strict !== 'true' || header === bound) return bound;
     throw invalid('This port is bound to another keyspace: use the client port of the node');
   }
   if (header !== undefined) return checkKeyspaceName(header);
+  return keyspaceOfHost(host) ?? DEFAULT_KEYSPACE;
+}
+
+/** Whether `selectKeyspace` would return this keyspace. */
+export function selectsKeyspace(
+  keyspace: string,
+  { bound, header, host }: Omit<Selectors, 'strict'>,
+): boolean {
+  return keyspace === (bound ?? header ?? keyspaceOfHost(host) ?? DEFAULT_KEYSPACE);
+}
+
+export function keyspaceOfHost(host = ''): string | undefined {
   const name = /^([^.:]+)-etcd(?:[.:]|$)/.exec(host.toLowerCase())?.[1];
-  return name !== undefined && isKeyspaceName(name) ? name : DEFAULT_KEYSPACE;
+  return name !== undefined && isKeyspaceName(name) ? name : undefined;
 }
 
 /** The headers of a call that must reach this keyspace or fail. */

@@ -1,0 +1,193 @@
+// What a node knows about the leader of a keyspace, also while there is none. Every member of an
+// etcd knows that from its own Raft state, but a node may have no replica, so it also asks.
+
+import { keyspaceKey, keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { NO_ID } from '../../../../lib/kernel/ids.ts';
+import type { KeyspaceDescription } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { replicaById } from '../../../core/shard/model/shard-meta.ts';
+import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
+import type { Replica } from '../../../core/shard/replica.ts';
+import type { Store } from '../../../core/store/store.ts';
+import { waitAtMost } from '../../../server/failure.ts';
+import { EtcdError } from '../etcd-error.ts';
+import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import { type KeyspaceRouter, NO_HEADER, type Reply } from './keyspace-router.ts';
+
+export interface LeaderMonitorOptions {
+  readonly clock: Clock;
+  readonly router: KeyspaceRouter;
+  readonly store: Pick<Store, 'routeAt' | 'replica'>;
+  readonly kind: ShardKind<KeyspaceMachine>;
+  readonly memberId: () => bigint;
+}
+
+/** Without a leader, `leaderStoreId` is NO_ID. `state` is undefined if the node knows nothing. */
+export type KeyspaceView = Reply<
+  Pick<
+    KeyspaceDescription,
+    'state' | 'sizeBytes' | 'keys' | 'leaderStoreId' | 'appliedIndex' | 'isFull'
+  >
+>;
+
+/** Undefined if no leader has responded. */
+type Outcome = { readonly view: KeyspaceView } | { readonly error: unknown } | undefined;
+
+/** The probes of one keyspace. One runs at a time, however many callers there are. */
+interface Probes {
+  running: Promise<Outcome>;
+  /** Callers share the next probe, because the running one may miss their last write. */
+  next: Promise<Outcome> | undefined;
+  last: KeyspaceView | undefined;
+  respondedAt: number;
+  /** When a caller last gave up, unless a leader has responded since. */
+  missedAt: number;
+}
+
+/** Longer than a failover, which clients should not notice. */
+const LEADERLESS_MS = 2500;
+/** How long a caller still waits if the leader has been missing for longer than that. */
+const RECHECK_MS = 250;
+const RESPONSE_VALID_MS = 1000;
+const MISS_VALID_MS = 20_000;
+const KEYSPACES_MAX = 1024;
+const NEVER = Number.NEGATIVE_INFINITY;
+const UNKNOWN = { state: undefined, sizeBytes: 0, keys: 0, appliedIndex: 0, isFull: false };
+
+export class LeaderMonitor {
+  readonly #options: LeaderMonitorOptions;
+  readonly #probes = new Map<string, Probes>();
+
+  constructor(options: LeaderMonitorOptions) {
+    this.#options = options;
+  }
+
+  /** It sends nothing while the local replica has a leader. */
+  async hasLeader(keyspace: string): Promise<boolean> {
+    if (this.#isLedLocally(keyspace)) return true;
+    const respondedAt = this.#probes.get(keyspace)?.respondedAt ?? NEVER;
+    if (this.#options.clock.now() - respondedAt < RESPONSE_VALID_MS) return true;
+    const outcome = await this.#ask(keyspace);
+    if (outcome === undefined) return this.#isLedLocally(keyspace);
+    // Calls that wait for a leader may have taken all slots, and left none for the probe.
+    const isOverloaded = 'error' in outcome && outcome.error instanceof MatrixError;
+    return !(isOverloaded && this.isLeaderlessLocally(keyspace));
+  }
+
+  /** True if the local replica has had no leader for longer than a failover. It sends nothing. */
+  isLeaderlessLocally(keyspace: string): boolean {
+    return this.#leaderlessMs(keyspace) >= LEADERLESS_MS;
+  }
+
+  /**
+   * The leader's view, or else the local replica's, or else the last one. Throws an EtcdError if
+   * the leader says that the keyspace is not open.
+   */
+  async view(keyspace: string): Promise<KeyspaceView> {
+    const outcome = await this.#ask(keyspace);
+    if (outcome !== undefined && 'view' in outcome) return outcome.view;
+    const local = this.localView(keyspace);
+    if (outcome === undefined) return local ?? this.#lastView(keyspace);
+    // Monitors need a response most when the node is overloaded.
+    if (local !== undefined && outcome.error instanceof MatrixError) return local;
+    throw outcome.error;
+  }
+
+  /** Undefined unless the node has a replica in which the keyspace is open. */
+  localView(keyspace: string): KeyspaceView | undefined {
+    const { kind, memberId } = this.#options;
+    const replica = this.#replicaOf(keyspace);
+    if (replica === undefined || !replica.is(kind)) return undefined;
+    const { machine, meta, term } = replica;
+    if (keyspaceOf(meta) !== keyspace || !machine.isOpen) return undefined;
+    const { state, revisions, isFull } = machine;
+    const { id: clusterId, revision } = state;
+    return {
+      header: { clusterId, memberId: memberId(), revision, raftTerm: term },
+      value: {
+        state: { ...state },
+        sizeBytes: revisions.charged.sizeBytes,
+        keys: revisions.keys,
+        leaderStoreId: replicaById(meta, replica.leader)?.storeId ?? NO_ID,
+        appliedIndex: replica.status().commit,
+        isFull,
+      },
+    };
+  }
+
+  #lastView(keyspace: string): KeyspaceView {
+    const { header = NO_HEADER, value = UNKNOWN } = this.#probes.get(keyspace)?.last ?? {};
+    const memberId = this.#options.memberId();
+    return { header: { ...header, memberId }, value: { ...value, leaderStoreId: NO_ID } };
+  }
+
+  /** Waits until the leader responds, or has been missing for `LEADERLESS_MS`. */
+  async #ask(keyspace: string): Promise<Outcome> {
+    const { clock } = this.#options;
+    const probes = this.#probesOf(keyspace);
+    probes.next ??= probes.running.then(() => {
+      probes.next = undefined;
+      probes.running = this.#probe(keyspace, probes);
+      return probes.running;
+    });
+    const isMissing = clock.now() - probes.missedAt < MISS_VALID_MS;
+    const leftMs = isMissing ? 0 : LEADERLESS_MS - this.#leaderlessMs(keyspace);
+    let outcome: Outcome;
+    const ended = probes.next.then((one) => {
+      outcome = one;
+    });
+    await waitAtMost(ended, { clock, timeoutMs: Math.max(leftMs, RECHECK_MS) });
+    if (outcome === undefined) probes.missedAt = clock.now();
+    return outcome;
+  }
+
+  /** Never rejects. It outlasts impatient callers, so that a distant leader is found again. */
+  async #probe(keyspace: string, probes: Probes): Promise<Outcome> {
+    const { clock, router } = this.#options;
+    const deadline = clock.now() + LEADERLESS_MS;
+    let outcome: Outcome;
+    try {
+      probes.last = await router.status({ keyspace, deadline, whenStalled: 'wait' });
+      outcome = { view: probes.last };
+    } catch (error) {
+      if (error instanceof MatrixError && error.code !== 'OVERLOADED') return undefined;
+      if (!(error instanceof EtcdError)) return { error };
+      probes.last = undefined;
+      outcome = { error };
+    }
+    probes.respondedAt = clock.now();
+    probes.missedAt = NEVER;
+    return outcome;
+  }
+
+  #probesOf(keyspace: string): Probes {
+    const probes = this.#probes.get(keyspace) ?? {
+      running: Promise.resolve(undefined),
+      next: undefined,
+      last: undefined,
+      respondedAt: NEVER,
+      missedAt: NEVER,
+    };
+    this.#probes.set(keyspace, probes);
+    forgetOldest(this.#probes, KEYSPACES_MAX);
+    return probes;
+  }
+
+  #isLedLocally(keyspace: string): boolean {
+    return (this.#replicaOf(keyspace)?.leader ?? NO_ID) !== NO_ID;
+  }
+
+  #leaderlessMs(keyspace: string): number {
+    const replica = this.#replicaOf(keyspace);
+    return replica?.leader === NO_ID ? replica.leaderlessMs : 0;
+  }
+
+  /** The shard that holds the keyspace's key, which is another one if it does not exist. */
+  #replicaOf(keyspace: string): Replica | undefined {
+    const { store } = this.#options;
+    const route = store.routeAt(keyspaceKey(keyspace));
+    return route && store.replica(route.meta.id);
+  }
+}
