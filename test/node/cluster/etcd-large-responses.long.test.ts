@@ -55,7 +55,7 @@ const methods = node.etcd.methods.map(
 );
 const ports = { clock, observer: NOOP_OBSERVER, methods, access: openAccess() };
 const admission = new Admission(limits, ports);
-const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports), admin: node.admin });
+const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports) });
 const gateway = await startTestServer({ admission, extraRoutes });
 const host = new GrpcHost({});
 addEtcdServices(host, { ...ports, admission, limits, requests: node.requests });
