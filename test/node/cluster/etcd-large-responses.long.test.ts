@@ -61,7 +61,8 @@ const host = new GrpcHost({});
 addEtcdServices(host, { ...ports, admission, limits, requests: node.requests });
 const listener = createServer((socket) => host.accept(socket)).listen(0, '127.0.0.1');
 await once(listener, 'listening');
-const session = connect(`http://127.0.0.1:${(listener.address() as AddressInfo).port}`);
+const dial = () => connect(`http://127.0.0.1:${(listener.address() as AddressInfo).port}`);
+const session = dial();
 after(() => {
   session.destroy();
   listener.close();
@@ -88,10 +89,11 @@ async function settle<Result>(work: Promise<Result>): Promise<Result> {
 const untilIdle = () =>
   eventually('all is freed', () => admission.requestsInFlight + admission.responseBytes === 0);
 
-function openGrpc(name: string, message: Uint8Array) {
+function openGrpc(name: string, message: Uint8Array, { via = session, keyspace = 'default' } = {}) {
   const path = `/${KV.typeName}/${name}`;
-  const stream = session
-    .request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' })
+  const headers = { 'content-type': 'application/grpc', 'matrixkv-keyspace': keyspace };
+  const stream = via
+    .request({ ':method': 'POST', ':path': path, ...headers })
     .end(Uint8Array.of(0, 0, 0, 0, message.length, ...message));
   let code: number | undefined;
   const note = (headers: Record<string, unknown>): void => {
@@ -195,6 +197,7 @@ test('a client that does not read holds one page, and still gets its revision', 
 test('a finished range does not keep its revision from a compaction', async () => {
   await cluster.run(61_000);
   await call(range, ALL, own);
+  await call(put, { key: utf8('h') }, own);
   await call(deleteRange, ALL, own);
   const { header } = await call(put, { key: utf8('a') }, own);
   await call(compact, { revision: header?.revision }, own);
@@ -211,6 +214,28 @@ test('many ranges on one connection share its memory, and a reset frees it', asy
   closed?.stream.close(constants.NGHTTP2_NO_ERROR);
   const ended = await Promise.all(others.map(({ read }) => read()));
   assert.deepEqual(new Set(ended.flatMap(({ code, missing }) => [code, missing])), new Set([0]));
+  await untilIdle();
+});
+
+test('stalled readers leave memory for another keyspace', async (t) => {
+  const other = { keyspace: 'other' };
+  await create(other.keyspace);
+  for (const key of KEYS) await call(put, { key: utf8(key), value: contentOf(key) }, other);
+  const stalled = Array.from({ length: 40 }, () => dial().on('error', () => {}));
+  const close = (): void => {
+    for (const one of stalled) one.destroy();
+  };
+  t.after(close);
+  for (const via of stalled)
+    openGrpc('Range', range.request.encode(ALL), { via }).stream.on('error', () => {});
+  const isFull = () => admission.responseBytes > limits.responseBytesInFlightMax / 2;
+  await eventually('they hold memory', () => admission.requestsInFlight === 40 && isFull());
+  const { code, message } = await openGrpc('Range', range.request.encode(ALL), other).read();
+  assert.equal(code, 0);
+  assertKeys(RangeResponse.decode(message).kvs);
+  // The last page may exceed the budget.
+  assert.ok(isFull() && admission.responseBytes < limits.responseBytesInFlightMax + 2 * MIB);
+  close();
   await untilIdle();
 });
 
