@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
-import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { KV, Lease, Maintenance } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { toEtcdError } from '../../../src/node/features/etcd/etcd-error.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
@@ -87,6 +87,9 @@ test('a follower with less memory stops a fast writer, and a small tenant contin
   await assert.rejects(create('new'), /index memory of store \d+ is full/);
   await assert.rejects(create('small'), /exists already/);
   assert.equal(warnings.filter((one) => 'keyspace' in one && one.keyspace === 'big').length, 1);
+  const alarmsOf = async (keyspace: string) =>
+    (await call(Maintenance.methods.status, {}, { keyspace })).errors.length;
+  assert.deepEqual([await alarmsOf('big'), await alarmsOf('small')], [1, 0]);
 
   // Its share is half of a third.
   const share = await write('small', MIB);
