@@ -65,6 +65,7 @@ function randomAction(random: SeededRandom, { state }: KeyspaceMachine): Action 
     { case: 'expire', value: { leases: [lease(), lease()] } },
     { case: 'compact', value: revision() },
     { case: 'trim', value: Math.max(0, revision()) },
+    { case: pick('compact', 'trim'), value: state.revision + random.below(2) },
   );
 }
 

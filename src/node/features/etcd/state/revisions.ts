@@ -15,7 +15,7 @@
 import { search } from '../../../../lib/collections/binary-search.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY, mapKeyBytes, toMapKey } from '../../../../lib/kernel/bytes.ts';
-import { finish, ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
+import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import { KeyspaceChange } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { StateReader } from '../../../core/shard/model/state-machine.ts';
@@ -51,6 +51,8 @@ export class Revisions {
   keys = 0;
   /** The tombstones of the trimmed revision and the changes that it replaced, kept for watches. */
   #retained: Usage = { sizeBytes: 0, indexBytes: 0 };
+  /** It can be the next revision, whose changes are then retained as they arrive. */
+  #trimmedRevision = 0;
   /** The bytes deleted since the state machine's last `takeDeletedBytes`. */
   deletedBytes = 0;
   readonly #records: Records;
@@ -80,6 +82,7 @@ export class Revisions {
     { trimmed, revision }: Stored,
     visit: (change: Change) => void,
   ): Promise<void> {
+    this.#trimmedRevision = trimmed.revision;
     // Later records were spilled. The log has their commands, which write them again.
     for await (const page of reader.pages(this.#records.divide(CHANGE, revision).upTo)) {
       for (const record of page) {
@@ -88,7 +91,6 @@ export class Revisions {
         visit(this.#link(change, !isBefore(change, trimmed)));
       }
     }
-    finish(this.#measureRetained(trimmed.revision));
   }
 
   /** Stores the newest change of a key. A key from a restore (`isLoaded`) is not a watch event. */
@@ -174,6 +176,7 @@ export class Revisions {
   }
 
   *#measureRetained(trimmed: number): Steps<void> {
+    this.#trimmedRevision = trimmed;
     this.#retained = { sizeBytes: 0, indexBytes: 0 };
     for (const change of this.changesFrom(after(trimmed - 1))) {
       if (change.revision !== trimmed) break;
@@ -191,6 +194,7 @@ export class Revisions {
   #link(fields: NewChange, isLogged: boolean): Change {
     const change = this.index.add(fields);
     if (isLogged) this.#log.push(change.id);
+    if (isLogged && fields.revision === this.#trimmedRevision) this.#countRetained(change, 1);
     count(this.stored, change, 1);
     this.#countLive(change.previous, -1);
     this.#countLive(change, 1);
@@ -213,7 +217,7 @@ export class Revisions {
   }
 }
 
-export function sizeOf({ keyBytes, valueBytes }: Change): number {
+function sizeOf({ keyBytes, valueBytes }: Change): number {
   return keyBytes + valueBytes;
 }
 
