@@ -34,11 +34,11 @@ export const UPDATE_VERSION = 10;
 /** Stores confirm the reads of many shards with one call. */
 export const STORE_ROUND_VERSION = 11;
 
-/** Keyspaces apply costly commands in slices. */
+/** Keyspaces apply commands in slices, and skip the revisions that a restore has lost. */
 export const SLICED_VERSION = 12;
 
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = SLICED_VERSION;
+export const SUPPORTED_CLUSTER_VERSION = 12;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

@@ -13,6 +13,7 @@ import type { Replica } from '../../shard/replica.ts';
 import type { SnapshotHeader } from '../../shard/snapshot-codec.ts';
 import type { Envelope } from '../../transport/transport.ts';
 import type { StoreContext } from '../store-context.ts';
+import { bytesOf, MemoryHolders } from './memory-holders.ts';
 
 export interface MemoryAdmissionOptions
   extends Pick<StoreContext, 'host' | 'observer' | 'storeId'> {
@@ -42,23 +43,23 @@ export class MemoryAdmission {
   readonly #incoming = new Map<ShardId, number>();
   /** The memory of the snapshot that a lagging replica needs, and that did not fit. */
   readonly #rejected = new WeakMap<Replica, number>();
-  /** The few replicas that report their memory, and the list that they were selected from. */
-  #holders: readonly Replica[] = [];
-  #ordered: readonly Replica[] = [];
+  readonly #holders: MemoryHolders;
 
   constructor(options: MemoryAdmissionOptions) {
     this.#options = options;
     this.allowanceBytes = options.allowanceBytes;
+    this.#holders = new MemoryHolders(options.host);
   }
 
   get usedBytes(): number {
-    return this.#allHolders().reduce((sum, replica) => sum + bytesOf(replica), 0);
+    this.#holders.measureAll();
+    return this.#holders.bytes;
   }
 
   /** What the replicas would take if all had caught up. Prophet moves them by this. */
   get neededBytes(): number {
     const neededBy = (one: Replica): number => Math.max(bytesOf(one), this.#rejected.get(one) ?? 0);
-    return this.#allHolders().reduce((sum, replica) => sum + neededBy(replica), 0);
+    return this.#holders.measureAll().reduce((sum, replica) => sum + neededBy(replica), 0);
   }
 
   // ---- on a follower ---------------------------------------------------------------------------
@@ -77,9 +78,9 @@ export class MemoryAdmission {
   admitsSnapshot({ meta, memoryBytes = 0 }: SnapshotHeader): boolean {
     if (memoryBytes === 0) return true;
     const replica = this.#options.host.userShard(meta.id);
-    const [ownBytes, shareBytes] = replica ? [bytesOf(replica), this.#shareOf(replica)] : [0, 0];
     this.#incoming.delete(meta.id);
     const freeBytes = this.allowanceBytes - this.usedBytes - this.#incomingBytes();
+    const [ownBytes, shareBytes] = replica ? [bytesOf(replica), this.#shareOf(replica)] : [0, 0];
     const fits = memoryBytes <= Math.max(ownBytes + Math.max(freeBytes, 0), shareBytes);
     if (fits) this.#incoming.set(meta.id, memoryBytes);
     if (replica !== undefined) this.#rejected.set(replica, fits ? 0 : memoryBytes);
@@ -138,7 +139,8 @@ export class MemoryAdmission {
   }
 
   #ownLimit(replica: Replica): number {
-    const othersBytes = this.usedBytes - bytesOf(replica) + this.#incomingBytes();
+    const ownBytes = this.#holders.measure(replica);
+    const othersBytes = this.#holders.bytes - ownBytes + this.#incomingBytes();
     const sharedBytes = this.allowanceBytes * SHARED_PART - othersBytes;
     return Math.floor(Math.max(sharedBytes, this.#shareOf(replica)));
   }
@@ -146,11 +148,7 @@ export class MemoryAdmission {
   /** A vacant replica has none, so a full store gets no more tenants, and no share shrinks. */
   #shareOf({ machine }: Replica): number {
     if (machine.isVacant === true) return 0;
-    const tenants = this.#allHolders().reduce(
-      (sum, one) => sum + (one.machine.isVacant ? 0 : 1),
-      0,
-    );
-    return (this.allowanceBytes * (1 - SHARED_PART)) / Math.max(tenants, 1);
+    return (this.allowanceBytes * (1 - SHARED_PART)) / Math.max(this.#holders.tenants, 1);
   }
 
   /** The receiver's claim lasts until the snapshot is installed or has failed. */
@@ -163,14 +161,6 @@ export class MemoryAdmission {
       else this.#incoming.delete(shardId);
     }
     return sum;
-  }
-
-  #allHolders(): readonly Replica[] {
-    const ordered = this.#options.host.ordered();
-    if (ordered !== this.#ordered)
-      this.#holders = ordered.filter(({ machine }) => machine.memoryBytes !== undefined);
-    this.#ordered = ordered;
-    return this.#holders;
   }
 
   /** With the code of a full disk, which routers and clients of all releases handle alike. */
@@ -195,8 +185,4 @@ export class MemoryAdmission {
     this.#options.observer.metrics.count('matrixkv_store_writes_refused_total', 1, { reason });
     return error;
   }
-}
-
-function bytesOf({ machine }: Replica): number {
-  return machine.memoryBytes ?? 0;
 }

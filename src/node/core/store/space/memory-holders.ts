@@ -1,0 +1,53 @@
+// Adds up the memory of the replicas that report any. Every Raft response needs the sum, so a
+// replica measures only itself for that, and the others count as they were last measured.
+
+import type { Replica } from '../../shard/replica.ts';
+import type { ReplicaHost } from '../replicas/replica-host.ts';
+
+export class MemoryHolders {
+  bytes = 0;
+  /** The number of holders that are not vacant. */
+  tenants = 0;
+  readonly #host: ReplicaHost;
+  readonly #measured = new Map<Replica, { bytes: number; tenants: number }>();
+  /** The list that the holders were selected from. */
+  #ordered: readonly Replica[] = [];
+
+  constructor(host: ReplicaHost) {
+    this.#host = host;
+  }
+
+  /** Returns the replica's memory. */
+  measure(replica: Replica): number {
+    if (this.#host.ordered() !== this.#ordered) this.measureAll();
+    return this.#update(replica);
+  }
+
+  /** Returns the holders. */
+  measureAll(): readonly Replica[] {
+    const ordered = this.#host.ordered();
+    if (ordered !== this.#ordered) {
+      [this.#ordered, this.bytes, this.tenants] = [ordered, 0, 0];
+      this.#measured.clear();
+      for (const replica of ordered.filter(({ machine }) => machine.memoryBytes !== undefined))
+        this.#measured.set(replica, { bytes: 0, tenants: 0 });
+    }
+    const holders = [...this.#measured.keys()];
+    for (const replica of holders) this.#update(replica);
+    return holders;
+  }
+
+  #update(replica: Replica): number {
+    const last = this.#measured.get(replica);
+    if (last === undefined) return 0;
+    const [bytes, tenants] = [bytesOf(replica), replica.machine.isVacant === true ? 0 : 1];
+    this.bytes += bytes - last.bytes;
+    this.tenants += tenants - last.tenants;
+    [last.bytes, last.tenants] = [bytes, tenants];
+    return bytes;
+  }
+}
+
+export function bytesOf({ machine }: Replica): number {
+  return machine.memoryBytes ?? 0;
+}
