@@ -24,6 +24,7 @@ export interface Target {
   readonly origin?: string;
   readonly keyspaceHeader?: string;
   readonly authorize?: () => void;
+  readonly signal?: AbortSignal;
 }
 
 export const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
@@ -48,7 +49,7 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
       keyspace,
       origin: target.origin ?? 'http://node',
       keyspaceHeader: target.keyspaceHeader,
-      signal: abort.signal,
+      signal: target.signal ?? abort.signal,
       requiresLeader,
       authorize: target.authorize ?? (() => {}),
       checkToken: undefined,

@@ -1,6 +1,7 @@
 // What a keyspace that saturates the limits of the routing node does to the other tenants.
 
 import assert from 'node:assert/strict';
+import { setMaxListeners } from 'node:events';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
@@ -106,4 +107,27 @@ test('watches that cannot read their backlog delay no watch of another keyspace'
   for (const { abort } of [...watches, quiet]) abort();
   stuck.resolve();
   mock.restore();
+});
+
+test('a keyspace cannot pile up work at its leader by cancelling calls', async (t) => {
+  const stuck = Promise.withResolvers<void>();
+  const { run } = KeyspaceLeader.prototype;
+  let waiting = 0;
+  const slow = async function (this: KeyspaceLeader, ...sent: Parameters<typeof run>) {
+    if (sent[0].call.case === 'evaluate') waiting += 1;
+    await stuck.promise;
+    return await run.apply(this, sent);
+  };
+  t.mock.method(KeyspaceLeader.prototype, 'run', slow);
+  for (let round = 0; round < 4; round += 1) {
+    const abort = new AbortController();
+    setMaxListeners(0, abort.signal);
+    for (let count = 0; count < 100; count += 1)
+      void begin(KV.methods.txn, { compare: [ALL] }, { ...HOSTILE, signal: abort.signal });
+    await cluster.run(50);
+    abort.abort();
+    await cluster.run(50);
+  }
+  stuck.resolve();
+  assert.equal(waiting, 128);
 });

@@ -8,6 +8,8 @@ export interface CallContext {
   /** An absolute time on the node's clock, in milliseconds. */
   readonly deadline: number;
   readonly signal?: AbortSignal;
+  /** An abort only prevents further attempts, so the call lasts as long as the leader's work. */
+  readonly awaitsAttempts?: boolean;
   /**
    * The caller's session, which lets it retry a write on another node. Defaults to this node's
    * session.

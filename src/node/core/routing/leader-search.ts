@@ -124,8 +124,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const result = operation.dependsOnRange
       ? sent.then((one) => this.#checkCurrent(one, meta))
       : sent;
-    const { signal } = this.request;
-    if (signal === undefined) return result;
+    const { signal, awaitsAttempts } = this.request;
+    if (signal === undefined || awaitsAttempts === true) return result;
     const code = this.isWrite ? 'OUTCOME_UNKNOWN' : 'UNAVAILABLE';
     const gone = () => new MatrixError(code, 'The caller cancelled the request', { retry: 'no' });
     return unlessAborted(result, signal, gone);

@@ -89,15 +89,13 @@ export class KeyspaceRouter {
     context: KeyspaceContext,
     operations = 1,
   ): Promise<Reply<KeyspaceOutcome>> {
-    const bytes = action.case === 'txn' ? action.value.length : 0;
-    const sized = bytes > SMALL_REQUEST_BYTES ? { ...context, bytes } : context;
     const write = (): Promise<KeyspaceResponse> =>
       this.#sessionOf(context.keyspace).write((session) => {
         const command = { session, timestamp: undefined, action, isSliced: false };
-        return this.#attempts({ case: 'command', value: command }, sized);
+        return this.#attempts({ case: 'command', value: command }, context);
       });
     const queue = URGENT_ACTIONS.has(action.case) ? this.#urgentCalls : this.#calls;
-    const response = await queue.run(context, write, weightOf(bytes, operations));
+    const response = await queue.run(context, write, weightOf(sizeOf(action), operations));
     const { header, value } = this.#open(response, 'outcome', context);
     return { header: { ...header, revision: revisionAfter(value) }, value };
   }
@@ -148,14 +146,18 @@ export class KeyspaceRouter {
     return destination.session;
   }
 
-  #attempts(call: Call, context: KeyspaceContext): Attempts<KeyspaceResponse> {
-    const { keyspace: name } = context;
+  #attempts(call: Call, caller: KeyspaceContext): Attempts<KeyspaceResponse> {
+    const { keyspace: name, budget } = caller;
+    const size = call.case === 'command' ? sizeOf(call.value.action) : 0;
+    const bytes = size > SMALL_REQUEST_BYTES ? size : 0;
+    const waitMs = call.case === 'history' && call.value.lastRevision === 0 ? HISTORY_WAIT_MS : 0;
+    // A cancelled call keeps its turn, or a client could start any number of them at the leader.
+    const awaitsAttempts = waitMs === 0;
+    const context = { ...caller, bytes, awaitsAttempts };
     const { range } = this.#destinationOf(name);
     if (call.case === 'range' || call.case === 'lease' || call.case === 'leases') {
-      const { budget } = context;
       return this.#router.attempts(KEYSPACE_READ, { name, call, range, budget }, context);
     }
-    const waitMs = call.case === 'history' && call.value.lastRevision === 0 ? HISTORY_WAIT_MS : 0;
     return this.#router.attempts(KEYSPACE, { name, call, range }, context, waitMs);
   }
 
@@ -171,6 +173,10 @@ export class KeyspaceRouter {
     const value = result.value as ValueOf<Type>;
     return { header: { ...header, memberId: this.#memberId() }, value };
   }
+}
+
+function sizeOf(action: Action): number {
+  return action.case === 'txn' ? action.value.length : 0;
 }
 
 function weightOf(bytes: number, operations: number): number {
