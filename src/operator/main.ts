@@ -47,7 +47,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     identity: config.lease.identity,
     onLost: (why) => die(`Lost the leader Lease: ${why}`),
   });
-  const gauges = new StatusGauges(program);
+  const gauges = new StatusGauges(program.observer.metrics);
   const queue = new WorkQueue({
     ...common,
     work: async (text) => {

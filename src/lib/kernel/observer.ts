@@ -29,6 +29,8 @@ export interface Metrics {
   gauge(name: string, value: number, labels?: Labels): void;
   /** Looks a series up once, for code that runs on every request. */
   series(name: string, labels?: Labels): Series;
+  /** Removes the series of an object that no longer exists. */
+  forget(name: string, labels: Labels): void;
 }
 
 export interface Series {
@@ -54,5 +56,11 @@ const noopLogger: Logger = {
 /** Discards everything. For tests and the simulator. */
 export const NOOP_OBSERVER: Observer = {
   log: noopLogger,
-  metrics: { count: nothing, observe: nothing, gauge: nothing, series: () => noopSeries },
+  metrics: {
+    count: nothing,
+    observe: nothing,
+    gauge: nothing,
+    series: () => noopSeries,
+    forget: nothing,
+  },
 };

@@ -50,7 +50,7 @@ export class MetricValues implements Metrics {
   }
 
   forget(name: string, labels: Labels): void {
-    this.#family(name, 'gauge').forget(labels);
+    this.#family(name).forget(labels);
   }
 
   samples(): MetricSamples[] {

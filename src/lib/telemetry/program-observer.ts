@@ -6,7 +6,7 @@ import { isatty } from 'node:tty';
 import { type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
 import { prettyFactory } from 'pino-pretty';
 import { AggregatorRegistry, collectDefaultMetrics, Registry } from 'prom-client';
-import type { Fields, Labels, Logger, Observer } from '../kernel/observer.ts';
+import type { Fields, Logger, Observer } from '../kernel/observer.ts';
 import type { LogOutput } from './log-output.ts';
 import type { MetricTable } from './metric-table.ts';
 import { MetricValues } from './metric-values.ts';
@@ -43,8 +43,6 @@ export interface ProgramObserver {
   /** The body of `/metrics`, in the Prometheus text format. */
   metricsText(): Promise<string>;
   readonly metricsContentType: string;
-  /** Removes the series of an object that no longer exists. */
-  forgetGauge(name: string, labels: Labels): void;
   /** Stops sampling. Logging still works afterwards. Idempotent. */
   close(): void;
 }
@@ -76,7 +74,6 @@ export function observeProgram(options: ObserverOptions): ProgramObserver {
       return AggregatorRegistry.aggregate([own, ofProcess]).metrics();
     },
     metricsContentType: registry.contentType,
-    forgetGauge: (name, labels) => metrics.forget(name, labels),
     close: () => {
       loopDelay.disable();
     },

@@ -10,8 +10,9 @@ test('the gauges of TLS exist only while the cluster has it', () => {
   const nameOf = (labels: object = {}): string => Object.values(labels).join('/');
   const gauge = (_: string, value: number, labels?: object) => values.set(nameOf(labels), value);
   const gauges = new StatusGauges({
-    observer: { ...NOOP_OBSERVER, metrics: { ...NOOP_OBSERVER.metrics, gauge } },
-    forgetGauge: (_, labels) => values.delete(nameOf(labels)),
+    ...NOOP_OBSERVER.metrics,
+    gauge,
+    forget: (_, labels) => values.delete(nameOf(labels)),
   });
   const daysLeft = (name: string): number =>
     Math.round(((values.get(`kv/demo/${name}`) ?? 0) * 1000 - NOW) / DAY_MS);

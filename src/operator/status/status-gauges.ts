@@ -2,7 +2,7 @@
 // removes the gauges that a status no longer has.
 
 import { parseTime } from '../../lib/kernel/clock.ts';
-import type { ProgramObserver } from '../../lib/telemetry/program-observer.ts';
+import type { Metrics } from '../../lib/kernel/observer.ts';
 import type { ClusterStatus } from '../cluster/custom-resource.ts';
 import type { ObjectKey } from '../kube/kube-client.ts';
 import { formatKey } from '../kube/object-key.ts';
@@ -17,11 +17,11 @@ export interface Gauge {
 }
 
 export class StatusGauges {
-  readonly #program: Pick<ProgramObserver, 'observer' | 'forgetGauge'>;
+  readonly #metrics: Metrics;
   readonly #exported = new Map<string, readonly Gauge[]>();
 
-  constructor(program: Pick<ProgramObserver, 'observer' | 'forgetGauge'>) {
-    this.#program = program;
+  constructor(metrics: Metrics) {
+    this.#metrics = metrics;
   }
 
   /** An undefined status means that the cluster was deleted. */
@@ -31,10 +31,10 @@ export class StatusGauges {
 
   /** Replaces all gauges of the object that `id` identifies. */
   replace(id: string, gauges: readonly Gauge[]): void {
-    const { observer, forgetGauge } = this.#program;
-    for (const { metric, labels } of this.#exported.get(id) ?? []) forgetGauge(metric, labels);
+    const metrics = this.#metrics;
+    for (const { metric, labels } of this.#exported.get(id) ?? []) metrics.forget(metric, labels);
     this.#exported.delete(id);
-    for (const { metric, labels, value } of gauges) observer.metrics.gauge(metric, value, labels);
+    for (const { metric, labels, value } of gauges) metrics.gauge(metric, value, labels);
     if (gauges.length > 0) this.#exported.set(id, gauges);
   }
 }
