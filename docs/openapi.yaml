@@ -1121,7 +1121,7 @@ paths:
       tags: [cluster]
       operationId: getStats
       x-permission: monitor
-      summary: Returns the request counts and latency histograms of every node
+      summary: Returns the request counts and latency histograms of every node, and the usage of keyspaces
       description: |
         The counts cover the key-value requests that clients have sent to each node since it started. Subtract two
         responses to get rates and quantiles. Each request calls every node, so use `/metrics` for monitoring.
@@ -1135,7 +1135,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [latencyBucketsSeconds, nodes, unreachable]
+                required: [latencyBucketsSeconds, nodes, keyspaces, unreachable]
                 unevaluatedProperties: false
                 properties:
                   latencyBucketsSeconds:
@@ -1153,6 +1153,10 @@ paths:
                         uptimeSeconds: { type: number }
                         reads: { $ref: '#/components/schemas/RequestTotals' }
                         writes: { $ref: '#/components/schemas/RequestTotals' }
+                  keyspaces:
+                    type: array
+                    items: { $ref: '#/components/schemas/KeyspaceUsage' }
+                    description: In the order of their names. A deleted keyspace can remain for about a minute.
                   unreachable: { $ref: '#/components/schemas/Unreachable' }
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
@@ -2851,6 +2855,17 @@ components:
           type: array
           items: { $ref: '#/components/schemas/Count' }
           description: The number of requests in each bucket (not cumulative), and finally those above the last bound.
+    KeyspaceUsage:
+      type: object
+      description: The sums over the nodes that responded. The rates cover the last 5 to 10 seconds.
+      required: [name, requestsPerSecond, threadShare, memoryBytes, watches]
+      unevaluatedProperties: false
+      properties:
+        name: { type: string }
+        requestsPerSecond: { type: number, minimum: 0 }
+        threadShare: { type: number, minimum: 0, description: Seconds of thread time per second. }
+        memoryBytes: { $ref: '#/components/schemas/Count' }
+        watches: { $ref: '#/components/schemas/Count' }
     Unreachable:
       type: array
       items: { type: string }

@@ -34,6 +34,12 @@ export function numberIn(object: JsonObject, name: string): number {
   throw new Error(`"${name}" is not a non-negative integer`);
 }
 
+export function fractionIn(object: JsonObject, name: string): number {
+  const value = object[name];
+  if (typeof value === 'number' && value >= 0) return value;
+  throw new Error(`"${name}" is not a non-negative number`);
+}
+
 export function booleanIn(object: JsonObject, name: string): boolean {
   const value = object[name];
   if (typeof value === 'boolean') return value;

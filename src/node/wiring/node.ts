@@ -289,6 +289,7 @@ export class Node {
       clock,
       name: nodeName,
       requests: this.requests,
+      etcd: this.etcd,
       prophet: local?.prophet,
     });
     this.admin = new Admin({

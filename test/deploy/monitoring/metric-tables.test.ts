@@ -73,7 +73,7 @@ for (const { name: program, modules, table, usedByConstant } of PROGRAMS) {
   });
 }
 
-test('only labels that the program or the number of clusters bounds omit their values', () => {
+test('only labels that the program or an administrator bounds omit their values', () => {
   const open = Object.values({ ...METRICS, ...OPERATOR_METRICS })
     .flatMap(({ labels = {} }) => Object.entries(labels))
     .filter(([, values]) => typeof values === 'string')
@@ -90,6 +90,7 @@ test('only labels that the program or the number of clusters bounds omit their v
       'certificate',
       'transport',
       'source',
+      'keyspace',
     ]),
   );
 });

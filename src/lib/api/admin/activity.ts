@@ -1,6 +1,6 @@
-// The responses about what the nodes are doing: events, request totals, health and restores.
+// The responses about what the nodes are doing: events, requests, usage, health and restores.
 
-import { booleanIn, numberIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
+import { booleanIn, fractionIn, numberIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
 import { type JsonOf, listOf, objectOf, oneOf, optional } from '../../kernel/json-shape.ts';
 
 const EVENT = {
@@ -19,10 +19,32 @@ export type ListedEvent = JsonOf<typeof EVENT>;
 export const EVENTS = { events: listOf(EVENT), unreachable: stringsIn };
 export type Events = JsonOf<typeof EVENTS>;
 
+/** What a keyspace uses of all nodes together. The rates cover the last 5 to 10 seconds. */
+export const KEYSPACE_USAGE = {
+  name: stringIn,
+  requestsPerSecond: fractionIn,
+  /** Seconds of thread time per second, so 1 is the whole thread of one node. */
+  threadShare: fractionIn,
+  memoryBytes: numberIn,
+  watches: numberIn,
+};
+export type KeyspaceUsage = JsonOf<typeof KEYSPACE_USAGE>;
+
+/** Nodes do not report a keyspace that uses nothing. */
+export function usageOf(name: string, reported: readonly KeyspaceUsage[]): KeyspaceUsage {
+  return reported.find((usage) => usage.name === name) ?? unused(name);
+}
+
+export function unused(name: string): KeyspaceUsage {
+  return { name, requestsPerSecond: 0, threadShare: 0, memoryBytes: 0, watches: 0 };
+}
+
 /** `GET /v1/stats`. */
 export interface Stats {
   readonly latencyBucketsSeconds: readonly number[];
   readonly nodes: readonly NodeTotals[];
+  /** The sums over `nodes`, by name. Older releases omit it. */
+  readonly keyspaces?: readonly KeyspaceUsage[];
   readonly unreachable: readonly string[];
 }
 

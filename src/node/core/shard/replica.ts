@@ -99,6 +99,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   #leaderlessSince: number | undefined;
   #hasSeenLeader = false;
   #leaderSince: number;
+  #applyMs = 0;
   /** The index of each outgoing snapshot, by receiver. Compaction retains the entries after it. */
   readonly #snapshotsSending = new Map<ReplicaId, LogIndex>();
 
@@ -427,6 +428,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
       const limits = { costMax: this.#limits.applyBytesMax, msMax: APPLY_SLICE_MS };
       this.#applier.apply(ready.committed, turn, new Slice(this.#clock, limits));
       const now = this.#clock.now();
+      this.#applyMs += now - startedAt;
       this.#observer.metrics.observe('matrixkv_raft_apply_seconds', (now - startedAt) / 1000);
       if (this.isRemoved) return;
       this.#flushes.applied(now);
@@ -624,6 +626,11 @@ export class Replica<Machine extends StateMachine = StateMachine> {
 
   get pendingProposals(): number {
     return this.#proposals.size;
+  }
+
+  /** The time spent applying entries since this replica was opened. */
+  get applyMs(): number {
+    return this.#applyMs;
   }
 
   /** The log's memory usage, excluding entries that are scheduled for removal. */

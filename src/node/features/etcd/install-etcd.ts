@@ -7,6 +7,7 @@ import type { WaitLimit } from '../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
+import type { KeyspaceReport } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { Router } from '../../core/routing/router.ts';
 import type { VersionGateOptions } from '../../core/routing/version-gate.ts';
 import type { ShardKind } from '../../core/shard/model/state-machine.ts';
@@ -24,6 +25,7 @@ import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
 import { ThreadShare } from './thread-share.ts';
+import { countRequests } from './usage/count-requests.ts';
 import { UsageMeter } from './usage/usage-meter.ts';
 import { Feeds } from './watch/feeds.ts';
 
@@ -43,6 +45,8 @@ export interface InstalledEtcd {
   readonly leaders: LeaderMonitor;
   readonly ports: EtcdPorts;
   skipLostRevisions(limit: WaitLimit): Promise<void>;
+  /** What each keyspace uses of this node. */
+  usage(): readonly KeyspaceReport[];
   publishGauges(): void;
   /** Ends all watches. */
   close(): void;
@@ -50,32 +54,37 @@ export interface InstalledEtcd {
 
 export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const { clock, store, kind } = options;
-  const usage = new UsageMeter();
+  const usage = new UsageMeter({ ...store.context, kind });
   const thread = new ThreadShare({ clock, usage });
   const { clusterVersion } = options;
   const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
   const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion });
   store.addService(leader);
   store.addService(new IndexMemoryReview(onStore));
+  store.addService(usage);
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
   // The member id is the store id. A node without a store still needs one that is not 0.
   const memberId = (): bigint => BigInt(store.storeId) || 1n << 62n;
-  const router = new KeyspaceRouter({ ...options, memberId });
+  const router = new KeyspaceRouter({ ...options, memberId, usage });
   const leaders = new LeaderMonitor({ clock, router, store, kind, memberId });
   const ports = new EtcdPorts(options);
   const keyspaces = new KeyspaceAdmin({ ...options, router });
-  const feeds = new Feeds({ clock, router });
+  const feeds = new Feeds({ clock, router, usage });
   const plain = etcdMethods({ ...options, router, feeds, thread, leaders, ports });
   const parts = { clock, keyspaces, leaders };
   const methods = options.createsDefault ? creatingDefault(plain, parts) : plain;
   return {
-    methods: requiringLeader(methods, parts),
+    methods: requiringLeader(methods, parts).map((one) => countRequests(one, usage)),
     keyspaces,
     leaders,
     ports,
     skipLostRevisions: (limit) => keyspaces.skipLostRevisions(limit),
-    publishGauges: () => leader.publishGauges(),
+    usage: () => usage.report(),
+    publishGauges: () => {
+      leader.publishGauges();
+      usage.publishGauges();
+    },
     close: () => feeds.close(),
   };
 }

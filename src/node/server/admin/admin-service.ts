@@ -3,6 +3,7 @@
 import type { RequestTotals } from '../../../lib/api/admin/activity.ts';
 import type { Cluster, Member, Safety, Store } from '../../../lib/api/admin/cluster.ts';
 import type { Complete } from '../../../lib/kernel/json-shape.ts';
+import type { KeyspaceReport } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { CallContext } from '../../core/routing/call-context.ts';
 import type { Epoch, ReplicaDescriptor } from '../../core/shard/model/shard-meta.ts';
 import type { SplitOutcome } from '../../features/kv/resizing/split-operation.ts';
@@ -58,12 +59,13 @@ export interface EventsView {
   readonly unreachable: readonly string[];
 }
 
-/** The key-value requests that clients have sent to one node since it started. */
+/** The key-value requests that clients have sent to one node, and the usage of its keyspaces. */
 export interface NodeStats {
   readonly name: string;
   readonly uptimeMs: number;
   readonly reads: RequestTotals;
   readonly writes: RequestTotals;
+  readonly keyspaces: readonly KeyspaceReport[];
 }
 
 export interface ClusterStats {

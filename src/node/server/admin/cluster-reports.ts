@@ -1,6 +1,6 @@
 // Collects what other nodes keep only in memory: the events of Prophet's members, and the request
-// totals of all nodes. Nodes are asked directly, so both reports work without a Prophet leader,
-// when they are needed most. A node that does not respond in time is left out.
+// totals and keyspace usage of all nodes. Nodes are asked directly, so both reports work without a
+// Prophet leader, when they are needed most. A node that does not respond in time is left out.
 
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import type { EventsRequest } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
@@ -28,13 +28,19 @@ export function localReports(node: {
   readonly clock: Clock;
   readonly name: string;
   readonly requests: { totals(): Pick<NodeStats, 'reads' | 'writes'> };
+  readonly etcd: { usage(): NodeStats['keyspaces'] };
   readonly prophet: { readonly eventLog: EventLog } | undefined;
 }): LocalReports {
-  const { clock, name, requests, prophet } = node;
+  const { clock, name, requests, etcd, prophet } = node;
   const startedAt = clock.now();
   return {
     events: () => prophet?.eventLog.events ?? [],
-    stats: () => ({ name, uptimeMs: Math.floor(clock.now() - startedAt), ...requests.totals() }),
+    stats: () => ({
+      name,
+      uptimeMs: Math.floor(clock.now() - startedAt),
+      ...requests.totals(),
+      keyspaces: etcd.usage(),
+    }),
   };
 }
 
@@ -87,8 +93,8 @@ export class ClusterReports {
       read: (response, { name }): NodeStats | undefined => {
         // Another node may have taken over the address, and must not be counted twice.
         if (response.case !== 'stats' || response.value.name !== name) return undefined;
-        const { uptimeMs, reads, writes } = response.value;
-        return reads && writes && { name, uptimeMs, reads, writes };
+        const { uptimeMs, reads, writes, keyspaces } = response.value;
+        return reads && writes && { name, uptimeMs, reads, writes, keyspaces };
       },
     });
     const byName = [local.stats(), ...reports].sort((a, b) => (a.name < b.name ? -1 : 1));

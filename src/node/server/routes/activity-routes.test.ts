@@ -21,6 +21,14 @@ test('events omit the fields that do not apply, and can be selected', async () =
   assert.deepEqual((await select('?after=10-0')).events, []);
 });
 
+test('the statistics add up what the nodes report of each keyspace', async () => {
+  const { fetch } = await startTestServer();
+  assert.deepEqual((await (await fetch('/v1/stats')).json()).keyspaces, [
+    { name: 'dns', requestsPerSecond: 1.5, threadShare: 0.25, memoryBytes: 160, watches: 1 },
+    { name: 'shop', requestsPerSecond: 3, threadShare: 0.5, memoryBytes: 320, watches: 2 },
+  ]);
+});
+
 test('an invalid limit or event id is rejected with the expected form', async () => {
   const { fetch } = await startTestServer();
   for (const query of ['limit=0', 'limit=1001', 'after=', 'after=7', 'after=1-2-3']) {

@@ -1,6 +1,12 @@
-// What the cluster is doing: Prophet's recent events, and the request totals of all nodes.
+// What the cluster is doing: Prophet's recent events, and the statistics of all nodes.
 
-import type { Events, ListedEvent, Stats } from '../../../lib/api/admin/activity.ts';
+import {
+  type Events,
+  type KeyspaceUsage,
+  type ListedEvent,
+  type Stats,
+  unused,
+} from '../../../lib/api/admin/activity.ts';
 import { formatTime } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
@@ -10,7 +16,7 @@ import {
   EVENTS_MAX,
   type EventPosition,
 } from '../../prophet/events/event-log.ts';
-import type { AdminService } from '../admin/admin-service.ts';
+import type { AdminService, NodeStats } from '../admin/admin-service.ts';
 import { REQUEST_SECONDS } from '../request-metrics.ts';
 import { GET, jsonResponse, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 
@@ -31,7 +37,7 @@ export function activityRoutes(admin: AdminService): Route[] {
       ...GET,
       path: '/v1/stats',
       permission: 'monitor',
-      summary: 'Request counts and latency histograms of every node since it started',
+      summary: 'Request counts and latency histograms of every node, and the usage of keyspaces',
       handle: () => stats(admin),
     },
   ];
@@ -79,6 +85,22 @@ async function stats(admin: AdminService): Promise<RouteResponse> {
       reads,
       writes,
     })),
+    keyspaces: sumByKeyspace(nodes.flatMap(({ keyspaces }) => keyspaces)),
     unreachable,
   } satisfies Stats);
+}
+
+function sumByKeyspace(reports: NodeStats['keyspaces']): readonly KeyspaceUsage[] {
+  const sums = new Map<string, KeyspaceUsage>();
+  for (const { name, windowMs, requests, threadMicros, memoryBytes, watches } of reports) {
+    const sum = sums.get(name) ?? unused(name);
+    sums.set(name, {
+      name,
+      requestsPerSecond: sum.requestsPerSecond + (requests * 1000) / windowMs,
+      threadShare: sum.threadShare + threadMicros / 1000 / windowMs,
+      memoryBytes: sum.memoryBytes + memoryBytes,
+      watches: sum.watches + watches,
+    });
+  }
+  return [...sums.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }

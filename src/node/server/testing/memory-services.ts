@@ -51,6 +51,7 @@ import type {
   EventsView,
   Health,
   MemberChange,
+  NodeStats,
   SafetyView,
   ShardQuery,
   ShardView,
@@ -332,8 +333,13 @@ export class MemoryAdmin implements AdminService {
 
   async stats(): Promise<ClusterStats> {
     const totals = { requests: 3, errors: 1, latency: [2, 1] };
-    const node = { name: 'node0', uptimeMs: 1500, reads: totals, writes: totals };
-    return { nodes: [node], unreachable: ['node1'] };
+    const usage = { windowMs: 8000, requests: 12, threadMicros: 2e6, memoryBytes: 160, watches: 1 };
+    const nodeWith = (name: string, names: readonly string[]): NodeStats => {
+      const keyspaces = names.map((keyspace) => ({ name: keyspace, ...usage }));
+      return { name, uptimeMs: 1500, reads: totals, writes: totals, keyspaces };
+    };
+    const nodes = [nodeWith('node0', ['shop']), nodeWith('node2', ['shop', 'dns'])];
+    return { nodes, unreachable: ['node1'] };
   }
 
   async split(key: Uint8Array): Promise<{ shardId: number; leftShardId: number }> {

@@ -2,6 +2,8 @@
 
 import type { MetricTable } from '../../../lib/telemetry/metric-table.ts';
 
+const labels = { keyspace: 'the name of a keyspace that exists' };
+
 export const KEYSPACE_METRICS: MetricTable = {
   matrixkv_keyspace_leaders: {
     type: 'gauge',
@@ -18,5 +20,25 @@ export const KEYSPACE_METRICS: MetricTable = {
   matrixkv_keyspace_index_allowance_bytes: {
     type: 'gauge',
     help: 'The memory that these indexes may take. From two thirds of it, the large keyspaces reject new data.',
+  },
+  matrixkv_keyspace_requests_total: {
+    type: 'counter',
+    help: 'The etcd calls, and messages of streams, that clients have sent to this node.',
+    labels,
+  },
+  matrixkv_keyspace_thread_seconds_total: {
+    type: 'counter',
+    help: "The time in which this node's thread applied commands, read keys and sent events.",
+    labels,
+  },
+  matrixkv_keyspace_memory_bytes: {
+    type: 'gauge',
+    help: "The estimated memory of the index and the leases of this node's replica.",
+    labels,
+  },
+  matrixkv_keyspace_watches: {
+    type: 'gauge',
+    help: 'The watches that clients hold on this node, including those of waiting locks and elections.',
+    labels,
   },
 };

@@ -18,10 +18,11 @@ import {
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Router } from '../../../core/routing/router.ts';
-import { etcdError, reportedError } from '../etcd-error.ts';
+import { etcdError, type Failure, reportedError } from '../etcd-error.ts';
 import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
 import { addressOfKeyspace, KEYSPACE, KEYSPACE_READ } from '../leader/keyspace-operations.ts';
 import { type Action, revisionAfter } from '../state/commands.ts';
+import type { UsageMeter } from '../usage/usage-meter.ts';
 import { FairQueue } from './fair-queue.ts';
 
 export interface KeyspaceContext extends CallContext {
@@ -37,6 +38,7 @@ export interface KeyspaceRouterOptions {
   readonly clock: Clock;
   readonly router: Router;
   readonly memberId: () => bigint;
+  readonly usage: UsageMeter;
 }
 
 interface Destination {
@@ -72,13 +74,15 @@ const URGENT_ACTIONS: ReadonlySet<Action['case']> = new Set([
 export class KeyspaceRouter {
   readonly #router: Router;
   readonly #memberId: () => bigint;
+  readonly #usage: UsageMeter;
   readonly #destinations = new Map<string, Destination>();
   readonly #calls: FairQueue;
   readonly #urgentCalls: FairQueue;
 
-  constructor({ clock, router, memberId }: KeyspaceRouterOptions) {
+  constructor({ clock, router, memberId, usage }: KeyspaceRouterOptions) {
     this.#router = router;
     this.#memberId = memberId;
+    this.#usage = usage;
     this.#calls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
     this.#urgentCalls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
   }
@@ -166,6 +170,7 @@ export class KeyspaceRouter {
     type: Type,
     { keyspace }: KeyspaceContext,
   ): Reply<ValueOf<Type>> {
+    if (showsExistence(result, keyspace)) this.#usage.confirm(keyspace);
     if (result.case === 'failure') throw reportedError(result.value, keyspace);
     if (result.case !== type)
       throw new MatrixError('INTERNAL', `Unexpected response from the keyspace: ${result.case}`);
@@ -181,6 +186,13 @@ function sizeOf(action: Action): number {
 
 function weightOf(bytes: number, operations: number): number {
   return 1 + Math.floor(bytes / BYTES_PER_WEIGHT + operations / OPERATIONS_PER_WEIGHT);
+}
+
+/** A keyspace that does not exist gets a response too, from its empty shard or from a neighbor. */
+function showsExistence({ case: type, value }: Result, keyspace: string): boolean {
+  if (type === 'description')
+    return value.name === keyspace && value.state?.phase === KeyspacePhase.OPEN;
+  return type !== 'failure' || value !== ('keyspaceNotFound' satisfies Failure);
 }
 
 /** Runs a read when there is memory for its result, and again if the result does not fit. */

@@ -1,10 +1,140 @@
-// Counts what each keyspace uses of this node.
+// Counts what each keyspace uses of this node: requests and watches where a client calls, and
+// thread time and memory also where a replica is.
+//
+// A client can name any keyspace, so counting never opens an account. That takes a local replica
+// or a response of the keyspace's leader, and the account is closed when both are missing.
 
-export class UsageMeter {
-  readonly #threadMs = new Map<string, number>();
+import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
+import { type Clock, every, type Timer } from '../../../../lib/kernel/clock.ts';
+import type { Metrics, Observer } from '../../../../lib/kernel/observer.ts';
+import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { KeyspaceReport } from '../../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
+import type { Replica } from '../../../core/shard/replica.ts';
+import { ShardAccess, type ShardAccessOptions } from '../../../core/store/shard-access.ts';
+import type { ShardService } from '../../../core/store/shard-service.ts';
+import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import { Account } from './account.ts';
+
+export interface UsageMeterOptions extends ShardAccessOptions {
+  readonly clock: Clock;
+  readonly observer: Observer;
+  readonly kind: ShardKind<KeyspaceMachine>;
+}
+
+/** A report covers the previous period and the current one. */
+const PERIOD_MS = 5000;
+/** A node without a replica is not told of a deletion, so it forgets what it does not hear of. */
+const SILENT_PERIODS_MAX = 12;
+
+export class UsageMeter implements ShardService<KeyspaceMachine> {
+  readonly kind: ShardKind<KeyspaceMachine>;
+  readonly #clock: Clock;
+  readonly #metrics: Metrics;
+  readonly #shards: ShardAccess<KeyspaceMachine>;
+  readonly #accounts = new Map<string, Account>();
+  /** The keyspace of each replica, and the part of its `applyMs` that is counted. */
+  readonly #counted = new WeakMap<Replica, { readonly keyspace: string; applyMs: number }>();
+  #previousPeriodAt: number;
+  #currentPeriodAt: number;
+
+  constructor(options: UsageMeterOptions) {
+    this.kind = options.kind;
+    this.#clock = options.clock;
+    this.#metrics = options.observer.metrics;
+    this.#shards = new ShardAccess(options.kind, options);
+    this.#currentPeriodAt = options.clock.now();
+    this.#previousPeriodAt = this.#currentPeriodAt - PERIOD_MS;
+  }
+
+  /** The keyspace's leader has just shown that it exists. */
+  confirm(keyspace: string): void {
+    this.#open(keyspace).silentPeriods = 0;
+  }
+
+  addRequest(keyspace: string): void {
+    this.#accounts.get(keyspace)?.requests.add(1);
+  }
 
   /** For work outside the state machine, whose time the replica measures itself. */
   addThreadTime(keyspace: string, ms: number): void {
-    this.#threadMs.set(keyspace, (this.#threadMs.get(keyspace) ?? 0) + ms);
+    this.#accounts.get(keyspace)?.threadSeconds.add(ms / 1000);
+  }
+
+  /** The leader has confirmed each watch, but its client may have stalled since. */
+  addWatches(keyspace: string, count: 1 | -1): void {
+    this.#open(keyspace).watches += count;
+  }
+
+  report(): readonly KeyspaceReport[] {
+    this.#visitReplicas();
+    const windowMs = Math.round(this.#clock.now() - this.#previousPeriodAt);
+    return Array.from(this.#accounts.values(), (account) => account.report(windowMs));
+  }
+
+  publishGauges(): void {
+    this.#visitReplicas();
+    for (const account of this.#accounts.values()) account.publishGauges();
+  }
+
+  start(): readonly Timer[] {
+    return [every(this.#clock, PERIOD_MS, () => this.#endPeriod())];
+  }
+
+  onTick(replica: Replica<KeyspaceMachine>): void {
+    this.#visit(replica);
+  }
+
+  #endPeriod(): void {
+    this.#visitReplicas();
+    this.#previousPeriodAt = this.#currentPeriodAt;
+    this.#currentPeriodAt = this.#clock.now();
+    for (const [keyspace, account] of this.#accounts) {
+      account.endPeriod();
+      if (account.silentPeriods > SILENT_PERIODS_MAX) this.#close(keyspace);
+    }
+  }
+
+  #visitReplicas(): void {
+    // A replica may have moved to another node.
+    for (const account of this.#accounts.values()) account.memoryBytes = 0;
+    for (const replica of this.#shards.all()) this.#visit(replica);
+  }
+
+  #visit(replica: Replica<KeyspaceMachine>): void {
+    const { machine, applyMs } = replica;
+    let counted = this.#counted.get(replica);
+    if (counted === undefined) {
+      const keyspace = must(keyspaceOf(replica.meta), 'The shard of a keyspace must name it');
+      counted = { keyspace, applyMs: 0 };
+      this.#counted.set(replica, counted);
+    }
+    const { keyspace } = counted;
+    if (machine.state.phase === KeyspacePhase.UNSPECIFIED) this.#close(keyspace);
+    else {
+      const account = this.#open(keyspace);
+      account.silentPeriods = 0;
+      account.memoryBytes = machine.memoryBytes;
+      account.threadSeconds.add((applyMs - counted.applyMs) / 1000);
+    }
+    counted.applyMs = applyMs;
+  }
+
+  #open(keyspace: string): Account {
+    let account = this.#accounts.get(keyspace);
+    if (account === undefined) {
+      account = new Account(keyspace, this.#metrics);
+      this.#accounts.set(keyspace, account);
+    }
+    return account;
+  }
+
+  /** An account stays until its watches have ended, because they still take memory. */
+  #close(keyspace: string): void {
+    const account = this.#accounts.get(keyspace);
+    if (account === undefined || account.watches > 0) return;
+    account.forgetSeries();
+    this.#accounts.delete(keyspace);
   }
 }

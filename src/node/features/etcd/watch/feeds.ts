@@ -12,11 +12,13 @@ import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import { sizeOfEvent } from '../events.ts';
 import { type ListCursor, PagedList } from '../large-response.ts';
 import { after, type Position } from '../state/positions.ts';
+import type { UsageMeter } from '../usage/usage-meter.ts';
 import { Feed } from './feed.ts';
 
 export interface FeedsOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
+  readonly usage: UsageMeter;
 }
 
 /** The events of one watch, for complete revisions. */
@@ -82,11 +84,14 @@ export class Feeds {
 
   /** Returns false if the node has no memory for another watch of this keyspace. */
   admit(keyspace: string, watch: WatchCreateRequest): boolean {
-    return this.#watchBytes.take(keyspace, sizeOfWatch(watch));
+    if (!this.#watchBytes.take(keyspace, sizeOfWatch(watch))) return false;
+    this.#options.usage.addWatches(keyspace, 1);
+    return true;
   }
 
   release(keyspace: string, watch: WatchCreateRequest): void {
     this.#watchBytes.release(keyspace, sizeOfWatch(watch));
+    this.#options.usage.addWatches(keyspace, -1);
   }
 
   /** Reads at least one revision from the leader. With a budget, call it inside `budget.run`. */
