@@ -1,5 +1,5 @@
 // Replication: proposals, leadership, followers, snapshots, splits and consistency checks. Also the
-// transactions, watches and expiry that run on the shards.
+// transactions, watches and expiry that run on the shards, and the usage of keyspaces.
 
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard';
 import { dashboard, type Lines } from '../dashboard.ts';
@@ -31,7 +31,7 @@ export function raftAndShards(): Dashboard {
       'Leaders and followers': leadership(),
       'Snapshots and shards': shards(),
       'Transactions, watches and expiry': [transactions(), watchesAndExpiry()],
-      'Keyspaces of the etcd API': [keyspaces()],
+      'Keyspaces of the etcd API': [keyspaces(), ...keyspaceUsage()],
     },
   });
 }
@@ -259,5 +259,39 @@ function keyspaces(): readonly Panel[] {
       query: byDataNode('matrixkv_keyspace_index_bytes'),
       unit: 'bytes',
     }),
+  ];
+}
+
+function keyspaceUsage(): Lines {
+  const grouping = { by: 'keyspace' };
+  const noValue = 'No keyspaces';
+  return [
+    [
+      graph('Requests by keyspace', {
+        description: 'The etcd calls, and messages of streams, that the selected nodes receive.',
+        queries: { '{{keyspace}}': rate('matrixkv_keyspace_requests_total', grouping) },
+        unit: 'reqps',
+        noValue,
+      }),
+      graph('Thread time by keyspace', {
+        description: 'Commands, reads and events on the selected nodes. Each node has 100 %.',
+        queries: { '{{keyspace}}': rate('matrixkv_keyspace_thread_seconds_total', grouping) },
+        unit: 'percentunit',
+        noValue,
+      }),
+    ],
+    [
+      graph('Memory by keyspace', {
+        description: 'The indexes and leases of the replicas on the selected nodes.',
+        queries: { '{{keyspace}}': sum('matrixkv_keyspace_memory_bytes', grouping) },
+        unit: 'bytes',
+        noValue,
+      }),
+      graph('Watches by keyspace', {
+        description: 'The watches that clients hold on the selected nodes.',
+        queries: { '{{keyspace}}': sum('matrixkv_keyspace_watches', grouping) },
+        noValue,
+      }),
+    ],
   ];
 }
