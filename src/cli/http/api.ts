@@ -2,6 +2,7 @@ import {
   EVENTS,
   type Events,
   HEALTH,
+  KEYSPACE_USAGE,
   RESTORE,
   type Restore,
 } from '../../lib/api/admin/activity.ts';
@@ -17,7 +18,7 @@ import {
   STORE,
 } from '../../lib/api/admin/cluster.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
-import { parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
+import { parseObject, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
 import { checked, type JsonOf, listOf, type Shape } from '../../lib/kernel/json-shape.ts';
 import { CliError } from '../exit-codes.ts';
 import type { ApiRequest } from './http-attempt.ts';
@@ -25,6 +26,7 @@ import type { HttpCaller } from './http-caller.ts';
 
 const MEMBERS = '/v1/prophet/members';
 const POST = { method: 'POST', isIdempotent: true } as const;
+const USAGE = { keyspaces: listOf(KEYSPACE_USAGE), unreachable: stringsIn };
 const NO_RESPONSE: ReadonlySet<string> = new Set(['UNAVAILABLE', 'TIMEOUT', 'OVERLOADED']);
 
 export class Api {
@@ -65,6 +67,11 @@ export class Api {
   /** Like `restoreStatus`, but undefined unless the shards respond at once. */
   quickRestoreStatus(): Promise<Restore | undefined> {
     return this.#followUp('/v1/restore', RESTORE);
+  }
+
+  /** Undefined after any failure, because an older release or a proxy may not offer it. */
+  keyspaceUsage(): Promise<JsonOf<typeof USAGE> | undefined> {
+    return this.#get('/v1/stats', USAGE).catch(() => undefined);
   }
 
   async stores(): Promise<readonly ListedStore[]> {

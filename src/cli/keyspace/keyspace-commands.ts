@@ -2,6 +2,7 @@
 
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
+import { type KeyspaceUsage, usageOf } from '../../lib/api/admin/activity.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
@@ -26,6 +27,8 @@ Examples:
   mkv keyspace set shop --retention 10m
   mkv keyspace copy shop2 --from http://10.0.0.1:2379`;
 
+const USAGE_HEADS = ['REQUESTS', 'THREAD', 'MEMORY', 'WATCHES'];
+
 interface DeleteOptions extends GlobalOptions {
   readonly yes?: boolean;
 }
@@ -41,7 +44,7 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .action((name: string, options: SettingsOptions) => runCreate(name, options, context));
   keyspace
     .command('list')
-    .description('list the keyspaces with their state, size and settings')
+    .description('list the keyspaces with their state, size, settings and usage')
     .action((options: GlobalOptions) => runList(options, context));
   addSettingsOptions(keyspace.command('set'))
     .description('change the quota or the retention of a keyspace')
@@ -69,9 +72,21 @@ async function runCreate(
 }
 
 async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
-  const { service, limit } = await keyspacesOf(options, context);
+  const { terminal } = context;
+  const { service, api, limit } = await keyspacesOf(options, context);
   const keyspaces = await service.list(limit());
-  if (options.output === 'json') return printJson(context.terminal, keyspaces);
+  const report = await api.keyspaceUsage();
+  if (report !== undefined && report.unreachable.length > 0)
+    terminal.note(
+      `Warning: the usage omits ${report.unreachable.join(', ')}, which did not respond`,
+    );
+  const usage = ({ name }: KeyspaceStatus): KeyspaceUsage | undefined =>
+    report && usageOf(name, report.keyspaces);
+  if (options.output === 'json')
+    return printJson(
+      terminal,
+      keyspaces.map((one) => ({ ...one, ...usage(one) })),
+    );
   const heads = ['NAME', 'STATE', 'REVISION', 'KEYS', 'LEASES', 'SIZE', 'QUOTA', 'RETENTION'];
   const rows = keyspaces.map((one) => [
     one.name,
@@ -82,8 +97,19 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
     formatSize(one.sizeBytes),
     formatSize(one.quotaBytes),
     one.retentionMs === 0 ? 'unlimited' : formatRetention(one.retentionMs),
+    ...usageCells(usage(one)),
   ]);
-  context.terminal.out(formatTable(heads, rows));
+  terminal.out(formatTable([...heads, ...USAGE_HEADS], rows));
+}
+
+function usageCells(usage: KeyspaceUsage | undefined): readonly (string | number)[] {
+  if (usage === undefined) return USAGE_HEADS.map(() => '');
+  return [
+    `${Number(usage.requestsPerSecond.toFixed(1))}/s`,
+    `${(100 * usage.threadShare).toFixed(1)}%`,
+    formatSize(usage.memoryBytes),
+    usage.watches,
+  ];
 }
 
 async function runSet(

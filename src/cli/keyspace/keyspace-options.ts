@@ -10,6 +10,8 @@ import {
 import type { WaitLimit } from '../../lib/kernel/budget.ts';
 import { parseSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from '../command-context.ts';
+import { Api } from '../http/api.ts';
+import { HttpCaller } from '../http/http-caller.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { httpKeyspaceService } from './http-keyspaces.ts';
 
@@ -20,6 +22,7 @@ export interface SettingsOptions extends GlobalOptions {
 
 export interface Keyspaces {
   readonly service: KeyspaceService;
+  readonly api: Api;
   /** The limit of one request that starts now. */
   readonly limit: () => WaitLimit;
 }
@@ -50,8 +53,10 @@ export async function keyspacesOf(
   context: CommandContext,
 ): Promise<Keyspaces> {
   const clock = { now: () => performance.now() };
+  const target = await endpointsOf(options, context);
   return {
-    service: httpKeyspaceService(await endpointsOf(options, context), clock),
+    service: httpKeyspaceService(target, clock),
+    api: new Api(new HttpCaller({ ...target, timeoutMs: options.timeout })),
     limit: () => ({ deadline: clock.now() + options.timeout }),
   };
 }

@@ -102,7 +102,10 @@ test('a keyspace is created, changed, listed and deleted', async () => {
   );
   await fails(['keyspace', 'create', 'shop'], 1, /exists already/);
   await node.ok(['keyspace', 'set', 'shop', '--retention', '90m']);
-  assert.match(await node.ok(['keyspace', 'list']), /^shop +open +1 +0 +0 +0 B +1 MiB +90 min$/m);
+  assert.match(
+    await node.ok(['keyspace', 'list']),
+    /^shop +open +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0$/m,
+  );
   await fails(['keyspace', 'delete', 'shop'], 2, /pass --yes/);
   assert.equal((await statusOf('shop')).phase, 'open');
   await node.ok(['keyspace', 'delete', 'shop', '--yes']);
@@ -119,6 +122,27 @@ test('the commands for native keys and shards show no reserved bound', async () 
     assert.doesNotMatch(out + notes, /f{16}|\/{16}/);
   }
   assert.match(await node.ok(['export']), /"native"/);
+});
+
+test('the list and the metrics show the usage of a keyspace until it is deleted', async () => {
+  await fillEtcd();
+  const { requestsPerSecond, threadShare, memoryBytes, watches } = await statusOf('default');
+  assert.ok(requestsPerSecond > 0 && threadShare > 0 && memoryBytes > 0);
+  assert.equal(watches, 0);
+  assert.match(
+    await node.ok(['keyspace', 'list']),
+    /RETENTION +REQUESTS +THREAD +MEMORY +WATCHES\n/,
+  );
+  const series = async () =>
+    (await (await fetch(`${node.url}/metrics`)).text()).match(/^\w+(?={keyspace="default"})/gm);
+  assert.deepEqual(
+    await series(),
+    ['requests_total', 'thread_seconds_total', 'memory_bytes', 'watches'].map(
+      (name) => `matrixkv_keyspace_${name}`,
+    ),
+  );
+  await node.ok(['keyspace', 'delete', 'default', '--yes']);
+  assert.equal(await series(), null);
 });
 
 test('invalid arguments are rejected with their reason', async () => {
