@@ -305,9 +305,17 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     const lease = String(0x7123456789abcdefn);
     await post('/v3/lease/grant', { ID: lease, TTL: 3600 });
     await post('/v3/kv/put', { key: btoa('/pods/60'), value: btoa('k8s\0\n\xff'), lease });
+    await post('/v1/keyspaces', { name: 'dns' });
     await follow(page, 'Overview');
+    await untilText(card(page, 'Replicas'), 'kube');
     await follow(page, 'Keyspaces');
-    await page.getByRole('row', { name: /^kube Open \d+ B of 1 MiB 61 1 3 / }).waitFor();
+    const row = /^kube Open \d+ B of 1 MiB 61 1 3 \d+ [\d.]+ [\d.]+ % [\d.]+ KiB 0$/;
+    await page.getByRole('row', { name: row }).waitFor();
+    const names = page.locator('td:first-child');
+    assert.deepEqual(await names.allTextContents(), ['dns', 'kube']);
+    await click(page, 'Memory');
+    await names.first().getByText('kube').waitFor();
+    await assertAccessible(page);
     await follow(page, 'kube');
     await untilText(card(page, 'Browse'), '/pods/59');
     await page.getByRole('textbox', { name: 'Prefix' }).fill('/pods/6');

@@ -1,11 +1,13 @@
 // Lists the keyspaces of the etcd API. A user without `monitor` sees only the names of their own.
 
+import { useState } from 'preact/hooks';
+import { type KeyspaceUsage, usageOf } from '../../lib/api/admin/activity.ts';
 import type { Keyspace } from '../../lib/api/admin/cluster.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { KEYSPACES } from '../api/keyspaces-api.ts';
 import { coversKeyspace } from '../model/access.ts';
-import { formatCount } from '../model/format.ts';
-import { Card, Empty, PageHeader, Pending, Status } from '../ui/elements.tsx';
+import { formatCount, formatList, formatRate } from '../model/format.ts';
+import { Card, Choice, Empty, PageHeader, Pending, Status } from '../ui/elements.tsx';
 import { usePoll } from '../ui/hooks.ts';
 import { keysLink } from '../ui/route.ts';
 import { useSession } from '../ui/session.ts';
@@ -23,7 +25,7 @@ const COLUMNS: readonly Column<Keyspace>[] = [
   { title: 'Size and quota', cell: (keyspace) => <Usage keyspace={keyspace} /> },
   { title: 'Keys', cell: ({ keys }) => formatCount(keys), class: 'number' },
   { title: 'Leases', cell: ({ leases }) => formatCount(leases), class: 'number optional' },
-  { title: 'Revision', cell: ({ revision }) => revision, class: 'number secondary' },
+  { title: 'Revision', cell: ({ revision }) => revision, class: 'number optional' },
   {
     title: 'Shard',
     cell: ({ shardId }) => <a href={`#/shards/${shardId}`}>{shardId}</a>,
@@ -31,14 +33,41 @@ const COLUMNS: readonly Column<Keyspace>[] = [
   },
 ];
 
+/** What all nodes together spend on a keyspace. */
+const MEASURES = {
+  'Requests/s': { field: 'requestsPerSecond', format: formatRate },
+  'Thread time': {
+    field: 'threadShare',
+    format: (share: number) => `${(100 * share).toFixed(1)} %`,
+  },
+  Memory: { field: 'memoryBytes', format: formatSize },
+  Watches: { field: 'watches', format: formatCount },
+} as const;
+type Order = 'Name' | keyof typeof MEASURES;
+const ORDERS: readonly Order[] = ['Name', 'Requests/s', 'Thread time', 'Memory', 'Watches'];
+
 export function KeyspacesPage() {
   const { canMonitor, keyspaces: own } = useSession().access;
   const { data, error, isStale } = usePoll(KEYSPACES, canMonitor);
+  const { traffic } = useSession();
+  const [order, setOrder] = useState<Order>('Name');
+  const stats = traffic.isStale ? undefined : traffic.data?.stats;
+  const aside = !!data?.length && (
+    <>
+      {!!stats?.unreachable.length && <span>Usage without {formatList(stats.unreachable)}</span>}
+      <span>Sort by</span>
+      <Choice label="Sort by" options={ORDERS} value={order} onChange={setOrder} />
+    </>
+  );
   const names = [{ title: 'Keyspace', cell: (name: string) => <KeyspaceLink name={name} /> }];
   return (
     <>
       <PageHeader title="Keyspaces" />
-      <Card title={canMonitor ? 'All keyspaces' : 'Your keyspaces'} isStale={isStale && !!data}>
+      <Card
+        title={canMonitor ? 'All keyspaces' : 'Your keyspaces'}
+        aside={aside}
+        isStale={isStale && !!data}
+      >
         {!canMonitor && <Table columns={names} rows={own} keyOf={(name) => name} />}
         {canMonitor && data === undefined && <Pending error={error} />}
         {data?.length === 0 && (
@@ -46,10 +75,35 @@ export function KeyspacesPage() {
             Create one with <code>mkv keyspace create</code>.
           </Empty>
         )}
-        {!!data?.length && <Table columns={COLUMNS} rows={data} keyOf={({ name }) => name} />}
+        {!!data?.length && (
+          <KeyspaceTable keyspaces={data} reported={stats?.keyspaces} order={order} />
+        )}
       </Card>
     </>
   );
+}
+
+interface KeyspaceTableProps {
+  /** In the order of their names. */
+  readonly keyspaces: readonly Keyspace[];
+  /** Undefined while the usage is unknown. */
+  readonly reported: readonly KeyspaceUsage[] | undefined;
+  readonly order: Order;
+}
+
+function KeyspaceTable({ keyspaces, reported, order }: KeyspaceTableProps) {
+  const rows = keyspaces.map((one) => ({ ...one, ...usageOf(one.name, reported ?? []) }));
+  if (order !== 'Name') {
+    const { field } = MEASURES[order];
+    rows.sort((a, b) => b[field] - a[field]);
+  }
+  const measures = Object.entries(MEASURES).map(([title, { field, format }]) => ({
+    title,
+    cell: (usage: KeyspaceUsage) => (reported ? format(usage[field]) : '–'),
+    // A narrow screen still shows the column by which the rows are sorted.
+    class: title === order ? 'number' : 'number secondary',
+  }));
+  return <Table columns={[...COLUMNS, ...measures]} rows={rows} keyOf={({ name }) => name} />;
 }
 
 export function Usage({ keyspace: { sizeBytes, quotaBytes } }: { keyspace: Keyspace }) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cellAt, cellBox, layoutMap } from './map-layout.ts';
+import { cellAt, cellBox, fitsNames, layoutMap } from './map-layout.ts';
 
 test('layoutMap() fits every cell into the strip, where cellAt() finds it', () => {
   for (const width of [330, 820]) {
@@ -19,6 +19,11 @@ test('layoutMap() fits every cell into the strip, where cellAt() finds it', () =
 
 test('cellAt() finds nothing beyond the last cell', () => {
   assert.equal(cellAt(layoutMap({ shards: 2, width: 800 }), { x: 400, y: 5 }), undefined);
+});
+
+test('fitsNames() needs one line of cells that are as wide as a line of text', () => {
+  const fits = [2, 32, 70, 92, 120].map((shards) => fitsNames(layoutMap({ shards, width: 820 })));
+  assert.deepEqual(fits, [true, true, true, false, false]);
 });
 
 test('layoutMap() has a finite size before the width is known', () => {

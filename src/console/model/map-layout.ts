@@ -23,6 +23,7 @@ const LINE = { pitchXMin: 8, pitchXMax: 104, pitchY: 30 };
 /** The sizes of square cells, for shards that do not fit on one line. */
 const PITCHES = [14, 11, 8, 6, 5];
 const PITCH_MIN = 4;
+const NAMED_PITCH_MIN = 11;
 const HEIGHT_PREFERRED_MAX = 72;
 
 export function layoutMap({ shards, width }: { shards: number; width: number }): MapLayout {
@@ -40,6 +41,11 @@ export function layoutMap({ shards, width }: { shards: number; width: number }):
 export function cellBox({ columns, pitchX, pitchY, gap }: MapLayout, index: number): Box {
   const [left, top] = [(index % columns) * pitchX, Math.floor(index / columns) * pitchY];
   return { left, top, width: pitchX - gap, height: pitchY - gap };
+}
+
+/** True if the cells are in one line, and each has room for a vertical name above it. */
+export function fitsNames({ shards, columns, pitchX }: MapLayout): boolean {
+  return shards <= columns && pitchX >= NAMED_PITCH_MIN;
 }
 
 export function cellAt(layout: MapLayout, { x, y }: { x: number; y: number }): number | undefined {

@@ -7,7 +7,7 @@ import { formatSize } from '../../lib/kernel/quantity.ts';
 import type { ShardList } from '../api/cluster-api.ts';
 import { NodeLink, NodeStatus, prophetRole, ShardRange } from '../cluster/labels.tsx';
 import { countOf } from '../model/format.ts';
-import { cellAt, cellBox, layoutMap, type MapLayout } from '../model/map-layout.ts';
+import { cellAt, cellBox, fitsNames, layoutMap, type MapLayout } from '../model/map-layout.ts';
 import { type ClusterNode, isOffline, storeName, type Topology, zonesOf } from '../model/nodes.ts';
 import { roleOf, stateOf } from '../model/shards.ts';
 import { useWidth } from '../ui/hooks.ts';
@@ -21,6 +21,7 @@ interface Pointer {
 }
 
 const TOOLTIP = { width: 240, height: 170, offset: 16 };
+const LEVEL_NAME_PITCH_MIN = 80;
 
 export function ReplicaMap({ topology, list }: { topology: Topology; list: ShardList }) {
   const axis = useRef<HTMLDivElement>(null);
@@ -40,6 +41,7 @@ export function ReplicaMap({ topology, list }: { topology: Topology; list: Shard
           <a href="#/shards">{countOf(count, 'shard')}</a> in key order →
         </div>
       </div>
+      {fitsNames(layout) && <KeyspaceNames layout={layout} shards={list.shards} />}
       {zonesOf(topology).map(([zone, nodes], _, zones) => (
         <div key={zone} class="zone">
           {(zone !== '' || zones.length > 1) && <h3>{zone || 'No zone'}</h3>}
@@ -60,6 +62,31 @@ export function ReplicaMap({ topology, list }: { topology: Topology; list: Shard
         </div>
       )}
       {pointer && pointed && <Tooltip shard={pointed} topology={topology} pointer={pointer} />}
+    </div>
+  );
+}
+
+/** Names each keyspace above its column. The shard for further ones has no name. */
+function KeyspaceNames({ layout, shards }: { layout: MapLayout; shards: readonly Shard[] }) {
+  const names = shards.flatMap(({ keyspace }, index) =>
+    keyspace
+      ? [
+          <span key={keyspace} title={keyspace} style={{ gridColumn: `${index + 1}` }}>
+            {keyspace}
+          </span>,
+        ]
+      : [],
+  );
+  if (names.length === 0) return null;
+  return (
+    <div class="map-row map-axis">
+      <span />
+      <div
+        class={`keyspace-names ${layout.pitchX < LEVEL_NAME_PITCH_MIN ? 'vertical' : ''}`}
+        style={{ gridAutoColumns: `${layout.pitchX}px` }}
+      >
+        {names}
+      </div>
     </div>
   );
 }
