@@ -34,10 +34,10 @@ export class Slice {
 
   /** Runs at least one step, and more until the last one or the end of the slice. */
   run<Result>(steps: Steps<Result>): IteratorResult<number, Result> {
-    const startedAt = this.#clock.now() - this.spentMs;
+    const [earlierMs, startedAt] = [this.spentMs, this.#clock.now()];
     for (;;) {
       const next = steps.next();
-      this.spentMs = this.#clock.now() - startedAt;
+      this.spentMs = earlierMs + (this.#clock.now() - startedAt);
       if (next.done === true) return next;
       this.#cost += next.value;
       if (this.isOver) return next;
