@@ -22,7 +22,6 @@ export interface SettingsOptions extends GlobalOptions {
 
 export interface Keyspaces {
   readonly service: KeyspaceService;
-  readonly api: Api;
   /** The limit of one request that starts now. */
   readonly limit: () => WaitLimit;
 }
@@ -51,7 +50,7 @@ export function settingsOf({ quota, retention }: SettingsOptions): Partial<Keysp
 export async function keyspacesOf(
   options: GlobalOptions,
   context: CommandContext,
-): Promise<Keyspaces> {
+): Promise<Keyspaces & { readonly api: Api }> {
   const clock = { now: () => performance.now() };
   const target = await endpointsOf(options, context);
   return {
