@@ -2,18 +2,18 @@
 // replica measures only itself for that, and the others count as they were last measured.
 
 import type { Replica } from '../../shard/replica.ts';
-import type { ReplicaHost } from '../replicas/replica-host.ts';
+import type { StoreContext } from '../store-context.ts';
 
 export class MemoryHolders {
   bytes = 0;
   /** The number of holders that are not vacant. */
   tenants = 0;
-  readonly #host: ReplicaHost;
+  readonly #host: StoreContext['host'];
   readonly #measured = new Map<Replica, { bytes: number; tenants: number }>();
   /** The list that the holders were selected from. */
   #ordered: readonly Replica[] = [];
 
-  constructor(host: ReplicaHost) {
+  constructor(host: StoreContext['host']) {
     this.#host = host;
   }
 
