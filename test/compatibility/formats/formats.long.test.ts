@@ -88,13 +88,15 @@ async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
   assert.deepEqual(await keyspacesOf(url), expected);
   assert.match((await mkv('--endpoint', url, 'role', 'list')).output, /^all .*keyspace sample$/m);
   const etcd = etcdOf(url, 'sample');
-  await assert.rejects(etcd('kv/range', { key: btoa('a'), revision: 3 }), /has been compacted/);
+  const { compactedRevision, revision } = expected[1].status;
+  const compacted = { key: btoa('a'), revision: compactedRevision - 1 };
+  await assert.rejects(etcd('kv/range', compacted), /has been compacted/);
   await etcd('lease/revoke', { ID: LEASE_ID });
   const { header, kvs } = await etcd('kv/range', { key: btoa('leased') });
-  assert.deepEqual([header.revision, kvs], ['10', undefined]);
+  assert.deepEqual([header.revision, kvs], [String(revision + 1), undefined]);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {

@@ -69,7 +69,7 @@ export async function keyspacesOf(url: string): Promise<unknown> {
   return Promise.all(contents);
 }
 
-/** Ends at revision 9. */
+/** Makes eight revisions. */
 async function writeHistory(etcd: ReturnType<typeof etcdOf>): Promise<void> {
   for (const value of ['compacted', 'older', 'newer']) await etcd('kv/put', pair('a', value));
   await etcd('kv/put', pair('large', 'x'.repeat(3000)));
@@ -93,7 +93,9 @@ async function compact(url: string): Promise<void> {
   const size = async (): Promise<number> =>
     (await (await send(`${url}/v1/keyspaces/sample`, { method: 'GET' })).json()).sizeBytes;
   const before = await size();
-  await etcdOf(url, 'sample')('kv/compaction', { revision: 4 });
+  const etcd = etcdOf(url, 'sample');
+  const { header } = await etcd('kv/range', ALL);
+  await etcd('kv/compaction', { revision: Number(header.revision) - 5 });
   await until({ what: 'the history is trimmed', withinMs: 60_000 }, async () =>
     (await size()) < before ? '' : `${before} bytes`,
   );

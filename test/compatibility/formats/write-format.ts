@@ -29,6 +29,11 @@ import {
 } from './content.ts';
 import { KEYSPACES_FILE, keyspacesOf, writeKeyspaces } from './keyspace-content.ts';
 
+interface Spilled {
+  readonly shardId: number;
+  readonly revision: number;
+}
+
 const [format = '', checkout = '', archive = ''] = process.argv.slice(2);
 const KEYS = 60;
 const COMMITTED = { key: 'x-committed', value: 'locked', version: 2 ** 48 };
@@ -198,6 +203,23 @@ async function settledShardIds(url: string): Promise<readonly number[]> {
   }
 }
 
+/** The first record of a command that would have made the next revision. */
+async function leaveSpilled(directory: string, { shardId, revision }: Spilled): Promise<void> {
+  const { openStorage } = await load('node/storage/open-storage.ts');
+  const { SystemClock } = await load('kernel/clock.ts');
+  const { NOOP_OBSERVER: observer } = await load('kernel/observer.ts');
+  const { OverlayBatch } = await load('node/storage/overlay-batch.ts');
+  const { Records } = await load('node/etcd/state/records.ts');
+  const { Revisions } = await load('node/etcd/state/revisions.ts');
+  const engine = await openStorage({ directory, clock: new SystemClock(), observer });
+  const [batch, records] = [new OverlayBatch(engine), new Records(shardId)];
+  const tombstone = { key: 'leased', createRevision: 0, version: 0, lease: 0n };
+  new Revisions(records).add({ ...tombstone, revision: revision + 1, subRevision: 0 }, utf8(''));
+  records.spill(batch);
+  await engine.write(batch.operations());
+  await engine.close();
+}
+
 /** Two transactions hold locks in the last shard. The first shard has committed one of them. */
 async function leaveTransactions(directory: string, shardIds: readonly number[]): Promise<void> {
   const { openStorage } = await load('node/storage/open-storage.ts');
@@ -316,7 +338,13 @@ try {
     const keyspaces = JSON.stringify(await keyspacesOf(cluster.url(0)), null, 1);
     writeFileSync(join(cluster.directory, KEYSPACES_FILE), `${keyspaces}\n`);
   }
+  const sample: Spilled | undefined =
+    Number(format) >= 13
+      ? await (await ask(`${cluster.url(0)}/v1/keyspaces/sample`)).json()
+      : undefined;
   await cluster.killAll();
+  for (const node of ['node0', 'node1', 'node2'])
+    if (sample !== undefined) await leaveSpilled(join(cluster.directory, node, 'db'), sample);
   if (Number(format) >= 7) {
     for (const node of ['node0', 'node1', 'node2']) {
       await leaveTransactions(join(cluster.directory, node, 'db'), shardIds);
