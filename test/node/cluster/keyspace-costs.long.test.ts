@@ -213,3 +213,14 @@ test('the events of thousands of watches are sent in slices', async () => {
   await cluster.until(() => responses.length === 6000, 'the events are sent');
   assert.ok(most <= 1100, `${most} responses at once`);
 });
+
+test('leases are listed in the order of their deadlines', async () => {
+  const { call } = await start();
+  const ids = [-5n, 2n ** 62n + 1n, 3n];
+  for (const at of [1, 2, 0]) await call(Lease.methods.leaseGrant, { ID: ids[at], TTL: 100 + at });
+  const { leases } = await call(Lease.methods.leaseLeases, {});
+  assert.deepEqual(
+    leases.map(({ ID }) => ID),
+    ids,
+  );
+});

@@ -18,6 +18,7 @@ export const TOTAL_OPERATIONS_MAX = 4096;
 export const VISITED_KEYS_MAX = 100_000;
 /** Leases are limited because one `LeaseLeases` response lists all of them. */
 export const LEASES_MAX = 200_000;
+export const LEASE_ID_BYTES = 8;
 
 /** The highest revision, version or time that input may set. Counting on from it stays exact. */
 export const START_MAX = 2 ** 52;

@@ -17,7 +17,7 @@ import type {
 import { budgeted, type KeyspaceContext, type KeyspaceRouter } from '../client/keyspace-router.ts';
 import { type EtcdCall, type ResponseSink, stepOf } from '../etcd-call.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
-import { TTL_SECONDS_MAX, TTL_SECONDS_MIN } from '../etcd-limits.ts';
+import { LEASE_ID_BYTES, TTL_SECONDS_MAX, TTL_SECONDS_MIN } from '../etcd-limits.ts';
 
 export interface LeaseCallsOptions {
   readonly clock: Clock;
@@ -92,8 +92,10 @@ export class LeaseCalls {
 
   list(context: KeyspaceContext): Promise<LeaseLeasesResponseInit> {
     return budgeted(context, async () => {
-      const call = { case: 'leases', value: true } as const;
-      const { header, value } = await this.#options.router.read(call, 'leases', context);
+      const { router } = this.#options;
+      const call = { case: 'leases', value: false } as const;
+      const { header, value } = await router.read(call, ['leaseIds', 'leases'], context);
+      if (value instanceof Uint8Array) return { header, leases: unpackIds(view(value)) };
       const leases = value.leases.toSorted((a, b) => a.deadline - b.deadline);
       return { header, leases: leases.map(({ id }) => ({ ID: id })) };
     });
@@ -110,4 +112,10 @@ export class LeaseCalls {
       return { header: (await router.status(context)).header, ID, TTL: 0 };
     }
   }
+}
+
+function unpackIds(packed: Buffer): { readonly ID: bigint }[] {
+  return Array.from({ length: packed.length / LEASE_ID_BYTES }, (_, at) => ({
+    ID: packed.readBigInt64BE(at * LEASE_ID_BYTES),
+  }));
 }

@@ -107,7 +107,7 @@ export class KeyspaceRouter {
   /** A call that changes nothing. With a budget, it must run inside `budget.run`. */
   async read<Type extends Result['case']>(
     call: Call,
-    type: Type,
+    type: Type | readonly Type[],
     context: KeyspaceContext,
     operations = 1,
   ): Promise<Reply<ValueOf<Type>>> {
@@ -167,12 +167,12 @@ export class KeyspaceRouter {
 
   #open<Type extends Result['case']>(
     { header = NO_HEADER, result }: KeyspaceResponse,
-    type: Type,
+    type: Type | readonly Type[],
     { keyspace }: KeyspaceContext,
   ): Reply<ValueOf<Type>> {
     if (showsExistence(result, keyspace)) this.#usage.confirm(keyspace);
     if (result.case === 'failure') throw reportedError(result.value, keyspace);
-    if (result.case !== type)
+    if (result.case !== type && !(Array.isArray(type) && type.includes(result.case)))
       throw new MatrixError('INTERNAL', `Unexpected response from the keyspace: ${result.case}`);
     // The check above ties the value to the type.
     const value = result.value as ValueOf<Type>;

@@ -21,7 +21,7 @@ import type { ThreadShare } from '../thread-share.ts';
 import { readHistoryPage } from './history-page.ts';
 import type { Housekeeping } from './housekeeping.ts';
 import { type Call, hasReached, type Leader, type Result, respond } from './leader-call.ts';
-import { listLeases, timeToLive } from './lease-reads.ts';
+import { listLeases, packLeaseIds, timeToLive } from './lease-reads.ts';
 import { readRangePage } from './range-page.ts';
 
 export interface KeyspaceReadsOptions extends Pick<StoreContext, 'clock' | 'flushed'> {
@@ -92,7 +92,9 @@ export class KeyspaceReads {
       case 'lease':
         return { case: 'lease', value: yield* atNewest(timeToLive(leader, value)) };
       case 'leases':
-        return { case: 'leases', value: { leases: yield* listLeases(machine) } };
+        return value
+          ? { case: 'leases', value: { leases: yield* listLeases(machine) } }
+          : { case: 'leaseIds', value: yield* packLeaseIds(machine) };
       case 'evaluate': {
         const transaction = parseTransaction(TxnRequest.decode(value));
         const options = { keyspace: machine, flushed: this.#options.flushed, isSliced: true };
@@ -141,7 +143,7 @@ export class KeyspaceReads {
       return { case: 'history', value: yield* this.#holding(leader, from, steps) };
     } catch (error) {
       if (failureOf(error) !== 'compacted') throw error;
-      const compacted = Math.max(state.compacted, state.trimmed);
+      const compacted = Math.max(state.compacted, state.trimmed + Math.sign(state.trimmedChanges));
       return { case: 'history', value: { events: [], next: from, compacted } };
     }
   }

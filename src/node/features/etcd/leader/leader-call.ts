@@ -7,7 +7,7 @@ import type {
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import type { Address, ShardAddress } from '../../../core/store/shard-access.ts';
-import { ITEM_BYTES } from '../etcd-limits.ts';
+import { ITEM_BYTES, LEASE_ID_BYTES } from '../etcd-limits.ts';
 import { sizeOfKey } from '../events.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Position } from '../state/positions.ts';
@@ -39,5 +39,6 @@ export function respond(
 function sizeOfResult({ case: type, value }: Result): number {
   if (type === 'range') return value.kvs.reduce((sum, kv) => sum + sizeOfKey(kv), 0);
   if (type === 'lease') return value.keys.reduce((sum, key) => sum + ITEM_BYTES + key.length, 0);
+  if (type === 'leaseIds') return (value.length / LEASE_ID_BYTES) * ITEM_BYTES;
   return type === 'leases' ? value.leases.length * ITEM_BYTES : 0;
 }

@@ -1,5 +1,7 @@
 // Describes the leases of a keyspace.
 
+import { sortInSteps } from '../../../../lib/collections/sort-in-steps.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
 import { mapKeyBytes } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { ITEM_COST, type Steps } from '../../../../lib/kernel/steps.ts';
@@ -10,7 +12,7 @@ import type {
 import type { KeyspaceLease } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import { etcdError } from '../etcd-error.ts';
-import { PAGE_BYTES } from '../etcd-limits.ts';
+import { LEASE_ID_BYTES, PAGE_BYTES } from '../etcd-limits.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { deadlineOf } from '../state/leases.ts';
 
@@ -48,4 +50,18 @@ export function* listLeases({ leases }: KeyspaceMachine): Steps<KeyspaceLease[]>
     yield ITEM_COST;
   }
   return listed;
+}
+
+/** Eight bytes each, which takes no time to forward, and in the order of their deadlines. */
+export function* packLeaseIds(machine: KeyspaceMachine): Steps<Uint8Array> {
+  const leases = yield* listLeases(machine);
+  const leaseAt = (at: number): KeyspaceLease => must(leases[at], 'A listed lease must exist');
+  const compare = (a: number, b: number): number => leaseAt(a).deadline - leaseAt(b).deadline;
+  const packed = Buffer.allocUnsafe(leases.length * LEASE_ID_BYTES);
+  let end = 0;
+  for (const at of yield* sortInSteps([...leases.keys()], compare)) {
+    end = packed.writeBigInt64BE(leaseAt(at).id, end);
+    yield ITEM_COST;
+  }
+  return packed;
 }
