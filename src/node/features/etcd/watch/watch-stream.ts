@@ -216,7 +216,8 @@ export class WatchStream {
     }
     // Progress notifications must not pile up for a client that does not read.
     await sink.ready();
-    this.#sendProgress(feed.header);
+    if (this.#isProgressDue || this.#requestedProgress !== undefined)
+      await thread.run(call.keyspace, this.#sendProgress(feed));
   }
 
   /** Takes watches from the end of the list. Returns one that needs the client or the leader. */
@@ -311,7 +312,7 @@ export class WatchStream {
     }
   }
 
-  #sendProgress(header: ResponseHeader): void {
+  *#sendProgress({ header }: Feed): Steps<void> {
     const { sink } = this.#options;
     const { revision } = header;
     // A client would resume a watch that starts in the future too early (etcd#20221).
@@ -328,6 +329,7 @@ export class WatchStream {
       const isWanted = watch.request.progressNotify && watch.isQuiet;
       if (isWanted && isCurrent(watch)) sink.send({ header, watchId: watch.id });
       watch.isQuiet = true;
+      yield isWanted ? RECORD_COST : ITEM_COST;
     }
   }
 }
