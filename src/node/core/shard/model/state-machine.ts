@@ -83,6 +83,8 @@ export interface StateMachine {
    * result of `apply` may depend on it.
    */
   readonly memoryBytes?: number;
+  /** The part of `memoryBytes` that only this machine can use again, and that it uses first. */
+  readonly spareBytes?: number;
   /** True while the shard has no tenant. The store then reserves no memory for it. */
   readonly isVacant?: boolean;
   /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */

@@ -115,7 +115,13 @@ export class MemoryAdmission {
   }
 
   isFull(leader: Replica): boolean {
-    return bytesOf(leader) >= this.limitOf(leader).bytes;
+    return this.fillOf(leader) >= 1;
+  }
+
+  /** The used part of the shard's limit. */
+  fillOf(leader: Replica): number {
+    const { bytes } = this.limitOf(leader);
+    return bytes > 0 ? neededBytesOf(leader) / bytes : 1;
   }
 
   /**
@@ -125,7 +131,7 @@ export class MemoryAdmission {
    */
   reserve(leader: Replica, bytes: number): () => void {
     const limit = this.limitOf(leader);
-    const roomBytes = limit.bytes - bytesOf(leader);
+    const roomBytes = limit.bytes - neededBytesOf(leader);
     if (roomBytes <= 0) throw this.#full(leader, limit);
     if (roomBytes <= (this.#reserved.get(leader) ?? 0)) throw this.#delayed(leader, limit);
     this.#addReserved(leader, bytes);
@@ -185,4 +191,9 @@ export class MemoryAdmission {
     this.#options.observer.metrics.count('matrixkv_store_writes_refused_total', 1, { reason });
     return error;
   }
+}
+
+/** Spare memory counts against the other shards, but a shard may fill its own. */
+function neededBytesOf(replica: Replica): number {
+  return bytesOf(replica) - (replica.machine.spareBytes ?? 0);
 }

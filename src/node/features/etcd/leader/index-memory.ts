@@ -30,7 +30,7 @@ export function needsMemory({ machine }: Leader, action: Action, growthBytes: nu
 }
 
 export function isShortOfMemory(leader: Leader, memory: MemoryAdmission): boolean {
-  return leader.machine.memoryBytes >= SHORT_PART * memory.limitOf(leader).bytes;
+  return memory.fillOf(leader) >= SHORT_PART;
 }
 
 /** Logs the keyspaces that are full, and keeps those awake that are short of memory. */
@@ -57,9 +57,8 @@ export class IndexMemoryReview implements ShardService<KeyspaceMachine> {
       // In hibernation it would neither compact nor learn that a follower has room again.
       replica.wake(0);
       enqueue(replica);
-      const { bytes, storeId } = memory.limitOf(replica);
-      const { memoryBytes, isVacant } = replica.machine;
-      if (memoryBytes >= bytes && !isVacant) this.#logFull(replica, storeId);
+      if (memory.isFull(replica) && !replica.machine.isVacant)
+        this.#logFull(replica, memory.limitOf(replica).storeId);
     }
   }
 

@@ -15,7 +15,7 @@ import { tryDecode } from '../../../../lib/kernel/byte-codec.ts';
 import { EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { EntryId, ShardId, Term } from '../../../../lib/kernel/ids.ts';
-import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
+import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
 import {
   type KeyspaceLease,
@@ -107,6 +107,10 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
 
   get memoryBytes(): number {
     return this.revisions.memoryBytes + this.leases.memoryBytes;
+  }
+
+  get spareBytes(): number {
+    return this.revisions.index.spareBytes;
   }
 
   get unflushedBytes(): number {
@@ -345,6 +349,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     const { state, revisions } = this;
     const revision = state.revision + 1;
     if (type === 'requestDeleteRange') {
+      yield ITEM_COST + request.key.length;
       for (const { changes, cost } of revisions.index.scan(rangeOf(request), after(revision))) {
         yield cost;
         for (const { key } of changes) yield this.#delete(key);

@@ -3,7 +3,7 @@
 // would apply a transaction that the others reject (etcd#18667).
 
 import { compareBytes, EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
-import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
+import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import {
   type Compare,
   Compare_CompareResult,
@@ -90,6 +90,7 @@ class Planner {
     const { revisions, leases } = this.#keyspace;
     const state = this.#state;
     this.plan.operations.push(operation);
+    yield ITEM_COST + operation.value.key.length;
     if (operation.case === 'requestRange') {
       checkRevision(operation.value.revision, state);
       // In a transaction, etcd also checks a negative revision. Its compacted one starts at -1.
@@ -116,6 +117,7 @@ class Planner {
     const { index } = this.#keyspace.revisions;
     const isByValue = compare.target === Compare_CompareTarget.VALUE;
     let isEmpty = true;
+    yield ITEM_COST + compare.key.length;
     if (compare.rangeEnd.length > 0) yield* this.#visitTombstones(rangeOf(compare));
     for (const { changes, cost } of index.scan(rangeOf(compare), after(this.#state.revision))) {
       yield cost;

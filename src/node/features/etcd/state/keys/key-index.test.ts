@@ -50,7 +50,7 @@ test('an index of many chunks lists and counts like a replay of its changes', ()
     index.removeIfNewest(change);
   }
   assert.deepEqual(finish(index.count(ALL_KEYS, after(1e6))), { live: 0, absent: 0 });
-  assert.deepEqual([index.latest('0001'), index.memoryBytes], [undefined, 0]);
+  assert.deepEqual([index.latest('0001'), index.memoryBytes, index.spareBytes], [undefined, 0, 0]);
 });
 
 test('a key takes less than 80 bytes beyond its own, and removed keys give theirs back', () => {
@@ -61,7 +61,32 @@ test('a key takes less than 80 bytes beyond its own, and removed keys give their
   const long = Array.from({ length: 10_000 }, (_, number) => add(number, 400));
   for (const [number, change] of long.entries()) if (number % 100 > 0) index.removeIfNewest(change);
   assert.ok(index.memoryBytes < 10_000 * 80, `${index.memoryBytes} bytes`);
+  assert.ok(index.memoryBytes - index.spareBytes < 100 * 1500, `${index.spareBytes} are spare`);
   assert.equal(long[9900]?.key, keyOf(9900, 400));
   for (let number = 0; number < 20_000; number += 1) add(number, 40);
   assert.ok(index.memoryBytes < 20_100 * (80 + 40) + 100 * 400, `${index.memoryBytes} bytes`);
+});
+
+test('a read of an old revision pauses within a long history', () => {
+  const index = new KeyIndex();
+  for (let revision = 2; revision < 50_000; revision += 1)
+    index.add({ ...PUT, key: 'hot', revision });
+  const batches = [...index.scan(ALL_KEYS, after(2))];
+  assert.ok(batches.length > 10, `${batches.length} batches`);
+  assert.deepEqual(
+    batches.flatMap(({ changes }) => changes.map(({ revision }) => revision)),
+    [2],
+  );
+  assert.ok([...index.count(ALL_KEYS, after(2))].length > 10);
+});
+
+test('long keys with a common prefix are in order', () => {
+  const index = new KeyIndex();
+  const keys = ['', 'a', 'a\0', 'b', '\xff'].map((suffix) => 'k'.repeat(4000) + suffix);
+  for (const key of keys.toReversed()) index.add({ ...PUT, key, revision: 2 });
+  const [batch] = index.scan({ start: keys[1] ?? '', end: keys[4] ?? '' }, after(2));
+  assert.deepEqual(
+    batch?.changes.map(({ key }) => key),
+    keys.slice(1, 4),
+  );
 });

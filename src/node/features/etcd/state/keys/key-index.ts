@@ -40,6 +40,7 @@ export interface Batch {
 }
 
 const CHUNK_KEYS_MAX = 512;
+const HOPS_PER_BATCH = 2048;
 /** An id in an array that grows. */
 export const SLOT_BYTES = 10;
 
@@ -54,6 +55,12 @@ export class KeyIndex {
   get memoryBytes(): number {
     const { changes, keys } = this.#tables;
     return changes.memoryBytes + keys.memoryBytes + this.#keys * SLOT_BYTES;
+  }
+
+  /** The part of `memoryBytes` that is free, but shares its pages with rows in use. */
+  get spareBytes(): number {
+    const { changes, keys } = this.#tables;
+    return changes.spareBytes + keys.spareBytes;
   }
 
   change(id: number): Change {
@@ -114,14 +121,9 @@ export class KeyIndex {
    */
   *scan(range: IndexRange, position: Position, isReverse = false): Generator<Batch> {
     for (const { chunk, from, to } of this.#spans(range, isReverse)) {
-      const changes: Change[] = [];
       const isDeleted = chunk.live === 0 && chunk.revision < position.revision;
       const keyIds = isDeleted ? [] : chunk.keys.slice(from, to);
-      for (const keyId of isReverse ? keyIds.reverse() : keyIds) {
-        const change = this.#visibleAt(keyId, position);
-        if (change !== undefined) changes.push(change);
-      }
-      yield { changes, cost: (1 + keyIds.length) * ITEM_COST };
+      yield* this.#visibleAt(isReverse ? keyIds.reverse() : keyIds, position);
     }
   }
 
@@ -133,11 +135,16 @@ export class KeyIndex {
     let [live, all] = [0, 0];
     for (const { chunk, from, to } of this.#spans(range, false)) {
       const isSummed = to - from === chunk.keys.length && chunk.revision < position.revision;
-      const keyIds = isSummed ? [] : chunk.keys.slice(from, to);
       all += to - from;
-      if (isSummed) live += chunk.live;
-      for (const keyId of keyIds) live += countOf(this.#visibleAt(keyId, position));
-      yield (1 + keyIds.length) * ITEM_COST;
+      if (isSummed) {
+        live += chunk.live;
+        yield ITEM_COST;
+        continue;
+      }
+      for (const { changes, cost } of this.#visibleAt(chunk.keys.slice(from, to), position)) {
+        live += changes.length;
+        yield cost;
+      }
     }
     return { live, absent: all - live };
   }
@@ -194,10 +201,22 @@ export class KeyIndex {
     return isFound ? this.latestOf(keyId) : undefined;
   }
 
-  #visibleAt(keyId: number, position: Position): Change | undefined {
-    let change: Change | undefined = this.latestOf(keyId);
-    while (change !== undefined && !isBefore(change, position)) change = change.previous;
-    return liveOrNone(change);
+  /** One batch, after empty ones while it walks long histories. */
+  *#visibleAt(keyIds: readonly number[], position: Position): Generator<Batch> {
+    // A trim may remove the deleted keys during a pause, so they are left out first.
+    const newest = keyIds
+      .map((keyId) => this.latestOf(keyId))
+      .filter((change) => change.version > 0 || !isBefore(change, position));
+    const changes: Change[] = [];
+    let hops = 0;
+    for (let change of newest as (Change | undefined)[]) {
+      for (; change !== undefined && !isBefore(change, position); change = change.previous) {
+        hops += 1;
+        if (hops % HOPS_PER_BATCH === 0) yield { changes: [], cost: HOPS_PER_BATCH * ITEM_COST };
+      }
+      if (change !== undefined && change.version > 0) changes.push(change);
+    }
+    yield { changes, cost: (1 + keyIds.length + (hops % HOPS_PER_BATCH)) * ITEM_COST };
   }
 
   #chunkAt(number: number): Chunk {

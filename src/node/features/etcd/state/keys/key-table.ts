@@ -9,6 +9,9 @@ const [NEWEST, START, LENGTH, ROW_BYTES] = [0, 4, 8, 12];
 /** The room for further keys in the buffer of a page whose rows are all used. */
 const GROWTH = 1.1;
 
+/** Beyond this common prefix, building a string and comparing it natively is faster. */
+const LOOPED_BYTES = 64;
+
 interface Packed {
   readonly bytes: Buffer;
   /** Where the next key goes. */
@@ -23,6 +26,10 @@ export class KeyTable {
 
   get memoryBytes(): number {
     return this.#rows.memoryBytes + this.#packedBytes;
+  }
+
+  get spareBytes(): number {
+    return this.#rows.spareBytes;
   }
 
   add(key: string): number {
@@ -72,11 +79,13 @@ export class KeyTable {
     const { bytes } = this.#pageOf(id);
     const [start, length] = [this.#rows.uint32(id, START), this.lengthOf(id)];
     const common = Math.min(length, other.length);
-    for (let at = 0; at < common; at += 1) {
+    for (let at = 0; at < common && at < LOOPED_BYTES; at += 1) {
       const order = (bytes[start + at] ?? 0) - other.charCodeAt(at);
       if (order !== 0) return order;
     }
-    return length - other.length;
+    if (common <= LOOPED_BYTES) return length - other.length;
+    const own = this.textOf(id);
+    return own < other ? -1 : Number(own > other);
   }
 
   /** Copies the page's keys to a new buffer, with room for at least `moreBytes`. */

@@ -18,6 +18,8 @@ interface Page {
 
 export class RowTable {
   memoryBytes = 0;
+  /** The free rows in the pages that are allocated. */
+  spareBytes = 0;
   readonly #rowBytes: number;
   readonly #pages: Page[] = [];
   /** The numbers of the pages that have a free row. */
@@ -37,6 +39,7 @@ export class RowTable {
     const row = page.free;
     page.free = view.getUint32(row * this.#rowBytes, true);
     page.rows += 1;
+    this.spareBytes -= this.#rowBytes;
     if (page.rows === PAGE_ROWS) this.#open.pop();
     return number * PAGE_ROWS + row;
   }
@@ -48,9 +51,11 @@ export class RowTable {
     this.setUint32(id, 0, page.free);
     page.free = id % PAGE_ROWS;
     page.rows -= 1;
+    this.spareBytes += this.#rowBytes;
     if (page.rows > 0) return;
     page.view = undefined;
     this.memoryBytes -= this.#pageBytes;
+    this.spareBytes -= PAGE_ROWS * this.#rowBytes;
   }
 
   uint32(id: number, field: number): number {
@@ -88,6 +93,7 @@ export class RowTable {
     page.view = view;
     page.free = 0;
     this.memoryBytes += this.#pageBytes;
+    this.spareBytes += PAGE_ROWS * this.#rowBytes;
     return view;
   }
 
