@@ -2,7 +2,7 @@
 // There is no scheduler and no kubelet, so pods stay Pending. Ready in about 5 s.
 
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { must } from '../../src/lib/kernel/assert.ts';
@@ -43,11 +43,15 @@ export interface ApiResponse {
   readonly body: unknown;
 }
 
+type Flags = Readonly<Record<string, string>>;
+
 export class ApiServer {
   readonly #directory: string;
   readonly #port: number;
   readonly #processes: Started[] = [];
   #certificate = '';
+  #serverFlags: Flags = {};
+  #server: Started | undefined;
 
   private constructor(options: { readonly directory: string; readonly port: number }) {
     this.#directory = options.directory;
@@ -71,13 +75,14 @@ export class ApiServer {
     return { cert: this.#certificate, key };
   }
 
-  static async start(kube: Program): Promise<ApiServer> {
+  /** `storage` has the `etcd-*` flags for a store that is already running, instead of an etcd. */
+  static async start(kube: Program, storage?: Flags): Promise<ApiServer> {
     const server = new ApiServer({
       directory: await makeDirectory(),
       port: await findFreePorts(3),
     });
     try {
-      await server.#start(must(kube.path, 'The program was found'));
+      await server.#start(kube, storage ?? server.#startEtcd(kube));
     } catch (error) {
       await server.close();
       throw error;
@@ -85,10 +90,10 @@ export class ApiServer {
     return server;
   }
 
-  async #start(kube: string): Promise<void> {
+  #startEtcd(kube: Program): Flags {
     const etcd = [this.#port + 1, this.#port + 2].map((port) => `http://${HOST}:${port}`);
     const [clients = '', peers = ''] = etcd;
-    await this.#run(kube, 'etcd', {
+    this.#run(kube, 'etcd', {
       'data-dir': join(this.#directory, 'etcd-data'),
       'listen-client-urls': clients,
       'advertise-client-urls': clients,
@@ -97,6 +102,10 @@ export class ApiServer {
       'initial-cluster': `default=${peers}`,
       'unsafe-no-fsync': 'true',
     });
+    return { 'etcd-servers': clients };
+  }
+
+  async #start(kube: Program, storage: Flags): Promise<void> {
     const certificates = join(this.#directory, 'certificates');
     const key = join(this.#directory, 'service-accounts.pem');
     const tokens = join(this.#directory, 'tokens.csv');
@@ -104,8 +113,8 @@ export class ApiServer {
     await mkdir(certificates);
     await writeFile(key, privateKey.export({ type: 'pkcs1', format: 'pem' }));
     await writeFile(tokens, `${TOKEN},tester,tester,system:masters\n`);
-    const server = await this.#run(kube, 'kube-apiserver', {
-      'etcd-servers': clients,
+    this.#serverFlags = {
+      ...storage,
       'bind-address': HOST,
       'advertise-address': HOST,
       'endpoint-reconciler-type': 'none',
@@ -118,14 +127,31 @@ export class ApiServer {
       'service-account-signing-key-file': key,
       'service-cluster-ip-range': '10.96.0.0/16',
       'disable-admission-plugins': 'ServiceAccount',
-    });
+    };
+    await this.#startServer(kube);
+    await writeFile(this.kubeconfig, JSON.stringify(this.#access()));
+  }
+
+  /** Kills kube-apiserver, and waits until a new one is ready. */
+  async restart(kube: Program): Promise<void> {
+    const server = must(this.#server, 'The API server was started');
+    server.signal('SIGKILL');
+    await server.ended;
+    await this.#startServer(kube);
+  }
+
+  async #startServer(kube: Program): Promise<void> {
+    const server = this.#run(kube, 'kube-apiserver', this.#serverFlags);
+    this.#server = server;
     await until({ what: 'the API server is ready', withinMs: READY_MS_MAX }, async () => {
       if (!server.isRunning()) throw new Error(server.output().slice(-2_000));
-      this.#certificate = await readFile(join(certificates, 'apiserver.crt'), 'utf8');
+      this.#certificate = await readFile(
+        join(this.#directory, 'certificates', 'apiserver.crt'),
+        'utf8',
+      );
       const { status } = await this.call({ method: 'GET', path: '/readyz' });
-      return status === 200 ? '' : `status ${status}`;
+      return status === 200 ? '' : `status ${status}: ${server.output().slice(-2_000)}`;
     });
-    await writeFile(this.kubeconfig, JSON.stringify(this.#access()));
   }
 
   /**
@@ -133,19 +159,15 @@ export class ApiServer {
    * collector discovers new kinds only every 30 s.
    */
   async startControllers(kube: Program): Promise<void> {
-    const manager = await this.#run(
-      must(kube.path, 'The program was found'),
-      'kube-controller-manager',
-      {
-        kubeconfig: this.kubeconfig,
-        controllers: CONTROLLERS.join(','),
-        'use-service-account-credentials': 'true',
-        'leader-elect': 'false',
-        'secure-port': '0',
-        'kube-api-qps': '500',
-        'kube-api-burst': '500',
-      },
-    );
+    const manager = this.#run(kube, 'kube-controller-manager', {
+      kubeconfig: this.kubeconfig,
+      controllers: CONTROLLERS.join(','),
+      'use-service-account-credentials': 'true',
+      'leader-elect': 'false',
+      'secure-port': '0',
+      'kube-api-qps': '500',
+      'kube-api-burst': '500',
+    });
     await until({ what: 'the controllers run', withinMs: READY_MS_MAX }, async () => {
       if (!manager.isRunning()) throw new Error(manager.output().slice(-2_000));
       const path = '/api/v1/namespaces/default/serviceaccounts/default';
@@ -170,12 +192,10 @@ export class ApiServer {
     };
   }
 
-  /** One binary contains all Kubernetes programs, and selects one by the name of its symlink. */
-  async #run(kube: string, name: string, flags: Readonly<Record<string, string>>) {
-    const link = join(this.#directory, name);
-    await symlink(kube, link);
+  /** One binary contains all Kubernetes programs, and selects one by its first argument. */
+  #run(kube: Program, name: string, flags: Flags): Started {
     const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-    const process = startCommand([link, ...args], {
+    const process = startCommand([must(kube.path, 'The program was found'), name, ...args], {
       outputFile: join(this.#directory, `${name}.log`),
     });
     this.#processes.push(process);
