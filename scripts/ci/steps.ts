@@ -19,6 +19,8 @@ const DOCKER = need(
 );
 const PYTHON = need('python3 -m pip --version', 'Python or pip is missing');
 const ETCD_NEEDS: Readonly<Record<string, Step['needs']>> = {
+  'kube-apiserver': [],
+  vault: [need('micromamba --version', 'micromamba is missing')],
   smoke: [PYTHON, need('mvn --version', 'Maven or its JDK is missing')],
   patroni: [PYTHON, need('test -x "$(pg_config --bindir)/postgres"', 'PostgreSQL is missing')],
 };

@@ -2,10 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
-import { call } from '../../harness/http-calls.ts';
+import { call, callJson } from '../../harness/http-calls.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 
 const READY_MS = 90_000;
+
+interface Status {
+  readonly header: { readonly member_id: string };
+  readonly leader: string;
+}
 
 /** Returns their URLs. */
 export async function startCluster(): Promise<readonly string[]> {
@@ -30,4 +35,13 @@ export async function createKeyspace(endpoints: readonly string[], name: string)
     headers: { 'Content-Type': 'application/json' },
   });
   assert.equal(created.status, 201, created.body);
+}
+
+/** Returns the index of the node that leads the keyspace of these URLs. */
+export async function findLeader(endpoints: readonly string[]): Promise<number> {
+  for (let index = 0; ; index = (index + 1) % endpoints.length) {
+    const url = `${endpoints[index]}/v3/maintenance/status`;
+    const { header, leader } = (await callJson(url, { method: 'POST', body: '{}' })) as Status;
+    if (header.member_id === leader) return index;
+  }
 }

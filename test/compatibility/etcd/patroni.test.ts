@@ -5,13 +5,8 @@ import { test } from 'node:test';
 import { findFreePorts } from '../../harness/free-ports.ts';
 import { callJson } from '../../harness/http-calls.ts';
 import { pause } from '../../harness/until.ts';
-import { createKeyspace, startNodes } from './cluster.ts';
+import { createKeyspace, findLeader, startNodes } from './cluster.ts';
 import { installPatroni, TTL_SECONDS } from './patroni-members.ts';
-
-interface Status {
-  readonly header: { readonly member_id: string };
-  readonly leader: string;
-}
 
 const firstPort = await findFreePorts(3);
 const hostOf = (index: number): string => `127.0.0.1:${firstPort + (index % 3)}`;
@@ -21,17 +16,10 @@ await createKeyspace(nodes.urls(), 'patroni');
 const post = (index: number, { path, body = {} }: { path: string; body?: object }) =>
   callJson(`http://${hostOf(index)}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
 
-async function findLeader(): Promise<number> {
-  for (let index = 0; ; index = (index + 1) % nodes.count) {
-    const { header, leader } = (await post(index, { path: 'maintenance/status' })) as Status;
-    if (header.member_id === leader) return index;
-  }
-}
-
 test('Patroni keeps its primary when a node dies, and fails over when the primary dies', async (t) => {
   const startMember = await installPatroni(t);
   // Patroni knows only the node that dies, so it must learn the others from `MemberList`.
-  const victim = await findLeader();
+  const victim = await findLeader([0, 1, 2].map((index) => `http://${hostOf(index)}`));
   const etcd3 = { hosts: [hostOf(victim)] };
   const readLeaderKey = async (): Promise<{ value: string; create_revision: string }> => {
     const body = { key: btoa('/service/test/leader') };

@@ -1,5 +1,6 @@
 // Runs the programs of other languages that a suite needs, and installs their packages.
 
+import { join } from 'node:path';
 import { startCommand } from '../../harness/started-processes.ts';
 
 /** Returns its output, or throws with it. */
@@ -35,6 +36,19 @@ export async function pipInstall(options: {
   const flags = ['--no-deps', '--no-compile', `--target=${directory}`];
   await run([...pip, 'install', ...flags, `--requirement=${requirements}`]);
   return { PYTHONPATH: directory };
+}
+
+/** Installs a release from conda-forge, and returns its program. micromamba caches the download. */
+export async function condaInstall(options: {
+  readonly name: string;
+  readonly version: string;
+  readonly directory: string;
+}): Promise<string> {
+  const { name, version, directory } = options;
+  await need('micromamba', ['micromamba', '--version']);
+  const flags = ['--yes', '--quiet', '--channel=conda-forge', `--prefix=${directory}`];
+  await run(['micromamba', 'create', ...flags, `${name}=${version}`]);
+  return join(directory, 'bin', name);
 }
 
 /** The path of the interpreter that is found after the command prefix, such as another user's. */
