@@ -27,6 +27,8 @@ export interface ClientConnection {
   /** For a request with this `authorization` header. Repeating the previous one costs nothing. */
   credentialOf(authorization: string | undefined): Credential;
   certificateState(): CertificateState;
+  /** The wall time from which the certificate is outdated at the latest, if it was accepted. */
+  readonly outdatedAt?: number;
 }
 
 /**
@@ -91,7 +93,7 @@ export class AccessControl {
     const withoutToken = new Credential(ownClaim, host);
     let last: CachedCredential | undefined;
     return {
-      certificateState: trackCertificate(ownClaim, clock),
+      ...trackCertificate(ownClaim, clock),
       credentialOf: (authorization) => {
         if (authorization === undefined) return withoutToken;
         if (authorization.length > AUTHORIZATION_LENGTH_MAX) {
@@ -152,12 +154,13 @@ export class AccessControl {
   }
 }
 
-function trackCertificate(claim: Claim, clock: Clock): () => CertificateState {
-  if (claim.type === 'denial' && claim !== MISSING) return () => 'rejected';
-  if (claim.type !== 'proof') return () => 'current';
+function trackCertificate(claim: Claim, clock: Clock): Omit<ClientConnection, 'credentialOf'> {
+  if (claim.type === 'denial' && claim !== MISSING) return { certificateState: () => 'rejected' };
+  if (claim.type !== 'proof') return { certificateState: () => 'current' };
   const { expiresAt } = claim;
   const outdatedAt = expiresAt - Math.min(OUTDATED_MS, (expiresAt - clock.wallNow()) / 2);
-  return () => (clock.wallNow() < outdatedAt && claim.isTrusted() ? 'current' : 'outdated');
+  const isCurrent = (): boolean => clock.wallNow() < outdatedAt && claim.isTrusted();
+  return { outdatedAt, certificateState: () => (isCurrent() ? 'current' : 'outdated') };
 }
 
 interface CachedCredential {

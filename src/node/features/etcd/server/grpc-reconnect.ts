@@ -1,11 +1,43 @@
 // Makes a client connect again when its certificate is outdated. etcd checks a certificate only in
 // the handshake, so its clients keep their connections. They read the files for each new one.
 
-import { constants } from 'node:http2';
+import { constants, type Http2Session } from 'node:http2';
 import type { CertificateState } from '../../../../lib/auth/access-control.ts';
+import type { Clock, Timer } from '../../../../lib/kernel/clock.ts';
 import type { NewCall } from '../../../../lib/wire/grpc/grpc-host.ts';
 import { etcdError } from '../etcd-error.ts';
 import type { OpenedCall } from './open-call.ts';
+
+const LEAD_MS_MAX = 30_000;
+/** A timer cannot wait for more than 24 days. */
+const WAIT_MS_MAX = 86_400_000;
+const LEAD_STEPS = 61;
+
+const scheduled = new WeakSet<Http2Session>();
+
+/**
+ * Sends GOAWAY before the certificate is outdated, also on an idle connection. gRPC repeats a
+ * refused call only once, so a write would fail if the connections to two nodes refused it in turn.
+ * For the same reason, the client's port gives each of its connections another moment.
+ */
+export function closeBeforeOutdated(
+  { stream: { session } }: NewCall,
+  { clock, outdatedAt }: { readonly clock: Clock; readonly outdatedAt: number },
+): void {
+  if (session === undefined || scheduled.has(session)) return;
+  scheduled.add(session);
+  const spread = ((session.socket.remotePort ?? 0) % LEAD_STEPS) / LEAD_STEPS;
+  const leadMs = Math.min(LEAD_MS_MAX, (outdatedAt - clock.wallNow()) / 2);
+  const closeAt = outdatedAt - leadMs * (1 - spread / 2);
+  let timer: Timer | undefined;
+  const closeIfDue = (): void => {
+    const leftMs = closeAt - clock.wallNow();
+    if (leftMs <= 0) session.close();
+    else timer = clock.after(Math.min(leftMs, WAIT_MS_MAX), closeIfDue);
+  };
+  session.once('close', () => timer?.cancel());
+  closeIfDue();
+}
 
 /** Returns true if it has refused the call, which gRPC then repeats on a new connection. */
 export function refuseOutdated({ stream }: NewCall, state: CertificateState): boolean {

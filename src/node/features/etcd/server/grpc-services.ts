@@ -22,7 +22,7 @@ import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError } from '../etcd-error.ts';
 import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
-import { endingWhenOutdated, refuseOutdated } from './grpc-reconnect.ts';
+import { closeBeforeOutdated, endingWhenOutdated, refuseOutdated } from './grpc-reconnect.ts';
 import type { SinkQueue } from './grpc-sink.ts';
 import { requestCodeOf, statusOf } from './grpc-status.ts';
 import { serveStream } from './grpc-stream.ts';
@@ -128,6 +128,8 @@ function guardOf(method: EtcdMethod, services: Services): CallGuard {
     if (socket === undefined) return discardRequest(call);
     const stateOf = (): CertificateState => opener.certificateStateOf(socket, headers);
     if (refuseOutdated(call, stateOf())) return discardRequest(call);
+    const outdatedAt = opener.outdatedAtOf(socket, headers);
+    if (outdatedAt !== undefined) closeBeforeOutdated(call, { clock: services.clock, outdatedAt });
     const credential = opener.credentialOf(socket, headers);
     const decide = (): ServerListener => {
       let opened: OpenedCall;

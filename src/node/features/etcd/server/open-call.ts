@@ -71,6 +71,12 @@ export class CallOpener {
     return this.#connectionOf(socket).client.certificateState();
   }
 
+  /** Undefined if the request does not depend on a certificate. */
+  outdatedAtOf(socket: EtcdSocket, headers: Headers): number | undefined {
+    const { outdatedAt } = this.#connectionOf(socket).client;
+    return authorizationOf(headers) === undefined ? outdatedAt : undefined;
+  }
+
   /** Throws INVALID_ARGUMENT for an invalid name. */
   keyspaceOf(socket: EtcdSocket, headers: Headers): string {
     const { bound } = this.#connectionOf(socket);
