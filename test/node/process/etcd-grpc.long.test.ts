@@ -463,16 +463,13 @@ test('a client whose certificate is outdated is told to connect again, and not d
   await untilIdle();
 });
 
-test('an idle connection is told to connect again before its certificate expires', async () => {
+test('an unused connection is told to connect again before its certificate expires', async () => {
   const notAfter = Date.now() + 6_000;
   const session = connectRaw(await authority.issue('matrixkv://process-test/admin', { notAfter }));
   let hasGoaway = false;
   session.once('goaway', () => {
     hasGoaway = true;
   });
-  const request = framed(put.request.encode(pair('k', 'v')));
-  const [trailers] = await once(openRaw(session, put).end(request).resume(), 'trailers');
-  assert.equal(trailers['grpc-status'], `${status.OK}`);
   await until({ what: 'GOAWAY', withinMs: 20_000 }, () => (hasGoaway ? '' : 'the frame'));
 });
 

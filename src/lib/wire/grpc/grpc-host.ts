@@ -42,6 +42,8 @@ export interface ServiceHost {
     handlers: UntypedServiceImplementation,
     guard?: CallGuard,
   ): void;
+  /** The listener gets each new connection, before its first call. */
+  onSession(listener: (session: Http2Session) => void): void;
   /** Sends GOAWAY on all open connections, and closes those that are still open after `graceMs`. */
   drain(graceMs: number): void;
 }
@@ -95,6 +97,10 @@ export class GrpcHost implements ServiceHost {
   ): void {
     for (const { path } of Object.values(service)) this.#guards.set(path, guard);
     this.#server.addService(service, handlers);
+  }
+
+  onSession(listener: (session: Http2Session) => void): void {
+    for (const http2 of http2ServersOf(this.#server)) http2.on('session', listener);
   }
 
   accept(connection: Socket): void {

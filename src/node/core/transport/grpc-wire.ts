@@ -108,6 +108,9 @@ export class GrpcWire implements Wire {
       addService: (service, handlers, guard) => {
         for (const server of this.#servers) server.addService(service, handlers, guard);
       },
+      onSession: (listener) => {
+        for (const server of this.#servers) server.onSession(listener);
+      },
       drain: (graceMs) => {
         for (const server of this.#servers) server.drain(graceMs);
       },

@@ -13,19 +13,15 @@ const LEAD_MS_MAX = 30_000;
 const WAIT_MS_MAX = 86_400_000;
 const LEAD_STEPS = 61;
 
-const scheduled = new WeakSet<Http2Session>();
-
 /**
- * Sends GOAWAY before the certificate is outdated, also on an idle connection. gRPC repeats a
+ * Sends GOAWAY before the certificate is outdated, also on an unused connection. gRPC repeats a
  * refused call only once, so a write would fail if the connections to two nodes refused it in turn.
  * For the same reason, the client's port gives each of its connections another moment.
  */
 export function closeBeforeOutdated(
-  { stream: { session } }: NewCall,
+  session: Http2Session,
   { clock, outdatedAt }: { readonly clock: Clock; readonly outdatedAt: number },
 ): void {
-  if (session === undefined || scheduled.has(session)) return;
-  scheduled.add(session);
   const spread = ((session.socket.remotePort ?? 0) % LEAD_STEPS) / LEAD_STEPS;
   const leadMs = Math.min(LEAD_MS_MAX, (outdatedAt - clock.wallNow()) / 2);
   const closeAt = outdatedAt - leadMs * (1 - spread / 2);

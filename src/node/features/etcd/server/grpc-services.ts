@@ -76,6 +76,10 @@ export function addEtcdServices(
     sinkQueues: new WeakMap(),
     widened: new WeakSet(),
   };
+  server.onSession((session) => {
+    const outdatedAt = opener.outdatedAtOf(session.socket);
+    if (outdatedAt !== undefined) closeBeforeOutdated(session, { clock, outdatedAt });
+  });
   const add = (path: string, guard: CallGuard): void =>
     server.addService({ method: definitionOf(path) }, {}, guard);
   for (const one of options.methods)
@@ -128,8 +132,6 @@ function guardOf(method: EtcdMethod, services: Services): CallGuard {
     if (socket === undefined) return discardRequest(call);
     const stateOf = (): CertificateState => opener.certificateStateOf(socket, headers);
     if (refuseOutdated(call, stateOf())) return discardRequest(call);
-    const outdatedAt = opener.outdatedAtOf(socket, headers);
-    if (outdatedAt !== undefined) closeBeforeOutdated(call, { clock: services.clock, outdatedAt });
     const credential = opener.credentialOf(socket, headers);
     const decide = (): ServerListener => {
       let opened: OpenedCall;

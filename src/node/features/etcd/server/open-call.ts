@@ -71,10 +71,9 @@ export class CallOpener {
     return this.#connectionOf(socket).client.certificateState();
   }
 
-  /** Undefined if the request does not depend on a certificate. */
-  outdatedAtOf(socket: EtcdSocket, headers: Headers): number | undefined {
-    const { outdatedAt } = this.#connectionOf(socket).client;
-    return authorizationOf(headers) === undefined ? outdatedAt : undefined;
+  /** Undefined without an accepted certificate. */
+  outdatedAtOf(socket: EtcdSocket): number | undefined {
+    return this.#connectionOf(socket).client.outdatedAt;
   }
 
   /** Throws INVALID_ARGUMENT for an invalid name. */
