@@ -11,9 +11,9 @@ export class SharedLimit {
   /** What single tenants hold beyond the limit. It does not count against the reserve. */
   #excess = 0;
 
-  constructor(max: number) {
+  constructor(max: number, reserveMax = Number.POSITIVE_INFINITY) {
     this.max = max;
-    this.#maxWithReserve = max + Math.floor(max * RESERVE_SHARE);
+    this.#maxWithReserve = max + Math.min(Math.floor(max * RESERVE_SHARE), reserveMax);
   }
 
   get total(): number {

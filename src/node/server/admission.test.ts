@@ -5,7 +5,7 @@ import { must } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { type Account, Admission } from './admission.ts';
-import { assertLimits, serverLimits } from './limits.ts';
+import { assertLimits, DEFAULT_SERVER_LIMITS, serverLimits } from './limits.ts';
 import { ManualClock } from './testing/memory-services.ts';
 
 const isOverloaded = (error: unknown): boolean =>
@@ -264,4 +264,18 @@ test('the budget follows the memory limit, and always holds the largest request'
   assert.deepEqual(budgetOf(256 * MIB), [32, 8]);
   assert.deepEqual(budgetOf(65_536 * MIB), [512, 128]);
   assert.deepEqual(budgetOf(256 * MIB, 8 * MIB).map(Math.floor), [48, 8]);
+});
+
+test('the watchers of all tenants together leave connections free', () => {
+  const admission = new Admission(DEFAULT_SERVER_LIMITS);
+  const leak = (tenant: string): number => {
+    const before = admission.watchers;
+    assert.throws(() => {
+      for (;;) admission.admitWatcher(new AbortController(), tenant);
+    }, isOverloaded);
+    return admission.watchers - before;
+  };
+  assert.equal(leak(''), 15_000);
+  for (const tenant of 'abcdefgh') assert.ok(leak(tenant) > 0);
+  assert.ok(admission.watchers < DEFAULT_SERVER_LIMITS.connectionsMax);
 });

@@ -19,7 +19,7 @@ import { NOOP_OBSERVER, type Observer } from '../../lib/kernel/observer.ts';
 import { Reservation, type ReservationHost } from './budget/reservation.ts';
 import { ResponsePool, Share, type Waiter } from './budget/response-pool.ts';
 import { Transfer } from './budget/transfer.ts';
-import { DEFAULT_SERVER_LIMITS } from './limits.ts';
+import { DEFAULT_SERVER_LIMITS, WATCHERS_RESERVE_MAX } from './limits.ts';
 
 const RETRY_AFTER_MS = 1000;
 /**
@@ -90,7 +90,8 @@ export class Admission {
     this.clock = clock;
     this.#observer = observer;
     this.#limits = limits;
-    this.#watcherSlots = new SharedLimit(limits.watchersMax ?? DEFAULT_SERVER_LIMITS.watchersMax);
+    const { watchersMax = DEFAULT_SERVER_LIMITS.watchersMax } = limits;
+    this.#watcherSlots = new SharedLimit(watchersMax, WATCHERS_RESERVE_MAX);
     this.#requests = new SharedLimit(limits.requestsInFlightMax);
     this.#bytes = new SharedLimit(limits.bodyBytesInFlightMax);
     const waitersMax = limits.requestsInFlightMax * WAITING_SHARE;

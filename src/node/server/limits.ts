@@ -78,10 +78,13 @@ export interface ServerLimits {
   readonly closeGraceMs: number;
 }
 
+/** The watchers that other tenants can open beyond `watchersMax`. */
+export const WATCHERS_RESERVE_MAX = 1000;
+
 export const DEFAULT_SERVER_LIMITS: ServerLimits = {
   valueBytesMax: VALUE_BYTES_DEFAULT,
   requestsInFlightMax: 4096,
-  // Below `connectionsMax`, because an HTTP watcher holds a connection that is never evicted.
+  // With its reserve, below `connectionsMax`: the connection of an HTTP watcher is never evicted.
   watchersMax: 15_000,
   bodyBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_BODY_BYTE,
   responseBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_RESPONSE_BYTE,
