@@ -16,6 +16,7 @@ import {
 import type { EtcdListener } from '../../../src/node/config/etcd-listen.ts';
 import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { probeRoutes } from '../../../src/node/features/etcd/server/probe-routes.ts';
+import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
 import { Query } from '../../../src/node/server/routes/input/query.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
 import { ALL, startKeyspaces, type Target } from './keyspace-cluster.ts';
@@ -152,6 +153,29 @@ test('a call that requires a leader waits out a failover', async () => {
     Promise.resolve('open'),
   ]);
   assert.equal(isOver, 'open');
+});
+
+test('a leader that applies a long command still counts as a leader', async (t) => {
+  const { cluster, create, begin, call } = await startKeyspaces();
+  await create('k');
+  await cluster.run(500);
+  const { clock } = cluster.member('n1');
+  // Each slice of the command takes simulated time.
+  t.mock.method(Object.getPrototypeOf(clock), 'soon', function (this: typeof clock, run: never) {
+    this.after(10, run);
+  });
+  const { apply } = KeyspaceMachine.prototype;
+  let isBusy = true;
+  t.mock.method(KeyspaceMachine.prototype, 'apply', function* (this: never, ...args: never[]) {
+    while (isBusy) yield 1e9;
+    return yield* Reflect.apply(apply, this, args);
+  });
+  const written = begin(KV.methods.put, { key });
+  await cluster.run(200);
+  assert.deepEqual((await call(status, {})).errors, []);
+  assert.match(await probe(cluster, 'n4', '/health'), /^200/);
+  isBusy = false;
+  await cluster.settle(written);
 });
 
 test('a full keyspace has the alarm NOSPACE until it has space again', async () => {

@@ -8,6 +8,8 @@ import type { Waiter } from './proposals.ts';
 export interface Reader extends Waiter<void> {
   /** The reader uses the engine directly, so the state must be flushed as well as applied. */
   readonly wantsEngine?: boolean;
+  /** The reader needs only the confirmation of the leadership, and may see an earlier state. */
+  readonly skipsApply?: boolean;
 }
 
 interface WaitingRound {
@@ -47,7 +49,12 @@ export class PendingReads {
 
   confirm(sequence: number, index: LogIndex): void {
     for (const round of this.#rounds) {
-      if (round.sequence === sequence) round.index = index;
+      if (round.sequence !== sequence) continue;
+      round.index = index;
+      const served = round.waiters.filter(({ skipsApply }) => skipsApply === true);
+      if (served.length === 0) continue;
+      round.waiters = round.waiters.filter(({ skipsApply }) => skipsApply !== true);
+      for (const reader of served) reader.resolve();
     }
   }
 

@@ -210,6 +210,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     const waiting: Reader[] = [];
     for (const reader of readers) {
       if (isApplied && (reader.wantsEngine !== true || this.isFlushed)) reader.resolve();
+      else if (reader.skipsApply === true) reader.resolve();
       else waiting.push(reader);
     }
     if (waiting.length === 0 || !this.#admit(waiting)) return true;

@@ -41,6 +41,8 @@ export interface ReadOptions {
   readonly deadline: number;
   /** The reader uses the engine directly, so the state must be flushed as well as applied. */
   readonly wantsEngine?: boolean;
+  /** See `Reader.skipsApply`. */
+  readonly skipsApply?: boolean;
 }
 
 export class ShardAccess<Machine extends StateMachine> {
@@ -74,7 +76,7 @@ export class ShardAccess<Machine extends StateMachine> {
   /** Calls `read` as soon as the read index is confirmed and applied. */
   whenReadable<Result>(
     address: Address,
-    { deadline, wantsEngine = false }: ReadOptions,
+    { deadline, wantsEngine = false, skipsApply = false }: ReadOptions,
     read: (replica: Replica<Machine>) => Result | Promise<Result>,
   ): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
@@ -84,7 +86,7 @@ export class ShardAccess<Machine extends StateMachine> {
           this.check(address);
           return read(replica);
         });
-      this.#options.read(replica, { deadline, wantsEngine, resolve: go, reject });
+      this.#options.read(replica, { deadline, wantsEngine, skipsApply, resolve: go, reject });
     });
   }
 

@@ -128,11 +128,13 @@ export class KeyspaceRouter {
 
   /** Like `describe`, but fails unless the keyspace serves clients. */
   async status(context: KeyspaceContext): Promise<Reply<KeyspaceDescription>> {
-    const reply = await this.describe(context);
-    const phase = reply.value.name === context.keyspace ? reply.value.state?.phase : undefined;
-    if (phase === KeyspacePhase.OPEN) return reply;
-    const isLoading = phase === KeyspacePhase.LOADING;
-    throw etcdError(isLoading ? 'keyspaceLoading' : 'keyspaceNotFound', context.keyspace);
+    return requireOpen(await this.describe(context), context);
+  }
+
+  /** Like `status`, but the leader does not wait for commands that it is still applying. */
+  async probe(context: KeyspaceContext): Promise<Reply<KeyspaceDescription>> {
+    const call = { case: 'describe', value: false } as const;
+    return requireOpen(await this.read(call, 'description', context), context);
   }
 
   #destinationOf(name: string): Destination {
@@ -178,6 +180,16 @@ export class KeyspaceRouter {
     const value = result.value as ValueOf<Type>;
     return { header: { ...header, memberId: this.#memberId() }, value };
   }
+}
+
+function requireOpen(
+  reply: Reply<KeyspaceDescription>,
+  { keyspace }: KeyspaceContext,
+): Reply<KeyspaceDescription> {
+  const phase = reply.value.name === keyspace ? reply.value.state?.phase : undefined;
+  if (phase === KeyspacePhase.OPEN) return reply;
+  const isLoading = phase === KeyspacePhase.LOADING;
+  throw etcdError(isLoading ? 'keyspaceLoading' : 'keyspaceNotFound', keyspace);
 }
 
 function sizeOf(action: Action): number {

@@ -150,8 +150,12 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       case 'history':
         return value.lastRevision === 0 ? this.#poll(call) : this.#reads.run(call);
       case 'describe':
-      case 'split':
-        return this.#shards.whenReadable(call, call, (leader) => this.#describe(leader));
+      case 'split': {
+        // A new leader that has not applied the creation yet must not deny the keyspace.
+        const skipsApply = !value && this.#shards.leaderAt(call).machine.isOpen;
+        const options = { deadline: call.deadline, skipsApply };
+        return this.#shards.whenReadable(call, options, (leader) => this.#describe(leader));
+      }
       default:
         return this.#reads.run(call);
     }

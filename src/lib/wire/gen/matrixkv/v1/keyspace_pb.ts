@@ -72,7 +72,10 @@ export interface KeyspaceRequest {
     | { case: 'lease'; value: LeaseTimeToLiveRequest }
     /** False asks only for `lease_ids`. An earlier release responds with `leases` all the same. */
     | { case: 'leases'; value: boolean }
-    /** Describes the shard, even if it belongs to another keyspace. */
+    /**
+     * Describes the shard, even if it belongs to another keyspace. False is a probe, which does not
+     * wait for commands that are being applied. An earlier release waits all the same.
+     */
     | { case: 'describe'; value: boolean }
     /** Gives the keyspace a shard of its own. */
     | { case: 'split'; value: boolean }
