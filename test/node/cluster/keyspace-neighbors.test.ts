@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { KV, Lease, Maintenance } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { FairQueue } from '../../../src/node/features/etcd/client/fair-queue.ts';
 import { KeyspaceLeader } from '../../../src/node/features/etcd/leader/keyspace-leader.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
@@ -130,4 +131,27 @@ test('a keyspace cannot pile up work at its leader by cancelling calls', async (
   }
   stuck.resolve();
   assert.equal(waiting, 128);
+});
+
+test('a keyspace cannot fill the queue of administrators and probes', async (t) => {
+  const { run } = FairQueue.prototype;
+  const queues = new Set<FairQueue>();
+  const spy = t.mock.method(FairQueue.prototype, 'run');
+  const { ID } = await call(Lease.methods.leaseGrant, { TTL: 60 }, HOSTILE);
+  const renewals = stream(Lease.methods.leaseKeepAlive, HOSTILE);
+  renewals.send({ ID });
+  await cluster.until(() => renewals.responses.length > 0, 'the lease is renewed');
+  renewals.abort();
+  (await watch(ALL, HOSTILE)).abort();
+  await call(Maintenance.methods.alarm, {}, HOSTILE);
+  for (const one of spy.mock.calls) queues.add(one.this as FairQueue);
+  // Fills every queue that the tenant has reached.
+  const end = Promise.withResolvers<void>();
+  const { clock } = cluster.member('n4');
+  const filler = { ...HOSTILE, deadline: clock.now() + 60_000 };
+  for (const queue of queues) void run.call(queue, filler, () => end.promise, 1000);
+  t.after(() => end.resolve());
+  assert.deepEqual((await call(Maintenance.methods.status, {}, HOSTILE)).errors, []);
+  await rig.admin((all, limit) => all.configure({ name: 'hostile', retentionMs: 0 }, limit));
+  await rig.admin((all, limit) => all.delete('hostile', limit));
 });

@@ -235,7 +235,7 @@ export class KeyspaceAdmin implements KeyspaceService {
 }
 
 function contextOf(keyspace: string, { deadline, signal }: WaitLimit): KeyspaceContext {
-  return { keyspace, deadline, ...(signal && { signal }) };
+  return { keyspace, deadline, isPrivileged: true, ...(signal && { signal }) };
 }
 
 /** Undefined for a shard without a keyspace. */

@@ -27,6 +27,8 @@ import { FairQueue } from './fair-queue.ts';
 
 export interface KeyspaceContext extends CallContext {
   readonly keyspace: string;
+  /** For administrators and probes, whose queue the keyspace's clients cannot fill. */
+  readonly isPrivileged?: boolean;
 }
 
 export interface Reply<Value> {
@@ -63,13 +65,6 @@ const SMALL_REQUEST_BYTES = 1024;
 const CALLS_CAPACITY = 256;
 const BYTES_PER_WEIGHT = 16 * 1024;
 const OPERATIONS_PER_WEIGHT = 8;
-/** Renewals and the commands of administrators, which must not wait behind reads and writes. */
-const URGENT_ACTIONS: ReadonlySet<Action['case']> = new Set([
-  'renew',
-  'create',
-  'configure',
-  'delete',
-]);
 
 export class KeyspaceRouter {
   readonly #router: Router;
@@ -77,7 +72,9 @@ export class KeyspaceRouter {
   readonly #usage: UsageMeter;
   readonly #destinations = new Map<string, Destination>();
   readonly #calls: FairQueue;
+  /** Renewals and descriptions, which must not wait behind reads and writes. */
   readonly #urgentCalls: FairQueue;
+  readonly #privilegedCalls: FairQueue;
 
   constructor({ clock, router, memberId, usage }: KeyspaceRouterOptions) {
     this.#router = router;
@@ -85,6 +82,7 @@ export class KeyspaceRouter {
     this.#usage = usage;
     this.#calls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
     this.#urgentCalls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
+    this.#privilegedCalls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
   }
 
   /** Applies the command at most once. The header has the revision after it. */
@@ -98,7 +96,7 @@ export class KeyspaceRouter {
         const command = { session, timestamp: undefined, action, isSliced: false };
         return this.#attempts({ case: 'command', value: command }, context);
       });
-    const queue = URGENT_ACTIONS.has(action.case) ? this.#urgentCalls : this.#calls;
+    const queue = this.#queueOf(context, action.case === 'renew');
     const response = await queue.run(context, write, weightOf(sizeOf(action), operations));
     const { header, value } = this.#open(response, 'outcome', context);
     return { header: { ...header, revision: revisionAfter(value) }, value };
@@ -112,7 +110,7 @@ export class KeyspaceRouter {
     operations = 1,
   ): Promise<Reply<ValueOf<Type>>> {
     const run = (): Promise<KeyspaceResponse> => this.#attempts(call, context).run();
-    const queue = call.case === 'describe' ? this.#urgentCalls : this.#calls;
+    const queue = this.#queueOf(context, call.case === 'describe');
     const weight = weightOf(call.case === 'evaluate' ? call.value.length : 0, operations);
     // `Feeds` limits the reads of watches.
     const response = await (call.case === 'history'
@@ -135,6 +133,11 @@ export class KeyspaceRouter {
   async probe(context: KeyspaceContext): Promise<Reply<KeyspaceDescription>> {
     const call = { case: 'describe', value: false } as const;
     return requireOpen(await this.read(call, 'description', context), context);
+  }
+
+  #queueOf({ isPrivileged }: KeyspaceContext, isUrgent: boolean): FairQueue {
+    if (isPrivileged === true) return this.#privilegedCalls;
+    return isUrgent ? this.#urgentCalls : this.#calls;
   }
 
   #destinationOf(name: string): Destination {

@@ -149,7 +149,12 @@ export class LeaderMonitor {
     const deadline = clock.now() + LEADERLESS_MS;
     let outcome: Outcome;
     try {
-      probes.last = await router.probe({ keyspace, deadline, whenStalled: 'wait' });
+      probes.last = await router.probe({
+        keyspace,
+        deadline,
+        whenStalled: 'wait',
+        isPrivileged: true,
+      });
       outcome = { view: probes.last };
     } catch (error) {
       if (error instanceof MatrixError && error.code !== 'OVERLOADED') return undefined;
