@@ -25,6 +25,8 @@ export interface Target {
   readonly keyspaceHeader?: string;
   readonly authorize?: () => void;
   readonly signal?: AbortSignal;
+  /** Paces the pages of a large unary response. */
+  readonly ready?: () => Promise<void> | undefined;
 }
 
 export const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
@@ -65,9 +67,10 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
   ) => {
     const { method, call, clock } = open(rpc, target);
     assert.ok(method.kind !== 'stream');
+    const { ready = () => undefined } = target;
     const result = method
       .run(rpc.request.decode(rpc.request.encode(init)) as never, call)
-      .then((response) => receive(response, { codec: rpc.response, clock, call }));
+      .then((response) => receive(response, { codec: rpc.response, clock, call, ready }));
     result.catch(() => {}); // The test awaits it later.
     return result;
   };

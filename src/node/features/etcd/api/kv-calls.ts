@@ -15,7 +15,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
-import { budgeted, type KeyspaceContext, type KeyspaceRouter } from '../client/keyspace-router.ts';
+import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
 import { isPaged, RangeCursor, readRanges } from '../client/ranges.ts';
 import { type PagedTxnResponse, runTransaction } from '../client/transactions.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted } from '../etcd-call.ts';
@@ -39,7 +39,7 @@ export class KvCalls {
     context: KeyspaceContext,
   ): Promise<RangeResponse | LargeResponse> {
     checkRange(request);
-    const [first] = await budgeted(context, () => readRanges(this.#router, [{ request }], context));
+    const [first] = await readRanges(this.#router, [{ request }], context);
     const result = must(first, 'A range must have a result');
     // Without a paged list, it has the keys.
     return isPaged(result) ? new LargeResponse(result) : (result as RangeResponse);

@@ -148,6 +148,8 @@ export class KeyspaceAdmin implements KeyspaceService {
         offset: cursor === undefined ? 0 : 1,
         lastKey: cursor?.lastKey ?? EMPTY,
         isRestarted: false,
+        reader: 0,
+        neededRevision: 0,
       };
       const call = { case: 'range', value: query } as const;
       const { header, value } = await this.#options.router.read(call, 'range', context);

@@ -7,6 +7,7 @@ import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { promised } from '../../../../lib/kernel/promised.ts';
+import type { Random } from '../../../../lib/kernel/random.ts';
 import type { Attempts, WriteSession } from '../../../../lib/kernel/write-session.ts';
 import type { ResponseHeader } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import {
@@ -38,6 +39,7 @@ export interface Reply<Value> {
 
 export interface KeyspaceRouterOptions {
   readonly clock: Clock;
+  readonly random: Random;
   readonly router: Router;
   readonly memberId: () => bigint;
   readonly usage: UsageMeter;
@@ -67,6 +69,7 @@ const BYTES_PER_WEIGHT = 16 * 1024;
 const OPERATIONS_PER_WEIGHT = 8;
 
 export class KeyspaceRouter {
+  readonly #random: Random;
   readonly #router: Router;
   readonly #memberId: () => bigint;
   readonly #usage: UsageMeter;
@@ -75,14 +78,24 @@ export class KeyspaceRouter {
   /** Renewals and descriptions, which must not wait behind reads and writes. */
   readonly #urgentCalls: FairQueue;
   readonly #privilegedCalls: FairQueue;
+  /** It starts at a random number, so that the readers of nodes differ. */
+  #lastReader: number | undefined;
 
-  constructor({ clock, router, memberId, usage }: KeyspaceRouterOptions) {
+  constructor({ clock, random, router, memberId, usage }: KeyspaceRouterOptions) {
     this.#router = router;
     this.#memberId = memberId;
     this.#usage = usage;
+    this.#random = random;
     this.#calls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
     this.#urgentCalls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
     this.#privilegedCalls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
+  }
+
+  /** An id for the pages of one response at a time, whose history the leader then keeps. */
+  newReader(): number {
+    this.#lastReader ??= this.#random.below(2 ** 20) * 2 ** 32 + this.#random.below(2 ** 32);
+    this.#lastReader += 1;
+    return this.#lastReader;
   }
 
   /** Applies the command at most once. The header has the revision after it. */

@@ -8,7 +8,12 @@ import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import { sizeOfKey } from '../events.ts';
 import { type ListCursor, PagedList } from '../large-response.ts';
 import { after, type Position } from '../state/positions.ts';
-import type { KeyspaceContext, KeyspaceRouter, Reply } from './keyspace-router.ts';
+import {
+  budgeted,
+  type KeyspaceContext,
+  type KeyspaceRouter,
+  type Reply,
+} from './keyspace-router.ts';
 
 export interface RangeQuery {
   readonly request: RangeRequest;
@@ -20,7 +25,15 @@ export interface RangeResult extends Omit<RangeResponse, 'kvs'> {
   readonly kvs: KeyValue[] | PagedList<KeyValue>;
 }
 
+/** See `KeyspaceRange`. */
+interface Reading {
+  readonly reader: number;
+  readonly neededRevision: number;
+  readonly isRestarted: boolean;
+}
+
 const DEFAULTS = RangeRequest.decode(EMPTY);
+const NO_KEYS = rangeRequest({ key: Uint8Array.of(0), countOnly: true });
 
 export function rangeRequest(fields: Partial<RangeRequest>): RangeRequest {
   return { ...DEFAULTS, ...fields };
@@ -31,13 +44,18 @@ export class RangeCursor {
   position: Position | undefined;
   readonly #router: KeyspaceRouter;
   readonly #request: RangeRequest;
-  #progress: { offset: number; lastKey: Uint8Array; isRestarted: boolean };
+  #progress: Reading & { readonly offset: number; readonly lastKey: Uint8Array };
 
-  constructor(router: KeyspaceRouter, { request, position }: RangeQuery, isRestarted = false) {
+  constructor(
+    router: KeyspaceRouter,
+    { request, position }: RangeQuery,
+    reading: Partial<Reading> = {},
+  ) {
+    const { reader = router.newReader(), neededRevision = 0, isRestarted = false } = reading;
     this.#router = router;
     this.#request = request;
     this.position = position;
-    this.#progress = { offset: 0, lastKey: EMPTY, isRestarted };
+    this.#progress = { offset: 0, lastKey: EMPTY, reader, neededRevision, isRestarted };
   }
 
   async next(context: KeyspaceContext): Promise<Reply<KeyspaceRangePage>> {
@@ -50,25 +68,38 @@ export class RangeCursor {
     if (isLast) return reply;
     // The key is copied, because a view would keep the page in memory while the client is slow.
     const lastKey = Uint8Array.from(kvs.at(-1)?.key ?? EMPTY);
-    this.#progress = { offset: query.offset + kvs.length, lastKey, isRestarted: false };
+    this.#progress = { ...this.#progress, offset: query.offset + kvs.length, lastKey };
     return reply;
   }
 }
 
 /**
- * Reads the ranges of one response, inside `budgeted`. If they are too large together, it keeps no
- * keys at all, because they would be outside the budget while the response waits for its client.
+ * Reads the ranges of one response. If they are too large together, it keeps no keys at all,
+ * because they would be outside the budget while the response waits for its client.
  */
-export async function readRanges(
+export function readRanges(
   router: KeyspaceRouter,
   queries: readonly RangeQuery[],
   context: KeyspaceContext,
 ): Promise<RangeResult[]> {
+  // An attempt that is repeated for lack of memory replaces the hold of the earlier one.
+  const reader = router.newReader();
+  return budgeted(context, () => attemptRanges(router, { queries, reader }, context));
+}
+
+async function attemptRanges(
+  router: KeyspaceRouter,
+  { queries, reader }: { readonly queries: readonly RangeQuery[]; readonly reader: number },
+  context: KeyspaceContext,
+): Promise<RangeResult[]> {
   const held: RangeResult[] = [];
   const measured: Measured[] = [];
+  // It is 0 for a linearizable read, which is the only one of its response.
+  const oldest = Math.min(...queries.map(({ position }) => position?.revision ?? 0));
   let bytes = 0;
   for (const query of queries) {
-    const cursor = new RangeCursor(router, query);
+    const neededRevision = bytes > HELD_BYTES_MAX ? oldest : 0;
+    const cursor = new RangeCursor(router, query, { reader, neededRevision });
     const { header, value } = await cursor.next(
       bytes > HELD_BYTES_MAX ? unbudgeted(context) : context,
     );
@@ -76,8 +107,7 @@ export async function readRanges(
     const fixed = { request: query.request, position: cursor.position };
     const summary = { header, more, count };
     bytes += totalBytes;
-    const isOpen = !isLast && bytes > HELD_BYTES_MAX;
-    measured.push({ summary, fixed, isEmpty: kvs.length === 0, isOpen, encodedBytes });
+    measured.push({ summary, fixed, isEmpty: kvs.length === 0, encodedBytes });
     if (bytes > HELD_BYTES_MAX) continue;
     held.push({ header, kvs, more, count });
     if (isLast) continue;
@@ -85,7 +115,18 @@ export async function readRanges(
     context.budget?.claim(kvs.reduce((rest, kv) => rest - sizeOfKey(kv), totalBytes));
     while (!cursor.isDone) kvs.push(...(await cursor.next(unbudgeted(context))).value.kvs);
   }
-  return bytes > HELD_BYTES_MAX ? measured.map((one) => paged(router, one)) : held;
+  if (bytes <= HELD_BYTES_MAX) return held;
+  // The last range may have been the one that made the response large, so there is no hold yet.
+  if (queries.length > 1) {
+    const query = { request: NO_KEYS, position: queries[0]?.position };
+    await new RangeCursor(router, query, { reader, neededRevision: oldest }).next(
+      unbudgeted(context),
+    );
+  }
+  const last = measured.findLast(({ isEmpty }) => !isEmpty);
+  return measured.map((one) =>
+    paged(router, one, { reader, neededRevision: one === last ? 0 : oldest }),
+  );
 }
 
 export function isPaged({ kvs }: RangeResult): boolean {
@@ -97,16 +138,14 @@ interface Measured {
   readonly summary: Omit<RangeResponse, 'kvs'>;
   readonly fixed: RangeQuery;
   readonly isEmpty: boolean;
-  /** The leader keeps the position for a reader that has pages left. */
-  readonly isOpen: boolean;
   /** 0 from a leader of an earlier release. */
   readonly encodedBytes: number;
 }
 
-function paged(router: KeyspaceRouter, measured: Measured): RangeResult {
-  const { summary, fixed, isEmpty, isOpen, encodedBytes } = measured;
+function paged(router: KeyspaceRouter, measured: Measured, reading: Partial<Reading>): RangeResult {
+  const { summary, fixed, isEmpty, encodedBytes } = measured;
   const open = (): ListCursor<KeyValue> => {
-    const cursor = new RangeCursor(router, fixed, isOpen);
+    const cursor = new RangeCursor(router, fixed, { ...reading, isRestarted: true });
     return {
       get isDone() {
         return cursor.isDone;

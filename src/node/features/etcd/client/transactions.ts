@@ -17,12 +17,7 @@ import {
   parseTransaction,
   type Transaction,
 } from '../state/transaction.ts';
-import {
-  budgeted,
-  type KeyspaceContext,
-  type KeyspaceRouter,
-  NO_HEADER,
-} from './keyspace-router.ts';
+import { type KeyspaceContext, type KeyspaceRouter, NO_HEADER } from './keyspace-router.ts';
 import { isPaged, type RangeQuery, type RangeResult, rangeRequest, readRanges } from './ranges.ts';
 
 /** A `TxnResponse` whose keys may be paged lists, and whose nested ones are not encoded. */
@@ -58,8 +53,7 @@ export async function runTransaction(
   const queries = queriesOf(transaction, outcome);
   let ranges: RangeResult[] = [];
   try {
-    if (queries.length > 0)
-      ranges = await budgeted(context, () => readRanges(router, queries, context));
+    if (queries.length > 0) ranges = await readRanges(router, queries, context);
   } catch (error) {
     throw explain(error);
   }

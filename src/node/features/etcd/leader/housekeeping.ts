@@ -2,6 +2,7 @@
 // the history, and purges a deleted keyspace. The next command follows from the replicated state,
 // so a new leader continues the work.
 
+import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import { take } from '../../../../lib/collections/take.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
@@ -29,8 +30,7 @@ interface Mark {
 }
 
 interface Hold {
-  /** An estimate, because a page can be retried, and a range can begin at another leader. */
-  readonly readers: number;
+  readonly revision: number;
   readonly until: number;
 }
 
@@ -40,8 +40,10 @@ const EXPIRED_KEYS_PER_COMMAND = 2000;
 const TIMESTAMP_EVERY_MS = 60_000;
 /** The delay between `compact` and `trim`, in which responses and watches can finish reading. */
 const TRIM_DELAY_MS = 2000;
-/** How long a revision is kept for the next page of a range. */
+/** How long a revision is kept for the next page of a response. */
 const HOLD_MS = 60_000;
+/** Beyond this, the reader that has paused longest loses its hold. */
+const HOLDS_MAX = 4096;
 const MARKS_PER_RETENTION = 10;
 /** A keyspace that uses 80 % of its quota is compacted early if its history takes 10 %. */
 const EARLY_COMPACTION = { usedMin: 0.8, historyMin: 0.1 };
@@ -55,7 +57,7 @@ export class Housekeeping {
   #marks: Mark[] = [];
   /** The compaction that is trimmed next. */
   #compaction: Mark | undefined;
-  /** The revisions that paged reads still need. */
+  /** The revisions that paged reads still need, by reader, or else by the negated revision. */
   readonly #holds = new Map<number, Hold>();
   /** The revision that the read in progress needs. A keyspace runs one at a time. */
   reading = Number.POSITIVE_INFINITY;
@@ -74,13 +76,19 @@ export class Housekeeping {
     return leases.size > 0 || state.trimmed < state.compacted;
   }
 
-  /** Keeps a revision from the first page of a range until shortly after its last. */
-  pageRead(revision: number, page: { readonly isFirst: boolean; readonly isLast: boolean }): void {
-    if (page.isFirst && page.isLast) return;
-    const known = this.#holds.get(revision)?.readers ?? 0;
-    const readers = Math.max(1, known + Number(page.isFirst)) - Number(page.isLast);
-    const until = this.#clock.now() + (readers > 0 ? HOLD_MS : TRIM_DELAY_MS);
-    this.#holds.set(revision, { readers, until });
+  /** Keeps a revision for the reader's next page. Readers without an id share its hold. */
+  hold(reader: number, revision: number): void {
+    const key = reader || -revision;
+    this.#holds.delete(key);
+    this.#holds.set(key, { revision, until: this.#clock.now() + HOLD_MS });
+    forgetOldest(this.#holds, HOLDS_MAX);
+  }
+
+  /** Ends the reader's hold shortly, because its last page may be repeated. */
+  release(reader: number): void {
+    const hold = this.#holds.get(reader);
+    if (hold === undefined) return;
+    this.#holds.set(reader, { ...hold, until: this.#clock.now() + TRIM_DELAY_MS });
   }
 
   /** Called at each tick, and after each of its commands. */
@@ -88,7 +96,7 @@ export class Housekeeping {
     const { machine, hasAppliedOwnTerm } = this.#replica;
     const now = this.#clock.now();
     const expired = this.#expiredRevision(now);
-    for (const [revision, { until }] of this.#holds) if (until <= now) this.#holds.delete(revision);
+    for (const [key, { until }] of this.#holds) if (until <= now) this.#holds.delete(key);
     if (!hasAppliedOwnTerm) return undefined;
     if (machine.state.phase === KeyspacePhase.DELETING) {
       const leases = take(machine.leases.all(), LEASES_PER_COMMAND);
@@ -120,7 +128,7 @@ export class Housekeeping {
       this.#compaction = { revision: goal, at: now };
     if (now - this.#compaction.at < TRIM_DELAY_MS) return undefined;
     let revision = Math.min(this.#compaction.revision, this.reading);
-    for (const held of this.#holds.keys()) revision = Math.min(revision, held);
+    for (const hold of this.#holds.values()) revision = Math.min(revision, hold.revision);
     return revision > trimmed ? { case: 'trim', value: revision } : undefined;
   }
 

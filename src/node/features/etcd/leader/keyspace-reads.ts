@@ -110,7 +110,7 @@ export class KeyspaceReads {
 
   *#range(leader: Leader, query: KeyspaceRange, { name }: Call): Steps<Result> {
     const { flushed, housekeepingOf } = this.#options;
-    const { request, position, offset, lastKey } = query;
+    const { request, position, offset, lastKey, reader, neededRevision } = query;
     const { state, revisions } = leader.machine;
     if (request === undefined) throw invalid('Field request is missing');
     if (position === undefined) checkRevision(request.revision, state);
@@ -126,21 +126,30 @@ export class KeyspaceReads {
       const isFirst = offset === 0 && !query.isRestarted;
       const steps = readRangePage({ request, position: at, offset, lastKey, isFirst }, source);
       const page = yield* this.#holding(leader, at, steps);
-      housekeepingOf(leader).pageRead(at.revision, { isFirst, isLast: page.isLast });
+      const needed = neededRevision || (page.isLast ? 0 : at.revision);
+      if (needed > 0) housekeepingOf(leader).hold(reader, needed);
+      else housekeepingOf(leader).release(reader);
       return { case: 'range', value: page };
     } finally {
       if (heldBytes > 0) this.#sortMemory.release(name, heldBytes);
     }
   }
 
-  *#history(leader: Leader, { from, lastRevision, watch }: KeyspaceHistory): Steps<Result> {
+  *#history(leader: Leader, query: KeyspaceHistory): Steps<Result> {
+    const { from, lastRevision, watch, reader } = query;
     const { state, revisions } = leader.machine;
     if (from === undefined) throw invalid('Field from is missing');
     const last = Math.min(lastRevision || state.revision, state.revision);
     const source = { revisions, flushed: this.#options.flushed };
     const steps = readHistoryPage({ from, lastRevision: last, watch }, source);
     try {
-      return { case: 'history', value: yield* this.#holding(leader, from, steps) };
+      const page = yield* this.#holding(leader, from, steps);
+      const housekeeping = this.#options.housekeepingOf(leader);
+      // A poll does not read the rest of a revision.
+      if (lastRevision > 0 && page.next?.subRevision !== 0)
+        housekeeping.hold(reader, from.revision);
+      else housekeeping.release(reader);
+      return { case: 'history', value: page };
     } catch (error) {
       if (failureOf(error) !== 'compacted') throw error;
       const compacted = Math.max(state.compacted, state.trimmed + Math.sign(state.trimmedChanges));

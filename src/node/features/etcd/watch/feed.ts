@@ -85,7 +85,12 @@ export class Feed {
     const { signal } = this.#closed;
     while (!signal.aborted) {
       const deadline = clock.now() + HISTORY_WAIT_MS + LEADERLESS_MS;
-      const value = { from: after(this.header.revision), lastRevision: 0, watch: undefined };
+      const value = {
+        from: after(this.header.revision),
+        lastRevision: 0,
+        watch: undefined,
+        reader: 0,
+      };
       const context = { keyspace, deadline, signal, whenStalled: 'wait' } as const;
       try {
         this.#add(await router.read({ case: 'history', value }, 'history', context));

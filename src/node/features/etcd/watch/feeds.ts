@@ -33,6 +33,8 @@ export interface Batch {
 
 export interface Backlog {
   readonly watch: WatchCreateRequest;
+  /** See `KeyspaceRouter.newReader`. */
+  readonly reader: number;
   readonly firstRevision: number;
   readonly lastRevision: number;
 }
@@ -96,12 +98,12 @@ export class Feeds {
 
   /** Reads at least one revision from the leader. With a budget, call it inside `budget.run`. */
   readBacklog(backlog: Backlog, { budget, ...context }: KeyspaceContext): Promise<Batch> {
-    const { watch, firstRevision, lastRevision } = backlog;
+    const { watch, reader, firstRevision, lastRevision } = backlog;
     return this.#reads.run(context, async () => {
       const events: Event[] = [];
       let bytes = 0;
       for (let from: Position = { revision: firstRevision, subRevision: 0 }; ; ) {
-        const call = { case: 'history', value: { from, lastRevision, watch } } as const;
+        const call = { case: 'history', value: { from, lastRevision, watch, reader } } as const;
         const { value: page } = await this.#options.router.read(call, 'history', context);
         if (page.compacted > 0) return { events: [], lastRevision: 0, compacted: page.compacted };
         events.push(...page.events);
@@ -118,7 +120,7 @@ export class Feeds {
   }
 
   /** The events of a revision for which `readBacklog` has returned `isLarge`. */
-  eventsOf(watch: WatchCreateRequest, revision: number): PagedList<Event> {
+  eventsOf(watch: WatchCreateRequest, revision: number, reader: number): PagedList<Event> {
     return new PagedList((): ListCursor<Event> => {
       let from = after(revision - 1);
       return {
@@ -126,8 +128,9 @@ export class Feeds {
           return from.revision > revision;
         },
         next: async ({ budget, ...context }) => {
-          const call = { case: 'history', value: { from, lastRevision: revision, watch } } as const;
-          const read = () => this.#options.router.read(call, 'history', context);
+          const value = { from, lastRevision: revision, watch, reader };
+          const read = () =>
+            this.#options.router.read({ case: 'history', value }, 'history', context);
           const { value: page } = await this.#reads.run(context, read);
           if (page.compacted > 0) throw etcdError('compacted');
           budget?.claim(page.events.reduce((sum, event) => sum + sizeOfEvent(event), 0));

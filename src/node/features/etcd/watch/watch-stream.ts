@@ -59,6 +59,8 @@ const BEHIND_REVISIONS = 16;
 export class WatchStream {
   readonly #options: WatchStreamOptions;
   readonly #watches = new Map<bigint, Watch>();
+  /** One is enough, because the stream reads for one watch at a time. */
+  readonly #reader: number;
   #feed: Feed | undefined;
   #nextId = 0n;
   /** The revision that the response to a progress request must reach. */
@@ -73,6 +75,7 @@ export class WatchStream {
 
   constructor(options: WatchStreamOptions) {
     this.#options = options;
+    this.#reader = options.router.newReader();
   }
 
   /** Runs until the call is aborted or fails. The end of the requests does not end the watches. */
@@ -241,7 +244,12 @@ export class WatchStream {
   async #sendBacklog(feed: Feed, watch: Watch): Promise<void> {
     const { clock, feeds, call, sink } = this.#options;
     const lastRevision = feed.header.revision;
-    const backlog = { watch: watch.request, firstRevision: watch.next, lastRevision };
+    const backlog = {
+      watch: watch.request,
+      reader: this.#reader,
+      firstRevision: watch.next,
+      lastRevision,
+    };
     let isLarge = false;
     try {
       await runBudgeted({ clock, call, sink }, async (context) => {
@@ -265,7 +273,7 @@ export class WatchStream {
     const { clock, feeds, call, sink } = this.#options;
     const { id: watchId, request, next: revision } = watch;
     const prevKv = request.prevKv && revision !== watch.compacted;
-    const events = feeds.eventsOf({ ...request, prevKv }, revision);
+    const events = feeds.eventsOf({ ...request, prevKv }, revision, this.#reader);
     const header = { ...feed.header, revision };
     const sendPage = (page: readonly Event[], isLast: boolean): void => {
       const parts = isLast && page.length === 0 ? [page] : fragmentsOf(page);

@@ -1,0 +1,110 @@
+// How long a leader keeps a compacted revision for the responses that are read page by page.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceRangePage } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { KeyspaceRouter } from '../../../src/node/features/etcd/client/keyspace-router.ts';
+import { ALL, startKeyspaces } from './keyspace-cluster.ts';
+
+const KEYS = [...'abcdefg'];
+const { range, rangeStream, txn, deleteRange, compact } = KV.methods;
+const { cluster, create, status, begin, call, stream, put, watch } = await startKeyspaces();
+await create('k');
+
+async function fill(keys = KEYS): Promise<void> {
+  await call(deleteRange, ALL);
+  for (const key of keys) await put(key, new Uint8Array(1e6));
+}
+
+/** Waits for longer than the delay of a trim. */
+async function compactAll(): Promise<void> {
+  // The quota does not count a delete that directly follows the held revision.
+  await put('z', '');
+  await call(deleteRange, ALL);
+  await call(compact, { revision: await put('z', '') });
+  await cluster.run(5000);
+}
+
+async function assertTrimmed(): Promise<void> {
+  await cluster.run(5000);
+  assert.equal((await status()).sizeBytes, 1);
+}
+
+test('a large revision is kept for a watch that is receiving it', async () => {
+  const keys = [...KEYS, 'h', 'i'];
+  await fill(keys);
+  let beforePage = (): void => {};
+  const request = { ...ALL, prevKv: true, fragment: true };
+  const watcher = await watch(request, { authorize: () => beforePage() });
+  let resume: (() => void) | undefined;
+  beforePage = () => {
+    if (watcher.events().length > 0) resume ??= watcher.stall();
+  };
+  await call(deleteRange, ALL);
+  await cluster.until(() => resume !== undefined, 'the first page is sent');
+  await compactAll();
+  assert.ok(watcher.events().length < keys.length);
+  resume?.();
+  await cluster.run(1000);
+  const deletes = watcher.events().filter(({ prevKv }) => prevKv?.value.length === 1e6);
+  assert.equal(deletes.length, keys.length);
+  watcher.abort();
+  await assertTrimmed();
+});
+
+test('a large transaction of short lists is kept until its last list is read', async () => {
+  await fill();
+  const success = KEYS.map((key) => ({
+    request: { case: 'requestDeleteRange', value: { key: utf8(key), prevKv: true } } as const,
+  }));
+  const { clock } = cluster.member('n4');
+  const ready = () => new Promise<void>((resolve) => clock.after(4000, resolve));
+  const response = begin(txn, { success }, { ready });
+  await cluster.run(500);
+  await compactAll();
+  const { responses } = await cluster.settle(response);
+  const lists = responses.map(({ response: { case: type, value } }) =>
+    type === 'responseDeleteRange' ? value.prevKvs.length : 0,
+  );
+  assert.deepEqual(lists, [1, 1, 1, 1, 1, 1, 1]);
+  await assertTrimmed();
+});
+
+for (const page of ['first', 'last'])
+  test(`a repeated ${page} page changes no hold`, async (t) => {
+    await fill(KEYS.slice(0, 3));
+    const slow = stream(rangeStream);
+    const { read } = KeyspaceRouter.prototype;
+    let resume: (() => void) | undefined;
+    t.mock.method(KeyspaceRouter.prototype, 'read', async function (this: never, ...args: never[]) {
+      resume ??= slow.stall();
+      const reply = await Reflect.apply(read, this, args);
+      const { isLast, count } = reply.value as KeyspaceRangePage;
+      const isRepeated = page === 'last' ? isLast : count > 0;
+      return isRepeated ? await Reflect.apply(read, this, args) : reply;
+    });
+    slow.send(ALL);
+    await cluster.until(() => slow.responses.length > 0, 'the first page is read');
+    await call(range, ALL);
+    await compactAll();
+    resume?.();
+    await cluster.settle(slow.ended);
+    assert.equal(slow.responses.flatMap((one) => one.rangeResponse?.kvs ?? []).length, 3);
+    await assertTrimmed();
+  });
+
+test('a reader without an id gets a hold, which no other such reader ends', async () => {
+  await fill(KEYS.slice(0, 3));
+  const { node, clock } = cluster.member('n4');
+  const read = (after?: { revision: number; lastKey: Uint8Array }) =>
+    cluster.settle(
+      node.etcd.keyspaces.read({ name: 'k', after }, { deadline: clock.now() + 9000 }),
+    );
+  const { revision } = await read();
+  const rest = { revision, lastKey: utf8('b') };
+  await read(rest);
+  await compactAll();
+  assert.equal((await read(rest)).keys.length, 1);
+});
