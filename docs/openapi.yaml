@@ -1530,6 +1530,22 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/discard:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/keyspaceSource'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [keyspaces]
+      operationId: discardKeyspace
+      x-permission: admin
+      summary: Deletes a keyspace only if it is still loading from this source. Needs cluster version 12
+      responses:
+        '204': { description: The deletion has begun. The request is idempotent. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/keyspaces/{name}/open:
     parameters:
       - $ref: '#/components/parameters/keyspaceName'

@@ -73,6 +73,10 @@ export function httpKeyspaceService(
       const path = `${pathOf(name)}/load?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path, body: encodeKeyspaceContent(content) }, limit);
     },
+    discard: async ({ name, source }, limit) => {
+      const path = `${pathOf(name)}/discard?source=${encodeURIComponent(source)}`;
+      await call({ ...IDEMPOTENT_POST, path }, limit);
+    },
     open: async ({ name, source }, limit) => {
       const path = `${pathOf(name)}/open?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path }, limit);

@@ -286,6 +286,12 @@ const CALLS: readonly Call[] = [
     url: '/v1/keyspaces/a/load?source=s',
     status: 204,
   },
+  {
+    method: 'POST',
+    path: `${KEYSPACE}/discard`,
+    url: '/v1/keyspaces/a/discard?source=s',
+    status: 204,
+  },
   { method: 'POST', path: `${KEYSPACE}/open`, url: '/v1/keyspaces/a/open?source=s', status: 204 },
   { ...aboutA('DELETE', KEYSPACE), status: 204 },
   { method: 'GET', path: '/v1/health', status: 200 },

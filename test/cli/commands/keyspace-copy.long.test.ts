@@ -208,6 +208,21 @@ for (const direction of ['from', 'to'] as const) {
   });
 }
 
+test('a copy does not delete a keyspace that an overlapping copy has just opened', async () => {
+  await run(prepare('from'));
+  const source = 'etcd 1 at revision 5 (attempt 0)';
+  await run(keyspaces.create({ name: 'k', from: { source, revision: 5 } }, limit()));
+  const hook: Hook = async (call) => {
+    const result = await call();
+    const found = result as { source?: string } | undefined;
+    if (found?.source === source) await keyspaces.open({ name: 'k', source }, limit());
+    return result;
+  };
+  assert.equal(await run(succeeds(copy('from', hook))), false);
+  const after = await run(keyspaces.status('k', limit()));
+  assert.deepEqual([after.phase, after.source], ['open', source]);
+});
+
 test('a copy to an etcd rejects a lease that would end too early', async () => {
   await run(prepare('to').then(() => grant('etcd', 60)));
   await assert.rejects(run(copy('to')), /has lease 7 with a TTL of 60 s instead of 3600 s/);

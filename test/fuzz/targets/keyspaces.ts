@@ -53,6 +53,7 @@ const ACTIONS: readonly Action[] = [
   { case: 'expire', value: { leases } },
   { case: 'configure', value: { quotaBytes: 1 } },
   { case: 'load', value: { source: 's', leases, kvs } },
+  { case: 'discard', value: 's' },
   { case: 'open', value: 's' },
   { case: 'delete', value: true },
   { case: 'purge', value: { leases } },

@@ -28,6 +28,7 @@ const node = await startMemoryNode({
     read: (request) => admin((service, limit) => service.read(request, limit)),
     leases: (name) => admin((service, limit) => service.leases(name, limit)),
     load: (request) => admin((service, limit) => service.load(request, limit)),
+    discard: (request) => admin((service, limit) => service.discard(request, limit)),
     open: (request) => admin((service, limit) => service.open(request, limit)),
   },
 });
@@ -64,6 +65,17 @@ test('a keyspace is created, changed, listed and deleted over HTTP', async () =>
   await client.delete('a', soon());
   await assert.rejects(client.status('a', soon()), { code: 'NOT_FOUND' });
   await assert.rejects(client.delete('a', soon()), { code: 'NOT_FOUND' });
+});
+
+test('a keyspace is discarded only for the source that it is loading from', async () => {
+  const load = { name: 'g', source: 'a source & more' };
+  await client.create({ name: 'g', from: { source: load.source, revision: 7 } }, soon());
+  const other = { ...load, source: 'another' };
+  await assert.rejects(client.discard(other, soon()), { code: 'PRECONDITION_FAILED' });
+  await client.discard(load, soon());
+  await cluster.run(5000);
+  await client.discard(load, soon());
+  await assert.rejects(client.status('g', soon()), { code: 'NOT_FOUND' });
 });
 
 test('loaded content is read back unchanged, with any key and any lease id', async () => {

@@ -85,16 +85,29 @@ async function discardUnfinished(
   copy: Copy,
   prefix: string,
 ): Promise<(KeyspaceSettings & { readonly revision: number }) | undefined> {
-  const { name, keyspaces, clock } = copy;
+  const { clock } = copy;
   const found = await findKeyspace(copy);
   if (found?.phase === 'open') throw alreadyExists(found, prefix);
   if (!found?.source.startsWith(prefix)) return undefined;
   copy.onProgress({ done: 0 });
   const { phase, source, quotaBytes, retentionMs } = found;
-  if (phase === 'loading') await keyspaces.service.delete(name, keyspaces.limit());
+  if (phase === 'loading') await discard(copy, source);
   while ((await findKeyspace(copy))?.phase === 'deleting') await sleep(clock, DELETION_POLL_MS);
   if (phase === 'deleting') return undefined;
   return { revision: Number.parseInt(source.slice(prefix.length), 10), quotaBytes, retentionMs };
+}
+
+/** An overlapping copy may have opened or replaced the keyspace since its status was read. */
+function discard({ name, keyspaces }: Copy, source: string): Promise<void> {
+  return keyspaces.service.discard({ name, source }, keyspaces.limit()).catch((error: unknown) => {
+    if (hasCode(error, 'PRECONDITION_FAILED')) {
+      const text = `Another copy has just opened or replaced keyspace ${name}: see \`mkv keyspace list\``;
+      throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
+    }
+    if (!hasCode(error, 'UNSUPPORTED')) throw error;
+    const text = `Keyspace ${name} holds an unfinished copy, which this cluster is too old to replace safely: upgrade all nodes, or run \`mkv keyspace delete ${name}\` if no other copy is running`;
+    throw new MatrixError('UNSUPPORTED', text, { cause: error });
+  });
 }
 
 function findKeyspace({ name, keyspaces }: Copy): Promise<KeyspaceStatus | undefined> {

@@ -100,6 +100,14 @@ export interface KeyspaceService {
     request: KeyspaceContent & { readonly name: string; readonly source: string },
     limit: WaitLimit,
   ): Promise<void>;
+  /**
+   * Begins to delete a keyspace that is loading from this source. Fails with PRECONDITION_FAILED if
+   * it is open or has another source. Idempotent.
+   */
+  discard(
+    request: { readonly name: string; readonly source: string },
+    limit: WaitLimit,
+  ): Promise<void>;
   /** Starts the TTLs of the leases, and admits clients. Idempotent. */
   open(
     request: { readonly name: string; readonly source: string },

@@ -139,6 +139,17 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
     },
     {
       ...POST,
+      path: '/v1/keyspaces/{name}/discard',
+      permission: 'admin',
+      summary: 'Deletes a keyspace only if it is still loading: ?source=',
+      query: ['source'],
+      handle: async (request) => {
+        await keyspaces.discard(loadOf(request), request.context);
+        return emptyResponse(204);
+      },
+    },
+    {
+      ...POST,
       path: '/v1/keyspaces/{name}/open',
       permission: 'admin',
       summary: 'Opens a loaded keyspace to clients: ?source=',

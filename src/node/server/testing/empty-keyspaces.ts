@@ -17,6 +17,7 @@ export const EMPTY_KEYSPACES: KeyspaceService = {
   read: async () => ({ revision: 1, keys: [], isLast: true }),
   leases: async () => [],
   load: accept,
+  discard: accept,
   open: accept,
 };
 

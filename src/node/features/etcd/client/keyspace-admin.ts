@@ -59,6 +59,7 @@ const CODES: Partial<Record<Failure, ErrorCode>> = {
 const FEATURES = {
   keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION },
   floor: { subject: 'A keyspace in a restored or recovered cluster', version: SLICED_VERSION },
+  discard: { subject: 'Discarding an unfinished keyspace', version: SLICED_VERSION },
 };
 const ZERO = Uint8Array.of(0);
 const RETENTION_MS_MIN = 1000;
@@ -175,6 +176,13 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   async open({ name, source }: RequestOf<'open'>, limit: WaitLimit): Promise<void> {
     await this.#command(name, { case: 'open', value: checkSource(source) }, limit);
+  }
+
+  async discard({ name, source }: RequestOf<'discard'>, limit: WaitLimit): Promise<void> {
+    const action = { case: 'discard', value: checkSource(source) } as const;
+    await this.#gate.run('discard', contextOf(name, limit), () =>
+      this.#command(name, action, limit),
+    );
   }
 
   /** For a restore: the names of keyspaces that were created before it may have been in use. */

@@ -2,6 +2,7 @@
 //
 //   UNSPECIFIED (vacant) ─create─► OPEN ─delete─► DELETING ─purge─► UNSPECIFIED
 //     └─create─► LOADING ─open─► OPEN
+//                  └─discard─► DELETING
 //
 // A command is validated completely before it writes. Its result holds no keys or values: the
 // caller reads those from the history, also after a retry. The revision never decreases,
@@ -281,6 +282,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
         return this.#open(action.value);
       case 'delete':
         return this.#beginDeletion();
+      case 'discard':
+        return this.#discard(action.value);
       case 'purge':
         return yield* this.#purge(action.value.leases);
     }
@@ -473,6 +476,12 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     if (!isOpen)
       this.state = { ...state, phase: KeyspacePhase.OPEN, openedAt: this.clock.timestamp };
     return DONE;
+  }
+
+  #discard(source: string): Result {
+    if (this.isVacant || this.state.phase === KeyspacePhase.DELETING) return DONE;
+    if (!this.isBulkLoading || source !== this.state.source) throw etcdError('keyspaceNotLoading');
+    return this.#beginDeletion();
   }
 
   #beginDeletion(): Result {
