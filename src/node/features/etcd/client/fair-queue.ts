@@ -10,6 +10,7 @@ import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { promised } from '../../../../lib/kernel/promised.ts';
+import { SharedTimers } from '../../../../lib/retry/shared-timers.ts';
 
 export interface FairQueueOptions {
   readonly clock: Clock;
@@ -37,10 +38,12 @@ export class FairQueue {
   readonly #options: FairQueueOptions;
   readonly #tenants = new Map<string, Tenant>();
   readonly #waiting = new SharedLimit(WAITING_MAX);
+  readonly #timers: SharedTimers;
   #held = 0;
 
   constructor(options: FairQueueOptions) {
     this.#options = options;
+    this.#timers = new SharedTimers(options.clock);
   }
 
   /** A call that gets no turn fails with TIMEOUT, UNAVAILABLE or OVERLOADED, and has no effect. */
@@ -98,24 +101,20 @@ export class FairQueue {
     return new Promise((resolve, reject) => {
       const leave = (): void => {
         timer.cancel();
-        signal?.removeEventListener('abort', cancel);
         waiting.delete(go);
         this.#waiting.release(keyspace, 1);
       };
       const go = (): void => {
         leave();
-        start().then(resolve, reject);
+        // A listener for each call would cost more than a cancelled one that waits for its turn.
+        if (signal?.aborted === true) reject(cancelled());
+        else start().then(resolve, reject);
       };
-      const cancel = (): void => {
-        leave();
-        reject(cancelled());
-      };
-      const timer = clock.after(Math.max(0, deadline - clock.now()), () => {
+      const timer = this.#timers.after(Math.max(0, deadline - clock.now()), () => {
         leave();
         const text = `Timed out waiting for earlier calls of keyspace ${keyspace}`;
         reject(new MatrixError('TIMEOUT', text, { outcome: 'not-applied' }));
       });
-      signal?.addEventListener('abort', cancel);
       waiting.add(go);
     });
   }

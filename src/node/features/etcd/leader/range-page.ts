@@ -9,7 +9,7 @@ import { encodedKeyBytes } from '../encoded-size.ts';
 import { ITEM_BYTES, PAGE_BYTES, PAGE_KEYS } from '../etcd-limits.ts';
 import { rangeOf } from '../state/positions.ts';
 import { toKeyValue } from '../state/revisions.ts';
-import { type PageQuery, type RangeSource, remainingKeys } from './range-order.ts';
+import { isFiltered, type PageQuery, type RangeSource, remainingKeys } from './range-order.ts';
 
 export function* readRangePage(
   query: PageQuery & { readonly isFirst: boolean },
@@ -18,7 +18,9 @@ export function* readRangePage(
   const { request, position, offset, isFirst } = query;
   const { revisions, flushed } = source;
   const { limit, keysOnly, countOnly } = request;
-  const count = isFirst ? (yield* revisions.index.count(rangeOf(request), position)).live : 0;
+  // Otherwise the first page visits all keys anyway.
+  const needsCount = isFirst && (countOnly || limit > 0 || isFiltered(request));
+  const count = needsCount ? (yield* revisions.index.count(rangeOf(request), position)).live : 0;
   const kvs: KeyValue[] = [];
   const page = { kvs, isLast: true, count, more: false, totalBytes: 0, encodedBytes: 0 };
   if (countOnly) return page;
@@ -34,6 +36,7 @@ export function* readRangePage(
       page.isLast &&= page.totalBytes < PAGE_BYTES && kvs.length < PAGE_KEYS;
       // The first page keeps iterating when it is full, to measure the size of the complete result.
       if (!page.isLast && !isFirst) return page;
+      if (isFirst && !needsCount) page.count += 1;
       const { keyBytes, createRevision, revision: modRevision, version } = change;
       const valueBytes = keysOnly ? 0 : change.valueBytes;
       const lease = hidesLease ? 0n : change.lease;

@@ -162,7 +162,8 @@ export class KeyIndex {
   *#spans(range: IndexRange, isReverse: boolean): Generator<Span> {
     const { keys: table } = this.#tables;
     let { start, end } = range;
-    let [number, edits] = [0, -1];
+    let number = 0;
+    let edits = -1;
     while (start < end) {
       const isSeeking = edits !== this.#edits;
       if (isSeeking) number = this.#findChunk(isReverse ? end : start);
@@ -170,7 +171,8 @@ export class KeyIndex {
       const chunk = this.#chunks[number];
       if (chunk === undefined) return;
       const { length } = chunk.keys;
-      const [first, last] = [keyAt(chunk, 0), keyAt(chunk, length - 1)];
+      const first = keyAt(chunk, 0);
+      const last = keyAt(chunk, length - 1);
       const from = table.compareTo(first, start) >= 0 ? 0 : this.#findKey(chunk, start);
       const to = table.compareTo(last, end) < 0 ? length : this.#findKey(chunk, end);
       const isLast = isReverse ? from > 0 : to < length;

@@ -77,7 +77,8 @@ export class KeyTable {
   /** Negative if the stored key sorts before the other. */
   compareTo(id: number, other: string): number {
     const { bytes } = this.#pageOf(id);
-    const [start, length] = [this.#rows.uint32(id, START), this.lengthOf(id)];
+    const start = this.#rows.uint32(id, START);
+    const length = this.lengthOf(id);
     const common = Math.min(length, other.length);
     for (let at = 0; at < common && at < LOOPED_BYTES; at += 1) {
       const order = (bytes[start + at] ?? 0) - other.charCodeAt(at);
