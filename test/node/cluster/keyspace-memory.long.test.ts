@@ -3,10 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { sleep } from '../../../src/lib/kernel/clock.ts';
 import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { KV, Lease, Maintenance } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { toEtcdError } from '../../../src/node/features/etcd/etcd-error.ts';
+import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 const MIB = 2 ** 20;
@@ -161,8 +163,18 @@ test('a store rejects a snapshot that it cannot hold, and Prophet moves the repl
   await put('a', '1');
 });
 
-test('new keyspaces start on the stores of their neighbour, and then spread', async () => {
+test('new keyspaces start on the stores of their neighbour, and then spread', async (t) => {
   const { cluster, create, nodesOf } = await start({ n1: 100, n2: 100, n3: 100, n4: 100 });
+  // Ticks pass while a new replica loads its snapshot, and does not know its range yet.
+  const { load } = KeyspaceMachine.prototype;
+  t.mock.method(
+    KeyspaceMachine.prototype,
+    'load',
+    async function (this: KeyspaceMachine, reader: Parameters<typeof load>[0]) {
+      await sleep(cluster.member('n4').clock, 200);
+      await load.call(this, reader);
+    },
+  );
   const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
   for (const name of names) await create(name);
   await cluster.run(20_000);

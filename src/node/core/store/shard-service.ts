@@ -14,7 +14,7 @@ export interface ShardService<Machine extends StateMachine = StateMachine, Event
   readonly kind: ShardKind<Machine>;
   /** The replicas are open. The store cancels the returned timers when it stops. */
   start?(): readonly Timer[];
-  /** Called for each replica that is awake. */
+  /** Called for each replica that is awake, unless it installs a snapshot. */
   onTick?(replica: Replica<Machine>): void;
   /** Called once the turn that applied the event's command is durable. */
   onEvent?(shardId: ShardId, event: Event): void;

@@ -413,7 +413,8 @@ export class Store implements LocalStore {
     for (const replica of this.#host.awake()) {
       if (isElectionTick) replica.electEarly();
       replica.tick();
-      for (const service of this.#services) if (replica.is(service.kind)) service.onTick?.(replica);
+      for (const service of this.#services)
+        if (replica.is(service.kind) && !replica.isInstalling) service.onTick?.(replica);
       if (replica.hasWork()) this.#loop.enqueue(replica);
       if (replica.isHibernating && !this.#services.some((one) => one.isBusy?.(replica.shardId))) {
         this.#hibernation.add(replica);
