@@ -21,6 +21,7 @@ const PREPARE_AFTER = '10s';
 /** Node variables that are passed on, because `mkv local` has no option for them. */
 const SHARED_VARIABLES: readonly string[] = [
   'MATRIXKV_HTTP_NAMES',
+  'MATRIXKV_INDEX_MEMORY',
   'MATRIXKV_MERGE_AFTER',
   'MATRIXKV_MERGE_PERCENT',
   'MATRIXKV_SPLIT_LOAD',
