@@ -316,6 +316,7 @@ test('the tables list every route and every RPC', async () => {
   await addKvService(
     {
       addService: (service) => paths.push(...Object.values(service).map(({ path }) => path)),
+      onSession() {},
       drain() {},
     },
     { ...ports, kv: node.kv, admin: node.admin, access: openAccess() },
