@@ -62,6 +62,7 @@ test("a renewal and an administrator do not wait behind the keyspace's own write
 });
 
 test('a leader gets few transactions at a time if they have many operations', async (t) => {
+  await put('neighbor', '');
   const { mock } = t.mock.method(KeyspaceLeader.prototype, 'run');
   const request = { case: 'requestDeleteRange', value: { key: utf8('none') } } as const;
   const success = Array.from({ length: 128 }, () => ({ request }));
@@ -69,7 +70,7 @@ test('a leader gets few transactions at a time if they have many operations', as
     const calls = Array.from({ length: 40 }, () => begin(KV.methods.txn, { success }, HOSTILE));
     await cluster.run(100);
     const commands = mock.calls.filter((one) => one.arguments[0].call.case === 'command');
-    assert.equal(commands.length, 8);
+    assert.equal(commands.length, 2);
     return calls;
   });
 });
@@ -111,6 +112,7 @@ test('watches that cannot read their backlog delay no watch of another keyspace'
 });
 
 test('a keyspace cannot pile up work at its leader by cancelling calls', async (t) => {
+  await put('neighbor', '');
   const stuck = Promise.withResolvers<void>();
   const { run } = KeyspaceLeader.prototype;
   let waiting = 0;
@@ -130,7 +132,7 @@ test('a keyspace cannot pile up work at its leader by cancelling calls', async (
     await cluster.run(50);
   }
   stuck.resolve();
-  assert.equal(waiting, 128);
+  assert.equal(waiting, 32);
 });
 
 test('a keyspace cannot fill the queue of administrators and probes', async (t) => {

@@ -5,9 +5,9 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { ManualClock } from '../../../server/testing/memory-services.ts';
 import { FairQueue } from './fair-queue.ts';
 
-function rig(capacity: number) {
+function rig(capacity: number, contendedMax = capacity) {
   const clock = new ManualClock();
-  const queue = new FairQueue({ clock, capacity });
+  const queue = new FairQueue({ clock, capacity, contendedMax });
   const running: { readonly name: string; end(): void }[] = [];
   /** The keyspace is the first letter of the name. Resolves with `ok` or the code. */
   const call = (name: string, options: { weight?: number; signal?: AbortSignal } = {}) => {
@@ -34,6 +34,18 @@ test('busy keyspaces come to equal shares, and every keyspace can run a call', a
   assert.equal(names().split(' ').sort().join(''), 'aaaabbbb');
   for (const name of 'cdefgh') void call(name, { weight: 100 });
   assert.match(names(), /c d e f g h$/);
+});
+
+test('a keyspace runs fewer calls for a while after another has called', async () => {
+  const { clock, call, names, endOldest } = rig(8, 2);
+  void call('b');
+  await endOldest();
+  for (const name of 'aaaa') void call(name);
+  assert.equal(names(), 'a a');
+  for (const _ of 'aaaa') await endOldest();
+  clock.advance(2000);
+  for (const name of 'aaaa') void call(name);
+  assert.equal(names(), 'a a a a');
 });
 
 test('calls start in order, and a heavy one runs alone', async () => {

@@ -16,6 +16,8 @@ export interface FairQueueOptions {
   readonly clock: Clock;
   /** In the unit of the calls' weights. */
   readonly capacity: number;
+  /** The most that a keyspace may hold while others call too. */
+  readonly contendedMax?: number;
 }
 
 export interface QueuedCall extends WaitLimit {
@@ -31,6 +33,8 @@ interface Tenant {
 
 /** The share of the capacity that a keyspace may hold even if nothing is free. */
 const GUARANTEED_SHARE = 1 / 32;
+/** How long after its call a keyspace still counts as a neighbor. */
+const CONTENDED_MS = 2000;
 /** More than a node has watchers. A stream can wait with many renewals. */
 const WAITING_MAX = 16_384;
 
@@ -40,6 +44,8 @@ export class FairQueue {
   readonly #waiting = new SharedLimit(WAITING_MAX);
   readonly #timers: SharedTimers;
   #held = 0;
+  #lastKeyspace: string | undefined;
+  #contendedUntil = Number.NEGATIVE_INFINITY;
 
   constructor(options: FairQueueOptions) {
     this.#options = options;
@@ -50,6 +56,9 @@ export class FairQueue {
   run<Result>(call: QueuedCall, work: () => Promise<Result>, weight = 1): Promise<Result> {
     const { keyspace } = call;
     const tenant = this.#tenants.get(keyspace) ?? this.#add(keyspace);
+    if (keyspace !== (this.#lastKeyspace ?? keyspace))
+      this.#contendedUntil = this.#options.clock.now() + CONTENDED_MS;
+    this.#lastKeyspace = keyspace;
     const start = (): Promise<Result> => {
       this.#hold(tenant, weight);
       const end = (): void => {
@@ -78,7 +87,8 @@ export class FairQueue {
 
   /** The last call may exceed the share, so a call of any weight can run. */
   #mayStart({ held }: Tenant): boolean {
-    const { capacity } = this.#options;
+    const { clock, capacity, contendedMax = capacity } = this.#options;
+    if (held >= contendedMax && clock.now() < this.#contendedUntil) return false;
     return held < Math.max(capacity - this.#held, capacity * GUARANTEED_SHARE);
   }
 

@@ -60,11 +60,10 @@ export const NO_HEADER: ResponseHeader = { clusterId: 0n, memberId: 0n, revision
 const DESTINATIONS_MAX = 1024;
 /** The router limits smaller requests only by their number, and larger ones also by size. */
 const SMALL_REQUEST_BYTES = 1024;
-/**
- * One keyspace gets half. That fills a leader's batches, and their responses still take so little
- * time that the calls of others get through. A call weighs 1, and more if it is large.
- */
+/** One keyspace gets half, which fills a leader's batches. A call weighs 1, and more if large. */
 const CALLS_CAPACITY = 256;
+/** Each hop of a neighbor's call waits for the responses of about this many. */
+const CONTENDED_CALLS_MAX = 32;
 const BYTES_PER_WEIGHT = 16 * 1024;
 const OPERATIONS_PER_WEIGHT = 8;
 
@@ -86,7 +85,11 @@ export class KeyspaceRouter {
     this.#memberId = memberId;
     this.#usage = usage;
     this.#random = random;
-    this.#calls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
+    this.#calls = new FairQueue({
+      clock,
+      capacity: CALLS_CAPACITY,
+      contendedMax: CONTENDED_CALLS_MAX,
+    });
     this.#urgentCalls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
     this.#privilegedCalls = new FairQueue({ clock, capacity: CALLS_CAPACITY });
   }
