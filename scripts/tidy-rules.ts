@@ -140,6 +140,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'lib/api',
     'lib/auth',
     'lib/collections',
+    'lib/retry',
     'lib/wire',
     'node/core/storage',
     'node/core/shard',
