@@ -99,7 +99,7 @@ export class Applier {
     this.#merge = 'admitted';
   }
 
-  /** While true, the state is between two entries and must not be flushed. */
+  /** While true, an entry is partly applied and the state must not be flushed. */
   get isWithinEntry(): boolean {
     return this.#unfinished !== undefined;
   }
