@@ -485,7 +485,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   }
 
   #beginDeletion(): Result {
-    if (this.state.phase === KeyspacePhase.UNSPECIFIED) throw etcdError('keyspaceNotFound');
+    if (this.isVacant) throw etcdError('keyspaceNotFound');
     this.state.phase = KeyspacePhase.DELETING;
     this.#hasChanged = true;
     return DONE;

@@ -8,7 +8,6 @@ import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { type Clock, every, type Timer } from '../../../../lib/kernel/clock.ts';
 import type { Metrics, Observer } from '../../../../lib/kernel/observer.ts';
-import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { KeyspaceReport } from '../../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
@@ -111,7 +110,7 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
       this.#counted.set(replica, counted);
     }
     const { keyspace } = counted;
-    if (machine.state.phase === KeyspacePhase.UNSPECIFIED) this.#close(keyspace);
+    if (machine.isVacant) this.#close(keyspace);
     else {
       const account = this.#open(keyspace);
       account.silentPeriods = 0;
