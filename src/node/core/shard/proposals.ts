@@ -110,6 +110,15 @@ export class Proposals {
     proposal.waiter.reject(new MatrixError('OVERLOADED', text));
   }
 
+  /** Calls `done` when the newest pending proposal is settled, or at once if there is none. */
+  afterPending(done: () => void): void {
+    const pending: { readonly waiter: Waiter<Uint8Array> }[] | undefined =
+      this.#queue.length > 0 ? this.#queue : [...this.#inLog.values()].at(-1)?.writers;
+    const last = pending?.pop();
+    if (last === undefined) done();
+    else pending?.push({ ...last, waiter: followedBy(last.waiter, done) });
+  }
+
   /** Proposes one turn's worth of the queue in as few entries as possible, or rejects it. */
   proposeQueued(): void {
     if (!this.areQueued) return;
@@ -261,6 +270,20 @@ export class Proposals {
 function queueBytesMax(limits: ProposalsOptions['limits']): number {
   const { uncommittedBytesMax, proposeBytesMax } = limits;
   return uncommittedBytesMax + Math.max(0, uncommittedBytesMax - proposeBytesMax);
+}
+
+function followedBy<Value>(waiter: Waiter<Value>, done: () => void): Waiter<Value> {
+  return {
+    deadline: waiter.deadline,
+    resolve: (value) => {
+      waiter.resolve(value);
+      done();
+    },
+    reject: (error) => {
+      waiter.reject(error);
+      done();
+    },
+  };
 }
 
 /** A single command is stored without the batch wrapper. */

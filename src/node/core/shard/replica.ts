@@ -184,6 +184,11 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     else this.#proposals.add({ bytes, waiter, isUrgent, callId });
   }
 
+  /** Calls `done` when the commands that are pending now have been applied or have failed. */
+  afterProposals(done: () => void): void {
+    this.#proposals.afterPending(done);
+  }
+
   /** Queues a reader, and releases it once all entries committed so far are applied locally. */
   read(waiter: Reader): void {
     if (this.#isClosed) {
