@@ -130,6 +130,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/core/storage',
     'node/core/shard',
     'node/core/store',
+    'node/core/transport/transport.ts',
     'node/core/routing',
     'node/prophet/client',
     'node/integrity/stale-replicas',

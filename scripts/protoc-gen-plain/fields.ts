@@ -66,6 +66,8 @@ const LIST_LIMITS: Readonly<Record<string, { readonly name: string; readonly pat
     name: 'BATCH_WRITES_MAX',
     path: '../../api/kv/batches.ts',
   },
+  'matrixkv.v1.ReadRequest.keys': { name: 'READ_KEYS_MAX', path: '../../api/kv/reads.ts' },
+  'matrixkv.v1.ReadRequest.ranges': { name: 'READ_RANGES_MAX', path: '../../api/kv/reads.ts' },
 };
 
 export function staysEncoded({ parent, name }: DescField): boolean {
@@ -99,7 +101,7 @@ export function fieldCode(field: DescField, imports: Imports): FieldCode {
         LISTS[field.listKind === 'enum' ? ScalarType.UINT64 : field.scalar],
       );
       const types = { type: `${list.type}[]`, initType: `readonly ${list.type}[]`, zero: '[]' };
-      return collectionCode(field, { ...types, method: list.method });
+      return limited(field, collectionCode(field, { ...types, method: list.method }), imports);
     }
     case 'map': {
       const isOfTexts = field.mapKey === ScalarType.STRING && field.scalar === ScalarType.STRING;

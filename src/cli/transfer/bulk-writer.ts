@@ -5,7 +5,7 @@
 // Invariant: a window starts only after the previous one is completely written, and holds each key
 // once. The result therefore equals that of writing the entries one by one.
 
-import { BATCH_WRITES_MAX } from '../../lib/api/kv/batches.ts';
+import { SMALL_BATCH_WRITES_MAX } from '../../lib/api/kv/batches.ts';
 import { VALUE_BYTES_DEFAULT } from '../../lib/api/kv/kv-limits.ts';
 import { sendSplitting } from '../../lib/api/kv/split-batch.ts';
 import type { Entry } from '../../lib/backup/api/entries.ts';
@@ -219,7 +219,8 @@ function* batchesOf<Item extends Entry>(
   for (const entry of sorted) {
     const passedBefore = passed;
     while (isAtOrAfter(entry.key, boundaries[passed])) passed += 1;
-    const isFull = batch.length === BATCH_WRITES_MAX || bytes + sizeOf(entry) > BATCH_BYTES_MAX;
+    const isFull =
+      batch.length === SMALL_BATCH_WRITES_MAX || bytes + sizeOf(entry) > BATCH_BYTES_MAX;
     if (batch.length > 0 && (isFull || passed > passedBefore)) {
       yield batch;
       batch = [];

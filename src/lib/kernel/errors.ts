@@ -28,6 +28,7 @@ export const ERROR_CODES = [
   'UNAUTHENTICATED',
   'PERMISSION_DENIED',
   'HISTORY_GONE',
+  'SNAPSHOT_GONE',
 ] as const;
 
 export type ErrorCode = (typeof ERROR_CODES)[number];
@@ -70,6 +71,7 @@ const ADVICE: Readonly<Record<ErrorCode, { retry: RetryAdvice; outcome: Outcome 
   UNAUTHENTICATED: { retry: 'no', outcome: 'not-applied' },
   PERMISSION_DENIED: { retry: 'no', outcome: 'not-applied' },
   HISTORY_GONE: { retry: 'no', outcome: 'not-applied' },
+  SNAPSHOT_GONE: { retry: 'no', outcome: 'not-applied' },
 };
 
 /** Routing information that nodes attach to a rejection. Applications do not need it. */

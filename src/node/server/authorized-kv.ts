@@ -5,6 +5,7 @@
 import { describeKey, describeKeyRange, kindOf, leaseOf } from '../../lib/api/kv/batches.ts';
 import type { BatchEntry, ScanRequest } from '../../lib/api/kv/kv-types.ts';
 import { type LeaseId, withoutSecret } from '../../lib/api/kv/lease-id.ts';
+import type { Commit, ReadRequest } from '../../lib/api/kv/reads.ts';
 import type { WatchRequest } from '../../lib/api/kv/watch-types.ts';
 import type { AccessControl } from '../../lib/auth/access-control.ts';
 import type { Caller } from '../../lib/auth/caller.ts';
@@ -70,6 +71,27 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
     delete: guarded('delete', checkWrite, (request, context) => kv.delete(request, context)),
     batch: guarded('batch', checkBatch, (request, context) => kv.batch(request, context)),
     scan: guarded('scan', checkRange, (request: ScanRequest, context) => kv.scan(request, context)),
+    commit: guarded('batch', checkCommit, (request, context) => {
+      const { writes, ranges } = request;
+      const named = { keys: writes.map(({ key }) => key), ranges };
+      const isTrusted = mayWriteAll(authenticate('batch', context), named);
+      return kv.commit(isTrusted ? request : { writes, ranges }, context);
+    }),
+    read: guarded('read', checkReads, (request, context) => {
+      const { keepHolds, startedAt, ...plain } = request;
+      const isPlain = keepHolds !== true && startedAt === undefined;
+      const isTrusted = isPlain || mayWriteAll(authenticate('read', context), request);
+      return kv.read(isTrusted ? request : plain, context);
+    }),
+    openSnapshot: guarded('openSnapshot', checkRange, (range, context) =>
+      kv.openSnapshot(range, context),
+    ),
+    renewSnapshot: guarded('renewSnapshot', checkReader, (token: string, context) =>
+      kv.renewSnapshot(token, context),
+    ),
+    closeSnapshot: guarded('closeSnapshot', checkReader, (token: string, context) =>
+      kv.closeSnapshot(token, context),
+    ),
     count: guarded('count', checkRange, (request, context) => kv.count(request, context)),
     deleteRange: guarded('deleteRange', checkDeletedRange, (request, context) =>
       kv.deleteRange(request, context),
@@ -138,6 +160,32 @@ function checkBatch(call: Call, writes: readonly BatchEntry[]): void {
   // The servers have rejected a batch with more than one lease.
   const lease = leaseOf(writes);
   if (lease !== undefined) checkLease(call, lease);
+}
+
+function checkCommit(call: Call, { writes, ranges }: Commit): void {
+  checkBatch(call, writes);
+  for (const range of ranges) checkRange(call, range);
+}
+
+function checkReads(call: Call, { keys, ranges }: ReadRequest): void {
+  for (const key of keys) checkRead(call, key);
+  for (const range of ranges) checkRange(call, range);
+}
+
+/** The token of a snapshot is unguessable, and each read of it checks its own keys. */
+function checkReader({ action, credential }: Call): void {
+  credential.authorize('read', action);
+}
+
+/** With a chosen age or lasting holds, a reader could keep the writers of its keys waiting. */
+function mayWriteAll(
+  { caller: { grants } }: Call,
+  { keys, ranges }: { readonly keys: readonly Uint8Array[]; readonly ranges: readonly KeyRange[] },
+): boolean {
+  return (
+    keys.every((key) => grants.coversKey('write', key)) &&
+    ranges.every((range) => grants.coversRange(range, 'write'))
+  );
 }
 
 function checkPut(call: Call, put: PutRequest): void {

@@ -6,14 +6,16 @@ import { onlyResult } from '../../lib/api/kv/batches.ts';
 import { onlyIncrement } from '../../lib/api/kv/counters.ts';
 import type { BatchEntry, BatchResult } from '../../lib/api/kv/kv-types.ts';
 import { formatLeaseId, parseLeaseId } from '../../lib/api/kv/lease-id.ts';
+import { type RangeCheck, SNAPSHOT_TTL_MS } from '../../lib/api/kv/reads.ts';
 import type { Requirement } from '../../lib/auth/policy.ts';
+import { must } from '../../lib/kernel/assert.ts';
 import { KV, type ScanItemInit } from '../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
   OperationAnswerInit,
   Operation as OperationMessage,
 } from '../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import {
-  fromBatchWrite,
+  fromBatchEntry,
   fromIncrementRequest,
   fromPutRequest,
   fromTouchRequest,
@@ -34,6 +36,7 @@ import {
   pageLimit,
   type ServerLimits,
 } from './limits.ts';
+import { checkRangeChecks, checkSnapshotRange, runRead, toReadResponse } from './reads.ts';
 
 /** Watches are not among them, because their duration says nothing about the node's latency. */
 export type KvOperation = Exclude<keyof typeof KV.methods, 'watch'>;
@@ -111,7 +114,8 @@ export const OPERATIONS: Table = {
   batch: {
     isWrite: true,
     permission: 'read-or-write',
-    run: (backend, { writes }, context) => runBatch(backend, writes.map(fromBatchWrite), context),
+    run: (backend, { writes, startedAt }, context) =>
+      runBatch(backend, { entries: writes.map(fromBatchEntry), startedAt }, context),
     responseBytes: ({ results }) => RESPONSE_BYTES * (results?.length ?? 0),
   },
   scan: {
@@ -122,6 +126,30 @@ export const OPERATIONS: Table = {
       return kv.scan(scan, context).then(toScanResponse);
     },
     responseBytes: ({ items }) => itemBytes(items),
+  },
+  read: {
+    ...READ,
+    run: ({ kv }, request, context) => runRead(kv, request, context).then(toReadResponse),
+    responseBytes: ({ values, pages = [] }) =>
+      pages.reduce((sum, { page }) => sum + itemBytes(page?.items), itemBytes(values)),
+  },
+  openSnapshot: {
+    ...READ,
+    async run({ kv }, range, context) {
+      checkSnapshotRange(range);
+      return { snapshot: await kv.openSnapshot(range, context), ttlMs: SNAPSHOT_TTL_MS };
+    },
+    responseBytes: ({ snapshot }) => snapshot?.length ?? 0,
+  },
+  renewSnapshot: {
+    ...READ,
+    run: ({ kv }, { snapshot }, context) => kv.renewSnapshot(snapshot, context).then(() => ({})),
+    responseBytes: () => 0,
+  },
+  closeSnapshot: {
+    ...READ,
+    run: ({ kv }, { snapshot }, context) => kv.closeSnapshot(snapshot, context).then(() => ({})),
+    responseBytes: () => 0,
   },
   count: {
     ...READ,
@@ -181,14 +209,27 @@ export function mapOperations<Value>(
   return Object.fromEntries(entries);
 }
 
+interface Batch {
+  readonly entries: readonly (BatchEntry | RangeCheck)[];
+  readonly startedAt?: number | undefined;
+}
+
 export function runBatch(
   { kv, limits }: Backend,
-  writes: readonly BatchEntry[],
+  { entries, startedAt }: Batch,
   context: KvContext,
 ): Promise<BatchResult> {
+  const writes = entries.filter((entry) => entry.type !== 'check-range');
+  const ranges = entries.filter((entry) => entry.type === 'check-range');
+  if (ranges.length > 0) checkRangeChecks({ writes, ranges });
   checkBatch(writes, limits);
   context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);
-  return kv.batch(writes, context);
+  if (ranges.length === 0 && startedAt === undefined) return kv.batch(writes, context);
+  return kv.commit({ writes, ranges, startedAt }, context).then(({ applied, results }) => {
+    const byEntry = new Map([...writes, ...ranges].map((entry, at) => [entry, results[at]]));
+    const inOrder = entries.map((entry) => must(byEntry.get(entry), 'An entry must have a result'));
+    return { applied, results: inOrder };
+  });
 }
 
 /** An increment or a touch is a batch of one. */

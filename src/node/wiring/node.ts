@@ -310,6 +310,7 @@ export class Node {
       hashes: store.hashes,
       backups: backup.participant,
       merges: kv.leader.merges,
+      pins: kv.leader.pins,
       reports,
       authReports,
       etcdPorts: { name: nodeName, ports: this.etcd.ports.own },

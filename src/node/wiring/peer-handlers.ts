@@ -22,6 +22,8 @@ import type { TermQuery } from '../core/store/reads/confirm-terms.ts';
 import type { IncomingCall, TransportHandlers } from '../core/transport/transport.ts';
 import { handleBackupCall } from '../features/backup/snapshot/backup-calls.ts';
 import type { SnapshotParticipant } from '../features/backup/snapshot/participant.ts';
+import { handlePinCall } from '../features/kv/reads/pin-calls.ts';
+import type { Pins } from '../features/kv/reads/pins.ts';
 import type { LocalMerges } from '../features/kv/resizing/local-merges.ts';
 import { handleReplicaHash } from '../integrity/consistency-check/hash-calls.ts';
 import type { AddressBook } from '../prophet/client/address-book.ts';
@@ -46,6 +48,8 @@ export interface PeerHandlersOptions {
   readonly hashes?: ReplicaHashes;
   /** Absent in tests without merges. */
   readonly merges?: Pick<LocalMerges, 'handleProbe'>;
+  /** Absent in tests without snapshots for clients. */
+  readonly pins?: Pins;
   /** Absent in tests that take no cluster snapshots. */
   readonly backups?: SnapshotParticipant;
   /** Absent in tests that need neither events nor request statistics. */
@@ -95,6 +99,11 @@ async function dispatch(
       const value = await handleBackupCall(request.value, { ...call, store: options.backups });
       return { case: 'backup', value };
     }
+    case 'pin':
+      return {
+        case: 'pin',
+        value: await handlePinCall(request.value, { ...call, pins: options.pins }),
+      };
     case 'events':
       return handleEventsCall(request.value, options.reports);
     case 'stats':

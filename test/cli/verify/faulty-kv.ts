@@ -124,6 +124,11 @@ export class FaultyKv implements KvService {
   }
 
   readonly deleteRange: KvService['deleteRange'] = (...call) => this.#kv.deleteRange(...call);
+  readonly commit: KvService['commit'] = (...call) => this.#kv.commit(...call);
+  readonly read: KvService['read'] = (...call) => this.#kv.read(...call);
+  readonly openSnapshot: KvService['openSnapshot'] = (...call) => this.#kv.openSnapshot(...call);
+  readonly renewSnapshot: KvService['renewSnapshot'] = (...call) => this.#kv.renewSnapshot(...call);
+  readonly closeSnapshot: KvService['closeSnapshot'] = (...call) => this.#kv.closeSnapshot(...call);
   readonly listLeases: KvService['listLeases'] = (...call) => this.#kv.listLeases(...call);
   readonly showLease: KvService['showLease'] = (...call) => this.#kv.showLease(...call);
 

@@ -12,7 +12,9 @@ import {
 } from './kv-types.ts';
 import { isSameLease, type LeaseId } from './lease-id.ts';
 
-export const BATCH_WRITES_MAX = 1024;
+export const BATCH_WRITES_MAX = 16_384;
+/** The limit below cluster version 13, where a replica may be unable to decode a larger commit. */
+export const SMALL_BATCH_WRITES_MAX = 1024;
 const KEY_BYTES_SHOWN = 64;
 
 /** What a type of entry needs and costs. A type without its row in `KINDS` does not compile. */
@@ -76,7 +78,8 @@ export function sessionWeightOf(writes: readonly BatchEntry[]): number {
 }
 
 /** The feature with the highest cluster version that any of the entries needs. */
-export function featureOf(writes: readonly BatchEntry[]): EntryFeature | undefined {
+export function featureOf(writes: readonly BatchEntry[]): EntryFeature | 'largeBatch' | undefined {
+  if (writes.length > SMALL_BATCH_WRITES_MAX) return 'largeBatch';
   return FEATURES.find((name) => writes.some((write) => kindOf(write).feature(write) === name));
 }
 

@@ -151,8 +151,7 @@ export interface ScanResult {
   readonly items: readonly ScanItem[];
   /**
    * If there are more items, the cursor for the next page: use it as `start` (inclusive) in a
-   * forward scan, or as `end` (exclusive) in a reverse scan. Each key is read linearizably, but
-   * several pages or shards do not form one snapshot.
+   * forward scan, or as `end` (exclusive) in a reverse scan. Each page shows its own point in time.
    */
   readonly next?: Uint8Array;
 }

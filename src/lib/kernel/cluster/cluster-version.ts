@@ -37,8 +37,11 @@ export const STORE_ROUND_VERSION = 11;
 /** Keyspaces apply commands in slices, and skip the revisions that a restore has lost. */
 export const SLICED_VERSION = 12;
 
+/** Reads across shards see one point in time, shards lock ranges, and batches are larger. */
+export const CONSISTENT_READ_VERSION = 13;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 12;
+export const SUPPORTED_CLUSTER_VERSION = 13;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

@@ -18,6 +18,7 @@ import type {
   ScanResult,
 } from '../../api/kv/kv-types.ts';
 import { formatLeaseId, parseLeaseId } from '../../api/kv/lease-id.ts';
+import type { RangeCheck } from '../../api/kv/reads.ts';
 import { assert } from '../../kernel/assert.ts';
 import { invalid } from '../../kernel/errors.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../kernel/write-session.ts';
@@ -125,11 +126,12 @@ export function checkedScan(scan: ScanRequest): ScanRequest {
   throw invalid(`Scan limit ${scan.limit} is out of range`);
 }
 
-export function toBatchRequest(writes: readonly BatchEntry[]): BatchRequestInit {
+export function toBatchRequest(writes: readonly (BatchEntry | RangeCheck)[]): BatchRequestInit {
   return { writes: writes.map(toBatchWrite) };
 }
 
-function toBatchWrite(write: BatchEntry): BatchWriteInit {
+function toBatchWrite(write: BatchEntry | RangeCheck): BatchWriteInit {
+  if (write.type === 'check-range') return { write: { case: 'checkRange', value: write } };
   assert(write.type !== 'touch', 'A touch has a request of its own');
   if (write.type === 'put')
     return { write: { case: putCaseOf(write), value: toPutRequest(write) } };
@@ -155,12 +157,19 @@ export function fromBatchRequest({ writes }: BatchRequest): readonly BatchEntry[
   return writes.map(fromBatchWrite);
 }
 
-export function fromBatchWrite({ write }: BatchWrite): BatchEntry {
+export function fromBatchEntry(entry: BatchWrite): BatchEntry | RangeCheck {
+  const { write } = entry;
+  return write.case === 'checkRange'
+    ? { type: 'check-range', ...write.value }
+    : fromBatchWrite(entry);
+}
+
+function fromBatchWrite({ write }: BatchWrite): BatchEntry {
   if (write.case === 'put' || write.case === 'expiringPut' || write.case === 'keepingPut')
     return { type: 'put', ...fromPutRequest(write.value) };
   if (write.case === 'delete') return { type: 'delete', ...fromWriteRequest(write.value) };
   if (write.case === 'increment') return fromIncrementRequest(write.value);
-  if (write.case === undefined)
+  if (write.case !== 'check')
     throw invalid('A write in the batch is not a put, delete, increment or check');
   const { key, precondition } = fromWriteRequest(write.value);
   if (precondition === undefined) throw invalid('A check in the batch has no precondition');

@@ -50,6 +50,7 @@ const STATUS_CODES: Readonly<Record<ErrorCode, number>> = {
   DISK_FULL: 8,
   UNSUPPORTED: 12,
   HISTORY_GONE: 11,
+  SNAPSHOT_GONE: 11,
   INTERNAL,
 };
 

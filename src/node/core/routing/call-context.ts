@@ -27,3 +27,10 @@ export interface CallContext {
   /** Called if the request was forwarded. A client that goes to that node next time saves a hop. */
   readonly onForwarded?: (place: Place) => void;
 }
+
+export function withinBudget<Result>(
+  context: CallContext,
+  read: () => Promise<Result>,
+): Promise<Result> {
+  return context.budget?.run(read, context) ?? read();
+}

@@ -6,13 +6,16 @@ import { READ_LEASES } from './inspection/read-leases.ts';
 import { KEY_OPERATIONS } from './keys/key-operations.ts';
 import { KvLeader, type KvLeaderOptions } from './kv-leader.ts';
 import { KvRouter, type KvRouterOptions } from './kv-router.ts';
+import { type PinCallOptions, pinCaller } from './reads/pin-calls.ts';
+import { READ_OPERATIONS } from './reads/read-operations.ts';
 import { Merger, type MergerOptions } from './resizing/merger.ts';
 import { SPLIT } from './resizing/split-operation.ts';
 import { TRANSACT } from './transactions/transact-operation.ts';
 import { WATCH_OPERATIONS } from './watch/history-operations.ts';
 
 export interface KvOptions
-  extends KvRouterOptions,
+  extends Omit<KvRouterOptions, 'callPins'>,
+    PinCallOptions,
     Omit<KvLeaderOptions, 'routing'>,
     Omit<MergerOptions, 'merges' | 'splitter' | 'historyMs' | 'send'> {}
 
@@ -29,14 +32,19 @@ export function installKv(options: KvOptions): InstalledKv {
     store,
     router: { operations },
   } = options;
-  const router = new KvRouter(options);
+  const callPins = pinCaller(options, () => leader.pins);
+  const router = new KvRouter({ ...options, callPins });
   const { resolver, leases, priority } = router;
   const known = (key: Uint8Array): ShardMeta | undefined => options.router.known(key);
-  const leader = new KvLeader({ ...options, routing: { resolver, leases, priority, known } });
-  const { shards, splitter, writes, histories, merges, limits } = leader;
+  const leader: KvLeader = new KvLeader({
+    ...options,
+    routing: { resolver, leases, priority, known },
+  });
+  const { shards, splitter, writes, histories, merges, limits, collector, holds } = leader;
   store.addService(leader);
 
   operations.add(leader, KEY_OPERATIONS);
+  operations.add({ priority, collector, holds }, READ_OPERATIONS);
   operations.add({ priority, writes }, [TRANSACT]);
   operations.add({ shards, engine: store.context.engine }, [READ_LEASES]);
   operations.add(histories, WATCH_OPERATIONS);

@@ -19,6 +19,10 @@ import { WriteRequests } from './keys/write-requests.ts';
 import type { KvRouter } from './kv-router.ts';
 import { type KvReplica, KvShards } from './kv-shards.ts';
 import { LEADER_LIMITS, type LeaderLimits } from './leader-limits.ts';
+import { ChangeJournals } from './reads/change-journals.ts';
+import { Collector } from './reads/collector.ts';
+import { Holds } from './reads/holds.ts';
+import { Pins } from './reads/pins.ts';
 import { LocalMerges } from './resizing/local-merges.ts';
 import { Recounter } from './resizing/recounter.ts';
 import { Splitter } from './resizing/splitter.ts';
@@ -57,6 +61,10 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
   readonly rangeDeletes: RangeDeletes;
   readonly histories: HistoryRequests;
   readonly merges: LocalMerges;
+  readonly collector: Collector;
+  readonly holds: Holds;
+  readonly pins: Pins;
+  readonly #journals: ChangeJournals;
   readonly #cleaner: TransactionCleaner;
   readonly #lockWaits: LockWaits;
   readonly #expirer: Expirer;
@@ -87,16 +95,24 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     this.splitter = new Splitter(context);
     this.admission = new WriteAdmission({ disk: store.admission, splitter: this.splitter });
     this.reads = new ReadRequests({ ...context, lockWaits });
+    this.holds = new Holds({ ...context, priorityTime });
     this.writes = new WriteRequests({
       ...context,
+      holds: this.holds,
       admission: this.admission,
       lockWaits,
       lockAdmission,
       denialOf: (replica, command) =>
         shards.checked(replica.shardId, () => denyRevocation(replica, command, context.flushed)),
     });
-    const requests = { ...context, reads: this.reads, writes: this.writes };
+    const requests = { ...context, lockWaits, reads: this.reads, writes: this.writes };
     this.rangeDeletes = new RangeDeletes(requests);
+
+    // Consistent reads.
+    this.#journals = new ChangeJournals(context.clock);
+    this.pins = new Pins(requests);
+    const { holds, pins } = this;
+    this.collector = new Collector({ ...requests, holds, pins, journals: this.#journals });
 
     // Expiry, watches and merges.
     this.#expirer = new Expirer({ ...requests, leases: routing?.leases });
@@ -160,6 +176,10 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     this.reads.written(operations);
   }
 
+  onOutOfSpace(): void {
+    this.pins.clear();
+  }
+
   beforeStop(): Promise<void> {
     return this.#expirer.saveClocks();
   }
@@ -169,5 +189,6 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     this.#expirer.stop();
     this.histories.stop();
     this.#lockWaits.stop(error);
+    for (const part of [this.holds, this.pins, this.#journals]) part.clear();
   }
 }

@@ -18,16 +18,21 @@ import type {
   WriteResult,
 } from '../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../lib/api/kv/lease-id.ts';
+import type { Commit, ReadRequest, ReadResult } from '../../../lib/api/kv/reads.ts';
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import { isEmptyRange, type KeyRange } from '../../../lib/kernel/bytes.ts';
-import { MERGE_VERSION, TRANSACTION_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
+import {
+  CONSISTENT_READ_VERSION,
+  MERGE_VERSION,
+  TRANSACTION_VERSION,
+} from '../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NATIVE_END, nativeRange } from '../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Place } from '../../../lib/kernel/place.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Attempts, SessionStamp } from '../../../lib/kernel/write-session.ts';
-import type { CallContext } from '../../core/routing/call-context.ts';
+import { type CallContext, withinBudget } from '../../core/routing/call-context.ts';
 import type { PlaceService, Router } from '../../core/routing/router.ts';
 import { VersionGate, type VersionGateOptions } from '../../core/routing/version-gate.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
@@ -46,6 +51,9 @@ import type {
   ListLeasesRequest,
   PutRequest,
 } from './kv-service.ts';
+import { ConsistentReads } from './reads/consistent-reads.ts';
+import type { CallPins } from './reads/pin-calls.ts';
+import { Snapshots } from './reads/snapshots.ts';
 import { SPLIT, type SplitOutcome } from './resizing/split-operation.ts';
 import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
 import { LockResolver } from './transactions/lock-resolver.ts';
@@ -59,6 +67,7 @@ export interface KvRouterOptions extends VersionGateOptions {
   readonly random: Random;
   readonly observer: Observer;
   readonly router: Router;
+  readonly callPins: CallPins;
   /** Part of each watch token. */
   readonly clusterId: string;
   readonly rangeLimits?: RangeLimits;
@@ -77,6 +86,11 @@ const GATES = {
   listLeases: 'inspection',
   showLease: 'inspection',
   watch: 'watch',
+  commit: 'read',
+  read: 'read',
+  openSnapshot: 'read',
+  renewSnapshot: 'read',
+  closeSnapshot: 'read',
 } as const satisfies Record<Exclude<keyof KvService, UngatedCall>, Feature>;
 
 export class KvRouter implements KvService, PlaceService {
@@ -86,6 +100,8 @@ export class KvRouter implements KvService, PlaceService {
   readonly priority: PriorityClock;
   readonly #router: Router;
   readonly #ranges: RangeRequests;
+  readonly #reads: ConsistentReads;
+  readonly #snapshots: Snapshots;
   readonly #inspector: LeaseInspector;
   readonly #watches: Watches;
   readonly #transactions: TransactionContext;
@@ -99,6 +115,8 @@ export class KvRouter implements KvService, PlaceService {
     this.priority = priority;
     this.#router = router;
     this.#ranges = new RangeRequests(options);
+    this.#reads = new ConsistentReads({ ...options, priority, ranges: this.#ranges });
+    this.#snapshots = new Snapshots({ ...options, reads: this.#reads, ranges: this.#ranges });
     this.#clusterVersion = clusterVersion;
     this.#gate = new VersionGate(FEATURES, options);
     this.#transactions = {
@@ -109,14 +127,14 @@ export class KvRouter implements KvService, PlaceService {
       known,
       session: router.session,
       send: (command, context) => router.attempts(TRANSACT, { command, priority }, context),
+      scan: (request, context) => this.#ranges.scan(request, context),
     };
     this.resolver = new LockResolver(this.#transactions);
     this.leases = new Leases({
       ...this.#transactions,
       delete: (request, context) => this.#delete(request, context),
       batch: (writes, context) =>
-        router.write((stamp) => this.#coordinator(writes, stamp, context), context),
-      scan: (request, context) => this.#ranges.scan(request, context),
+        router.write((stamp) => this.#coordinator({ writes, ranges: [] }, stamp, context), context),
     });
     this.#inspector = new LeaseInspector({ router, leases: this.leases });
     this.#watches = new Watches({
@@ -160,14 +178,26 @@ export class KvRouter implements KvService, PlaceService {
   }
 
   batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
+    return this.#commit({ writes, ranges: [] }, featureOf(writes), context);
+  }
+
+  commit(request: Commit, context: CallContext): Promise<BatchResult> {
+    return this.#commit(request, GATES.commit, context);
+  }
+
+  #commit(
+    request: Commit,
+    feature: Feature | undefined,
+    context: CallContext,
+  ): Promise<BatchResult> {
+    const { writes } = request;
     const call = withSize(context, bytesOf(writes));
     const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
       this.#clusterVersion() >= TRANSACTION_VERSION
-        ? this.#coordinator(writes, stamp, call)
+        ? this.#coordinator(request, stamp, call)
         : this.#router.attempts(BATCH, { type: 'batch', writes, session: stamp }, call);
     const write = (): Promise<BatchResult> =>
       this.#router.write(attemptsWith, call, sessionWeightOf(writes));
-    const feature = featureOf(writes);
     const written = feature ? this.#gated(feature, call, write) : this.#router.admit(write);
     return writes.some(isUpdate) ? written.then((all) => checkIncrements(writes, all)) : written;
   }
@@ -205,8 +235,31 @@ export class KvRouter implements KvService, PlaceService {
   }
 
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
+    if (this.#clusterVersion() >= CONSISTENT_READ_VERSION)
+      return this.#reads.scan(request, context);
     const read = () => this.#router.admit(() => this.#ranges.scan(request, context));
     return withinBudget(context, read);
+  }
+
+  async read(request: ReadRequest, context: CallContext): Promise<ReadResult> {
+    const { snapshot, noWait } = request;
+    if (noWait === true) this.#requireVersion(CONSISTENT_READ_VERSION);
+    if (snapshot === undefined)
+      return await this.#gate.run(GATES.read, context, () => this.#reads.read(request, context));
+    const read = () => this.#snapshots.read({ ...request, snapshot }, context);
+    return await withinBudget(context, () => this.#gated(GATES.read, context, read));
+  }
+
+  openSnapshot(range: KeyRange, context: CallContext): Promise<string> {
+    return this.#gate.run(GATES.openSnapshot, context, () => this.#snapshots.open(range, context));
+  }
+
+  renewSnapshot(token: string, context: CallContext): Promise<void> {
+    return this.#gated(GATES.renewSnapshot, context, () => this.#snapshots.renew(token, context));
+  }
+
+  closeSnapshot(token: string, context: CallContext): Promise<void> {
+    return this.#gated(GATES.closeSnapshot, context, () => this.#snapshots.close(token));
   }
 
   count(range: KeyRange, context: CallContext): Promise<CountResult> {
@@ -214,9 +267,7 @@ export class KvRouter implements KvService, PlaceService {
   }
 
   async deleteRange(range: KeyRange, context: CallContext): Promise<CountResult> {
-    if (this.#clusterVersion() < MERGE_VERSION) {
-      throw new MatrixError('UNSUPPORTED', `This operation needs cluster version ${MERGE_VERSION}`);
-    }
+    this.#requireVersion(MERGE_VERSION);
     if (isEmptyRange(range)) return { count: 0 };
     const router = this.#router;
     return await router.admit(() =>
@@ -245,13 +296,20 @@ export class KvRouter implements KvService, PlaceService {
     await this.#transactions.send(command, { ...context, whenStalled: 'wait' }).run();
   }
 
+  /** Does not wait for the version, because the client has a fallback. */
+  #requireVersion(version: number): void {
+    if (this.#clusterVersion() >= version) return;
+    throw new MatrixError('UNSUPPORTED', `This operation needs cluster version ${version}`);
+  }
+
   #coordinator(
-    writes: readonly BatchEntry[],
+    { writes, ranges, startedAt }: Commit,
     stamp: SessionStamp,
     call: CallContext,
   ): BatchCoordinator {
     const prune: BatchCall['prune'] = (lease, bindings) => this.leases.prune(lease, bindings, call);
-    return new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call, prune });
+    const batch = { writes, ranges, startedAt, stamp, call, prune };
+    return new BatchCoordinator(this.#transactions, this.resolver, batch);
   }
 
   #gated<Value>(feature: Feature, context: CallContext, run: () => Promise<Value>): Promise<Value> {
@@ -265,10 +323,6 @@ export class KvRouter implements KvService, PlaceService {
       context,
     );
   }
-}
-
-function withinBudget<Result>(context: CallContext, read: () => Promise<Result>): Promise<Result> {
-  return context.budget?.run(read, context) ?? read();
 }
 
 /** Small requests are limited only by their number, which saves them the copy. */

@@ -13,6 +13,7 @@ import type {
   WriteResult,
 } from '../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../lib/api/kv/lease-id.ts';
+import type { Commit, ReadRequest, ReadResult } from '../../../lib/api/kv/reads.ts';
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
 import type { KeyRange } from '../../../lib/kernel/bytes.ts';
@@ -41,9 +42,19 @@ export interface KvService {
   get(key: Uint8Array, context: KvContext): Promise<GetResult>;
   put(request: PutRequest, context: KvContext): Promise<WriteResult>;
   delete(request: DeleteRequest, context: KvContext): Promise<WriteResult>;
-  /** Applies 1 to 1,024 entries atomically. The keys must be distinct, and a touch alone. */
+  /** Applies 1 to 16,384 entries atomically. The keys must be distinct, and a touch alone. */
   batch(writes: readonly BatchEntry[], context: KvContext): Promise<BatchResult>;
+  /** A batch with range checks or holds. The results of the ranges follow those of the writes. */
+  commit(request: Commit, context: KvContext): Promise<BatchResult>;
   scan(request: ScanRequest, context: KvContext): Promise<ScanResult>;
+  /** Reads keys and ranges at one point in time. */
+  read(request: ReadRequest, context: KvContext): Promise<ReadResult>;
+  /** Returns the token of a snapshot, which is freed unless it is renewed in time. */
+  openSnapshot(range: KeyRange, context: KvContext): Promise<string>;
+  /** Fails with SNAPSHOT_GONE. */
+  renewSnapshot(token: string, context: KvContext): Promise<void>;
+  /** Succeeds if the snapshot is already gone. */
+  closeSnapshot(token: string, context: KvContext): Promise<void>;
   /** Counts the keys in a range. One call covers about 100,000 keys or one second of work. */
   count(range: KeyRange, context: KvContext): Promise<CountResult>;
   /** One step of a `RangeDeletion`: deletes up to 10,000 keys of one shard. */

@@ -1,6 +1,7 @@
 // The cluster versions that the key-value calls need, for the router's `VersionGate` (ADR 0040).
 
 import {
+  CONSISTENT_READ_VERSION,
   TRANSACTION_VERSION,
   UPDATE_VERSION,
   WATCH_VERSION,
@@ -12,6 +13,8 @@ export const FEATURES = {
   watch: { subject: 'A watch', version: WATCH_VERSION },
   update: { subject: 'An increment, a touch or keeping a TTL', version: UPDATE_VERSION },
   inspection: { subject: 'Listing or showing leases', version: UPDATE_VERSION },
+  largeBatch: { subject: 'A batch of more than 1024 entries', version: CONSISTENT_READ_VERSION },
+  read: { subject: 'A consistent read, snapshot or range check', version: CONSISTENT_READ_VERSION },
 } as const;
 
 export type Feature = keyof typeof FEATURES;

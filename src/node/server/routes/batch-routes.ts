@@ -19,7 +19,7 @@ export function batchRoutes(backend: Backend): Route[] {
         'Applies several writes atomically: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
       bodyBytesMax: batchBodyBytesMax(backend.limits),
       handle: async ({ body, context }) => {
-        const result = await runBatch(backend, parseBatch(body), context);
+        const result = await runBatch(backend, { entries: parseBatch(body) }, context);
         return result.applied
           ? jsonResponse(batchResultToJson(result))
           : preconditionFailed(result);

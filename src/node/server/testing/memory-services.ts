@@ -93,6 +93,12 @@ export class MemoryKv implements KvService {
   countMax = 100_000;
   /** False in a cluster before version 7. */
   deletesRanges = false;
+  /** As in a cluster before version 13. */
+  readonly commit: KvService['commit'] = unsupported;
+  readonly read: KvService['read'] = unsupported;
+  readonly openSnapshot: KvService['openSnapshot'] = unsupported;
+  readonly renewSnapshot: KvService['renewSnapshot'] = unsupported;
+  readonly closeSnapshot: KvService['closeSnapshot'] = unsupported;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -481,4 +487,8 @@ export function routesOfServer(): readonly Route[] {
     observer: NOOP_OBSERVER,
     metricsText: async () => ({ contentType: 'text/plain', body: '' }),
   });
+}
+
+function unsupported(): Promise<never> {
+  return Promise.reject(new MatrixError('UNSUPPORTED', 'This operation needs cluster version 13'));
 }

@@ -1,4 +1,4 @@
-// The metrics of batches across shards.
+// The metrics of batches and reads across shards.
 
 import type { MetricTable } from '../../../lib/telemetry/metric-table.ts';
 import { SECONDS } from './buckets.ts';
@@ -13,6 +13,19 @@ export const TRANSACTION_METRICS: MetricTable = {
     type: 'histogram',
     help: 'Time that a read or write waited at this store for a key that a transaction had locked.',
     buckets: SECONDS,
+  },
+  matrixkv_read_conflicts_total: {
+    type: 'counter',
+    help: 'Attempts of consistent reads, scan pages and snapshots that this node repeated, because their keys changed or were locked.',
+  },
+  matrixkv_hold_wait_seconds: {
+    type: 'histogram',
+    help: 'Time that a write waited at this store for a read or transaction that held its keys.',
+    buckets: SECONDS,
+  },
+  matrixkv_read_snapshots: {
+    type: 'gauge',
+    help: 'Snapshots that clients have open on this store. The limit is 64.',
   },
   matrixkv_lock_aborts_total: {
     type: 'counter',

@@ -174,6 +174,7 @@ export class TestCluster {
       random: this.random,
       observer: NOOP_OBSERVER,
       router: core,
+      callPins: () => Promise.reject(new Error('This cluster version has no snapshots')),
       clusterId: '',
       clusterVersion: () => FIRST_CLUSTER_VERSION,
       committedVersion: async () => FIRST_CLUSTER_VERSION,

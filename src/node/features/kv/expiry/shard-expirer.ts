@@ -16,8 +16,10 @@ import { GRACE_STEP_MS, LEASE_GRACE_MS } from '../../machine/lease-grace.ts';
 import type { WriteRequests } from '../keys/write-requests.ts';
 import { type KvReplica, type KvShards, leaderTime, withTime } from '../kv-shards.ts';
 import { deadlineOf, type TimerChange } from '../state/expiry/timers.ts';
+import type { LockWaits } from '../transactions/lock-waits.ts';
 import { HeldTimers } from './held-timers.ts';
 import type { LeaseEnder } from './lease-ender.ts';
+import { OverdueKeys } from './overdue-keys.ts';
 
 export interface ShardExpirerOptions
   extends Pick<
@@ -26,6 +28,7 @@ export interface ShardExpirerOptions
   > {
   readonly shards: KvShards;
   readonly writes: WriteRequests;
+  readonly lockWaits: LockWaits;
   readonly leaseEnder: LeaseEnder;
   readonly clusterVersion: () => number;
   /** Shared by all shards, so that their scans leave threads for the WAL. */
@@ -60,6 +63,9 @@ export class ShardExpirer {
   readonly #term: Term;
   readonly #generation: number;
   readonly #held: HeldTimers;
+  readonly #overdue: OverdueKeys;
+  /** The commands of a run share one wait for holds, so that its length adds no delay. */
+  #runStartedAt = 0;
   #wake: { readonly at: number; readonly timer: Timer } | undefined;
   /** The shard's time at the start of the leadership. Known once the leader has applied its log. */
   #leaderSince: number | undefined;
@@ -74,6 +80,7 @@ export class ShardExpirer {
     this.#term = replica.term;
     this.#generation = replica.meta.epoch.generation;
     this.#held = new HeldTimers(options.capacity);
+    this.#overdue = new OverdueKeys(options);
     this.#wakeIn(0);
   }
 
@@ -85,6 +92,7 @@ export class ShardExpirer {
 
   update(changes: readonly TimerChange[]): void {
     for (const change of changes) this.#held.set(change);
+    this.#overdue.update(changes);
     // A failed scan has its retry scheduled.
     if (this.#held.horizon !== Number.NEGATIVE_INFINITY) this.#schedule();
   }
@@ -99,6 +107,7 @@ export class ShardExpirer {
 
   stop(): void {
     this.#isStopped = true;
+    this.#overdue.clear();
     this.#wake?.timer.cancel();
   }
 
@@ -132,6 +141,7 @@ export class ShardExpirer {
   async #run(): Promise<void> {
     this.#wake = undefined;
     this.#isRunning = true;
+    this.#runStartedAt = this.#options.clock.now();
     try {
       if (this.#leaderSince === undefined || this.#held.horizon < this.#now()) await this.#scan();
       await this.#expire(this.#takeDue());
@@ -214,7 +224,7 @@ export class ShardExpirer {
     const { writes, observer, clusterVersion } = this.#options;
     const isMarked = clusterVersion() >= UPDATE_VERSION;
     const command = { type: 'expire', generation: this.#generation, keys, isMarked } as const;
-    const request = { shardId: this.#replica.shardId, command };
+    const request = { shardId: this.#replica.shardId, command, heldSince: this.#runStartedAt };
     const result = await writes.transact(request, this.#deadline());
     if (result.type === 'expired')
       observer.metrics.count('matrixkv_keys_expired_total', result.keys);

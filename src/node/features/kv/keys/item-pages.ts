@@ -7,6 +7,7 @@ import { type KeyRange, keyAfter } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type {
   Engine,
+  EngineSnapshot,
   ScanOptions,
   ScanPage,
   WriteOperation,
@@ -30,7 +31,7 @@ type DecodeRecord = (key: Uint8Array, record: Uint8Array) => StoredValue;
 /** Maximum size of a page, which bounds the memory of a response. */
 const PAGE_BYTES_MAX = 1024 * 1024;
 /** Memory overhead of a scan item, in addition to its key and value. */
-const ITEM_BYTES = 64;
+export const ITEM_BYTES = 64;
 /** Only one page in this many is cached, because caching is pure overhead for a one-time scan. */
 const PAGES_PER_KEPT = 4;
 /**
@@ -69,24 +70,28 @@ export class ItemPages {
     return known ?? (await this.#fetch(wanted, decode));
   }
 
+  async readSnapshot(
+    wanted: WantedPage & { readonly snapshot: EngineSnapshot },
+    decode: DecodeRecord,
+  ): Promise<ScanPage<StoredItem>> {
+    const { limit, reverse, snapshot } = wanted;
+    const options = { ...dataRange(wanted), limit, bytesMax: PAGE_BYTES_MAX, reverse, snapshot };
+    const { entries, hasMore } = await this.#scanQueued(wanted, options);
+    const items = entries.map(({ key, value }) => storedItem(userKeyOf(key), decode(key, value)));
+    return { entries: items, hasMore };
+  }
+
   async #fetch(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<StoredItem>> {
     const { reverse, limit } = wanted;
-    const range = dataRange(wanted);
-    const snapshot = this.#engine.snapshot([range]);
+    const snapshot = this.#engine.snapshot([dataRange(wanted)]);
     this.#fetched += 1;
     const isKept = !reverse && this.#fetched % PAGES_PER_KEPT === 0;
     const changes = isKept ? this.#cache.watch() : undefined;
     let found: KnownRange | undefined;
     try {
-      const { entries, hasMore } = await this.#scanQueued(wanted, {
-        ...range,
-        // Read one extra item, so that the cache knows whether another page follows.
-        limit: limit + 1,
-        bytesMax: PAGE_BYTES_MAX,
-        reverse,
-        snapshot,
-      });
-      const items = entries.map(({ key, value }) => storedItem(userKeyOf(key), decode(key, value)));
+      // Read one extra item, so that the cache knows whether another page follows.
+      const longer = { ...wanted, limit: limit + 1, snapshot };
+      const { entries: items, hasMore } = await this.readSnapshot(longer, decode);
       const last = items.at(-1);
       const end = hasMore && last !== undefined ? keyAfter(last.key) : wanted.end;
       found = { start: wanted.start, end, items };

@@ -1,6 +1,6 @@
 // Runs scans and counts across shards. The range is read in consecutive parts, each from the shard
-// that holds the part's first key. Each part is linearizable, but the parts together are not a
-// consistent snapshot.
+// that holds the part's first key. Each part is linearizable, and `../reads` makes the parts of a
+// scan show one point in time.
 
 import type {
   CountResult,
@@ -20,7 +20,6 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { nativeRange } from '../../../../lib/kernel/native-range.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Router } from '../../../core/routing/router.ts';
-import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import { COUNT, SCAN } from './key-operations.ts';
 import type { ShardPage } from './read-requests.ts';
 
@@ -47,6 +46,18 @@ export interface RangeRequestsOptions {
   readonly rangeLimits?: RangeLimits;
 }
 
+/** Where a scan gets its parts. */
+export interface PageSource {
+  /** The bounds of the part that holds the key. They may be stale. */
+  find(key: Uint8Array): Promise<KeyRange>;
+  send(key: Uint8Array, part: ScanRequest): Promise<ShardPage>;
+  /** These replace `scanBytes` and `scanShards`. */
+  readonly bytesMax?: number;
+  readonly partsMax?: number;
+  /** A part that fails makes the scan fail, instead of ending the page. */
+  readonly isStrict?: boolean;
+}
+
 /** Its calls bypass the limit on requests in flight. */
 export class RangeRequests {
   readonly #options: RangeRequestsOptions;
@@ -57,26 +68,32 @@ export class RangeRequests {
     this.#limits = options.rangeLimits ?? RANGE_LIMITS;
   }
 
+  /** Shows each shard at its own point in time. */
+  scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
+    const { router } = this.#options;
+    const { budget, deadline } = context;
+    return this.scanFrom(request, {
+      find: (key) => router.find(key, deadline),
+      send: (key, scan) => router.attempts(SCAN, { key, scan, budget }, context).run(),
+    });
+  }
+
   /**
    * Reads page after page in the requested direction, until it reaches the item limit, the response
    * size limit or the end of the range.
    */
-  async scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
-    const { router } = this.#options;
-    const { budget, deadline } = context;
-    const { scanBytes, scanShards } = this.#limits;
+  async scanFrom(request: ScanRequest, source: PageSource): Promise<ScanResult> {
+    const scanShards = source.partsMax ?? this.#limits.scanShards;
+    const scanBytes = source.bytesMax ?? this.#limits.scanBytes;
     const items: ScanItem[] = [];
     let rest: ScanRequest | undefined = isEmptyRange(request) ? undefined : request;
     let bytes = 0;
     for (let page = 0; rest !== undefined && page < scanShards; page += 1) {
       const wanted: ScanRequest = { ...rest, limit: request.limit - items.length };
-      const found: Part<ScanRequest, ShardPage> | MatrixError = await readFirstPart(wanted, {
-        find: (key) => router.find(key, deadline),
-        send: (key, scan) => router.attempts(SCAN, { key, scan, budget }, context).run(),
-      });
+      const found: Part<ScanRequest, ShardPage> | MatrixError = await readFirstPart(wanted, source);
       if (found instanceof MatrixError) {
         // Return the items so far as a valid page. The request for the next page hits the error.
-        if (items.length === 0 || found.retry === 'no') throw found;
+        if (items.length === 0 || found.retry === 'no' || source.isStrict === true) throw found;
         break;
       }
       rest = found.rest;
@@ -135,7 +152,7 @@ function borderBefore(
   return items.at(-1)?.key ?? keyAfter(item.key);
 }
 
-function sizeOf(item: ScanItem): number {
+export function sizeOf(item: ScanItem): number {
   return item.key.length + item.value.length;
 }
 
@@ -152,7 +169,7 @@ interface Part<Range, Result> {
 
 interface FirstPartOptions<Range, Result> {
   /** Finds the shard that holds the key. */
-  readonly find: (key: Uint8Array) => Promise<ShardMeta>;
+  readonly find: (key: Uint8Array) => Promise<KeyRange>;
   /** Reads this part of the range from the shard that holds the key. */
   readonly send: (key: Uint8Array, part: Range) => Promise<Result>;
 }

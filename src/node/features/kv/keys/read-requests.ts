@@ -3,6 +3,7 @@
 import type {
   CountResult,
   GetResult,
+  ScanItem,
   ScanRequest,
   ScanResult,
 } from '../../../../lib/api/kv/kv-types.ts';
@@ -18,10 +19,11 @@ import {
 } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { NATIVE_END, nativeRange } from '../../../../lib/kernel/native-range.ts';
-import type { ScanPage, WriteOperation } from '../../../core/storage/engine.ts';
+import type { EngineSnapshot, ScanPage, WriteOperation } from '../../../core/storage/engine.ts';
 import { dataKey, dataRange } from '../../../core/storage/keys.ts';
 import { pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
+import type { ShardClock } from '../../machine/shard-clock.ts';
 import type { KvReplica, KvShards } from '../kv-shards.ts';
 import { decodeValue, type StoredValue } from '../state/record.ts';
 import type { Age } from '../state/transactions/transaction.ts';
@@ -29,7 +31,13 @@ import type { Lock } from '../state/transactions/transaction-table.ts';
 import type { LockWaits, WaitingRequest } from '../transactions/lock-waits.ts';
 import { claimPage, claimValue, ItemPages } from './item-pages.ts';
 import { countKeys, type KeyCount } from './key-count.ts';
-import { hasLifetime, lifetimeOf, storedItem, withLifetimes } from './lifetimes.ts';
+import {
+  hasLifetime,
+  lifetimeOf,
+  type StoredItem,
+  storedItem,
+  withLifetimes,
+} from './lifetimes.ts';
 
 export interface ShardGet extends ShardAddress {
   readonly key: Uint8Array;
@@ -53,6 +61,13 @@ export interface ShardCount extends ShardAddress {
   readonly backupId?: string | undefined;
 }
 
+/** An earlier state of a shard. */
+export interface Pinned {
+  readonly shardId: ShardId;
+  readonly snapshot: EngineSnapshot;
+  readonly clock: ShardClock;
+}
+
 export interface ReadRequestsOptions extends Pick<StoreContext, 'engine' | 'clock' | 'flushed'> {
   readonly shards: KvShards;
   readonly lockWaits: LockWaits;
@@ -64,7 +79,7 @@ interface Unlocked extends KeyRange {
 }
 
 /** A read has an age from its first wait on. */
-type Repeated<Request> = Request & { readonly age?: Age };
+type Repeated<Request> = Request & { readonly age?: Age | undefined };
 
 const NO_ITEMS: ScanPage<never> = { entries: [], hasMore: false };
 
@@ -136,15 +151,16 @@ export class ReadRequests {
 
   #claimValue(replica: KvReplica, request: ShardGet): GetResult {
     request.budget?.check();
-    return claimValue(this.#readValue(replica, request), request.budget);
+    return claimValue(this.readValue(replica, request.key), request.budget);
   }
 
-  #readValue(replica: KvReplica, request: ShardGet): GetResult {
+  /** The applied state, whatever the locks. */
+  readValue(replica: KvReplica, userKey: Uint8Array): GetResult {
     const machine = replica.machine;
-    const key = dataKey(request.key);
+    const key = dataKey(userKey);
     const record = machine.read(key, this.#options.flushed);
     if (record === undefined) return { found: false };
-    const stored = this.#decode(request.shardId, key, record);
+    const stored = this.#decode(replica.shardId, key, record);
     const found = { found: true, value: stored.value, version: stored.version } as const;
     return hasLifetime(stored) ? { ...found, ...lifetimeOf(stored, machine.clock) } : found;
   }
@@ -179,15 +195,24 @@ export class ReadRequests {
           const again = (next: ShardScan): Promise<ShardPage> => this.scan(next, deadline, onRead);
           return await this.#readAgain({ lock, request, deadline }, again);
         }
-        const found = scan.keysOnly
-          ? entries.map((one) => storedItem(one.key, one, EMPTY))
-          : entries;
-        const items = withLifetimes(found, replica.machine.clock);
+        const items = itemsOf(entries, scan, replica.machine.clock);
         const next = nextStart({ scan, read: readable, hasMore, last: items.at(-1)?.key });
         const page = claimPage(next === undefined ? { items } : { items, next }, budget);
         return lock === undefined || hasMore ? page : { ...page, endsAtLock: true };
       },
     );
+  }
+
+  /** Reads one page of an engine snapshot that covers the range. */
+  async scanPinned(
+    { shardId, snapshot, clock }: Pinned,
+    { scan, budget }: Pick<ShardScan, 'scan' | 'budget'>,
+  ): Promise<ScanResult> {
+    const decode = this.#decode.bind(this, shardId);
+    const page = await this.#pages.readSnapshot({ ...scan, budget, snapshot }, decode);
+    const items = itemsOf(page.entries, scan, clock);
+    const next = nextStart({ scan, read: scan, hasMore: page.hasMore, last: items.at(-1)?.key });
+    return claimPage({ items, ...(next && { next }) }, budget);
   }
 
   /** Takes the snapshot in the turn in which the read is released. Locks end it like a scan. */
@@ -222,6 +247,17 @@ export class ReadRequests {
   #decode(shardId: ShardId, key: Uint8Array, record: Uint8Array): StoredValue {
     return this.#options.shards.checked(shardId, () => decodeValue(key, record));
   }
+}
+
+function itemsOf(
+  stored: readonly StoredItem[],
+  { keysOnly }: ScanRequest,
+  clock: ShardClock,
+): readonly ScanItem[] {
+  return withLifetimes(
+    keysOnly ? stored.map((one) => storedItem(one.key, one, EMPTY)) : stored,
+    clock,
+  );
 }
 
 /** The part of the scan's range that the replica can serve now. */

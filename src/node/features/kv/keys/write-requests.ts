@@ -23,13 +23,19 @@ import type { DeleteKeysCommand } from '../state/delete-keys.ts';
 import type { MaintenanceStep } from '../state/resizing/maintenance-commands.ts';
 import { type CommandResult, decodeResult, encodeResult } from '../state/results.ts';
 import {
+  ageOf,
+  claimsOf,
   encodeShardCommand,
   entriesOf,
   needsTime,
   routingKeyOf,
   type ShardCommand,
 } from '../state/shard-command.ts';
-import type { Transaction } from '../state/transactions/transaction.ts';
+import type { Age, Transaction } from '../state/transactions/transaction.ts';
+import type {
+  LockRangeCommand,
+  PrepareCommand,
+} from '../state/transactions/transaction-commands.ts';
 import { touchPadding } from '../state/updates/updates.ts';
 import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
 import type { LockWaits } from '../transactions/lock-waits.ts';
@@ -38,12 +44,24 @@ import type { WriteAdmission } from './write-admission.ts';
 export interface ShardWrite<Command = WriteCommand> {
   readonly shardId: ShardId;
   readonly command: Command;
+  /** Set from its first wait on. */
+  readonly age?: Age;
+  /** Holds delay the command for a limited time from then. Defaults to its first wait for one. */
+  readonly heldSince?: number;
+}
+
+/** The readers that delay writes (`reads/holds.ts`). */
+export interface WriteHolds {
+  /** Undefined if the write may proceed. Otherwise it resolves with the request to try next. */
+  delay(write: ShardWrite<ShardCommand>): Promise<ShardWrite<ShardCommand>> | undefined;
+  onProposed(write: ShardWrite<ShardCommand>): void;
 }
 
 export interface WriteRequestsOptions
   extends Pick<StoreContext, 'host' | 'observer' | 'enqueue' | 'flushed'> {
   readonly limits: Pick<LogLimits, 'messageBytesMax'>;
   readonly admission: WriteAdmission;
+  readonly holds: WriteHolds;
   readonly lockWaits: LockWaits;
   readonly lockAdmission: LockAdmission;
   readonly shards: KvShards;
@@ -130,14 +148,15 @@ export class WriteRequests {
     hasReserved = false,
   ): Promise<Result> {
     const { shardId, command } = request;
-    const { shards, admission, lockAdmission, lockWaits, enqueue } = this.#options;
+    const { shards, admission, lockAdmission, lockWaits, holds, enqueue } = this.#options;
     const range = pointRange(routingKeyOf(command));
     const address = { shardId, generation: command.generation, range };
     const retryAfter = (wait: Promise<void>): Promise<Result> => {
-      const retry = wait.then(() => this.#execute(request, deadline, read, true));
-      if (hasReserved) return retry;
-      const reservation = lockWaits.reserve(entriesOf(command), transactionOf(command));
-      return retry.finally(() => lockWaits.release(reservation));
+      if (hasReserved) return wait.then(() => this.#execute(request, deadline, read, true));
+      const reservation = lockWaits.reserve(claimsOf(command), ageOf(command) ?? request.age);
+      return wait
+        .then(() => this.#execute({ ...request, age: reservation.age }, deadline, read, true))
+        .finally(() => lockWaits.release(reservation));
     };
     return new Promise<Result>((resolve, reject) => {
       const replica = shards.leaderAt(address);
@@ -146,10 +165,20 @@ export class WriteRequests {
         resolve(retryAfter(wait));
         return;
       }
+      const held = holds.delay(request);
+      if (held !== undefined) {
+        resolve(held.then((next) => this.#execute(next, deadline, read, hasReserved)));
+        return;
+      }
       const padded = this.#padTouch(replica, command);
       if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
       else admission.check(replica, entriesOf(padded));
-      const ended = command.type === 'prepare' ? lockAdmission.admit(replica, command) : undefined;
+      const ended = isLocking(command)
+        ? lockAdmission.admit(replica, {
+            transaction: command.transaction,
+            writes: entriesOf(command),
+          })
+        : undefined;
       this.#propose(replica, padded, {
         deadline,
         resolve: (bytes) => {
@@ -171,6 +200,7 @@ export class WriteRequests {
           reject(error);
         },
       });
+      holds.onProposed(request);
       enqueue(replica);
     });
   }
@@ -205,12 +235,13 @@ export class WriteRequests {
     if (command.type === 'merge') return undefined;
     // Only a read proves it, because a new leader may not have applied the end of the restore.
     if (shards.isClosed(replica)) return shards.whenOpen(address, { deadline }, () => {});
-    const entries = entriesOf(command);
+    const entries = claimsOf(command);
     const transaction = transactionOf(command);
-    const takesLocks = command.type === 'prepare';
+    const takesLocks = isLocking(command);
     const locks = replica.machine.transactions.conflictsOf(entries, transaction);
     if (locks === undefined && !takesLocks) return undefined;
-    const write = { entries, age: transaction, takesLocks, deadline, bytes: bytesOf(entries) };
+    const bytes = bytesOf(entriesOf(command));
+    const write = { entries, age: ageOf(command), takesLocks, deadline, bytes };
     return lockWaits.waitToWrite(replica.shardId, locks ?? [], write);
   }
 
@@ -274,6 +305,10 @@ export class WriteRequests {
       }
     }
   }
+}
+
+function isLocking(command: ShardCommand): command is LockRangeCommand | PrepareCommand {
+  return command.type === 'prepare' || command.type === 'lock-range';
 }
 
 function transactionOf(command: ShardCommand): Transaction | undefined {

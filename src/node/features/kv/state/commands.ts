@@ -40,6 +40,8 @@ export type WriteCommand = WriteHeader & KeyWrite;
 export interface BatchCommand extends WriteHeader {
   readonly type: 'batch';
   readonly writes: readonly BatchEntry[];
+  /** The age of a transaction that has holds. Only the leader needs it, so the log omits it. */
+  readonly startedAt?: number | undefined;
 }
 
 export type Command = WriteCommand | BatchCommand | SplitCommand;

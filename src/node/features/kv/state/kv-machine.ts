@@ -133,6 +133,10 @@ export class KvMachine implements StateMachine {
     return this.#values.counters;
   }
 
+  get changes(): Pick<ShardValues, 'listener' | 'lastVersion'> {
+    return this.#values;
+  }
+
   /** Unlike `counters`, it can be negative. */
   get size(): ShardSize & { readonly accuracy: Accuracy } {
     return this.#values.size;
@@ -271,6 +275,7 @@ export class KvMachine implements StateMachine {
     command: Exclude<ShardCommand, StampedCommand>,
     batch: ApplyBatch,
   ): CommandResult {
+    if (command.type === 'lock-range') return this.#twoPhase.lockRange(command);
     if ('transaction' in command) return this.#twoPhase.cleanUp(command, batch);
     if (isMaintenanceCommand(command)) return this.#maintain(command);
     if (isHistoryCommand(command)) {

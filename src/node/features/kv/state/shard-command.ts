@@ -33,12 +33,14 @@ import {
   type MaintenanceCommand,
   maintenanceTypeOf,
 } from './resizing/maintenance-commands.ts';
+import type { Age, Claim } from './transactions/transaction.ts';
 import {
   type CleanupCommand,
   type CommitCommand,
   decodeTransactionCommand,
   encodeTransactionCommand,
   isTransactionCommand,
+  type LockRangeCommand,
   type PrepareCommand,
 } from './transactions/transaction-commands.ts';
 
@@ -58,6 +60,7 @@ export interface LeasedKeys {
 
 export type ShardCommand =
   | StampedCommand
+  | LockRangeCommand
   | CleanupCommand
   | ExpiryCommand
   | HistoryCommand
@@ -84,6 +87,18 @@ export function decodeShardCommand(bytes: Uint8Array): ShardCommand | SplitComma
 export function entriesOf(command: ShardCommand): readonly BatchEntry[] {
   if ('writes' in command) return command.writes;
   return command.type === 'put' || command.type === 'delete' ? [command] : [];
+}
+
+/** The keys or the range on which the command waits for the locks of others. */
+export function claimsOf(command: ShardCommand): readonly Claim[] {
+  return command.type === 'lock-range' ? [command] : entriesOf(command);
+}
+
+/** Undefined for a plain write, which is younger than all transactions until it first waits. */
+export function ageOf(command: ShardCommand): Age | undefined {
+  if ('transaction' in command) return command.transaction;
+  const startedAt = command.type === 'batch' ? command.startedAt : undefined;
+  return startedAt === undefined ? undefined : { startedAt, id: EMPTY };
 }
 
 /** The key that selects the command's shard. */

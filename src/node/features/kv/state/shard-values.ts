@@ -40,7 +40,14 @@ export interface ShardValuesOptions {
   readonly history: History;
 }
 
+/** Learns of each changed key, and of the version counter at that time. It is not replicated. */
+export interface ChangeListener {
+  onChange(key: Uint8Array, lastVersion: number): void;
+}
+
 export class ShardValues {
+  /** Removed when the state is replaced, because it would miss those changes. */
+  listener: ChangeListener | undefined;
   readonly size = new ShardCounters();
   readonly #metadata: ValueMetadataCache;
   readonly #options: ShardValuesOptions;
@@ -77,6 +84,7 @@ export class ShardValues {
 
   /** Drops the cached metadata, because the engine has another state. */
   reset(lastVersion: number): void {
+    this.listener = undefined;
     this.clearCache();
     this.#lastVersion = lastVersion;
   }
@@ -138,6 +146,7 @@ export class ShardValues {
   }
 
   put(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {
+    this.listener?.onChange(key, this.#lastVersion);
     this.#store(key, stored, current);
     const { history } = this.#options;
     const { version, value } = stored;
@@ -170,6 +179,7 @@ export class ShardValues {
     current: Omit<ValueMetadata, 'version'>,
     isExpired = false,
   ): void {
+    this.listener?.onChange(key, this.#lastVersion);
     const freedBytes = key.length + current.valueBytes;
     this.size.add(-1, -freedBytes);
     this.#deletedBytes += freedBytes;

@@ -8,6 +8,7 @@
 import { leaseOf } from '../../../../lib/api/kv/batches.ts';
 import type { BatchEntry, BatchResult } from '../../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
+import type { Commit } from '../../../../lib/api/kv/reads.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { compareBytes } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
@@ -26,11 +27,11 @@ import {
 } from '../state/transactions/transaction.ts';
 import type { PreparedKey } from '../state/transactions/transaction-commands.ts';
 import type { LockResolver } from './lock-resolver.ts';
+import { checkRanges } from './range-checks.ts';
 import { leaseNotFound, type Unaddressed, unexpected } from './transact-operation.ts';
 import { groupAround, groupByShard, type TransactionContext } from './transaction-context.ts';
 
-export interface BatchCall {
-  readonly writes: readonly BatchEntry[];
+export interface BatchCall extends Commit {
   /** The stamp under which the primary stores the result. */
   readonly stamp: SessionStamp;
   readonly call: CallContext;
@@ -47,7 +48,7 @@ interface Placed {
 /** The progress of one transaction. */
 interface Progress {
   readonly transaction: Transaction;
-  /** The keys for which a prepare was sent. */
+  /** The keys for which a prepare or a range lock was sent. */
   readonly sent: Uint8Array[];
   readonly prepared: PreparedKey[];
   versionFloor: number;
@@ -56,6 +57,8 @@ interface Progress {
 /** Doubles with each abort, so that a slow cluster still commits. */
 const LOCK_TIMEOUT_MS = 1000;
 const LOCK_TIMEOUT_MS_MAX = 4000;
+/** A large batch takes longer to apply. */
+const ENTRIES_PER_LOCK_MS = 8;
 const BACKOFF = { firstMs: 2, maxMs: 100 };
 
 export class BatchCoordinator implements Attempts<BatchResult> {
@@ -78,11 +81,11 @@ export class BatchCoordinator implements Attempts<BatchResult> {
   }
 
   async run(): Promise<BatchResult> {
-    const { writes, prune } = this.#batch;
+    const { writes, ranges, prune } = this.#batch;
     try {
       for (;;) {
         const result = await this.#commit();
-        if (result.type !== 'lease-full') return resultOf(result);
+        if (result.type !== 'lease-full') return resultOf(result, writes.length + ranges.length);
         await prune(must(leaseOf(writes), 'Only a lease can be full'), result.bindings);
       }
     } catch (error) {
@@ -92,14 +95,18 @@ export class BatchCoordinator implements Attempts<BatchResult> {
 
   async #commit(): Promise<CommandResult> {
     const { clock, random, priority } = this.#context;
-    const { writes, stamp: session, call } = this.#batch;
-    while (groupAround(this.#context, primaryKeyOf(writes), writes).length === 1) {
-      const result = await this.#decide({ type: 'batch', session, writes });
+    const { writes, ranges, startedAt: given, stamp: session, call } = this.#batch;
+    while (
+      ranges.length === 0 &&
+      groupAround(this.#context, primaryKeyOf(writes), writes).length === 1
+    ) {
+      const result = await this.#decide({ type: 'batch', session, writes, startedAt: given });
       if (result.type !== 'keys-apart') return result;
     }
-    const startedAt = priority.now();
+    const startedAt = given ?? priority.now();
+    const sizeMs = Math.floor(writes.length / ENTRIES_PER_LOCK_MS);
     for (let round = 0; ; round += 1) {
-      const lockTimeoutMs = Math.min(LOCK_TIMEOUT_MS * 2 ** round, LOCK_TIMEOUT_MS_MAX);
+      const lockTimeoutMs = Math.min(LOCK_TIMEOUT_MS * 2 ** round, LOCK_TIMEOUT_MS_MAX) + sizeMs;
       const result = await this.#transact({ startedAt, lockTimeoutMs });
       if (result.type !== 'aborted') return result;
       await sleep(clock, nextBackoffMs(random, { ...BACKOFF, round }), call.signal);
@@ -137,7 +144,12 @@ export class BatchCoordinator implements Attempts<BatchResult> {
   }
 
   async #prepareAndCommit(progress: Progress): Promise<CommandResult> {
-    const { writes, stamp: session } = this.#batch;
+    const { writes, ranges, stamp: session } = this.#batch;
+    // The ranges come first, because their scans would wait for the locks of the batch's writes.
+    if (ranges.length > 0)
+      progress.prepared.push(
+        ...(await checkRanges(this.#context, { ...this.#batch, ...progress })),
+      );
     let own: readonly Placed[] = writes.map((write, position) => ({
       position,
       key: write.key,
@@ -215,10 +227,11 @@ function writeOf({ write }: Placed): BatchEntry {
   return write;
 }
 
-function resultOf(result: CommandResult): BatchResult {
+/** Omits the results of range locks, which follow those of the entries. */
+function resultOf(result: CommandResult, entries: number): BatchResult {
   if (result.type === 'lease-not-found') throw leaseNotFound();
   if (result.type !== 'batch-written' && result.type !== 'committed') throw unexpected(result);
-  return { applied: result.applied, results: result.results };
+  return { applied: result.applied, results: result.results.slice(0, entries) };
 }
 
 function labelOf(result: CommandResult | undefined): string {

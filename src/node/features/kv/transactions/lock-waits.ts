@@ -9,9 +9,15 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { KvShards } from '../kv-shards.ts';
-import { type Age, isOlder, nameOf, type Transaction } from '../state/transactions/transaction.ts';
-import type { Lock } from '../state/transactions/transaction-table.ts';
-import { type Keyed, type Reservation, Reservations } from './reservations.ts';
+import {
+  type Age,
+  type Claim,
+  isOlder,
+  nameOf,
+  type Transaction,
+} from '../state/transactions/transaction.ts';
+import type { AnyLock } from '../state/transactions/transaction-table.ts';
+import { type Reservation, Reservations } from './reservations.ts';
 
 export interface LockWaitsOptions extends Pick<StoreContext, 'clock' | 'observer'> {
   readonly shards: KvShards;
@@ -32,7 +38,7 @@ export interface WaitingRequest {
 }
 
 export interface WaitingWrite extends WaitingRequest {
-  readonly entries: readonly Keyed[];
+  readonly entries: readonly Claim[];
   /** Only a request that takes locks must let older ones go first. */
   readonly takesLocks: boolean;
 }
@@ -58,7 +64,7 @@ export class LockWaits {
   }
 
   /** Keeps younger transactions from locking these keys until `release`. */
-  reserve(entries: readonly Keyed[], known?: Age): Reservation {
+  reserve(entries: readonly Claim[], known?: Age): Reservation {
     // Any other request is younger than the transactions that have reached this node.
     const age = known ?? { startedAt: this.#options.priorityTime() + 1, id: EMPTY };
     const reservation = { age, entries };
@@ -75,12 +81,12 @@ export class LockWaits {
   /** Takes the locks on the write's keys. Returns undefined if it can be proposed now. */
   waitToWrite(
     shardId: ShardId,
-    locks: readonly Lock[],
+    locks: readonly AnyLock[],
     write: WaitingWrite,
   ): Promise<void> | undefined {
     const { entries, age } = write;
     for (const lock of locks) this.#checkNotStuck(shardId, lock);
-    for (const lock of locks) this.#abortIfYounger(shardId, lock, write);
+    for (const lock of locks) this.abortIfYounger(shardId, lock, write);
     const ahead = age && write.takesLocks ? this.#reservations.aheadOf(age, entries) : undefined;
     if (ahead === undefined) return locks[0] && this.waitFor(shardId, locks[0], write);
     const queue = this.#forReservations.get(ahead) ?? new Set();
@@ -89,11 +95,11 @@ export class LockWaits {
   }
 
   /** Resolves at once if the holder has no locks in the shard. Throws if the lock is stuck. */
-  waitFor(shardId: ShardId, lock: Lock, request: WaitingRequest): Promise<void> {
+  waitFor(shardId: ShardId, lock: AnyLock, request: WaitingRequest): Promise<void> {
     const { transaction: holder } = lock;
     if (!this.#holdsLocks(shardId, holder)) return Promise.resolve();
     this.#checkNotStuck(shardId, lock);
-    this.#abortIfYounger(shardId, lock, request);
+    this.abortIfYounger(shardId, lock, request);
     const queues = this.#forHolders.get(shardId) ?? new Map();
     const name = nameOf(holder);
     const entry = queues.get(name) ?? { holder, queue: new Set() };
@@ -153,11 +159,15 @@ export class LockWaits {
     });
   }
 
-  #abortIfYounger(shardId: ShardId, { transaction: holder }: Lock, { age }: WaitingRequest): void {
+  abortIfYounger(
+    shardId: ShardId,
+    { transaction: holder }: AnyLock,
+    { age }: Pick<WaitingRequest, 'age'>,
+  ): void {
     if (age !== undefined && isOlder(age, holder)) this.#options.cleaner.abortNow(shardId, holder);
   }
 
-  #checkNotStuck(shardId: ShardId, { transaction }: Lock): void {
+  #checkNotStuck(shardId: ShardId, { transaction }: AnyLock): void {
     if (!this.#options.cleaner.isStuck(shardId, transaction)) return;
     throw stuckError(`A key in shard ${shardId} is locked by a transaction`);
   }

@@ -2,29 +2,33 @@
 // has reserved, so that the oldest request gets all its keys eventually. Reservations exist only in
 // the leader's memory, and safety does not depend on them.
 
+import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
 import { BytesMap } from '../../../../lib/kernel/bytes-map.ts';
-import { type Age, isOlder } from '../state/transactions/transaction.ts';
+import { type Age, type Claim, isOlder, overlapsClaim } from '../state/transactions/transaction.ts';
 
 /** Lasts from the first wait of a request until its result. */
 export interface Reservation {
   readonly age: Age;
-  readonly entries: readonly Keyed[];
-}
-
-export interface Keyed {
-  readonly key: Uint8Array;
+  /** Keys, or one range. */
+  readonly entries: readonly Claim[];
 }
 
 export class Reservations {
+  readonly #all = new Set<Reservation>();
   readonly #byKey = new BytesMap<Set<Reservation>>();
+  readonly #ranges = new Map<Reservation, KeyRange>();
 
   add(reservation: Reservation): void {
-    for (const { key } of reservation.entries) {
-      this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Reservation>()).add(reservation));
+    this.#all.add(reservation);
+    for (const { key, end } of reservation.entries) {
+      if (end !== undefined) this.#ranges.set(reservation, { start: key, end });
+      else this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Reservation>()).add(reservation));
     }
   }
 
   delete(reservation: Reservation): void {
+    this.#all.delete(reservation);
+    this.#ranges.delete(reservation);
     for (const { key } of reservation.entries) {
       const all = this.#byKey.get(key);
       all?.delete(reservation);
@@ -33,14 +37,25 @@ export class Reservations {
   }
 
   /** The youngest of the older reservations, so that each release wakes few transactions. */
-  aheadOf(age: Age, entries: readonly Keyed[]): Reservation | undefined {
+  aheadOf(age: Age, entries: readonly Claim[]): Reservation | undefined {
     let ahead: Reservation | undefined;
-    for (const { key } of entries) {
-      for (const other of this.#byKey.get(key) ?? []) {
-        if (!isOlder(other.age, age)) continue;
-        if (ahead === undefined || isOlder(ahead.age, other.age)) ahead = other;
-      }
+    for (const other of this.#overlapping(entries)) {
+      if (!isOlder(other.age, age)) continue;
+      if (ahead === undefined || isOlder(ahead.age, other.age)) ahead = other;
     }
     return ahead;
+  }
+
+  *#overlapping(claims: readonly Claim[]): Generator<Reservation> {
+    for (const [other, range] of this.#ranges) {
+      if (claims.some((claim) => overlapsClaim(range, claim))) yield other;
+    }
+    for (const { key, end } of claims) {
+      yield* this.#byKey.get(key) ?? [];
+      if (end === undefined) continue;
+      for (const other of this.#all) {
+        if (other.entries.some((claim) => overlapsClaim({ start: key, end }, claim))) yield other;
+      }
+    }
   }
 }

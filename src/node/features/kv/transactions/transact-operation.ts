@@ -66,11 +66,17 @@ export const TRANSACT: ShardOperation<'transact', TransactLeader, Transact, Comm
       command: encodeShardCommand({ ...command, generation }),
       time: priority.now(),
       writablePrefixes: (command.type === 'revoke' && command.writablePrefixes) || [],
+      startedAt: command.type === 'batch' ? command.startedAt : undefined,
     },
   }),
-  decodeRequest: ({ command: bytes, time, writablePrefixes }, { leader: { priority } }) => {
+  decodeRequest: (
+    { command: bytes, time, writablePrefixes, startedAt },
+    { leader: { priority } },
+  ) => {
     const command = checkedCommand(bytes);
     priority.observe(time);
+    if (command.type === 'batch' && startedAt !== undefined)
+      return { command: { ...command, startedAt }, priority };
     return {
       command: command.type === 'revoke' ? { ...command, writablePrefixes } : command,
       priority,

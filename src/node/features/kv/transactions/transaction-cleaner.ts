@@ -158,6 +158,7 @@ export class TransactionCleaner {
 function run(resolver: LockResolver, record: Job['record']): Promise<void> {
   if (!('writes' in record)) return resolver.finish(record);
   const keys = record.writes.map(({ key }) => key);
+  for (const { start } of record.ranges ?? []) keys.push(start);
   return resolver.settle(record.transaction, keys);
 }
 

@@ -1,5 +1,6 @@
 // What the coordinator and the resolver of transactions need from the router.
 
+import type { ScanRequest, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
 import { rangeContains } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
@@ -22,6 +23,8 @@ export interface TransactionContext {
   known(key: Uint8Array): ShardMeta | undefined;
   /** Delivers the command to the leader of its shard. */
   send(command: Unaddressed, call: CallContext): Attempts<CommandResult>;
+  /** Reads each shard at its own point in time. */
+  scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
 }
 
 /**

@@ -1,6 +1,7 @@
 // Generated from proto/matrixkv/v1/kv.proto by `npm run gen`: do not edit.
 
 import { BATCH_WRITES_MAX } from '../../../../api/kv/batches.ts';
+import { READ_KEYS_MAX, READ_RANGES_MAX } from '../../../../api/kv/reads.ts';
 import { EMPTY } from '../../../../kernel/bytes.ts';
 import { type MessageCodec, messageCodec } from '../../../protobuf/message-codec.ts';
 import type { MessageReader } from '../../../protobuf/message-reader.ts';
@@ -748,6 +749,441 @@ export function readScanResponse(
   return message;
 }
 
+export interface ReadRequest {
+  /** At most 16,384. The read fails if several keys and their values exceed 4 MiB. */
+  keys: Uint8Array[];
+  /** At most 64. Their pages end at 16,384 items together, or at the rest of the 4 MiB. */
+  ranges: ScanRequest[];
+  /** Reads this snapshot instead of the current state. */
+  snapshot: string | undefined;
+  /**
+   * For a transaction that keeps conflicting: younger writes of these keys wait until its batch, or
+   * its next read without this field, for at most 250 ms. Ignored unless the caller may write them.
+   */
+  keepHolds: boolean;
+  /** From the transaction's first response that had one. */
+  startedAt: number | undefined;
+  /** Below cluster version 13, fails at once instead of waiting briefly for it. */
+  noWait: boolean;
+}
+
+export interface ReadRequestInit {
+  readonly keys?: readonly Uint8Array[] | undefined;
+  readonly ranges?: readonly ScanRequestInit[] | undefined;
+  readonly snapshot?: string | undefined;
+  readonly keepHolds?: boolean | undefined;
+  readonly startedAt?: number | undefined;
+  readonly noWait?: boolean | undefined;
+}
+
+export const ReadRequest: MessageCodec<ReadRequestInit, ReadRequest> = messageCodec(
+  'matrixkv.v1.ReadRequest',
+  { write: writeReadRequest, read: readReadRequest },
+);
+
+export function writeReadRequest(writer: MessageWriter, message: ReadRequestInit): void {
+  writer.bool(6, message.noWait);
+  if (message.startedAt !== undefined) writer.presentUint64(5, message.startedAt);
+  writer.bool(4, message.keepHolds);
+  if (message.snapshot !== undefined) writer.presentString(3, message.snapshot);
+  writer.messages(2, message.ranges, writeScanRequest);
+  writer.bytesList(1, message.keys);
+}
+
+export function readReadRequest(
+  reader: MessageReader,
+  end: number,
+  message: ReadRequest = {
+    keys: [],
+    ranges: [],
+    snapshot: undefined,
+    keepHolds: false,
+    startedAt: undefined,
+    noWait: false,
+  },
+): ReadRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        if (message.keys.length > READ_KEYS_MAX) reader.skipTo(end);
+        else reader.bytesList(message.keys);
+        break;
+      case 2:
+        if (message.ranges.length > READ_RANGES_MAX) reader.skipTo(end);
+        else message.ranges.push(readScanRequest(reader, reader.end()));
+        break;
+      case 3:
+        message.snapshot = reader.string();
+        break;
+      case 4:
+        message.keepHolds = reader.bool();
+        break;
+      case 5:
+        message.startedAt = reader.uint64();
+        break;
+      case 6:
+        message.noWait = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface RangePage {
+  page: ScanResponse | undefined;
+  /** Holds while the part of the range that the page covers is unchanged. */
+  check: RangeCheck | undefined;
+}
+
+export interface RangePageInit {
+  readonly page?: ScanResponseInit | undefined;
+  readonly check?: RangeCheckInit | undefined;
+}
+
+export const RangePage: MessageCodec<RangePageInit, RangePage> = messageCodec(
+  'matrixkv.v1.RangePage',
+  { write: writeRangePage, read: readRangePage },
+);
+
+export function writeRangePage(writer: MessageWriter, message: RangePageInit): void {
+  writer.message(2, message.check, writeRangeCheck);
+  writer.message(1, message.page, writeScanResponse);
+}
+
+export function readRangePage(
+  reader: MessageReader,
+  end: number,
+  message: RangePage = { page: undefined, check: undefined },
+): RangePage {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.page = readScanResponse(reader, reader.end(), message.page);
+        break;
+      case 2:
+        message.check = readRangeCheck(reader, reader.end(), message.check);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ReadResponse {
+  /** One for each key and each range, in request order. */ values: GetResponse[];
+  pages: RangePage[];
+  /** Set if the holds were kept. Pass it with the transaction's later reads and batches. */
+  startedAt: number | undefined;
+}
+
+export interface ReadResponseInit {
+  readonly values?: readonly GetResponseInit[] | undefined;
+  readonly pages?: readonly RangePageInit[] | undefined;
+  readonly startedAt?: number | undefined;
+}
+
+export const ReadResponse: MessageCodec<ReadResponseInit, ReadResponse> = messageCodec(
+  'matrixkv.v1.ReadResponse',
+  { write: writeReadResponse, read: readReadResponse },
+);
+
+export function writeReadResponse(writer: MessageWriter, message: ReadResponseInit): void {
+  if (message.startedAt !== undefined) writer.presentUint64(3, message.startedAt);
+  writer.messages(2, message.pages, writeRangePage);
+  writer.messages(1, message.values, writeGetResponse);
+}
+
+export function readReadResponse(
+  reader: MessageReader,
+  end: number,
+  message: ReadResponse = { values: [], pages: [], startedAt: undefined },
+): ReadResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.values.push(readGetResponse(reader, reader.end()));
+        break;
+      case 2:
+        message.pages.push(readRangePage(reader, reader.end()));
+        break;
+      case 3:
+        message.startedAt = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface OpenSnapshotRequest {
+  /** Inclusive. Empty starts at the first key. */ start: Uint8Array;
+  /** Exclusive. Empty means no upper bound. */
+  end: Uint8Array;
+}
+
+export interface OpenSnapshotRequestInit {
+  readonly start?: Uint8Array | undefined;
+  readonly end?: Uint8Array | undefined;
+}
+
+export const OpenSnapshotRequest: MessageCodec<OpenSnapshotRequestInit, OpenSnapshotRequest> =
+  messageCodec('matrixkv.v1.OpenSnapshotRequest', {
+    write: writeOpenSnapshotRequest,
+    read: readOpenSnapshotRequest,
+  });
+
+export function writeOpenSnapshotRequest(
+  writer: MessageWriter,
+  message: OpenSnapshotRequestInit,
+): void {
+  writer.bytes(2, message.end);
+  writer.bytes(1, message.start);
+}
+
+export function readOpenSnapshotRequest(
+  reader: MessageReader,
+  end: number,
+  message: OpenSnapshotRequest = { start: EMPTY, end: EMPTY },
+): OpenSnapshotRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.start = reader.bytes();
+        break;
+      case 2:
+        message.end = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface OpenSnapshotResponse {
+  /** Valid on every node. */ snapshot: string;
+  /** The snapshot is freed unless it is renewed within this time. */
+  ttlMs: number;
+}
+
+export interface OpenSnapshotResponseInit {
+  readonly snapshot?: string | undefined;
+  readonly ttlMs?: number | undefined;
+}
+
+export const OpenSnapshotResponse: MessageCodec<OpenSnapshotResponseInit, OpenSnapshotResponse> =
+  messageCodec('matrixkv.v1.OpenSnapshotResponse', {
+    write: writeOpenSnapshotResponse,
+    read: readOpenSnapshotResponse,
+  });
+
+export function writeOpenSnapshotResponse(
+  writer: MessageWriter,
+  message: OpenSnapshotResponseInit,
+): void {
+  writer.uint64(2, message.ttlMs);
+  writer.string(1, message.snapshot);
+}
+
+export function readOpenSnapshotResponse(
+  reader: MessageReader,
+  end: number,
+  message: OpenSnapshotResponse = { snapshot: '', ttlMs: 0 },
+): OpenSnapshotResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.snapshot = reader.string();
+        break;
+      case 2:
+        message.ttlMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface RenewSnapshotRequest {
+  snapshot: string;
+}
+
+export interface RenewSnapshotRequestInit {
+  readonly snapshot?: string | undefined;
+}
+
+export const RenewSnapshotRequest: MessageCodec<RenewSnapshotRequestInit, RenewSnapshotRequest> =
+  messageCodec('matrixkv.v1.RenewSnapshotRequest', {
+    write: writeRenewSnapshotRequest,
+    read: readRenewSnapshotRequest,
+  });
+
+export function writeRenewSnapshotRequest(
+  writer: MessageWriter,
+  message: RenewSnapshotRequestInit,
+): void {
+  writer.string(1, message.snapshot);
+}
+
+export function readRenewSnapshotRequest(
+  reader: MessageReader,
+  end: number,
+  message: RenewSnapshotRequest = { snapshot: '' },
+): RenewSnapshotRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.snapshot = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface RenewSnapshotResponse {}
+
+export interface RenewSnapshotResponseInit {}
+
+export const RenewSnapshotResponse: MessageCodec<RenewSnapshotResponseInit, RenewSnapshotResponse> =
+  messageCodec('matrixkv.v1.RenewSnapshotResponse', {
+    write: writeRenewSnapshotResponse,
+    read: readRenewSnapshotResponse,
+  });
+
+export function writeRenewSnapshotResponse(): void {}
+
+export function readRenewSnapshotResponse(
+  reader: MessageReader,
+  end: number,
+  message: RenewSnapshotResponse = {},
+): RenewSnapshotResponse {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface CloseSnapshotRequest {
+  snapshot: string;
+}
+
+export interface CloseSnapshotRequestInit {
+  readonly snapshot?: string | undefined;
+}
+
+export const CloseSnapshotRequest: MessageCodec<CloseSnapshotRequestInit, CloseSnapshotRequest> =
+  messageCodec('matrixkv.v1.CloseSnapshotRequest', {
+    write: writeCloseSnapshotRequest,
+    read: readCloseSnapshotRequest,
+  });
+
+export function writeCloseSnapshotRequest(
+  writer: MessageWriter,
+  message: CloseSnapshotRequestInit,
+): void {
+  writer.string(1, message.snapshot);
+}
+
+export function readCloseSnapshotRequest(
+  reader: MessageReader,
+  end: number,
+  message: CloseSnapshotRequest = { snapshot: '' },
+): CloseSnapshotRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.snapshot = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface CloseSnapshotResponse {}
+
+export interface CloseSnapshotResponseInit {}
+
+export const CloseSnapshotResponse: MessageCodec<CloseSnapshotResponseInit, CloseSnapshotResponse> =
+  messageCodec('matrixkv.v1.CloseSnapshotResponse', {
+    write: writeCloseSnapshotResponse,
+    read: readCloseSnapshotResponse,
+  });
+
+export function writeCloseSnapshotResponse(): void {}
+
+export function readCloseSnapshotResponse(
+  reader: MessageReader,
+  end: number,
+  message: CloseSnapshotResponse = {},
+): CloseSnapshotResponse {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+/** The condition that no key of a range was created, written or deleted since a read. */
+export interface RangeCheck {
+  start: Uint8Array;
+  end: Uint8Array;
+  /**
+   * SHA-256 of the range's keys in ascending order: each key's length in 4 bytes, the key, and its
+   * version in 8 bytes. Numbers are big-endian.
+   */
+  digest: Uint8Array;
+}
+
+export interface RangeCheckInit {
+  readonly start?: Uint8Array | undefined;
+  readonly end?: Uint8Array | undefined;
+  readonly digest?: Uint8Array | undefined;
+}
+
+export const RangeCheck: MessageCodec<RangeCheckInit, RangeCheck> = messageCodec(
+  'matrixkv.v1.RangeCheck',
+  { write: writeRangeCheck, read: readRangeCheck },
+);
+
+export function writeRangeCheck(writer: MessageWriter, message: RangeCheckInit): void {
+  writer.bytes(3, message.digest);
+  writer.bytes(2, message.end);
+  writer.bytes(1, message.start);
+}
+
+export function readRangeCheck(
+  reader: MessageReader,
+  end: number,
+  message: RangeCheck = { start: EMPTY, end: EMPTY, digest: EMPTY },
+): RangeCheck {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.start = reader.bytes();
+        break;
+      case 2:
+        message.end = reader.bytes();
+        break;
+      case 3:
+        message.digest = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 /** A condition on a key that the batch does not write. */
 export interface CheckRequest {
   key: Uint8Array;
@@ -800,6 +1236,8 @@ export interface BatchWrite {
     /** Same as `put`, but an older release rejects it, instead of ignoring `keep_ttl`. */
     | { case: 'keepingPut'; value: PutRequest }
     | { case: 'increment'; value: IncrementRequest }
+    /** At most 64, in a batch that also writes. Needs cluster version 13. */
+    | { case: 'checkRange'; value: RangeCheck }
     | { case: undefined; value?: undefined };
 }
 
@@ -811,6 +1249,7 @@ export interface BatchWriteInit {
     | { readonly case: 'expiringPut'; readonly value: PutRequestInit }
     | { readonly case: 'keepingPut'; readonly value: PutRequestInit }
     | { readonly case: 'increment'; readonly value: IncrementRequestInit }
+    | { readonly case: 'checkRange'; readonly value: RangeCheckInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -839,6 +1278,9 @@ export function writeBatchWrite(writer: MessageWriter, message: BatchWriteInit):
       break;
     case 'increment':
       writer.message(6, message.write.value, writeIncrementRequest);
+      break;
+    case 'checkRange':
+      writer.message(7, message.write.value, writeRangeCheck);
       break;
   }
 }
@@ -910,6 +1352,16 @@ export function readBatchWrite(
           ),
         };
         break;
+      case 7:
+        message.write = {
+          case: 'checkRange',
+          value: readRangeCheck(
+            reader,
+            reader.end(),
+            message.write.case === 'checkRange' ? message.write.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -922,11 +1374,15 @@ export function readBatchWrite(
  * the state before the batch.
  */
 export interface BatchRequest {
-  /** 1 to 1,024 writes and checks, on distinct keys. */ writes: BatchWrite[];
+  /** 1 to 16,384 writes and checks, on distinct keys. More than 1,024 need cluster version 13. */
+  writes: BatchWrite[];
+  /** From a ReadResponse. The batch ends the holds of that read. */
+  startedAt: number | undefined;
 }
 
 export interface BatchRequestInit {
   readonly writes?: readonly BatchWriteInit[] | undefined;
+  readonly startedAt?: number | undefined;
 }
 
 export const BatchRequest: MessageCodec<BatchRequestInit, BatchRequest> = messageCodec(
@@ -935,19 +1391,23 @@ export const BatchRequest: MessageCodec<BatchRequestInit, BatchRequest> = messag
 );
 
 export function writeBatchRequest(writer: MessageWriter, message: BatchRequestInit): void {
+  if (message.startedAt !== undefined) writer.presentUint64(2, message.startedAt);
   writer.messages(1, message.writes, writeBatchWrite);
 }
 
 export function readBatchRequest(
   reader: MessageReader,
   end: number,
-  message: BatchRequest = { writes: [] },
+  message: BatchRequest = { writes: [], startedAt: undefined },
 ): BatchRequest {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
       case 1:
         if (message.writes.length > BATCH_WRITES_MAX) reader.skipTo(end);
         else message.writes.push(readBatchWrite(reader, reader.end()));
+        break;
+      case 2:
+        message.startedAt = reader.uint64();
         break;
       default:
         reader.skip();
@@ -1919,7 +2379,7 @@ export function readWatchResponse(
 
 export const KV_PROTO: ProtoFile = {
   descriptor:
-    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSKCAQoLR2V0UmVzcG9uc2USFAoFZm91bmQYASABKAhSBWZvdW5kEhQKBXZhbHVlGAIgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhUKBnR0bF9tcxgEIAEoBFIFdHRsTXMSFgoGbGVhc2VkGAUgASgIUgZsZWFzZWQibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24i2gEKClB1dFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEj0KDHByZWNvbmRpdGlvbhgDIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgEIAEoBEgAUgV0dGxNc4gBARIZCgVsZWFzZRgFIAEoCUgBUgVsZWFzZYgBARIZCghrZWVwX3R0bBgGIAEoCFIHa2VlcFR0bEIJCgdfdHRsX21zQggKBl9sZWFzZSJbCgtQdXRSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiJgCg1EZWxldGVSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIl4KDkRlbGV0ZVJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSGAoHZXhpc3RlZBgCIAEoCFIHZXhpc3RlZBIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uImsKEEluY3JlbWVudFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFwoCYnkYAiABKANCAjABSABSAmJ5iAEBEhoKBnR0bF9tcxgDIAEoBEgBUgV0dGxNc4gBAUIFCgNfYnlCCQoHX3R0bF9tcyJhChFJbmNyZW1lbnRSZXNwb25zZRIYCgV2YWx1ZRgBIAEoA0ICMAFSBXZhbHVlEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiKGAQoMVG91Y2hSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgDIAEoBEgAUgV0dGxNc4gBAUIJCgdfdHRsX21zIl0KDVRvdWNoUmVzcG9uc2USGAoHYXBwbGllZBgBIAEoCFIHYXBwbGllZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iggEKC1NjYW5SZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQSGAoHcmV2ZXJzZRgEIAEoCFIHcmV2ZXJzZRIbCglrZXlzX29ubHkYBSABKAhSCGtleXNPbmx5IqABCghTY2FuSXRlbRIQCgNrZXkYASABKAxSA2tleRIUCgV2YWx1ZRgCIAEoDFIFdmFsdWUSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbhIVCgZ0dGxfbXMYBCABKARSBXR0bE1zEhYKBmxlYXNlZBgFIAEoCFIGbGVhc2VkEiMKDWJvdW5kX3ZlcnNpb24YBiABKARSDGJvdW5kVmVyc2lvbiJdCgxTY2FuUmVzcG9uc2USKwoFaXRlbXMYASADKAsyFS5tYXRyaXhrdi52MS5TY2FuSXRlbVIFaXRlbXMSFwoEbmV4dBgCIAEoDEgAUgRuZXh0iAEBQgcKBV9uZXh0Il8KDENoZWNrUmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRI9CgxwcmVjb25kaXRpb24YAiABKAsyGS5tYXRyaXhrdi52MS5QcmVjb25kaXRpb25SDHByZWNvbmRpdGlvbiLkAgoKQmF0Y2hXcml0ZRIrCgNwdXQYASABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYAiABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIxCgVjaGVjaxgDIAEoCzIZLm1hdHJpeGt2LnYxLkNoZWNrUmVxdWVzdEgAUgVjaGVjaxI8CgxleHBpcmluZ19wdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjoKC2tlZXBpbmdfcHV0GAUgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgprZWVwaW5nUHV0Ej0KCWluY3JlbWVudBgGIAEoCzIdLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlcXVlc3RIAFIJaW5jcmVtZW50QgcKBXdyaXRlIj8KDEJhdGNoUmVxdWVzdBIvCgZ3cml0ZXMYASADKAsyFy5tYXRyaXhrdi52MS5CYXRjaFdyaXRlUgZ3cml0ZXMikQEKC0JhdGNoUmVzdWx0EiUKDmNvbmRpdGlvbl9oZWxkGAEgASgIUg1jb25kaXRpb25IZWxkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbhIdCgV2YWx1ZRgEIAEoA0ICMAFIAFIFdmFsdWWIAQFCCAoGX3ZhbHVlIl0KDUJhdGNoUmVzcG9uc2USGAoHYXBwbGllZBgBIAEoCFIHYXBwbGllZBIyCgdyZXN1bHRzGAIgAygLMhgubWF0cml4a3YudjEuQmF0Y2hSZXN1bHRSB3Jlc3VsdHMiNgoMQ291bnRSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZCJHCg1Db3VudFJlc3BvbnNlEhQKBWNvdW50GAEgASgNUgVjb3VudBIXCgRuZXh0GAIgASgMSABSBG5leHSIAQFCBwoFX25leHQiOQoMR3JhbnRSZXF1ZXN0EhIKBG5hbWUYASABKAxSBG5hbWUSFQoGdHRsX21zGAIgASgEUgV0dGxNcyI8Cg1HcmFudFJlc3BvbnNlEhQKBWxlYXNlGAEgASgJUgVsZWFzZRIVCgZ0dGxfbXMYAiABKARSBXR0bE1zIiQKDFJlbmV3UmVxdWVzdBIUCgVsZWFzZRgBIAEoCVIFbGVhc2UiJgoNUmVuZXdSZXNwb25zZRIVCgZ0dGxfbXMYASABKARSBXR0bE1zIiUKDVJldm9rZVJlcXVlc3QSFAoFbGVhc2UYASABKAlSBWxlYXNlIhAKDlJldm9rZVJlc3BvbnNlImsKC0xlYXNlU3RhdHVzEg4KAmlkGAEgASgJUgJpZBISCgRuYW1lGAIgASgMUgRuYW1lEhUKBnR0bF9tcxgDIAEoBFIFdHRsTXMSIQoMcmVtYWluaW5nX21zGAQgASgEUgtyZW1haW5pbmdNcyJpChFMaXN0TGVhc2VzUmVxdWVzdBIWCgZwcmVmaXgYASABKAxSBnByZWZpeBIUCgVsaW1pdBgCIAEoDVIFbGltaXQSGwoGY3Vyc29yGAMgASgJSABSBmN1cnNvcogBAUIJCgdfY3Vyc29yImgKEkxpc3RMZWFzZXNSZXNwb25zZRIwCgZsZWFzZXMYASADKAsyGC5tYXRyaXhrdi52MS5MZWFzZVN0YXR1c1IGbGVhc2VzEhcKBG5leHQYAiABKAlIAFIEbmV4dIgBAUIHCgVfbmV4dCIoChBTaG93TGVhc2VSZXF1ZXN0EhQKBWxlYXNlGAEgASgJUgVsZWFzZSJXChFTaG93TGVhc2VSZXNwb25zZRIuCgVsZWFzZRgBIAEoCzIYLm1hdHJpeGt2LnYxLkxlYXNlU3RhdHVzUgVsZWFzZRISCgRrZXlzGAIgAygMUgRrZXlzIiUKD1Nob3dMb2NrUmVxdWVzdBISCgRuYW1lGAEgASgMUgRuYW1lIl8KCkxvY2tIb2xkZXISFAoFdmFsdWUYASABKAxSBXZhbHVlEiMKDWZlbmNpbmdfdG9rZW4YAiABKARSDGZlbmNpbmdUb2tlbhIWCgZsZWFzZWQYAyABKAhSBmxlYXNlZCIiCgpMb2NrV2FpdGVyEhQKBXZhbHVlGAEgASgMUgV2YWx1ZSKgAQoQU2hvd0xvY2tSZXNwb25zZRIvCgZob2xkZXIYASABKAsyFy5tYXRyaXhrdi52MS5Mb2NrSG9sZGVyUgZob2xkZXISMQoHd2FpdGVycxgCIAMoCzIXLm1hdHJpeGt2LnYxLkxvY2tXYWl0ZXJSB3dhaXRlcnMSKAoQaGFzX21vcmVfd2FpdGVycxgDIAEoCFIOaGFzTW9yZVdhaXRlcnMiZgoMV2F0Y2hSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgV0b2tlbhgDIAEoCVIFdG9rZW4SGAoHaW5pdGlhbBgEIAEoCFIHaW5pdGlhbCKcAQoKV2F0Y2hFdmVudBIYCgdkZWxldGVkGAEgASgIUgdkZWxldGVkEhAKA2tleRgCIAEoDFIDa2V5EhQKBXZhbHVlGAMgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAQgASgEUgd2ZXJzaW9uEhgKB2luaXRpYWwYBSABKAhSB2luaXRpYWwSGAoHZXhwaXJlZBgGIAEoCFIHZXhwaXJlZCJwCg1XYXRjaFJlc3BvbnNlEi8KBmV2ZW50cxgBIAMoCzIXLm1hdHJpeGt2LnYxLldhdGNoRXZlbnRSBmV2ZW50cxIUCgV0b2tlbhgCIAEoCVIFdG9rZW4SGAoHbGlzdGluZxgDIAEoCFIHbGlzdGluZzLtBwoCS1YSOAoDR2V0EhcubWF0cml4a3YudjEuR2V0UmVxdWVzdBoYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlEjgKA1B1dBIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3QaGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZRJBCgZEZWxldGUSGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0GhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2USSgoJSW5jcmVtZW50Eh0ubWF0cml4a3YudjEuSW5jcmVtZW50UmVxdWVzdBoeLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlc3BvbnNlEj4KBVRvdWNoEhkubWF0cml4a3YudjEuVG91Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuVG91Y2hSZXNwb25zZRI+CgVCYXRjaBIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdBoaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2USOwoEU2NhbhIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0GhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlEj4KBUNvdW50EhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0GhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZRI+CgVHcmFudBIZLm1hdHJpeGt2LnYxLkdyYW50UmVxdWVzdBoaLm1hdHJpeGt2LnYxLkdyYW50UmVzcG9uc2USPgoFUmVuZXcSGS5tYXRyaXhrdi52MS5SZW5ld1JlcXVlc3QaGi5tYXRyaXhrdi52MS5SZW5ld1Jlc3BvbnNlEkEKBlJldm9rZRIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3QaGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZRJNCgpMaXN0TGVhc2VzEh4ubWF0cml4a3YudjEuTGlzdExlYXNlc1JlcXVlc3QaHy5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVzcG9uc2USSgoJU2hvd0xlYXNlEh0ubWF0cml4a3YudjEuU2hvd0xlYXNlUmVxdWVzdBoeLm1hdHJpeGt2LnYxLlNob3dMZWFzZVJlc3BvbnNlEkcKCFNob3dMb2NrEhwubWF0cml4a3YudjEuU2hvd0xvY2tSZXF1ZXN0Gh0ubWF0cml4a3YudjEuU2hvd0xvY2tSZXNwb25zZRJACgVXYXRjaBIZLm1hdHJpeGt2LnYxLldhdGNoUmVxdWVzdBoaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2UwAUIYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
+    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSKCAQoLR2V0UmVzcG9uc2USFAoFZm91bmQYASABKAhSBWZvdW5kEhQKBXZhbHVlGAIgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhUKBnR0bF9tcxgEIAEoBFIFdHRsTXMSFgoGbGVhc2VkGAUgASgIUgZsZWFzZWQibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24i2gEKClB1dFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEj0KDHByZWNvbmRpdGlvbhgDIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgEIAEoBEgAUgV0dGxNc4gBARIZCgVsZWFzZRgFIAEoCUgBUgVsZWFzZYgBARIZCghrZWVwX3R0bBgGIAEoCFIHa2VlcFR0bEIJCgdfdHRsX21zQggKBl9sZWFzZSJbCgtQdXRSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiJgCg1EZWxldGVSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIl4KDkRlbGV0ZVJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSGAoHZXhpc3RlZBgCIAEoCFIHZXhpc3RlZBIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uImsKEEluY3JlbWVudFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFwoCYnkYAiABKANCAjABSABSAmJ5iAEBEhoKBnR0bF9tcxgDIAEoBEgBUgV0dGxNc4gBAUIFCgNfYnlCCQoHX3R0bF9tcyJhChFJbmNyZW1lbnRSZXNwb25zZRIYCgV2YWx1ZRgBIAEoA0ICMAFSBXZhbHVlEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiKGAQoMVG91Y2hSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgDIAEoBEgAUgV0dGxNc4gBAUIJCgdfdHRsX21zIl0KDVRvdWNoUmVzcG9uc2USGAoHYXBwbGllZBgBIAEoCFIHYXBwbGllZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iggEKC1NjYW5SZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQSGAoHcmV2ZXJzZRgEIAEoCFIHcmV2ZXJzZRIbCglrZXlzX29ubHkYBSABKAhSCGtleXNPbmx5IqABCghTY2FuSXRlbRIQCgNrZXkYASABKAxSA2tleRIUCgV2YWx1ZRgCIAEoDFIFdmFsdWUSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbhIVCgZ0dGxfbXMYBCABKARSBXR0bE1zEhYKBmxlYXNlZBgFIAEoCFIGbGVhc2VkEiMKDWJvdW5kX3ZlcnNpb24YBiABKARSDGJvdW5kVmVyc2lvbiJdCgxTY2FuUmVzcG9uc2USKwoFaXRlbXMYASADKAsyFS5tYXRyaXhrdi52MS5TY2FuSXRlbVIFaXRlbXMSFwoEbmV4dBgCIAEoDEgAUgRuZXh0iAEBQgcKBV9uZXh0IuwBCgtSZWFkUmVxdWVzdBISCgRrZXlzGAEgAygMUgRrZXlzEjAKBnJhbmdlcxgCIAMoCzIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0UgZyYW5nZXMSHwoIc25hcHNob3QYAyABKAlIAFIIc25hcHNob3SIAQESHQoKa2VlcF9ob2xkcxgEIAEoCFIJa2VlcEhvbGRzEiIKCnN0YXJ0ZWRfYXQYBSABKARIAVIJc3RhcnRlZEF0iAEBEhcKB25vX3dhaXQYBiABKAhSBm5vV2FpdEILCglfc25hcHNob3RCDQoLX3N0YXJ0ZWRfYXQiaQoJUmFuZ2VQYWdlEi0KBHBhZ2UYASABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VSBHBhZ2USLQoFY2hlY2sYAiABKAsyFy5tYXRyaXhrdi52MS5SYW5nZUNoZWNrUgVjaGVjayKhAQoMUmVhZFJlc3BvbnNlEjAKBnZhbHVlcxgBIAMoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlUgZ2YWx1ZXMSLAoFcGFnZXMYAiADKAsyFi5tYXRyaXhrdi52MS5SYW5nZVBhZ2VSBXBhZ2VzEiIKCnN0YXJ0ZWRfYXQYAyABKARIAFIJc3RhcnRlZEF0iAEBQg0KC19zdGFydGVkX2F0Ij0KE09wZW5TbmFwc2hvdFJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kIkkKFE9wZW5TbmFwc2hvdFJlc3BvbnNlEhoKCHNuYXBzaG90GAEgASgJUghzbmFwc2hvdBIVCgZ0dGxfbXMYAiABKARSBXR0bE1zIjIKFFJlbmV3U25hcHNob3RSZXF1ZXN0EhoKCHNuYXBzaG90GAEgASgJUghzbmFwc2hvdCIXChVSZW5ld1NuYXBzaG90UmVzcG9uc2UiMgoUQ2xvc2VTbmFwc2hvdFJlcXVlc3QSGgoIc25hcHNob3QYASABKAlSCHNuYXBzaG90IhcKFUNsb3NlU25hcHNob3RSZXNwb25zZSJMCgpSYW5nZUNoZWNrEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIWCgZkaWdlc3QYAyABKAxSBmRpZ2VzdCJfCgxDaGVja1JlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSPQoMcHJlY29uZGl0aW9uGAIgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24ioAMKCkJhdGNoV3JpdGUSKwoDcHV0GAEgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAIgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSMQoFY2hlY2sYAyABKAsyGS5tYXRyaXhrdi52MS5DaGVja1JlcXVlc3RIAFIFY2hlY2sSPAoMZXhwaXJpbmdfcHV0GAQgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgtleHBpcmluZ1B1dBI6CgtrZWVwaW5nX3B1dBgFIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIKa2VlcGluZ1B1dBI9CglpbmNyZW1lbnQYBiABKAsyHS5tYXRyaXhrdi52MS5JbmNyZW1lbnRSZXF1ZXN0SABSCWluY3JlbWVudBI6CgtjaGVja19yYW5nZRgHIAEoCzIXLm1hdHJpeGt2LnYxLlJhbmdlQ2hlY2tIAFIKY2hlY2tSYW5nZUIHCgV3cml0ZSJyCgxCYXRjaFJlcXVlc3QSLwoGd3JpdGVzGAEgAygLMhcubWF0cml4a3YudjEuQmF0Y2hXcml0ZVIGd3JpdGVzEiIKCnN0YXJ0ZWRfYXQYAiABKARIAFIJc3RhcnRlZEF0iAEBQg0KC19zdGFydGVkX2F0IpEBCgtCYXRjaFJlc3VsdBIlCg5jb25kaXRpb25faGVsZBgBIAEoCFINY29uZGl0aW9uSGVsZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SHQoFdmFsdWUYBCABKANCAjABSABSBXZhbHVliAEBQggKBl92YWx1ZSJdCg1CYXRjaFJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSMgoHcmVzdWx0cxgCIAMoCzIYLm1hdHJpeGt2LnYxLkJhdGNoUmVzdWx0UgdyZXN1bHRzIjYKDENvdW50UmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQiRwoNQ291bnRSZXNwb25zZRIUCgVjb3VudBgBIAEoDVIFY291bnQSFwoEbmV4dBgCIAEoDEgAUgRuZXh0iAEBQgcKBV9uZXh0IjkKDEdyYW50UmVxdWVzdBISCgRuYW1lGAEgASgMUgRuYW1lEhUKBnR0bF9tcxgCIAEoBFIFdHRsTXMiPAoNR3JhbnRSZXNwb25zZRIUCgVsZWFzZRgBIAEoCVIFbGVhc2USFQoGdHRsX21zGAIgASgEUgV0dGxNcyIkCgxSZW5ld1JlcXVlc3QSFAoFbGVhc2UYASABKAlSBWxlYXNlIiYKDVJlbmV3UmVzcG9uc2USFQoGdHRsX21zGAEgASgEUgV0dGxNcyIlCg1SZXZva2VSZXF1ZXN0EhQKBWxlYXNlGAEgASgJUgVsZWFzZSIQCg5SZXZva2VSZXNwb25zZSJrCgtMZWFzZVN0YXR1cxIOCgJpZBgBIAEoCVICaWQSEgoEbmFtZRgCIAEoDFIEbmFtZRIVCgZ0dGxfbXMYAyABKARSBXR0bE1zEiEKDHJlbWFpbmluZ19tcxgEIAEoBFILcmVtYWluaW5nTXMiaQoRTGlzdExlYXNlc1JlcXVlc3QSFgoGcHJlZml4GAEgASgMUgZwcmVmaXgSFAoFbGltaXQYAiABKA1SBWxpbWl0EhsKBmN1cnNvchgDIAEoCUgAUgZjdXJzb3KIAQFCCQoHX2N1cnNvciJoChJMaXN0TGVhc2VzUmVzcG9uc2USMAoGbGVhc2VzGAEgAygLMhgubWF0cml4a3YudjEuTGVhc2VTdGF0dXNSBmxlYXNlcxIXCgRuZXh0GAIgASgJSABSBG5leHSIAQFCBwoFX25leHQiKAoQU2hvd0xlYXNlUmVxdWVzdBIUCgVsZWFzZRgBIAEoCVIFbGVhc2UiVwoRU2hvd0xlYXNlUmVzcG9uc2USLgoFbGVhc2UYASABKAsyGC5tYXRyaXhrdi52MS5MZWFzZVN0YXR1c1IFbGVhc2USEgoEa2V5cxgCIAMoDFIEa2V5cyIlCg9TaG93TG9ja1JlcXVlc3QSEgoEbmFtZRgBIAEoDFIEbmFtZSJfCgpMb2NrSG9sZGVyEhQKBXZhbHVlGAEgASgMUgV2YWx1ZRIjCg1mZW5jaW5nX3Rva2VuGAIgASgEUgxmZW5jaW5nVG9rZW4SFgoGbGVhc2VkGAMgASgIUgZsZWFzZWQiIgoKTG9ja1dhaXRlchIUCgV2YWx1ZRgBIAEoDFIFdmFsdWUioAEKEFNob3dMb2NrUmVzcG9uc2USLwoGaG9sZGVyGAEgASgLMhcubWF0cml4a3YudjEuTG9ja0hvbGRlclIGaG9sZGVyEjEKB3dhaXRlcnMYAiADKAsyFy5tYXRyaXhrdi52MS5Mb2NrV2FpdGVyUgd3YWl0ZXJzEigKEGhhc19tb3JlX3dhaXRlcnMYAyABKAhSDmhhc01vcmVXYWl0ZXJzImYKDFdhdGNoUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFdG9rZW4YAyABKAlSBXRva2VuEhgKB2luaXRpYWwYBCABKAhSB2luaXRpYWwinAEKCldhdGNoRXZlbnQSGAoHZGVsZXRlZBgBIAEoCFIHZGVsZXRlZBIQCgNrZXkYAiABKAxSA2tleRIUCgV2YWx1ZRgDIAEoDFIFdmFsdWUSGAoHdmVyc2lvbhgEIAEoBFIHdmVyc2lvbhIYCgdpbml0aWFsGAUgASgIUgdpbml0aWFsEhgKB2V4cGlyZWQYBiABKAhSB2V4cGlyZWQicAoNV2F0Y2hSZXNwb25zZRIvCgZldmVudHMYASADKAsyFy5tYXRyaXhrdi52MS5XYXRjaEV2ZW50UgZldmVudHMSFAoFdG9rZW4YAiABKAlSBXRva2VuEhgKB2xpc3RpbmcYAyABKAhSB2xpc3RpbmcyrwoKAktWEjgKA0dldBIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3QaGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZRI4CgNQdXQSFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0GhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2USQQoGRGVsZXRlEhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdBobLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlEkoKCUluY3JlbWVudBIdLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlcXVlc3QaHi5tYXRyaXhrdi52MS5JbmNyZW1lbnRSZXNwb25zZRI+CgVUb3VjaBIZLm1hdHJpeGt2LnYxLlRvdWNoUmVxdWVzdBoaLm1hdHJpeGt2LnYxLlRvdWNoUmVzcG9uc2USPgoFQmF0Y2gSGS5tYXRyaXhrdi52MS5CYXRjaFJlcXVlc3QaGi5tYXRyaXhrdi52MS5CYXRjaFJlc3BvbnNlEjsKBFNjYW4SGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdBoZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZRI7CgRSZWFkEhgubWF0cml4a3YudjEuUmVhZFJlcXVlc3QaGS5tYXRyaXhrdi52MS5SZWFkUmVzcG9uc2USUwoMT3BlblNuYXBzaG90EiAubWF0cml4a3YudjEuT3BlblNuYXBzaG90UmVxdWVzdBohLm1hdHJpeGt2LnYxLk9wZW5TbmFwc2hvdFJlc3BvbnNlElYKDVJlbmV3U25hcHNob3QSIS5tYXRyaXhrdi52MS5SZW5ld1NuYXBzaG90UmVxdWVzdBoiLm1hdHJpeGt2LnYxLlJlbmV3U25hcHNob3RSZXNwb25zZRJWCg1DbG9zZVNuYXBzaG90EiEubWF0cml4a3YudjEuQ2xvc2VTbmFwc2hvdFJlcXVlc3QaIi5tYXRyaXhrdi52MS5DbG9zZVNuYXBzaG90UmVzcG9uc2USPgoFQ291bnQSGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3QaGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlEj4KBUdyYW50EhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0GhoubWF0cml4a3YudjEuR3JhbnRSZXNwb25zZRI+CgVSZW5ldxIZLm1hdHJpeGt2LnYxLlJlbmV3UmVxdWVzdBoaLm1hdHJpeGt2LnYxLlJlbmV3UmVzcG9uc2USQQoGUmV2b2tlEhoubWF0cml4a3YudjEuUmV2b2tlUmVxdWVzdBobLm1hdHJpeGt2LnYxLlJldm9rZVJlc3BvbnNlEk0KCkxpc3RMZWFzZXMSHi5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVxdWVzdBofLm1hdHJpeGt2LnYxLkxpc3RMZWFzZXNSZXNwb25zZRJKCglTaG93TGVhc2USHS5tYXRyaXhrdi52MS5TaG93TGVhc2VSZXF1ZXN0Gh4ubWF0cml4a3YudjEuU2hvd0xlYXNlUmVzcG9uc2USRwoIU2hvd0xvY2sSHC5tYXRyaXhrdi52MS5TaG93TG9ja1JlcXVlc3QaHS5tYXRyaXhrdi52MS5TaG93TG9ja1Jlc3BvbnNlEkAKBVdhdGNoEhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuV2F0Y2hSZXNwb25zZTABQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
   imports: [],
 };
 
@@ -1973,6 +2433,34 @@ export const KV = {
       name: 'Scan',
       request: ScanRequest,
       response: ScanResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    read: {
+      name: 'Read',
+      request: ReadRequest,
+      response: ReadResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    openSnapshot: {
+      name: 'OpenSnapshot',
+      request: OpenSnapshotRequest,
+      response: OpenSnapshotResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    renewSnapshot: {
+      name: 'RenewSnapshot',
+      request: RenewSnapshotRequest,
+      response: RenewSnapshotResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    closeSnapshot: {
+      name: 'CloseSnapshot',
+      request: CloseSnapshotRequest,
+      response: CloseSnapshotResponse,
       isRequestStream: false,
       isResponseStream: false,
     },

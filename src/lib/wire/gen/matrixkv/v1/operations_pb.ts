@@ -10,6 +10,10 @@ import {
   type BatchRequestInit,
   type BatchResponse,
   type BatchResponseInit,
+  type CloseSnapshotRequest,
+  type CloseSnapshotRequestInit,
+  type CloseSnapshotResponse,
+  type CloseSnapshotResponseInit,
   type CountRequest,
   type CountRequestInit,
   type CountResponse,
@@ -35,14 +39,26 @@ import {
   type ListLeasesRequestInit,
   type ListLeasesResponse,
   type ListLeasesResponseInit,
+  type OpenSnapshotRequest,
+  type OpenSnapshotRequestInit,
+  type OpenSnapshotResponse,
+  type OpenSnapshotResponseInit,
   type PutRequest,
   type PutRequestInit,
   type PutResponse,
   type PutResponseInit,
+  type ReadRequest,
+  type ReadRequestInit,
+  type ReadResponse,
+  type ReadResponseInit,
   type RenewRequest,
   type RenewRequestInit,
   type RenewResponse,
   type RenewResponseInit,
+  type RenewSnapshotRequest,
+  type RenewSnapshotRequestInit,
+  type RenewSnapshotResponse,
+  type RenewSnapshotResponseInit,
   type RevokeRequest,
   type RevokeRequestInit,
   type RevokeResponse,
@@ -69,6 +85,8 @@ import {
   type WatchResponseInit,
   readBatchRequest,
   readBatchResponse,
+  readCloseSnapshotRequest,
+  readCloseSnapshotResponse,
   readCountRequest,
   readCountResponse,
   readDeleteRequest,
@@ -81,10 +99,16 @@ import {
   readIncrementResponse,
   readListLeasesRequest,
   readListLeasesResponse,
+  readOpenSnapshotRequest,
+  readOpenSnapshotResponse,
   readPutRequest,
   readPutResponse,
+  readReadRequest,
+  readReadResponse,
   readRenewRequest,
   readRenewResponse,
+  readRenewSnapshotRequest,
+  readRenewSnapshotResponse,
   readRevokeRequest,
   readRevokeResponse,
   readScanRequest,
@@ -99,6 +123,8 @@ import {
   readWatchResponse,
   writeBatchRequest,
   writeBatchResponse,
+  writeCloseSnapshotRequest,
+  writeCloseSnapshotResponse,
   writeCountRequest,
   writeCountResponse,
   writeDeleteRequest,
@@ -111,10 +137,16 @@ import {
   writeIncrementResponse,
   writeListLeasesRequest,
   writeListLeasesResponse,
+  writeOpenSnapshotRequest,
+  writeOpenSnapshotResponse,
   writePutRequest,
   writePutResponse,
+  writeReadRequest,
+  writeReadResponse,
   writeRenewRequest,
   writeRenewResponse,
+  writeRenewSnapshotRequest,
+  writeRenewSnapshotResponse,
   writeRevokeRequest,
   writeRevokeResponse,
   writeScanRequest,
@@ -170,6 +202,10 @@ export interface Operation {
     | { case: 'listLeases'; value: ListLeasesRequest }
     | { case: 'showLease'; value: ShowLeaseRequest }
     | { case: 'showLock'; value: ShowLockRequest }
+    | { case: 'read'; value: ReadRequest }
+    | { case: 'openSnapshot'; value: OpenSnapshotRequest }
+    | { case: 'renewSnapshot'; value: RenewSnapshotRequest }
+    | { case: 'closeSnapshot'; value: CloseSnapshotRequest }
     | { case: undefined; value?: undefined };
   /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
@@ -200,6 +236,10 @@ export interface OperationInit {
     | { readonly case: 'listLeases'; readonly value: ListLeasesRequestInit }
     | { readonly case: 'showLease'; readonly value: ShowLeaseRequestInit }
     | { readonly case: 'showLock'; readonly value: ShowLockRequestInit }
+    | { readonly case: 'read'; readonly value: ReadRequestInit }
+    | { readonly case: 'openSnapshot'; readonly value: OpenSnapshotRequestInit }
+    | { readonly case: 'renewSnapshot'; readonly value: RenewSnapshotRequestInit }
+    | { readonly case: 'closeSnapshot'; readonly value: CloseSnapshotRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -275,6 +315,18 @@ export function writeOperation(writer: MessageWriter, message: OperationInit): v
       break;
     case 'showLock':
       writer.message(24, message.request.value, writeShowLockRequest);
+      break;
+    case 'read':
+      writer.message(25, message.request.value, writeReadRequest);
+      break;
+    case 'openSnapshot':
+      writer.message(26, message.request.value, writeOpenSnapshotRequest);
+      break;
+    case 'renewSnapshot':
+      writer.message(27, message.request.value, writeRenewSnapshotRequest);
+      break;
+    case 'closeSnapshot':
+      writer.message(28, message.request.value, writeCloseSnapshotRequest);
       break;
   }
   writer.uint32(2, message.timeoutMs);
@@ -504,6 +556,46 @@ export function readOperation(
           ),
         };
         break;
+      case 25:
+        message.request = {
+          case: 'read',
+          value: readReadRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'read' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 26:
+        message.request = {
+          case: 'openSnapshot',
+          value: readOpenSnapshotRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'openSnapshot' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 27:
+        message.request = {
+          case: 'renewSnapshot',
+          value: readRenewSnapshotRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'renewSnapshot' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 28:
+        message.request = {
+          case: 'closeSnapshot',
+          value: readCloseSnapshotRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'closeSnapshot' ? message.request.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -535,6 +627,10 @@ export interface OperationAnswer {
     | { case: 'listLeases'; value: ListLeasesResponse }
     | { case: 'showLease'; value: ShowLeaseResponse }
     | { case: 'showLock'; value: ShowLockResponse }
+    | { case: 'read'; value: ReadResponse }
+    | { case: 'openSnapshot'; value: OpenSnapshotResponse }
+    | { case: 'renewSnapshot'; value: RenewSnapshotResponse }
+    | { case: 'closeSnapshot'; value: CloseSnapshotResponse }
     | { case: 'error'; value: Error }
     | { case: undefined; value?: undefined };
 }
@@ -560,6 +656,10 @@ export interface OperationAnswerInit {
     | { readonly case: 'listLeases'; readonly value: ListLeasesResponseInit }
     | { readonly case: 'showLease'; readonly value: ShowLeaseResponseInit }
     | { readonly case: 'showLock'; readonly value: ShowLockResponseInit }
+    | { readonly case: 'read'; readonly value: ReadResponseInit }
+    | { readonly case: 'openSnapshot'; readonly value: OpenSnapshotResponseInit }
+    | { readonly case: 'renewSnapshot'; readonly value: RenewSnapshotResponseInit }
+    | { readonly case: 'closeSnapshot'; readonly value: CloseSnapshotResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
@@ -625,6 +725,18 @@ export function writeOperationAnswer(writer: MessageWriter, message: OperationAn
       break;
     case 'showLock':
       writer.message(24, message.result.value, writeShowLockResponse);
+      break;
+    case 'read':
+      writer.message(25, message.result.value, writeReadResponse);
+      break;
+    case 'openSnapshot':
+      writer.message(26, message.result.value, writeOpenSnapshotResponse);
+      break;
+    case 'renewSnapshot':
+      writer.message(27, message.result.value, writeRenewSnapshotResponse);
+      break;
+    case 'closeSnapshot':
+      writer.message(28, message.result.value, writeCloseSnapshotResponse);
       break;
     case 'error':
       writer.message(15, message.result.value, writeError);
@@ -820,6 +932,46 @@ export function readOperationAnswer(
             reader,
             reader.end(),
             message.result.case === 'showLock' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 25:
+        message.result = {
+          case: 'read',
+          value: readReadResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'read' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 26:
+        message.result = {
+          case: 'openSnapshot',
+          value: readOpenSnapshotResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'openSnapshot' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 27:
+        message.result = {
+          case: 'renewSnapshot',
+          value: readRenewSnapshotResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'renewSnapshot' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 28:
+        message.result = {
+          case: 'closeSnapshot',
+          value: readCloseSnapshotResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'closeSnapshot' ? message.result.value : undefined,
           ),
         };
         break;
@@ -1232,7 +1384,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIqUKCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSOgoLa2VlcGluZ19wdXQYEyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSCmtlZXBpbmdQdXQSPQoJaW5jcmVtZW50GBQgASgLMh0ubWF0cml4a3YudjEuSW5jcmVtZW50UmVxdWVzdEgAUglpbmNyZW1lbnQSMQoFdG91Y2gYFSABKAsyGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3RIAFIFdG91Y2gSQQoLbGlzdF9sZWFzZXMYFiABKAsyHi5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVxdWVzdEgAUgpsaXN0TGVhc2VzEj4KCnNob3dfbGVhc2UYFyABKAsyHS5tYXRyaXhrdi52MS5TaG93TGVhc2VSZXF1ZXN0SABSCXNob3dMZWFzZRI7CglzaG93X2xvY2sYGCABKAsyHC5tYXRyaXhrdi52MS5TaG93TG9ja1JlcXVlc3RIAFIIc2hvd0xvY2sSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIswICg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEj4KCWluY3JlbWVudBgUIAEoCzIeLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlc3BvbnNlSABSCWluY3JlbWVudBIyCgV0b3VjaBgVIAEoCzIaLm1hdHJpeGt2LnYxLlRvdWNoUmVzcG9uc2VIAFIFdG91Y2gSQgoLbGlzdF9sZWFzZXMYFiABKAsyHy5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVzcG9uc2VIAFIKbGlzdExlYXNlcxI/CgpzaG93X2xlYXNlGBcgASgLMh4ubWF0cml4a3YudjEuU2hvd0xlYXNlUmVzcG9uc2VIAFIJc2hvd0xlYXNlEjwKCXNob3dfbG9jaxgYIAEoCzIdLm1hdHJpeGt2LnYxLlNob3dMb2NrUmVzcG9uc2VIAFIIc2hvd0xvY2sSKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvckIICgZyZXN1bHQiVwoLUG9sbFJlcXVlc3QSLwoFd2F0Y2gYASABKAsyGS5tYXRyaXhrdi52MS5XYXRjaFJlcXVlc3RSBXdhdGNoEhcKB3dhaXRfbXMYAiABKA1SBndhaXRNcyIjChFDYW5jZWxQb2xsUmVxdWVzdBIOCgJpZBgBIAEoBFICaWQiSQoFUGxhY2USFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MiTQoNUGxhY2VzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0IjwKDlBsYWNlc1Jlc3BvbnNlEioKBnBsYWNlcxgBIAMoCzISLm1hdHJpeGt2LnYxLlBsYWNlUgZwbGFjZXMiKwoTQXV0aGVudGljYXRlUmVxdWVzdBIUCgV0b2tlbhgBIAEoCVIFdG9rZW4iFgoUQXV0aGVudGljYXRlUmVzcG9uc2UiZwoOT3BlcmF0ZVJlcXVlc3QSHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKCm9wZXJhdGlvbnMYAiADKAsyFi5tYXRyaXhrdi52MS5PcGVyYXRpb25SCm9wZXJhdGlvbnMi1gEKD09wZXJhdGVSZXNwb25zZRIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSNgoHYW5zd2VycxgCIAMoCzIcLm1hdHJpeGt2LnYxLk9wZXJhdGlvbkFuc3dlclIHYW5zd2VycxIqCgZwbGFjZXMYAyADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzEiwKD3JlY2VpdmluZ19hZnRlchgEIAEoBEgAUg5yZWNlaXZpbmdBZnRlcogBAUISChBfcmVjZWl2aW5nX2FmdGVyMlYKCk9wZXJhdGlvbnMSSAoHT3BlcmF0ZRIbLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXF1ZXN0GhwubWF0cml4a3YudjEuT3BlcmF0ZVJlc3BvbnNlKAEwAUIYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIrYMCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSOgoLa2VlcGluZ19wdXQYEyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSCmtlZXBpbmdQdXQSPQoJaW5jcmVtZW50GBQgASgLMh0ubWF0cml4a3YudjEuSW5jcmVtZW50UmVxdWVzdEgAUglpbmNyZW1lbnQSMQoFdG91Y2gYFSABKAsyGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3RIAFIFdG91Y2gSQQoLbGlzdF9sZWFzZXMYFiABKAsyHi5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVxdWVzdEgAUgpsaXN0TGVhc2VzEj4KCnNob3dfbGVhc2UYFyABKAsyHS5tYXRyaXhrdi52MS5TaG93TGVhc2VSZXF1ZXN0SABSCXNob3dMZWFzZRI7CglzaG93X2xvY2sYGCABKAsyHC5tYXRyaXhrdi52MS5TaG93TG9ja1JlcXVlc3RIAFIIc2hvd0xvY2sSLgoEcmVhZBgZIAEoCzIYLm1hdHJpeGt2LnYxLlJlYWRSZXF1ZXN0SABSBHJlYWQSRwoNb3Blbl9zbmFwc2hvdBgaIAEoCzIgLm1hdHJpeGt2LnYxLk9wZW5TbmFwc2hvdFJlcXVlc3RIAFIMb3BlblNuYXBzaG90EkoKDnJlbmV3X3NuYXBzaG90GBsgASgLMiEubWF0cml4a3YudjEuUmVuZXdTbmFwc2hvdFJlcXVlc3RIAFINcmVuZXdTbmFwc2hvdBJKCg5jbG9zZV9zbmFwc2hvdBgcIAEoCzIhLm1hdHJpeGt2LnYxLkNsb3NlU25hcHNob3RSZXF1ZXN0SABSDWNsb3NlU25hcHNob3QSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIuEKCg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEj4KCWluY3JlbWVudBgUIAEoCzIeLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlc3BvbnNlSABSCWluY3JlbWVudBIyCgV0b3VjaBgVIAEoCzIaLm1hdHJpeGt2LnYxLlRvdWNoUmVzcG9uc2VIAFIFdG91Y2gSQgoLbGlzdF9sZWFzZXMYFiABKAsyHy5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVzcG9uc2VIAFIKbGlzdExlYXNlcxI/CgpzaG93X2xlYXNlGBcgASgLMh4ubWF0cml4a3YudjEuU2hvd0xlYXNlUmVzcG9uc2VIAFIJc2hvd0xlYXNlEjwKCXNob3dfbG9jaxgYIAEoCzIdLm1hdHJpeGt2LnYxLlNob3dMb2NrUmVzcG9uc2VIAFIIc2hvd0xvY2sSLwoEcmVhZBgZIAEoCzIZLm1hdHJpeGt2LnYxLlJlYWRSZXNwb25zZUgAUgRyZWFkEkgKDW9wZW5fc25hcHNob3QYGiABKAsyIS5tYXRyaXhrdi52MS5PcGVuU25hcHNob3RSZXNwb25zZUgAUgxvcGVuU25hcHNob3QSSwoOcmVuZXdfc25hcHNob3QYGyABKAsyIi5tYXRyaXhrdi52MS5SZW5ld1NuYXBzaG90UmVzcG9uc2VIAFINcmVuZXdTbmFwc2hvdBJLCg5jbG9zZV9zbmFwc2hvdBgcIAEoCzIiLm1hdHJpeGt2LnYxLkNsb3NlU25hcHNob3RSZXNwb25zZUgAUg1jbG9zZVNuYXBzaG90EioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IlcKC1BvbGxSZXF1ZXN0Ei8KBXdhdGNoGAEgASgLMhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0UgV3YXRjaBIXCgd3YWl0X21zGAIgASgNUgZ3YWl0TXMiIwoRQ2FuY2VsUG9sbFJlcXVlc3QSDgoCaWQYASABKARSAmlkIkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzIisKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSFAoFdG9rZW4YASABKAlSBXRva2VuIhYKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 

@@ -95,6 +95,29 @@ import {
   writeWatchEvent,
 } from './kv_pb.ts';
 import {
+  type CollectRequest,
+  type CollectRequestInit,
+  type CollectResponse,
+  type CollectResponseInit,
+  type ConfirmMarkRequest,
+  type ConfirmMarkRequestInit,
+  type PinRequest,
+  type PinRequestInit,
+  READS_PROTO,
+  type ReleaseHoldsRequest,
+  type ReleaseHoldsRequestInit,
+  readCollectRequest,
+  readCollectResponse,
+  readConfirmMarkRequest,
+  readPinRequest,
+  readReleaseHoldsRequest,
+  writeCollectRequest,
+  writeCollectResponse,
+  writeConfirmMarkRequest,
+  writePinRequest,
+  writeReleaseHoldsRequest,
+} from './reads_pb.ts';
+import {
   type Epoch,
   type EpochInit,
   type Error,
@@ -169,6 +192,8 @@ export interface PeerRequest {
     | { case: 'authStatus'; value: AuthStatusRequest }
     /** Needs cluster version 11. */
     | { case: 'confirmTerms'; value: ConfirmTermsRequest }
+    /** Needs cluster version 13. */
+    | { case: 'pin'; value: PinRequest }
     | { case: 'etcdPorts'; value: EtcdPortsRequest }
     | { case: 'backup'; value: BackupRequest }
     | { case: undefined; value?: undefined };
@@ -197,6 +222,7 @@ export interface PeerRequestInit {
     | { readonly case: 'changePolicy'; readonly value: ChangePolicyRequestInit }
     | { readonly case: 'authStatus'; readonly value: AuthStatusRequestInit }
     | { readonly case: 'confirmTerms'; readonly value: ConfirmTermsRequestInit }
+    | { readonly case: 'pin'; readonly value: PinRequestInit }
     | { readonly case: 'etcdPorts'; readonly value: EtcdPortsRequestInit }
     | { readonly case: 'backup'; readonly value: BackupRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
@@ -272,6 +298,9 @@ export function writePeerRequest(writer: MessageWriter, message: PeerRequestInit
       break;
     case 'confirmTerms':
       writer.message(22, message.request.value, writeConfirmTermsRequest);
+      break;
+    case 'pin':
+      writer.message(23, message.request.value, writePinRequest);
       break;
     case 'etcdPorts':
       writer.message(29, message.request.value, writeEtcdPortsRequest);
@@ -499,6 +528,16 @@ export function readPeerRequest(
           ),
         };
         break;
+      case 23:
+        message.request = {
+          case: 'pin',
+          value: readPinRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'pin' ? message.request.value : undefined,
+          ),
+        };
+        break;
       case 29:
         message.request = {
           case: 'etcdPorts',
@@ -550,6 +589,7 @@ export interface PeerResponse {
     | { case: 'changePolicy'; value: ChangePolicyResponse }
     | { case: 'authStatus'; value: AuthStatusResponse }
     | { case: 'confirmTerms'; value: ConfirmTermsResponse }
+    | { case: 'pin'; value: ScanResponse }
     | { case: 'etcdPorts'; value: EtcdPortsResponse }
     | { case: 'backup'; value: BackupResponse }
     | { case: undefined; value?: undefined };
@@ -579,6 +619,7 @@ export interface PeerResponseInit {
     | { readonly case: 'changePolicy'; readonly value: ChangePolicyResponseInit }
     | { readonly case: 'authStatus'; readonly value: AuthStatusResponseInit }
     | { readonly case: 'confirmTerms'; readonly value: ConfirmTermsResponseInit }
+    | { readonly case: 'pin'; readonly value: ScanResponseInit }
     | { readonly case: 'etcdPorts'; readonly value: EtcdPortsResponseInit }
     | { readonly case: 'backup'; readonly value: BackupResponseInit }
     | { readonly case: undefined; readonly value?: undefined }
@@ -657,6 +698,9 @@ export function writePeerResponse(writer: MessageWriter, message: PeerResponseIn
       break;
     case 'confirmTerms':
       writer.message(22, message.response.value, writeConfirmTermsResponse);
+      break;
+    case 'pin':
+      writer.message(23, message.response.value, writeScanResponse);
       break;
     case 'etcdPorts':
       writer.message(29, message.response.value, writeEtcdPortsResponse);
@@ -894,6 +938,16 @@ export function readPeerResponse(
           ),
         };
         break;
+      case 23:
+        message.response = {
+          case: 'pin',
+          value: readScanResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'pin' ? message.response.value : undefined,
+          ),
+        };
+        break;
       case 29:
         message.response = {
           case: 'etcdPorts',
@@ -1033,6 +1087,10 @@ export interface ShardRequest {
     | { case: 'keyspaceRead'; value: KeyspaceRequest }
     /** Needs cluster version 10. */
     | { case: 'readLeases'; value: ReadLeasesRequest }
+    /** These three need cluster version 13. */
+    | { case: 'collect'; value: CollectRequest }
+    | { case: 'confirmMark'; value: ConfirmMarkRequest }
+    | { case: 'releaseHolds'; value: ReleaseHoldsRequest }
     | { case: undefined; value?: undefined };
   /** Set only for writes. */
   session: Session | undefined;
@@ -1059,6 +1117,9 @@ export interface ShardRequestInit {
     | { readonly case: 'keyspace'; readonly value: KeyspaceRequestInit }
     | { readonly case: 'keyspaceRead'; readonly value: KeyspaceRequestInit }
     | { readonly case: 'readLeases'; readonly value: ReadLeasesRequestInit }
+    | { readonly case: 'collect'; readonly value: CollectRequestInit }
+    | { readonly case: 'confirmMark'; readonly value: ConfirmMarkRequestInit }
+    | { readonly case: 'releaseHolds'; readonly value: ReleaseHoldsRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -1118,6 +1179,15 @@ export function writeShardRequest(writer: MessageWriter, message: ShardRequestIn
       break;
     case 'readLeases':
       writer.message(19, message.operation.value, writeReadLeasesRequest);
+      break;
+    case 'collect':
+      writer.message(20, message.operation.value, writeCollectRequest);
+      break;
+    case 'confirmMark':
+      writer.message(21, message.operation.value, writeConfirmMarkRequest);
+      break;
+    case 'releaseHolds':
+      writer.message(22, message.operation.value, writeReleaseHoldsRequest);
       break;
   }
   writer.uint64(2, message.generation);
@@ -1293,6 +1363,36 @@ export function readShardRequest(
           ),
         };
         break;
+      case 20:
+        message.operation = {
+          case: 'collect',
+          value: readCollectRequest(
+            reader,
+            reader.end(),
+            message.operation.case === 'collect' ? message.operation.value : undefined,
+          ),
+        };
+        break;
+      case 21:
+        message.operation = {
+          case: 'confirmMark',
+          value: readConfirmMarkRequest(
+            reader,
+            reader.end(),
+            message.operation.case === 'confirmMark' ? message.operation.value : undefined,
+          ),
+        };
+        break;
+      case 22:
+        message.operation = {
+          case: 'releaseHolds',
+          value: readReleaseHoldsRequest(
+            reader,
+            reader.end(),
+            message.operation.case === 'releaseHolds' ? message.operation.value : undefined,
+          ),
+        };
+        break;
       case 7:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -1324,6 +1424,10 @@ export interface ShardResponse {
     | { case: 'deleteRange'; value: CountResponse }
     | { case: 'keyspace'; value: KeyspaceResponse }
     | { case: 'readLeases'; value: ReadLeasesResponse }
+    | { case: 'collect'; value: CollectResponse }
+    /** Whether the keys are unchanged. */
+    | { case: 'confirmMark'; value: boolean }
+    | { case: 'releaseHolds'; value: boolean }
     | { case: undefined; value?: undefined };
 }
 
@@ -1344,6 +1448,9 @@ export interface ShardResponseInit {
     | { readonly case: 'deleteRange'; readonly value: CountResponseInit }
     | { readonly case: 'keyspace'; readonly value: KeyspaceResponseInit }
     | { readonly case: 'readLeases'; readonly value: ReadLeasesResponseInit }
+    | { readonly case: 'collect'; readonly value: CollectResponseInit }
+    | { readonly case: 'confirmMark'; readonly value: boolean }
+    | { readonly case: 'releaseHolds'; readonly value: boolean }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -1399,6 +1506,15 @@ export function writeShardResponse(writer: MessageWriter, message: ShardResponse
       break;
     case 'readLeases':
       writer.message(15, message.result.value, writeReadLeasesResponse);
+      break;
+    case 'collect':
+      writer.message(16, message.result.value, writeCollectResponse);
+      break;
+    case 'confirmMark':
+      writer.presentBool(17, message.result.value);
+      break;
+    case 'releaseHolds':
+      writer.presentBool(18, message.result.value);
       break;
   }
 }
@@ -1559,6 +1675,22 @@ export function readShardResponse(
             message.result.case === 'readLeases' ? message.result.value : undefined,
           ),
         };
+        break;
+      case 16:
+        message.result = {
+          case: 'collect',
+          value: readCollectResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'collect' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 17:
+        message.result = { case: 'confirmMark', value: reader.bool() };
+        break;
+      case 18:
+        message.result = { case: 'releaseHolds', value: reader.bool() };
         break;
       default:
         reader.skip();
@@ -2085,12 +2217,15 @@ export interface TransactRequest {
   time: number;
   /** Only for the revocation of a lease: each of its keys must have one of these prefixes, if any. */
   writablePrefixes: Uint8Array[];
+  /** Only for a batch whose transaction has holds. */
+  startedAt: number | undefined;
 }
 
 export interface TransactRequestInit {
   readonly command?: Uint8Array | undefined;
   readonly time?: number | undefined;
   readonly writablePrefixes?: readonly Uint8Array[] | undefined;
+  readonly startedAt?: number | undefined;
 }
 
 export const TransactRequest: MessageCodec<TransactRequestInit, TransactRequest> = messageCodec(
@@ -2099,6 +2234,7 @@ export const TransactRequest: MessageCodec<TransactRequestInit, TransactRequest>
 );
 
 export function writeTransactRequest(writer: MessageWriter, message: TransactRequestInit): void {
+  if (message.startedAt !== undefined) writer.presentUint64(4, message.startedAt);
   writer.bytesList(3, message.writablePrefixes);
   writer.uint64(2, message.time);
   writer.bytes(1, message.command);
@@ -2107,7 +2243,12 @@ export function writeTransactRequest(writer: MessageWriter, message: TransactReq
 export function readTransactRequest(
   reader: MessageReader,
   end: number,
-  message: TransactRequest = { command: EMPTY, time: 0, writablePrefixes: [] },
+  message: TransactRequest = {
+    command: EMPTY,
+    time: 0,
+    writablePrefixes: [],
+    startedAt: undefined,
+  },
 ): TransactRequest {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -2119,6 +2260,9 @@ export function readTransactRequest(
         break;
       case 3:
         reader.bytesList(message.writablePrefixes);
+        break;
+      case 4:
+        message.startedAt = reader.uint64();
         break;
       default:
         reader.skip();
@@ -6247,6 +6391,6 @@ export function readAuthStatusResponse(
 
 export const PEER_PROTO: ProtoFile = {
   descriptor:
-    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoYbWF0cml4a3YvdjEvYmFja3VwLnByb3RvGhptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIv0LCgtQZWVyUmVxdWVzdBIxCgVzaGFyZBgBIAEoCzIZLm1hdHJpeGt2LnYxLlNoYXJkUmVxdWVzdEgAUgVzaGFyZBJKCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIhLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXF1ZXN0SABSDXJlZ2lzdGVyU3RvcmUSTQoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiIubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXF1ZXN0SABSDnN0b3JlSGVhcnRiZWF0EkQKDGFsbG9jYXRlX2lkcxgEIAEoCzIfLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVxdWVzdEgAUgthbGxvY2F0ZUlkcxI0CgZyb3V0ZXMYBSABKAsyGi5tYXRyaXhrdi52MS5Sb3V0ZXNSZXF1ZXN0SABSBnJvdXRlcxI0CgZzdG9yZXMYBiABKAsyGi5tYXRyaXhrdi52MS5TdG9yZXNSZXF1ZXN0SABSBnN0b3JlcxI3CgdjbHVzdGVyGAcgASgLMhsubWF0cml4a3YudjEuQ2x1c3RlclJlcXVlc3RIAFIHY2x1c3RlchIxCgVkcmFpbhgIIAEoCzIZLm1hdHJpeGt2LnYxLkRyYWluUmVxdWVzdEgAUgVkcmFpbhJECgxwcm9iZV9tZW1iZXIYCSABKAsyHy5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlcXVlc3RIAFILcHJvYmVNZW1iZXISTQoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiIubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0SABSDnRyYW5zZmVyTGVhZGVyEkcKDXByb2JlX3JlcGxpY2EYCyABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXF1ZXN0SABSDHByb2JlUmVwbGljYRJECgxyZXBsaWNhX2hhc2gYDCABKAsyHy5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlcXVlc3RIAFILcmVwbGljYUhhc2gSNAoGc2FmZXR5GA0gASgLMhoubWF0cml4a3YudjEuU2FmZXR5UmVxdWVzdEgAUgZzYWZldHkSRwoNY2hhbmdlX21lbWJlchgOIAEoCzIgLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlcXVlc3RIAFIMY2hhbmdlTWVtYmVyEjQKBmV2ZW50cxgQIAEoCzIaLm1hdHJpeGt2LnYxLkV2ZW50c1JlcXVlc3RIAFIGZXZlbnRzEjEKBXN0YXRzGBEgASgLMhkubWF0cml4a3YudjEuU3RhdHNSZXF1ZXN0SABSBXN0YXRzEkEKC3JlYWRfcG9saWN5GBIgASgLMh4ubWF0cml4a3YudjEuUmVhZFBvbGljeVJlcXVlc3RIAFIKcmVhZFBvbGljeRJdChVwcmVwYXJlX3BvbGljeV9jaGFuZ2UYEyABKAsyJy5tYXRyaXhrdi52MS5QcmVwYXJlUG9saWN5Q2hhbmdlUmVxdWVzdEgAUhNwcmVwYXJlUG9saWN5Q2hhbmdlEkcKDWNoYW5nZV9wb2xpY3kYFCABKAsyIC5tYXRyaXhrdi52MS5DaGFuZ2VQb2xpY3lSZXF1ZXN0SABSDGNoYW5nZVBvbGljeRJBCgthdXRoX3N0YXR1cxgVIAEoCzIeLm1hdHJpeGt2LnYxLkF1dGhTdGF0dXNSZXF1ZXN0SABSCmF1dGhTdGF0dXMSRwoNY29uZmlybV90ZXJtcxgWIAEoCzIgLm1hdHJpeGt2LnYxLkNvbmZpcm1UZXJtc1JlcXVlc3RIAFIMY29uZmlybVRlcm1zEj4KCmV0Y2RfcG9ydHMYHSABKAsyHS5tYXRyaXhrdi52MS5FdGNkUG9ydHNSZXF1ZXN0SABSCWV0Y2RQb3J0cxI0CgZiYWNrdXAYHiABKAsyGi5tYXRyaXhrdi52MS5CYWNrdXBSZXF1ZXN0SABSBmJhY2t1cEIJCgdyZXF1ZXN0IsIMCgxQZWVyUmVzcG9uc2USMgoFc2hhcmQYASABKAsyGi5tYXRyaXhrdi52MS5TaGFyZFJlc3BvbnNlSABSBXNoYXJkEksKDnJlZ2lzdGVyX3N0b3JlGAIgASgLMiIubWF0cml4a3YudjEuUmVnaXN0ZXJTdG9yZVJlc3BvbnNlSABSDXJlZ2lzdGVyU3RvcmUSTgoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiMubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXNwb25zZUgAUg5zdG9yZUhlYXJ0YmVhdBJFCgxhbGxvY2F0ZV9pZHMYBCABKAsyIC5tYXRyaXhrdi52MS5BbGxvY2F0ZUlkc1Jlc3BvbnNlSABSC2FsbG9jYXRlSWRzEjUKBnJvdXRlcxgFIAEoCzIbLm1hdHJpeGt2LnYxLlJvdXRlc1Jlc3BvbnNlSABSBnJvdXRlcxI1CgZzdG9yZXMYBiABKAsyGy5tYXRyaXhrdi52MS5TdG9yZXNSZXNwb25zZUgAUgZzdG9yZXMSOAoHY2x1c3RlchgHIAEoCzIcLm1hdHJpeGt2LnYxLkNsdXN0ZXJSZXNwb25zZUgAUgdjbHVzdGVyEjIKBWRyYWluGAggASgLMhoubWF0cml4a3YudjEuRHJhaW5SZXNwb25zZUgAUgVkcmFpbhJFCgxwcm9iZV9tZW1iZXIYCSABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlc3BvbnNlSABSC3Byb2JlTWVtYmVyEk4KD3RyYW5zZmVyX2xlYWRlchgKIAEoCzIjLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVyUmVzcG9uc2VIAFIOdHJhbnNmZXJMZWFkZXISSAoNcHJvYmVfcmVwbGljYRgLIAEoCzIhLm1hdHJpeGt2LnYxLlByb2JlUmVwbGljYVJlc3BvbnNlSABSDHByb2JlUmVwbGljYRJFCgxyZXBsaWNhX2hhc2gYDCABKAsyIC5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlc3BvbnNlSABSC3JlcGxpY2FIYXNoEjUKBnNhZmV0eRgNIAEoCzIbLm1hdHJpeGt2LnYxLlNhZmV0eVJlc3BvbnNlSABSBnNhZmV0eRJICg1jaGFuZ2VfbWVtYmVyGA4gASgLMiEubWF0cml4a3YudjEuQ2hhbmdlTWVtYmVyUmVzcG9uc2VIAFIMY2hhbmdlTWVtYmVyEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3ISNQoGZXZlbnRzGBAgASgLMhsubWF0cml4a3YudjEuRXZlbnRzUmVzcG9uc2VIAFIGZXZlbnRzEjIKBXN0YXRzGBEgASgLMhoubWF0cml4a3YudjEuU3RhdHNSZXNwb25zZUgAUgVzdGF0cxJCCgtyZWFkX3BvbGljeRgSIAEoCzIfLm1hdHJpeGt2LnYxLlJlYWRQb2xpY3lSZXNwb25zZUgAUgpyZWFkUG9saWN5El4KFXByZXBhcmVfcG9saWN5X2NoYW5nZRgTIAEoCzIoLm1hdHJpeGt2LnYxLlByZXBhcmVQb2xpY3lDaGFuZ2VSZXNwb25zZUgAUhNwcmVwYXJlUG9saWN5Q2hhbmdlEkgKDWNoYW5nZV9wb2xpY3kYFCABKAsyIS5tYXRyaXhrdi52MS5DaGFuZ2VQb2xpY3lSZXNwb25zZUgAUgxjaGFuZ2VQb2xpY3kSQgoLYXV0aF9zdGF0dXMYFSABKAsyHy5tYXRyaXhrdi52MS5BdXRoU3RhdHVzUmVzcG9uc2VIAFIKYXV0aFN0YXR1cxJICg1jb25maXJtX3Rlcm1zGBYgASgLMiEubWF0cml4a3YudjEuQ29uZmlybVRlcm1zUmVzcG9uc2VIAFIMY29uZmlybVRlcm1zEj8KCmV0Y2RfcG9ydHMYHSABKAsyHi5tYXRyaXhrdi52MS5FdGNkUG9ydHNSZXNwb25zZUgAUglldGNkUG9ydHMSNQoGYmFja3VwGB4gASgLMhsubWF0cml4a3YudjEuQmFja3VwUmVzcG9uc2VIAFIGYmFja3VwQgoKCHJlc3BvbnNlImkKE0NvbmZpcm1UZXJtc1JlcXVlc3QSGwoJc2hhcmRfaWRzGAEgAygEUghzaGFyZElkcxIfCgtyZXBsaWNhX2lkcxgCIAMoBFIKcmVwbGljYUlkcxIUCgV0ZXJtcxgDIAMoBFIFdGVybXMiNAoUQ29uZmlybVRlcm1zUmVzcG9uc2USHAoJY29uZmlybWVkGAEgAygIUgljb25maXJtZWQi8QcKDFNoYXJkUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgpnZW5lcmF0aW9uGAIgASgEUgpnZW5lcmF0aW9uEisKA2dldBgDIAEoCzIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3RIAFIDZ2V0EisKA3B1dBgEIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIDcHV0EjQKBmRlbGV0ZRgFIAEoCzIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3RIAFIGZGVsZXRlEi4KBHNjYW4YBiABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdEgAUgRzY2FuEjEKBWJhdGNoGAggASgLMhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0SABSBWJhdGNoEjEKBWNvdW50GAkgASgLMhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0SABSBWNvdW50EjEKBXNwbGl0GAogASgLMhkubWF0cml4a3YudjEuU3BsaXRSZXF1ZXN0SABSBXNwbGl0EjcKB3Jlc3RvcmUYCyABKAsyGy5tYXRyaXhrdi52MS5SZXN0b3JlUmVxdWVzdEgAUgdyZXN0b3JlEjoKCHRyYW5zYWN0GA0gASgLMhwubWF0cml4a3YudjEuVHJhbnNhY3RSZXF1ZXN0SABSCHRyYW5zYWN0EjcKB2hpc3RvcnkYDiABKAsyGy5tYXRyaXhrdi52MS5IaXN0b3J5UmVxdWVzdEgAUgdoaXN0b3J5Ei4KBGxpc3QYDyABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdEgAUgRsaXN0Ej4KDGRlbGV0ZV9yYW5nZRgQIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRI6CghrZXlzcGFjZRgRIAEoCzIcLm1hdHJpeGt2LnYxLktleXNwYWNlUmVxdWVzdEgAUghrZXlzcGFjZRJDCg1rZXlzcGFjZV9yZWFkGBIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VSZXF1ZXN0SABSDGtleXNwYWNlUmVhZBJBCgtyZWFkX2xlYXNlcxgTIAEoCzIeLm1hdHJpeGt2LnYxLlJlYWRMZWFzZXNSZXF1ZXN0SABSCnJlYWRMZWFzZXMSLgoHc2Vzc2lvbhgHIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SIAoJYmFja3VwX2lkGAwgASgJSAFSCGJhY2t1cElkiAEBQgsKCW9wZXJhdGlvbkIMCgpfYmFja3VwX2lkItwGCg1TaGFyZFJlc3BvbnNlEiwKA2dldBgBIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYAiABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAMgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBCABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgFIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYBiABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjIKBXNwbGl0GAcgASgLMhoubWF0cml4a3YudjEuU3BsaXRSZXNwb25zZUgAUgVzcGxpdBI4CgdyZXN0b3JlGAggASgLMhwubWF0cml4a3YudjEuUmVzdG9yZVJlc3BvbnNlSABSB3Jlc3RvcmUSOwoIdHJhbnNhY3QYCSABKAsyHS5tYXRyaXhrdi52MS5UcmFuc2FjdFJlc3BvbnNlSABSCHRyYW5zYWN0Ej0KDHNjYW5fdG9fbG9jaxgKIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgpzY2FuVG9Mb2NrEjgKB2hpc3RvcnkYCyABKAsyHC5tYXRyaXhrdi52MS5IaXN0b3J5UmVzcG9uc2VIAFIHaGlzdG9yeRIvCgRsaXN0GAwgASgLMhkubWF0cml4a3YudjEuTGlzdFJlc3BvbnNlSABSBGxpc3QSPwoMZGVsZXRlX3JhbmdlGA0gASgLMhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZUgAUgtkZWxldGVSYW5nZRI7CghrZXlzcGFjZRgOIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUmVzcG9uc2VIAFIIa2V5c3BhY2USQgoLcmVhZF9sZWFzZXMYDyABKAsyHy5tYXRyaXhrdi52MS5SZWFkTGVhc2VzUmVzcG9uc2VIAFIKcmVhZExlYXNlc0IICgZyZXN1bHQiPQoNTGVhc2VQb3NpdGlvbhISCgRuYW1lGAEgASgMUgRuYW1lEhgKB3ZlcnNpb24YAiABKARSB3ZlcnNpb24ikAEKEVJlYWRMZWFzZXNSZXF1ZXN0Ei4KBGZyb20YASABKAsyGi5tYXRyaXhrdi52MS5MZWFzZVBvc2l0aW9uUgRmcm9tEhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdBIjCg13aXRoX2JpbmRpbmdzGAQgASgIUgx3aXRoQmluZGluZ3MiOgoMTGVhc2VCaW5kaW5nEhAKA2tleRgBIAEoDFIDa2V5EhgKB3ZlcnNpb24YAiABKARSB3ZlcnNpb24iqgEKC1N0b3JlZExlYXNlEioKAmlkGAEgASgLMhoubWF0cml4a3YudjEuTGVhc2VQb3NpdGlvblICaWQSFQoGdHRsX21zGAIgASgEUgV0dGxNcxIhCgxyZW1haW5pbmdfbXMYAyABKARSC3JlbWFpbmluZ01zEjUKCGJpbmRpbmdzGAQgAygLMhkubWF0cml4a3YudjEuTGVhc2VCaW5kaW5nUghiaW5kaW5ncyJ2ChJSZWFkTGVhc2VzUmVzcG9uc2USMAoGbGVhc2VzGAEgAygLMhgubWF0cml4a3YudjEuU3RvcmVkTGVhc2VSBmxlYXNlcxIuCgRuZXh0GAIgASgLMhoubWF0cml4a3YudjEuTGVhc2VQb3NpdGlvblIEbmV4dCK+AgoOSGlzdG9yeVJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFc3RhcnQYAiABKAxSBXN0YXJ0EhAKA2VuZBgDIAEoDFIDZW5kEhkKBWFmdGVyGAQgASgESABSBWFmdGVyiAEBEhgKBXVwX3RvGAUgASgESAFSBHVwVG+IAQESFwoHd2FpdF9tcxgGIAEoDVIGd2FpdE1zEhsKCWJ5dGVzX21heBgHIAEoDVIIYnl0ZXNNYXgSGwoJaXNfc3RyaWN0GAggASgIUghpc1N0cmljdBIgCglzaGFyZF9lbmQYCSABKAxIAlIIc2hhcmRFbmSIAQESJgoPbWF5X29taXRfdmFsdWVzGAogASgIUg1tYXlPbWl0VmFsdWVzQggKBl9hZnRlckIICgZfdXBfdG9CDAoKX3NoYXJkX2VuZCKhAgoPSGlzdG9yeVJlc3BvbnNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBI0CgdyZWNvcmRzGAMgAygLMhoubWF0cml4a3YudjEuSGlzdG9yeVJlY29yZFIHcmVjb3JkcxIaCghwb3NpdGlvbhgEIAEoBFIIcG9zaXRpb24SIgoKb3JpZ2luX2VuZBgFIAEoDEgAUglvcmlnaW5FbmSIAQESGwoJaXNfbGF0ZXN0GAYgASgIUghpc0xhdGVzdBIhCgx0dXJub3Zlcl9wcG0YByABKA1SC3R1cm5vdmVyUHBtEiEKDG9taXRzX3ZhbHVlcxgIIAEoCFILb21pdHNWYWx1ZXNCDQoLX29yaWdpbl9lbmQiXAoNSGlzdG9yeVJlY29yZBIaCghwb3NpdGlvbhgBIAEoBFIIcG9zaXRpb24SLwoGZXZlbnRzGAIgAygLMhcubWF0cml4a3YudjEuV2F0Y2hFdmVudFIGZXZlbnRzIlkKDExpc3RSZXNwb25zZRItCgRwYWdlGAEgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlUgRwYWdlEhoKCHBvc2l0aW9uGAIgASgEUghwb3NpdGlvbiJsCg9UcmFuc2FjdFJlcXVlc3QSGAoHY29tbWFuZBgBIAEoDFIHY29tbWFuZBISCgR0aW1lGAIgASgEUgR0aW1lEisKEXdyaXRhYmxlX3ByZWZpeGVzGAMgAygMUhB3cml0YWJsZVByZWZpeGVzIj4KEFRyYW5zYWN0UmVzcG9uc2USFgoGcmVzdWx0GAEgASgMUgZyZXN1bHQSEgoEdGltZRgCIAEoBFIEdGltZSLJAQoOUmVzdG9yZVJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFgoGYWN0aW9uGAIgASgJUgZhY3Rpb24SGwoJYmFja3VwX2lkGAMgASgJUghiYWNrdXBJZBIjCg12ZXJzaW9uX2Zsb29yGAQgASgEUgx2ZXJzaW9uRmxvb3ISEgoEa2V5cxgFIAMoDFIEa2V5cxIYCgdlbnRyaWVzGAYgASgMUgdlbnRyaWVzEhUKA2VuZBgHIAEoDEgAUgNlbmSIAQFCBgoEX2VuZCJ5Cg9SZXN0b3JlUmVzcG9uc2USFAoFcGhhc2UYASABKAlSBXBoYXNlEhsKCWJhY2t1cF9pZBgCIAEoCVIIYmFja3VwSWQSEAoDZW5kGAMgASgMUgNlbmQSIQoMbGFzdF92ZXJzaW9uGAQgASgEUgtsYXN0VmVyc2lvbiIgCgxTcGxpdFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkiTgoNU3BsaXRSZXNwb25zZRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIiCg1sZWZ0X3NoYXJkX2lkGAIgASgEUgtsZWZ0U2hhcmRJZCK1AgoPU3RvcmVEZXNjcmlwdG9yEg4KAmlkGAEgASgEUgJpZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSIQoMaHR0cF9hZGRyZXNzGAQgASgJUgtodHRwQWRkcmVzcxIYCgd2ZXJzaW9uGAUgASgJUgd2ZXJzaW9uEkAKBmxhYmVscxgGIAMoCzIoLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvci5MYWJlbHNFbnRyeVIGbGFiZWxzEioKEWlzX3Byb3BoZXRfbWVtYmVyGAcgASgIUg9pc1Byb3BoZXRNZW1iZXIaOQoLTGFiZWxzRW50cnkSEAoDa2V5GAEgASgJUgNrZXkSFAoFdmFsdWUYAiABKAlSBXZhbHVlOgI4ASK1AQoUUmVnaXN0ZXJTdG9yZVJlcXVlc3QSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBCADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMibQoVUmVnaXN0ZXJTdG9yZVJlc3BvbnNlEhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEjkKDmluaXRpYWxfc2hhcmRzGAIgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMicAoNUmVwbGljYUhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSIQoMZG93bl9zZWNvbmRzGAIgASgNUgtkb3duU2Vjb25kcxIdCgppc19wZW5kaW5nGAMgASgIUglpc1BlbmRpbmcigQIKC1NoYXJkUmVwb3J0EigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEhIKBHRlcm0YAiABKARSBHRlcm0SKgoRbGVhZGVyX3JlcGxpY2FfaWQYAyABKARSD2xlYWRlclJlcGxpY2FJZBIyCgZoZWFsdGgYBCADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhSGVhbHRoUgZoZWFsdGgSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBiABKARSBGtleXMSIQoMbWVtb3J5X2J5dGVzGAcgASgEUgttZW1vcnlCeXRlcyJKCg5EYW1hZ2VkUmVwbGljYRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQi1gYKFVN0b3JlSGVhcnRiZWF0UmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZBIgCgtpbmNhcm5hdGlvbhgCIAEoBFILaW5jYXJuYXRpb24SFAoFbm9uY2UYAyABKAxSBW5vbmNlEiUKDmNhcGFjaXR5X2J5dGVzGAQgASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYBSABKARSCWZyZWVCeXRlcxIdCgpzaXplX2J5dGVzGAYgASgEUglzaXplQnl0ZXMSFgoGc2hhcmRzGAcgASgNUgZzaGFyZHMSGAoHbGVhZGVycxgIIAEoDVIHbGVhZGVycxIrChFzbmFwc2hvdHNfc2VuZGluZxgJIAEoDVIQc25hcHNob3RzU2VuZGluZxIvChNzbmFwc2hvdHNfcmVjZWl2aW5nGAogASgNUhJzbmFwc2hvdHNSZWNlaXZpbmcSMgoHcmVwb3J0cxgLIAMoCzIYLm1hdHJpeGt2LnYxLlNoYXJkUmVwb3J0UgdyZXBvcnRzEh8KC2lzX2NvbXBsZXRlGAwgASgIUgppc0NvbXBsZXRlEjUKCmRpc2tfbGV2ZWwYDSABKA4yFi5tYXRyaXhrdi52MS5EaXNrTGV2ZWxSCWRpc2tMZXZlbBJGChBkYW1hZ2VkX3JlcGxpY2FzGA4gAygLMhsubWF0cml4a3YudjEuRGFtYWdlZFJlcGxpY2FSD2RhbWFnZWRSZXBsaWNhcxIrChFzdXBwb3J0ZWRfdmVyc2lvbhgPIAEoDVIQc3VwcG9ydGVkVmVyc2lvbhIhCgxwcm9waGV0X3Rlcm0YECABKARSC3Byb3BoZXRUZXJtEicKD3N0b3Jlc19yZXZpc2lvbhgRIAEoBFIOc3RvcmVzUmV2aXNpb24SLQoFbG9hZHMYEiADKAsyFy5tYXRyaXhrdi52MS5Mb2FkUmVwb3J0UgVsb2FkcxIgCgxoYXNfaWRsZV9jcHUYEyABKAhSCmhhc0lkbGVDcHUSIQoMbWVtb3J5X2J5dGVzGBQgASgEUgttZW1vcnlCeXRlcxI0ChZtZW1vcnlfYWxsb3dhbmNlX2J5dGVzGBUgASgEUhRtZW1vcnlBbGxvd2FuY2VCeXRlcyK+AQoKTG9hZFJlcG9ydBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIUCgVyZWFkcxgCIAEoDVIFcmVhZHMSFgoGd3JpdGVzGAMgASgNUgZ3cml0ZXMSJwoPaXNfdW5zcGxpdHRhYmxlGAQgASgIUg5pc1Vuc3BsaXR0YWJsZRIlCg5zcGxpdF9vYnN0YWNsZRgFIAEoCVINc3BsaXRPYnN0YWNsZRIXCgdob3Rfa2V5GAYgASgMUgZob3RLZXkiRgoKQWRkTGVhcm5lchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQiKAoHUHJvbW90ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiJwoGUmVtb3ZlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIvCg5UcmFuc2ZlckxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiGwoFU3BsaXQSEgoEa2V5cxgBIAMoDFIEa2V5cyLpAgoJU2hhcmRTdGVwEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEigKBWVwb2NoGAIgASgLMhIubWF0cml4a3YudjEuRXBvY2hSBWVwb2NoEjoKC2FkZF9sZWFybmVyGAMgASgLMhcubWF0cml4a3YudjEuQWRkTGVhcm5lckgAUgphZGRMZWFybmVyEjAKB3Byb21vdGUYBCABKAsyFC5tYXRyaXhrdi52MS5Qcm9tb3RlSABSB3Byb21vdGUSLQoGcmVtb3ZlGAUgASgLMhMubWF0cml4a3YudjEuUmVtb3ZlSABSBnJlbW92ZRJGCg90cmFuc2Zlcl9sZWFkZXIYBiABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlckgAUg50cmFuc2ZlckxlYWRlchIqCgVzcGxpdBgHIAEoCzISLm1hdHJpeGt2LnYxLlNwbGl0SABSBXNwbGl0QgYKBHN0ZXAitgMKFlN0b3JlSGVhcnRiZWF0UmVzcG9uc2USIQoMcHJvcGhldF90ZXJtGAEgASgEUgtwcm9waGV0VGVybRIsCgVzdGVwcxgCIAMoCzIWLm1hdHJpeGt2LnYxLlNoYXJkU3RlcFIFc3RlcHMSOQoOaW5pdGlhbF9zaGFyZHMYAyADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcxI0CgZzdG9yZXMYBCADKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBnN0b3JlcxIkCg5mdWxsX3N0b3JlX2lkcxgFIAMoBFIMZnVsbFN0b3JlSWRzEh8KC2lzX2RyYWluaW5nGAYgASgIUgppc0RyYWluaW5nEiIKDGluY2FybmF0aW9ucxgHIAMoBFIMaW5jYXJuYXRpb25zEicKD3N0b3Jlc19yZXZpc2lvbhgIIAEoBFIOc3RvcmVzUmV2aXNpb24SHwoLc3BsaXRfcGFydHMYCSABKA1SCnNwbGl0UGFydHMSJQoOc3BsaXRfb2JzdGFjbGUYCiABKAlSDXNwbGl0T2JzdGFjbGUiTQoSQWxsb2NhdGVJZHNSZXF1ZXN0EhQKBWNvdW50GAEgASgNUgVjb3VudBIhCgxzcGxpdF9yZWFzb24YAiABKAlSC3NwbGl0UmVhc29uIisKE0FsbG9jYXRlSWRzUmVzcG9uc2USFAoFZmlyc3QYASABKARSBWZpcnN0Ik0KDVJvdXRlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCLcAQoFUm91dGUSKAoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZFIFc2hhcmQSMAoGbGVhZGVyGAIgASgLMhMubWF0cml4a3YudjEuTGVhZGVySABSBmxlYWRlcogBARIdCgpzaXplX2J5dGVzGAMgASgEUglzaXplQnl0ZXMSEgoEa2V5cxgEIAEoBFIEa2V5cxIwCgRsb2FkGAUgASgLMhcubWF0cml4a3YudjEuTG9hZFJlcG9ydEgBUgRsb2FkiAEBQgkKB19sZWFkZXJCBwoFX2xvYWQiPAoOUm91dGVzUmVzcG9uc2USKgoGcm91dGVzGAEgAygLMhIubWF0cml4a3YudjEuUm91dGVSBnJvdXRlcyIPCg1TdG9yZXNSZXF1ZXN0Ir0DCgtTdG9yZVN0YXR1cxIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSFAoFc3RhdGUYAiABKAlSBXN0YXRlEhYKBnNoYXJkcxgDIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYBCABKA1SB2xlYWRlcnMSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEioKEWxhc3RfaGVhcnRiZWF0X21zGAYgASgEUg9sYXN0SGVhcnRiZWF0TXMSHQoKYmxvY2tlZF9ieRgHIAEoCVIJYmxvY2tlZEJ5EiUKDmNhcGFjaXR5X2J5dGVzGAggASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYCSABKARSCWZyZWVCeXRlcxI1CgpkaXNrX2xldmVsGAogASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSKQoQZGFtYWdlZF9yZXBsaWNhcxgLIAEoDVIPZGFtYWdlZFJlcGxpY2FzEiAKC2luY2FybmF0aW9uGAwgASgEUgtpbmNhcm5hdGlvbiJjCg5TdG9yZXNSZXNwb25zZRIwCgZzdG9yZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZVN0YXR1c1IGc3RvcmVzEh8KC2luc3RhbmNlX2lkGAIgASgJUgppbnN0YW5jZUlkIhAKDkNsdXN0ZXJSZXF1ZXN0IoMBCg1SZXBsaWNhRGFtYWdlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgDIAEoBFIHc3RvcmVJZBIdCgpibG9ja2VkX2J5GAQgASgJUglibG9ja2VkQnkigwEKDE1lbWJlckhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSEwoFaXNfdXAYAiABKAhSBGlzVXASIAoMaXNfY2F1Z2h0X3VwGAMgASgIUgppc0NhdWdodFVwEh0KCmlzX2xlYXJuZXIYBCABKAhSCWlzTGVhcm5lciKKAQoGTWVtYmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSFAoFbm9uY2UYBCABKAxSBW5vbmNlEh0KCmlzX2xlYXZpbmcYBSABKAhSCWlzTGVhdmluZyKPAQoKTWVtYmVyc2hpcBIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SLQoHbWVtYmVycxgCIAMoCzITLm1hdHJpeGt2LnYxLk1lbWJlclIHbWVtYmVycxI2Cghmb3VuZGVycxgDIAMoCzIaLm1hdHJpeGt2LnYxLk1lbWJlckFkZHJlc3NSCGZvdW5kZXJzIj0KDU1lbWJlckFkZHJlc3MSEgoEbmFtZRgBIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAIgASgJUgdhZGRyZXNzIpcBChNDaGFuZ2VNZW1iZXJSZXF1ZXN0EhYKBmFjdGlvbhgBIAEoCVIGYWN0aW9uEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIdCgpyZXBsaWNhX2lkGAQgASgEUglyZXBsaWNhSWQSGwoJaXNfZm9yY2VkGAUgASgIUghpc0ZvcmNlZCIWChRDaGFuZ2VNZW1iZXJSZXNwb25zZSLkBgoPQ2x1c3RlclJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBIiCgxib290c3RyYXBwZWQYAiABKAhSDGJvb3RzdHJhcHBlZBIhCgxtYXhfcmVwbGljYXMYAyABKA1SC21heFJlcGxpY2FzEjkKGXByb3BoZXRfbGVhZGVyX3JlcGxpY2FfaWQYBCABKARSFnByb3BoZXRMZWFkZXJSZXBsaWNhSWQSIQoMcHJvcGhldF90ZXJtGAUgASgEUgtwcm9waGV0VGVybRIWCgZzdG9yZXMYBiABKA1SBnN0b3JlcxIbCglzdG9yZXNfdXAYByABKA1SCHN0b3Jlc1VwEhYKBnNoYXJkcxgIIAEoDVIGc2hhcmRzEjYKF3NoYXJkc191bmRlcl9yZXBsaWNhdGVkGAkgASgNUhVzaGFyZHNVbmRlclJlcGxpY2F0ZWQSMgoVc2hhcmRzX3dpdGhvdXRfbGVhZGVyGAogASgNUhNzaGFyZHNXaXRob3V0TGVhZGVyEkUKEGRhbWFnZWRfcmVwbGljYXMYCyADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhRGFtYWdlUg9kYW1hZ2VkUmVwbGljYXMSOwoadW5kZXJfcmVwbGljYXRlZF9zaGFyZF9pZHMYDCADKARSF3VuZGVyUmVwbGljYXRlZFNoYXJkSWRzEkIKD3Byb3BoZXRfbWVtYmVycxgNIAMoCzIZLm1hdHJpeGt2LnYxLk1lbWJlckhlYWx0aFIOcHJvcGhldE1lbWJlcnMSPAoKbWVtYmVyc2hpcBgOIAEoCzIXLm1hdHJpeGt2LnYxLk1lbWJlcnNoaXBIAFIKbWVtYmVyc2hpcIgBARInCg9jbHVzdGVyX3ZlcnNpb24YDyABKA1SDmNsdXN0ZXJWZXJzaW9uEjsKGmNsdXN0ZXJfdmVyc2lvbl9ibG9ja2VkX2J5GBAgASgJUhdjbHVzdGVyVmVyc2lvbkJsb2NrZWRCeRIvCgh3YXJuaW5ncxgRIAMoCzITLm1hdHJpeGt2LnYxLlJlbWFya1IId2FybmluZ3MSKAoQaXNfcmVwYWlyX3BhdXNlZBgSIAEoCFIOaXNSZXBhaXJQYXVzZWRCDQoLX21lbWJlcnNoaXAiKgoNU2FmZXR5UmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZCIcCgZSZW1hcmsSEgoEdGV4dBgBIAEoCVIEdGV4dCLdAQoOU2FmZXR5UmVzcG9uc2USHwoLY2FuX3Jlc3RhcnQYASABKAhSCmNhblJlc3RhcnQSHQoKY2FuX2ZvcmdldBgCIAEoCFIJY2FuRm9yZ2V0Ei8KCGJsb2NrZXJzGAMgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUghibG9ja2VycxIvCgh3YXJuaW5ncxgEIAMoCzITLm1hdHJpeGt2LnYxLlJlbWFya1IId2FybmluZ3MSKQoQbWlzc2luZ19yZXBsaWNhcxgFIAEoDVIPbWlzc2luZ1JlcGxpY2FzIkEKDERyYWluUmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZBIWCgZjYW5jZWwYAiABKAhSBmNhbmNlbCIPCg1EcmFpblJlc3BvbnNlIl0KElByb2JlTWVtYmVyUmVxdWVzdBISCgRuYW1lGAEgASgJUgRuYW1lEhQKBW5vbmNlGAIgASgMUgVub25jZRIdCgpyZXBsaWNhX2lkGAMgASgEUglyZXBsaWNhSWQiOwoTUHJvYmVNZW1iZXJSZXNwb25zZRIkCg5oYXNfdGFrZW5fcGFydBgBIAEoCFIMaGFzVGFrZW5QYXJ0IlIKFVRyYW5zZmVyTGVhZGVyUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgt0b19zdG9yZV9pZBgCIAEoBFIJdG9TdG9yZUlkIhgKFlRyYW5zZmVyTGVhZGVyUmVzcG9uc2UiswIKE1Byb2JlUmVwbGljYVJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEh8KC21lbWJlcl9uYW1lGAMgASgJUgptZW1iZXJOYW1lEiEKDG1lbWJlcl9ub25jZRgEIAEoDFILbWVtYmVyTm9uY2USIAoLaW5jYXJuYXRpb24YBSABKARSC2luY2FybmF0aW9uEjEKFGVhcmxpZXJfaW5jYXJuYXRpb25zGAYgAygEUhNlYXJsaWVySW5jYXJuYXRpb25zEjoKCnRhaWxfc3BsaXQYByABKAsyFi5tYXRyaXhrdi52MS5UYWlsU3BsaXRIAFIJdGFpbFNwbGl0iAEBQg0KC190YWlsX3NwbGl0IlYKCVRhaWxTcGxpdBISCgR0YWlsGAEgASgEUgR0YWlsEhIKBHJlc3QYAiABKARSBHJlc3QSIQoMbGFzdF92ZXJzaW9uGAMgASgEUgtsYXN0VmVyc2lvbiKcBAoUUHJvYmVSZXBsaWNhUmVzcG9uc2USLQoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZEgAUgVzaGFyZIgBARIfCgtoYXNfaGlzdG9yeRgCIAEoCFIKaGFzSGlzdG9yeRIkCg5oYXNfb3RoZXJfZGlzaxgDIAEoCFIMaGFzT3RoZXJEaXNrEiQKDmlzX2xlZnRfYmVoaW5kGAQgASgIUgxpc0xlZnRCZWhpbmQSKwoRc3VwcG9ydGVkX3ZlcnNpb24YBSABKA1SEHN1cHBvcnRlZFZlcnNpb24SJwoPY2x1c3Rlcl92ZXJzaW9uGAYgASgNUg5jbHVzdGVyVmVyc2lvbhItChJkdXJhYmxlX2dlbmVyYXRpb24YByABKARSEWR1cmFibGVHZW5lcmF0aW9uEhcKB2lzX2J1c3kYCCABKAhSBmlzQnVzeRJeCg9jbHVzdGVyX29wdGlvbnMYCSADKAsyNS5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXNwb25zZS5DbHVzdGVyT3B0aW9uc0VudHJ5Ug5jbHVzdGVyT3B0aW9ucxIdCgppc19jcm93ZGVkGAogASgIUglpc0Nyb3dkZWQaQQoTQ2x1c3Rlck9wdGlvbnNFbnRyeRIQCgNrZXkYASABKAlSA2tleRIUCgV2YWx1ZRgCIAEoCVIFdmFsdWU6AjgBQggKBl9zaGFyZCJkChJSZXBsaWNhSGFzaFJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEhQKBWluZGV4GAMgASgEUgVpbmRleCK9AQoTUmVwbGljYUhhc2hSZXNwb25zZRI8CgVzdGF0ZRgBIAEoDjImLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2UuU3RhdGVSBXN0YXRlEhIKBGhhc2gYAiABKAxSBGhhc2giVAoFU3RhdGUSFQoRU1RBVEVfVU5TUEVDSUZJRUQQABIRCg1TVEFURV9VTktOT1dOEAESEQoNU1RBVEVfUEVORElORxACEg4KClNUQVRFX0RPTkUQAyJrCg1FdmVudHNSZXF1ZXN0EhQKBWxpbWl0GAEgASgNUgVsaW1pdBIdCgphZnRlcl90ZXJtGAIgASgEUglhZnRlclRlcm0SJQoOYWZ0ZXJfc2VxdWVuY2UYAyABKARSDWFmdGVyU2VxdWVuY2Ui8gEKDENsdXN0ZXJFdmVudBISCgR0ZXJtGAEgASgEUgR0ZXJtEhoKCHNlcXVlbmNlGAIgASgEUghzZXF1ZW5jZRIXCgd3YWxsX21zGAMgASgEUgZ3YWxsTXMSEgoEdHlwZRgEIAEoCVIEdHlwZRIdCgppc193YXJuaW5nGAUgASgIUglpc1dhcm5pbmcSGAoHbWVzc2FnZRgGIAEoCVIHbWVzc2FnZRIWCgZyZWFzb24YByABKAlSBnJlYXNvbhIZCghzaGFyZF9pZBgIIAEoBFIHc2hhcmRJZBIZCghzdG9yZV9pZBgJIAEoBFIHc3RvcmVJZCJDCg5FdmVudHNSZXNwb25zZRIxCgZldmVudHMYASADKAsyGS5tYXRyaXhrdi52MS5DbHVzdGVyRXZlbnRSBmV2ZW50cyIOCgxTdGF0c1JlcXVlc3QiXQoNUmVxdWVzdFRvdGFscxIaCghyZXF1ZXN0cxgBIAEoBFIIcmVxdWVzdHMSFgoGZXJyb3JzGAIgASgEUgZlcnJvcnMSGAoHbGF0ZW5jeRgDIAMoBFIHbGF0ZW5jeSK/AQoOS2V5c3BhY2VSZXBvcnQSEgoEbmFtZRgBIAEoCVIEbmFtZRIbCgl3aW5kb3dfbXMYAiABKARSCHdpbmRvd01zEhoKCHJlcXVlc3RzGAMgASgEUghyZXF1ZXN0cxIjCg10aHJlYWRfbWljcm9zGAQgASgEUgx0aHJlYWRNaWNyb3MSIQoMbWVtb3J5X2J5dGVzGAUgASgEUgttZW1vcnlCeXRlcxIYCgd3YXRjaGVzGAYgASgEUgd3YXRjaGVzIuEBCg1TdGF0c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSGwoJdXB0aW1lX21zGAIgASgEUgh1cHRpbWVNcxIwCgVyZWFkcxgDIAEoCzIaLm1hdHJpeGt2LnYxLlJlcXVlc3RUb3RhbHNSBXJlYWRzEjIKBndyaXRlcxgEIAEoCzIaLm1hdHJpeGt2LnYxLlJlcXVlc3RUb3RhbHNSBndyaXRlcxI5CglrZXlzcGFjZXMYBSADKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZVJlcG9ydFIJa2V5c3BhY2VzIkwKClBlcm1pc3Npb24SEgoEdHlwZRgBIAEoCVIEdHlwZRIWCgZwcmVmaXgYAiABKAxSBnByZWZpeBISCgRuYW1lGAMgASgJUgRuYW1lIlUKBFJvbGUSEgoEbmFtZRgBIAEoCVIEbmFtZRI5CgtwZXJtaXNzaW9ucxgCIAMoCzIXLm1hdHJpeGt2LnYxLlBlcm1pc3Npb25SC3Blcm1pc3Npb25zIiAKClBvbGljeU5hbWUSEgoEbmFtZRgBIAEoCVIEbmFtZSJJCgRVc2VyEhIKBG5hbWUYASABKAlSBG5hbWUSLQoFcm9sZXMYAiADKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lUgVyb2xlcyKVAQoLVG9rZW5SZWNvcmQSEgoEaGFzaBgBIAEoCVIEaGFzaBISCgR1c2VyGAIgASgJUgR1c2VyEiAKC2Rlc2NyaXB0aW9uGAMgASgJUgtkZXNjcmlwdGlvbhIdCgpjcmVhdGVkX2F0GAQgASgEUgljcmVhdGVkQXQSHQoKZXhwaXJlc19hdBgFIAEoBFIJZXhwaXJlc0F0IpIBCgxBY2Nlc3NQb2xpY3kSJwoFcm9sZXMYASADKAsyES5tYXRyaXhrdi52MS5Sb2xlUgVyb2xlcxInCgV1c2VycxgCIAMoCzIRLm1hdHJpeGt2LnYxLlVzZXJSBXVzZXJzEjAKBnRva2VucxgDIAMoCzIYLm1hdHJpeGt2LnYxLlRva2VuUmVjb3JkUgZ0b2tlbnMiNgoRUmVhZFBvbGljeVJlcXVlc3QSIQoMbWluX3JldmlzaW9uGAEgASgEUgttaW5SZXZpc2lvbiJzChJSZWFkUG9saWN5UmVzcG9uc2USGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEjYKBnBvbGljeRgCIAEoCzIZLm1hdHJpeGt2LnYxLkFjY2Vzc1BvbGljeUgAUgZwb2xpY3mIAQFCCQoHX3BvbGljeSIcChpQcmVwYXJlUG9saWN5Q2hhbmdlUmVxdWVzdCJSChtQcmVwYXJlUG9saWN5Q2hhbmdlUmVzcG9uc2USGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEhcKB3dhbGxfbXMYAiABKARSBndhbGxNcyKWBQoTQ2hhbmdlUG9saWN5UmVxdWVzdBIbCgljaGFuZ2VfaWQYASABKAxSCGNoYW5nZUlkEiMKDWJhc2VfcmV2aXNpb24YAiABKARSDGJhc2VSZXZpc2lvbhIXCgd3YWxsX21zGAMgASgEUgZ3YWxsTXMSQAoRZ3JhbnRfcGVybWlzc2lvbnMYBCABKAsyES5tYXRyaXhrdi52MS5Sb2xlSABSEGdyYW50UGVybWlzc2lvbnMSQgoScmV2b2tlX3Blcm1pc3Npb25zGAUgASgLMhEubWF0cml4a3YudjEuUm9sZUgAUhFyZXZva2VQZXJtaXNzaW9ucxI6CgtkZWxldGVfcm9sZRgGIAEoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVIAFIKZGVsZXRlUm9sZRI0CgtncmFudF9yb2xlcxgHIAEoCzIRLm1hdHJpeGt2LnYxLlVzZXJIAFIKZ3JhbnRSb2xlcxI2CgxyZXZva2Vfcm9sZXMYCCABKAsyES5tYXRyaXhrdi52MS5Vc2VySABSC3Jldm9rZVJvbGVzEjoKC2RlbGV0ZV91c2VyGAkgASgLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZUgAUgpkZWxldGVVc2VyEj0KDGNyZWF0ZV90b2tlbhgKIAEoCzIYLm1hdHJpeGt2LnYxLlRva2VuUmVjb3JkSABSC2NyZWF0ZVRva2VuEjwKDGRlbGV0ZV90b2tlbhgLIAEoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVIAFILZGVsZXRlVG9rZW4SMQoFbWVyZ2UYDCABKAsyGS5tYXRyaXhrdi52MS5BY2Nlc3NQb2xpY3lIAFIFbWVyZ2VCCAoGY2hhbmdlImQKFENoYW5nZVBvbGljeVJlc3BvbnNlEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhIwCgVub2RlcxgCIAMoCzIaLm1hdHJpeGt2LnYxLk1lbWJlckFkZHJlc3NSBW5vZGVzIjYKEUF1dGhTdGF0dXNSZXF1ZXN0EiEKDG1pbl9yZXZpc2lvbhgBIAEoBFILbWluUmV2aXNpb24i3AEKEkF1dGhTdGF0dXNSZXNwb25zZRISCgRuYW1lGAEgASgJUgRuYW1lEiEKDGF1dGhfZW5hYmxlZBgCIAEoCFILYXV0aEVuYWJsZWQSGQoIdGxzX21vZGUYAyABKAlSB3Rsc01vZGUSJQoOaXNfdW5wcm90ZWN0ZWQYBCABKAhSDWlzVW5wcm90ZWN0ZWQSHwoIcmV2aXNpb24YBSABKARIAFIIcmV2aXNpb26IAQESHwoLdGxzX3dhcm5pbmcYBiABKAlSCnRsc1dhcm5pbmdCCwoJX3JldmlzaW9uKoQBCglEaXNrTGV2ZWwSGgoWRElTS19MRVZFTF9VTlNQRUNJRklFRBAAEhQKEERJU0tfTEVWRUxfUk9PTVkQARIWChJESVNLX0xFVkVMX0NST1dERUQQAhITCg9ESVNLX0xFVkVMX0ZVTEwQAxIYChRESVNLX0xFVkVMX0VYSEFVU1RFRBAEQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
-  imports: [BACKUP_PROTO, KEYSPACE_PROTO, KV_PROTO, SHARD_PROTO],
+    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoYbWF0cml4a3YvdjEvYmFja3VwLnByb3RvGhptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3JlYWRzLnByb3RvGhdtYXRyaXhrdi92MS9zaGFyZC5wcm90byKqDAoLUGVlclJlcXVlc3QSMQoFc2hhcmQYASABKAsyGS5tYXRyaXhrdi52MS5TaGFyZFJlcXVlc3RIAFIFc2hhcmQSSgoOcmVnaXN0ZXJfc3RvcmUYAiABKAsyIS5tYXRyaXhrdi52MS5SZWdpc3RlclN0b3JlUmVxdWVzdEgAUg1yZWdpc3RlclN0b3JlEk0KD3N0b3JlX2hlYXJ0YmVhdBgDIAEoCzIiLm1hdHJpeGt2LnYxLlN0b3JlSGVhcnRiZWF0UmVxdWVzdEgAUg5zdG9yZUhlYXJ0YmVhdBJECgxhbGxvY2F0ZV9pZHMYBCABKAsyHy5tYXRyaXhrdi52MS5BbGxvY2F0ZUlkc1JlcXVlc3RIAFILYWxsb2NhdGVJZHMSNAoGcm91dGVzGAUgASgLMhoubWF0cml4a3YudjEuUm91dGVzUmVxdWVzdEgAUgZyb3V0ZXMSNAoGc3RvcmVzGAYgASgLMhoubWF0cml4a3YudjEuU3RvcmVzUmVxdWVzdEgAUgZzdG9yZXMSNwoHY2x1c3RlchgHIAEoCzIbLm1hdHJpeGt2LnYxLkNsdXN0ZXJSZXF1ZXN0SABSB2NsdXN0ZXISMQoFZHJhaW4YCCABKAsyGS5tYXRyaXhrdi52MS5EcmFpblJlcXVlc3RIAFIFZHJhaW4SRAoMcHJvYmVfbWVtYmVyGAkgASgLMh8ubWF0cml4a3YudjEuUHJvYmVNZW1iZXJSZXF1ZXN0SABSC3Byb2JlTWVtYmVyEk0KD3RyYW5zZmVyX2xlYWRlchgKIAEoCzIiLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVyUmVxdWVzdEgAUg50cmFuc2ZlckxlYWRlchJHCg1wcm9iZV9yZXBsaWNhGAsgASgLMiAubWF0cml4a3YudjEuUHJvYmVSZXBsaWNhUmVxdWVzdEgAUgxwcm9iZVJlcGxpY2ESRAoMcmVwbGljYV9oYXNoGAwgASgLMh8ubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXF1ZXN0SABSC3JlcGxpY2FIYXNoEjQKBnNhZmV0eRgNIAEoCzIaLm1hdHJpeGt2LnYxLlNhZmV0eVJlcXVlc3RIAFIGc2FmZXR5EkcKDWNoYW5nZV9tZW1iZXIYDiABKAsyIC5tYXRyaXhrdi52MS5DaGFuZ2VNZW1iZXJSZXF1ZXN0SABSDGNoYW5nZU1lbWJlchI0CgZldmVudHMYECABKAsyGi5tYXRyaXhrdi52MS5FdmVudHNSZXF1ZXN0SABSBmV2ZW50cxIxCgVzdGF0cxgRIAEoCzIZLm1hdHJpeGt2LnYxLlN0YXRzUmVxdWVzdEgAUgVzdGF0cxJBCgtyZWFkX3BvbGljeRgSIAEoCzIeLm1hdHJpeGt2LnYxLlJlYWRQb2xpY3lSZXF1ZXN0SABSCnJlYWRQb2xpY3kSXQoVcHJlcGFyZV9wb2xpY3lfY2hhbmdlGBMgASgLMicubWF0cml4a3YudjEuUHJlcGFyZVBvbGljeUNoYW5nZVJlcXVlc3RIAFITcHJlcGFyZVBvbGljeUNoYW5nZRJHCg1jaGFuZ2VfcG9saWN5GBQgASgLMiAubWF0cml4a3YudjEuQ2hhbmdlUG9saWN5UmVxdWVzdEgAUgxjaGFuZ2VQb2xpY3kSQQoLYXV0aF9zdGF0dXMYFSABKAsyHi5tYXRyaXhrdi52MS5BdXRoU3RhdHVzUmVxdWVzdEgAUgphdXRoU3RhdHVzEkcKDWNvbmZpcm1fdGVybXMYFiABKAsyIC5tYXRyaXhrdi52MS5Db25maXJtVGVybXNSZXF1ZXN0SABSDGNvbmZpcm1UZXJtcxIrCgNwaW4YFyABKAsyFy5tYXRyaXhrdi52MS5QaW5SZXF1ZXN0SABSA3BpbhI+CgpldGNkX3BvcnRzGB0gASgLMh0ubWF0cml4a3YudjEuRXRjZFBvcnRzUmVxdWVzdEgAUglldGNkUG9ydHMSNAoGYmFja3VwGB4gASgLMhoubWF0cml4a3YudjEuQmFja3VwUmVxdWVzdEgAUgZiYWNrdXBCCQoHcmVxdWVzdCLxDAoMUGVlclJlc3BvbnNlEjIKBXNoYXJkGAEgASgLMhoubWF0cml4a3YudjEuU2hhcmRSZXNwb25zZUgAUgVzaGFyZBJLCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIiLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXNwb25zZUgAUg1yZWdpc3RlclN0b3JlEk4KD3N0b3JlX2hlYXJ0YmVhdBgDIAEoCzIjLm1hdHJpeGt2LnYxLlN0b3JlSGVhcnRiZWF0UmVzcG9uc2VIAFIOc3RvcmVIZWFydGJlYXQSRQoMYWxsb2NhdGVfaWRzGAQgASgLMiAubWF0cml4a3YudjEuQWxsb2NhdGVJZHNSZXNwb25zZUgAUgthbGxvY2F0ZUlkcxI1CgZyb3V0ZXMYBSABKAsyGy5tYXRyaXhrdi52MS5Sb3V0ZXNSZXNwb25zZUgAUgZyb3V0ZXMSNQoGc3RvcmVzGAYgASgLMhsubWF0cml4a3YudjEuU3RvcmVzUmVzcG9uc2VIAFIGc3RvcmVzEjgKB2NsdXN0ZXIYByABKAsyHC5tYXRyaXhrdi52MS5DbHVzdGVyUmVzcG9uc2VIAFIHY2x1c3RlchIyCgVkcmFpbhgIIAEoCzIaLm1hdHJpeGt2LnYxLkRyYWluUmVzcG9uc2VIAFIFZHJhaW4SRQoMcHJvYmVfbWVtYmVyGAkgASgLMiAubWF0cml4a3YudjEuUHJvYmVNZW1iZXJSZXNwb25zZUgAUgtwcm9iZU1lbWJlchJOCg90cmFuc2Zlcl9sZWFkZXIYCiABKAsyIy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlclJlc3BvbnNlSABSDnRyYW5zZmVyTGVhZGVyEkgKDXByb2JlX3JlcGxpY2EYCyABKAsyIS5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXNwb25zZUgAUgxwcm9iZVJlcGxpY2ESRQoMcmVwbGljYV9oYXNoGAwgASgLMiAubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXNwb25zZUgAUgtyZXBsaWNhSGFzaBI1CgZzYWZldHkYDSABKAsyGy5tYXRyaXhrdi52MS5TYWZldHlSZXNwb25zZUgAUgZzYWZldHkSSAoNY2hhbmdlX21lbWJlchgOIAEoCzIhLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlc3BvbnNlSABSDGNoYW5nZU1lbWJlchIqCgVlcnJvchgPIAEoCzISLm1hdHJpeGt2LnYxLkVycm9ySABSBWVycm9yEjUKBmV2ZW50cxgQIAEoCzIbLm1hdHJpeGt2LnYxLkV2ZW50c1Jlc3BvbnNlSABSBmV2ZW50cxIyCgVzdGF0cxgRIAEoCzIaLm1hdHJpeGt2LnYxLlN0YXRzUmVzcG9uc2VIAFIFc3RhdHMSQgoLcmVhZF9wb2xpY3kYEiABKAsyHy5tYXRyaXhrdi52MS5SZWFkUG9saWN5UmVzcG9uc2VIAFIKcmVhZFBvbGljeRJeChVwcmVwYXJlX3BvbGljeV9jaGFuZ2UYEyABKAsyKC5tYXRyaXhrdi52MS5QcmVwYXJlUG9saWN5Q2hhbmdlUmVzcG9uc2VIAFITcHJlcGFyZVBvbGljeUNoYW5nZRJICg1jaGFuZ2VfcG9saWN5GBQgASgLMiEubWF0cml4a3YudjEuQ2hhbmdlUG9saWN5UmVzcG9uc2VIAFIMY2hhbmdlUG9saWN5EkIKC2F1dGhfc3RhdHVzGBUgASgLMh8ubWF0cml4a3YudjEuQXV0aFN0YXR1c1Jlc3BvbnNlSABSCmF1dGhTdGF0dXMSSAoNY29uZmlybV90ZXJtcxgWIAEoCzIhLm1hdHJpeGt2LnYxLkNvbmZpcm1UZXJtc1Jlc3BvbnNlSABSDGNvbmZpcm1UZXJtcxItCgNwaW4YFyABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIDcGluEj8KCmV0Y2RfcG9ydHMYHSABKAsyHi5tYXRyaXhrdi52MS5FdGNkUG9ydHNSZXNwb25zZUgAUglldGNkUG9ydHMSNQoGYmFja3VwGB4gASgLMhsubWF0cml4a3YudjEuQmFja3VwUmVzcG9uc2VIAFIGYmFja3VwQgoKCHJlc3BvbnNlImkKE0NvbmZpcm1UZXJtc1JlcXVlc3QSGwoJc2hhcmRfaWRzGAEgAygEUghzaGFyZElkcxIfCgtyZXBsaWNhX2lkcxgCIAMoBFIKcmVwbGljYUlkcxIUCgV0ZXJtcxgDIAMoBFIFdGVybXMiNAoUQ29uZmlybVRlcm1zUmVzcG9uc2USHAoJY29uZmlybWVkGAEgAygIUgljb25maXJtZWQiuQkKDFNoYXJkUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgpnZW5lcmF0aW9uGAIgASgEUgpnZW5lcmF0aW9uEisKA2dldBgDIAEoCzIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3RIAFIDZ2V0EisKA3B1dBgEIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIDcHV0EjQKBmRlbGV0ZRgFIAEoCzIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3RIAFIGZGVsZXRlEi4KBHNjYW4YBiABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdEgAUgRzY2FuEjEKBWJhdGNoGAggASgLMhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0SABSBWJhdGNoEjEKBWNvdW50GAkgASgLMhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0SABSBWNvdW50EjEKBXNwbGl0GAogASgLMhkubWF0cml4a3YudjEuU3BsaXRSZXF1ZXN0SABSBXNwbGl0EjcKB3Jlc3RvcmUYCyABKAsyGy5tYXRyaXhrdi52MS5SZXN0b3JlUmVxdWVzdEgAUgdyZXN0b3JlEjoKCHRyYW5zYWN0GA0gASgLMhwubWF0cml4a3YudjEuVHJhbnNhY3RSZXF1ZXN0SABSCHRyYW5zYWN0EjcKB2hpc3RvcnkYDiABKAsyGy5tYXRyaXhrdi52MS5IaXN0b3J5UmVxdWVzdEgAUgdoaXN0b3J5Ei4KBGxpc3QYDyABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdEgAUgRsaXN0Ej4KDGRlbGV0ZV9yYW5nZRgQIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRI6CghrZXlzcGFjZRgRIAEoCzIcLm1hdHJpeGt2LnYxLktleXNwYWNlUmVxdWVzdEgAUghrZXlzcGFjZRJDCg1rZXlzcGFjZV9yZWFkGBIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VSZXF1ZXN0SABSDGtleXNwYWNlUmVhZBJBCgtyZWFkX2xlYXNlcxgTIAEoCzIeLm1hdHJpeGt2LnYxLlJlYWRMZWFzZXNSZXF1ZXN0SABSCnJlYWRMZWFzZXMSNwoHY29sbGVjdBgUIAEoCzIbLm1hdHJpeGt2LnYxLkNvbGxlY3RSZXF1ZXN0SABSB2NvbGxlY3QSRAoMY29uZmlybV9tYXJrGBUgASgLMh8ubWF0cml4a3YudjEuQ29uZmlybU1hcmtSZXF1ZXN0SABSC2NvbmZpcm1NYXJrEkcKDXJlbGVhc2VfaG9sZHMYFiABKAsyIC5tYXRyaXhrdi52MS5SZWxlYXNlSG9sZHNSZXF1ZXN0SABSDHJlbGVhc2VIb2xkcxIuCgdzZXNzaW9uGAcgASgLMhQubWF0cml4a3YudjEuU2Vzc2lvblIHc2Vzc2lvbhIgCgliYWNrdXBfaWQYDCABKAlIAVIIYmFja3VwSWSIAQFCCwoJb3BlcmF0aW9uQgwKCl9iYWNrdXBfaWQi4gcKDVNoYXJkUmVzcG9uc2USLAoDZ2V0GAEgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgCIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYAyABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgEIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAUgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgGIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSMgoFc3BsaXQYByABKAsyGi5tYXRyaXhrdi52MS5TcGxpdFJlc3BvbnNlSABSBXNwbGl0EjgKB3Jlc3RvcmUYCCABKAsyHC5tYXRyaXhrdi52MS5SZXN0b3JlUmVzcG9uc2VIAFIHcmVzdG9yZRI7Cgh0cmFuc2FjdBgJIAEoCzIdLm1hdHJpeGt2LnYxLlRyYW5zYWN0UmVzcG9uc2VIAFIIdHJhbnNhY3QSPQoMc2Nhbl90b19sb2NrGAogASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlSABSCnNjYW5Ub0xvY2sSOAoHaGlzdG9yeRgLIAEoCzIcLm1hdHJpeGt2LnYxLkhpc3RvcnlSZXNwb25zZUgAUgdoaXN0b3J5Ei8KBGxpc3QYDCABKAsyGS5tYXRyaXhrdi52MS5MaXN0UmVzcG9uc2VIAFIEbGlzdBI/CgxkZWxldGVfcmFuZ2UYDSABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEjsKCGtleXNwYWNlGA4gASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VSZXNwb25zZUgAUghrZXlzcGFjZRJCCgtyZWFkX2xlYXNlcxgPIAEoCzIfLm1hdHJpeGt2LnYxLlJlYWRMZWFzZXNSZXNwb25zZUgAUgpyZWFkTGVhc2VzEjgKB2NvbGxlY3QYECABKAsyHC5tYXRyaXhrdi52MS5Db2xsZWN0UmVzcG9uc2VIAFIHY29sbGVjdBIjCgxjb25maXJtX21hcmsYESABKAhIAFILY29uZmlybU1hcmsSJQoNcmVsZWFzZV9ob2xkcxgSIAEoCEgAUgxyZWxlYXNlSG9sZHNCCAoGcmVzdWx0Ij0KDUxlYXNlUG9zaXRpb24SEgoEbmFtZRgBIAEoDFIEbmFtZRIYCgd2ZXJzaW9uGAIgASgEUgd2ZXJzaW9uIpABChFSZWFkTGVhc2VzUmVxdWVzdBIuCgRmcm9tGAEgASgLMhoubWF0cml4a3YudjEuTGVhc2VQb3NpdGlvblIEZnJvbRIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQSIwoNd2l0aF9iaW5kaW5ncxgEIAEoCFIMd2l0aEJpbmRpbmdzIjoKDExlYXNlQmluZGluZxIQCgNrZXkYASABKAxSA2tleRIYCgd2ZXJzaW9uGAIgASgEUgd2ZXJzaW9uIqoBCgtTdG9yZWRMZWFzZRIqCgJpZBgBIAEoCzIaLm1hdHJpeGt2LnYxLkxlYXNlUG9zaXRpb25SAmlkEhUKBnR0bF9tcxgCIAEoBFIFdHRsTXMSIQoMcmVtYWluaW5nX21zGAMgASgEUgtyZW1haW5pbmdNcxI1CghiaW5kaW5ncxgEIAMoCzIZLm1hdHJpeGt2LnYxLkxlYXNlQmluZGluZ1IIYmluZGluZ3MidgoSUmVhZExlYXNlc1Jlc3BvbnNlEjAKBmxlYXNlcxgBIAMoCzIYLm1hdHJpeGt2LnYxLlN0b3JlZExlYXNlUgZsZWFzZXMSLgoEbmV4dBgCIAEoCzIaLm1hdHJpeGt2LnYxLkxlYXNlUG9zaXRpb25SBG5leHQivgIKDkhpc3RvcnlSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5EhQKBXN0YXJ0GAIgASgMUgVzdGFydBIQCgNlbmQYAyABKAxSA2VuZBIZCgVhZnRlchgEIAEoBEgAUgVhZnRlcogBARIYCgV1cF90bxgFIAEoBEgBUgR1cFRviAEBEhcKB3dhaXRfbXMYBiABKA1SBndhaXRNcxIbCglieXRlc19tYXgYByABKA1SCGJ5dGVzTWF4EhsKCWlzX3N0cmljdBgIIAEoCFIIaXNTdHJpY3QSIAoJc2hhcmRfZW5kGAkgASgMSAJSCHNoYXJkRW5kiAEBEiYKD21heV9vbWl0X3ZhbHVlcxgKIAEoCFINbWF5T21pdFZhbHVlc0IICgZfYWZ0ZXJCCAoGX3VwX3RvQgwKCl9zaGFyZF9lbmQioQIKD0hpc3RvcnlSZXNwb25zZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSNAoHcmVjb3JkcxgDIAMoCzIaLm1hdHJpeGt2LnYxLkhpc3RvcnlSZWNvcmRSB3JlY29yZHMSGgoIcG9zaXRpb24YBCABKARSCHBvc2l0aW9uEiIKCm9yaWdpbl9lbmQYBSABKAxIAFIJb3JpZ2luRW5kiAEBEhsKCWlzX2xhdGVzdBgGIAEoCFIIaXNMYXRlc3QSIQoMdHVybm92ZXJfcHBtGAcgASgNUgt0dXJub3ZlclBwbRIhCgxvbWl0c192YWx1ZXMYCCABKAhSC29taXRzVmFsdWVzQg0KC19vcmlnaW5fZW5kIlwKDUhpc3RvcnlSZWNvcmQSGgoIcG9zaXRpb24YASABKARSCHBvc2l0aW9uEi8KBmV2ZW50cxgCIAMoCzIXLm1hdHJpeGt2LnYxLldhdGNoRXZlbnRSBmV2ZW50cyJZCgxMaXN0UmVzcG9uc2USLQoEcGFnZRgBIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZVIEcGFnZRIaCghwb3NpdGlvbhgCIAEoBFIIcG9zaXRpb24inwEKD1RyYW5zYWN0UmVxdWVzdBIYCgdjb21tYW5kGAEgASgMUgdjb21tYW5kEhIKBHRpbWUYAiABKARSBHRpbWUSKwoRd3JpdGFibGVfcHJlZml4ZXMYAyADKAxSEHdyaXRhYmxlUHJlZml4ZXMSIgoKc3RhcnRlZF9hdBgEIAEoBEgAUglzdGFydGVkQXSIAQFCDQoLX3N0YXJ0ZWRfYXQiPgoQVHJhbnNhY3RSZXNwb25zZRIWCgZyZXN1bHQYASABKAxSBnJlc3VsdBISCgR0aW1lGAIgASgEUgR0aW1lIskBCg5SZXN0b3JlUmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIWCgZhY3Rpb24YAiABKAlSBmFjdGlvbhIbCgliYWNrdXBfaWQYAyABKAlSCGJhY2t1cElkEiMKDXZlcnNpb25fZmxvb3IYBCABKARSDHZlcnNpb25GbG9vchISCgRrZXlzGAUgAygMUgRrZXlzEhgKB2VudHJpZXMYBiABKAxSB2VudHJpZXMSFQoDZW5kGAcgASgMSABSA2VuZIgBAUIGCgRfZW5kInkKD1Jlc3RvcmVSZXNwb25zZRIUCgVwaGFzZRgBIAEoCVIFcGhhc2USGwoJYmFja3VwX2lkGAIgASgJUghiYWNrdXBJZBIQCgNlbmQYAyABKAxSA2VuZBIhCgxsYXN0X3ZlcnNpb24YBCABKARSC2xhc3RWZXJzaW9uIiAKDFNwbGl0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSJOCg1TcGxpdFJlc3BvbnNlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEiIKDWxlZnRfc2hhcmRfaWQYAiABKARSC2xlZnRTaGFyZElkIrUCCg9TdG9yZURlc2NyaXB0b3ISDgoCaWQYASABKARSAmlkEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIhCgxodHRwX2FkZHJlc3MYBCABKAlSC2h0dHBBZGRyZXNzEhgKB3ZlcnNpb24YBSABKAlSB3ZlcnNpb24SQAoGbGFiZWxzGAYgAygLMigubWF0cml4a3YudjEuU3RvcmVEZXNjcmlwdG9yLkxhYmVsc0VudHJ5UgZsYWJlbHMSKgoRaXNfcHJvcGhldF9tZW1iZXIYByABKAhSD2lzUHJvcGhldE1lbWJlcho5CgtMYWJlbHNFbnRyeRIQCgNrZXkYASABKAlSA2tleRIUCgV2YWx1ZRgCIAEoCVIFdmFsdWU6AjgBIrUBChRSZWdpc3RlclN0b3JlUmVxdWVzdBIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgEIAMoBFITZWFybGllckluY2FybmF0aW9ucyJtChVSZWdpc3RlclN0b3JlUmVzcG9uc2USGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSOQoOaW5pdGlhbF9zaGFyZHMYAiADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcyJwCg1SZXBsaWNhSGVhbHRoEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBIhCgxkb3duX3NlY29uZHMYAiABKA1SC2Rvd25TZWNvbmRzEh0KCmlzX3BlbmRpbmcYAyABKAhSCWlzUGVuZGluZyKBAgoLU2hhcmRSZXBvcnQSKAoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZFIFc2hhcmQSEgoEdGVybRgCIAEoBFIEdGVybRIqChFsZWFkZXJfcmVwbGljYV9pZBgDIAEoBFIPbGVhZGVyUmVwbGljYUlkEjIKBmhlYWx0aBgEIAMoCzIaLm1hdHJpeGt2LnYxLlJlcGxpY2FIZWFsdGhSBmhlYWx0aBIdCgpzaXplX2J5dGVzGAUgASgEUglzaXplQnl0ZXMSEgoEa2V5cxgGIAEoBFIEa2V5cxIhCgxtZW1vcnlfYnl0ZXMYByABKARSC21lbW9yeUJ5dGVzIkoKDkRhbWFnZWRSZXBsaWNhEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZCLWBgoVU3RvcmVIZWFydGJlYXRSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USJQoOY2FwYWNpdHlfYnl0ZXMYBCABKARSDWNhcGFjaXR5Qnl0ZXMSHQoKZnJlZV9ieXRlcxgFIAEoBFIJZnJlZUJ5dGVzEh0KCnNpemVfYnl0ZXMYBiABKARSCXNpemVCeXRlcxIWCgZzaGFyZHMYByABKA1SBnNoYXJkcxIYCgdsZWFkZXJzGAggASgNUgdsZWFkZXJzEisKEXNuYXBzaG90c19zZW5kaW5nGAkgASgNUhBzbmFwc2hvdHNTZW5kaW5nEi8KE3NuYXBzaG90c19yZWNlaXZpbmcYCiABKA1SEnNuYXBzaG90c1JlY2VpdmluZxIyCgdyZXBvcnRzGAsgAygLMhgubWF0cml4a3YudjEuU2hhcmRSZXBvcnRSB3JlcG9ydHMSHwoLaXNfY29tcGxldGUYDCABKAhSCmlzQ29tcGxldGUSNQoKZGlza19sZXZlbBgNIAEoDjIWLm1hdHJpeGt2LnYxLkRpc2tMZXZlbFIJZGlza0xldmVsEkYKEGRhbWFnZWRfcmVwbGljYXMYDiADKAsyGy5tYXRyaXhrdi52MS5EYW1hZ2VkUmVwbGljYVIPZGFtYWdlZFJlcGxpY2FzEisKEXN1cHBvcnRlZF92ZXJzaW9uGA8gASgNUhBzdXBwb3J0ZWRWZXJzaW9uEiEKDHByb3BoZXRfdGVybRgQIAEoBFILcHJvcGhldFRlcm0SJwoPc3RvcmVzX3JldmlzaW9uGBEgASgEUg5zdG9yZXNSZXZpc2lvbhItCgVsb2FkcxgSIAMoCzIXLm1hdHJpeGt2LnYxLkxvYWRSZXBvcnRSBWxvYWRzEiAKDGhhc19pZGxlX2NwdRgTIAEoCFIKaGFzSWRsZUNwdRIhCgxtZW1vcnlfYnl0ZXMYFCABKARSC21lbW9yeUJ5dGVzEjQKFm1lbW9yeV9hbGxvd2FuY2VfYnl0ZXMYFSABKARSFG1lbW9yeUFsbG93YW5jZUJ5dGVzIr4BCgpMb2FkUmVwb3J0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEhQKBXJlYWRzGAIgASgNUgVyZWFkcxIWCgZ3cml0ZXMYAyABKA1SBndyaXRlcxInCg9pc191bnNwbGl0dGFibGUYBCABKAhSDmlzVW5zcGxpdHRhYmxlEiUKDnNwbGl0X29ic3RhY2xlGAUgASgJUg1zcGxpdE9ic3RhY2xlEhcKB2hvdF9rZXkYBiABKAxSBmhvdEtleSJGCgpBZGRMZWFybmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgCIAEoBFIHc3RvcmVJZCIoCgdQcm9tb3RlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCInCgZSZW1vdmUSHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkIi8KDlRyYW5zZmVyTGVhZGVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIbCgVTcGxpdBISCgRrZXlzGAEgAygMUgRrZXlzIukCCglTaGFyZFN0ZXASGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSKAoFZXBvY2gYAiABKAsyEi5tYXRyaXhrdi52MS5FcG9jaFIFZXBvY2gSOgoLYWRkX2xlYXJuZXIYAyABKAsyFy5tYXRyaXhrdi52MS5BZGRMZWFybmVySABSCmFkZExlYXJuZXISMAoHcHJvbW90ZRgEIAEoCzIULm1hdHJpeGt2LnYxLlByb21vdGVIAFIHcHJvbW90ZRItCgZyZW1vdmUYBSABKAsyEy5tYXRyaXhrdi52MS5SZW1vdmVIAFIGcmVtb3ZlEkYKD3RyYW5zZmVyX2xlYWRlchgGIAEoCzIbLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVySABSDnRyYW5zZmVyTGVhZGVyEioKBXNwbGl0GAcgASgLMhIubWF0cml4a3YudjEuU3BsaXRIAFIFc3BsaXRCBgoEc3RlcCK2AwoWU3RvcmVIZWFydGJlYXRSZXNwb25zZRIhCgxwcm9waGV0X3Rlcm0YASABKARSC3Byb3BoZXRUZXJtEiwKBXN0ZXBzGAIgAygLMhYubWF0cml4a3YudjEuU2hhcmRTdGVwUgVzdGVwcxI5Cg5pbml0aWFsX3NoYXJkcxgDIAMoCzISLm1hdHJpeGt2LnYxLlNoYXJkUg1pbml0aWFsU2hhcmRzEjQKBnN0b3JlcxgEIAMoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIGc3RvcmVzEiQKDmZ1bGxfc3RvcmVfaWRzGAUgAygEUgxmdWxsU3RvcmVJZHMSHwoLaXNfZHJhaW5pbmcYBiABKAhSCmlzRHJhaW5pbmcSIgoMaW5jYXJuYXRpb25zGAcgAygEUgxpbmNhcm5hdGlvbnMSJwoPc3RvcmVzX3JldmlzaW9uGAggASgEUg5zdG9yZXNSZXZpc2lvbhIfCgtzcGxpdF9wYXJ0cxgJIAEoDVIKc3BsaXRQYXJ0cxIlCg5zcGxpdF9vYnN0YWNsZRgKIAEoCVINc3BsaXRPYnN0YWNsZSJNChJBbGxvY2F0ZUlkc1JlcXVlc3QSFAoFY291bnQYASABKA1SBWNvdW50EiEKDHNwbGl0X3JlYXNvbhgCIAEoCVILc3BsaXRSZWFzb24iKwoTQWxsb2NhdGVJZHNSZXNwb25zZRIUCgVmaXJzdBgBIAEoBFIFZmlyc3QiTQoNUm91dGVzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0ItwBCgVSb3V0ZRIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBIwCgZsZWFkZXIYAiABKAsyEy5tYXRyaXhrdi52MS5MZWFkZXJIAFIGbGVhZGVyiAEBEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxISCgRrZXlzGAQgASgEUgRrZXlzEjAKBGxvYWQYBSABKAsyFy5tYXRyaXhrdi52MS5Mb2FkUmVwb3J0SAFSBGxvYWSIAQFCCQoHX2xlYWRlckIHCgVfbG9hZCI8Cg5Sb3V0ZXNSZXNwb25zZRIqCgZyb3V0ZXMYASADKAsyEi5tYXRyaXhrdi52MS5Sb3V0ZVIGcm91dGVzIg8KDVN0b3Jlc1JlcXVlc3QivQMKC1N0b3JlU3RhdHVzEjIKBXN0b3JlGAEgASgLMhwubWF0cml4a3YudjEuU3RvcmVEZXNjcmlwdG9yUgVzdG9yZRIUCgVzdGF0ZRgCIAEoCVIFc3RhdGUSFgoGc2hhcmRzGAMgASgNUgZzaGFyZHMSGAoHbGVhZGVycxgEIAEoDVIHbGVhZGVycxIdCgpzaXplX2J5dGVzGAUgASgEUglzaXplQnl0ZXMSKgoRbGFzdF9oZWFydGJlYXRfbXMYBiABKARSD2xhc3RIZWFydGJlYXRNcxIdCgpibG9ja2VkX2J5GAcgASgJUglibG9ja2VkQnkSJQoOY2FwYWNpdHlfYnl0ZXMYCCABKARSDWNhcGFjaXR5Qnl0ZXMSHQoKZnJlZV9ieXRlcxgJIAEoBFIJZnJlZUJ5dGVzEjUKCmRpc2tfbGV2ZWwYCiABKA4yFi5tYXRyaXhrdi52MS5EaXNrTGV2ZWxSCWRpc2tMZXZlbBIpChBkYW1hZ2VkX3JlcGxpY2FzGAsgASgNUg9kYW1hZ2VkUmVwbGljYXMSIAoLaW5jYXJuYXRpb24YDCABKARSC2luY2FybmF0aW9uImMKDlN0b3Jlc1Jlc3BvbnNlEjAKBnN0b3JlcxgBIAMoCzIYLm1hdHJpeGt2LnYxLlN0b3JlU3RhdHVzUgZzdG9yZXMSHwoLaW5zdGFuY2VfaWQYAiABKAlSCmluc3RhbmNlSWQiEAoOQ2x1c3RlclJlcXVlc3QigwEKDVJlcGxpY2FEYW1hZ2USGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEhkKCHN0b3JlX2lkGAMgASgEUgdzdG9yZUlkEh0KCmJsb2NrZWRfYnkYBCABKAlSCWJsb2NrZWRCeSKDAQoMTWVtYmVySGVhbHRoEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBITCgVpc191cBgCIAEoCFIEaXNVcBIgCgxpc19jYXVnaHRfdXAYAyABKAhSCmlzQ2F1Z2h0VXASHQoKaXNfbGVhcm5lchgEIAEoCFIJaXNMZWFybmVyIooBCgZNZW1iZXISHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIUCgVub25jZRgEIAEoDFIFbm9uY2USHQoKaXNfbGVhdmluZxgFIAEoCFIJaXNMZWF2aW5nIo8BCgpNZW1iZXJzaGlwEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhItCgdtZW1iZXJzGAIgAygLMhMubWF0cml4a3YudjEuTWVtYmVyUgdtZW1iZXJzEjYKCGZvdW5kZXJzGAMgAygLMhoubWF0cml4a3YudjEuTWVtYmVyQWRkcmVzc1IIZm91bmRlcnMiPQoNTWVtYmVyQWRkcmVzcxISCgRuYW1lGAEgASgJUgRuYW1lEhgKB2FkZHJlc3MYAiABKAlSB2FkZHJlc3MilwEKE0NoYW5nZU1lbWJlclJlcXVlc3QSFgoGYWN0aW9uGAEgASgJUgZhY3Rpb24SEgoEbmFtZRgCIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzEh0KCnJlcGxpY2FfaWQYBCABKARSCXJlcGxpY2FJZBIbCglpc19mb3JjZWQYBSABKAhSCGlzRm9yY2VkIhYKFENoYW5nZU1lbWJlclJlc3BvbnNlIuQGCg9DbHVzdGVyUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEiIKDGJvb3RzdHJhcHBlZBgCIAEoCFIMYm9vdHN0cmFwcGVkEiEKDG1heF9yZXBsaWNhcxgDIAEoDVILbWF4UmVwbGljYXMSOQoZcHJvcGhldF9sZWFkZXJfcmVwbGljYV9pZBgEIAEoBFIWcHJvcGhldExlYWRlclJlcGxpY2FJZBIhCgxwcm9waGV0X3Rlcm0YBSABKARSC3Byb3BoZXRUZXJtEhYKBnN0b3JlcxgGIAEoDVIGc3RvcmVzEhsKCXN0b3Jlc191cBgHIAEoDVIIc3RvcmVzVXASFgoGc2hhcmRzGAggASgNUgZzaGFyZHMSNgoXc2hhcmRzX3VuZGVyX3JlcGxpY2F0ZWQYCSABKA1SFXNoYXJkc1VuZGVyUmVwbGljYXRlZBIyChVzaGFyZHNfd2l0aG91dF9sZWFkZXIYCiABKA1SE3NoYXJkc1dpdGhvdXRMZWFkZXISRQoQZGFtYWdlZF9yZXBsaWNhcxgLIAMoCzIaLm1hdHJpeGt2LnYxLlJlcGxpY2FEYW1hZ2VSD2RhbWFnZWRSZXBsaWNhcxI7Chp1bmRlcl9yZXBsaWNhdGVkX3NoYXJkX2lkcxgMIAMoBFIXdW5kZXJSZXBsaWNhdGVkU2hhcmRJZHMSQgoPcHJvcGhldF9tZW1iZXJzGA0gAygLMhkubWF0cml4a3YudjEuTWVtYmVySGVhbHRoUg5wcm9waGV0TWVtYmVycxI8CgptZW1iZXJzaGlwGA4gASgLMhcubWF0cml4a3YudjEuTWVtYmVyc2hpcEgAUgptZW1iZXJzaGlwiAEBEicKD2NsdXN0ZXJfdmVyc2lvbhgPIAEoDVIOY2x1c3RlclZlcnNpb24SOwoaY2x1c3Rlcl92ZXJzaW9uX2Jsb2NrZWRfYnkYECABKAlSF2NsdXN0ZXJWZXJzaW9uQmxvY2tlZEJ5Ei8KCHdhcm5pbmdzGBEgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncxIoChBpc19yZXBhaXJfcGF1c2VkGBIgASgIUg5pc1JlcGFpclBhdXNlZEINCgtfbWVtYmVyc2hpcCIqCg1TYWZldHlSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkIhwKBlJlbWFyaxISCgR0ZXh0GAEgASgJUgR0ZXh0It0BCg5TYWZldHlSZXNwb25zZRIfCgtjYW5fcmVzdGFydBgBIAEoCFIKY2FuUmVzdGFydBIdCgpjYW5fZm9yZ2V0GAIgASgIUgljYW5Gb3JnZXQSLwoIYmxvY2tlcnMYAyADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCGJsb2NrZXJzEi8KCHdhcm5pbmdzGAQgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncxIpChBtaXNzaW5nX3JlcGxpY2FzGAUgASgNUg9taXNzaW5nUmVwbGljYXMiQQoMRHJhaW5SZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEhYKBmNhbmNlbBgCIAEoCFIGY2FuY2VsIg8KDURyYWluUmVzcG9uc2UiXQoSUHJvYmVNZW1iZXJSZXF1ZXN0EhIKBG5hbWUYASABKAlSBG5hbWUSFAoFbm9uY2UYAiABKAxSBW5vbmNlEh0KCnJlcGxpY2FfaWQYAyABKARSCXJlcGxpY2FJZCI7ChNQcm9iZU1lbWJlclJlc3BvbnNlEiQKDmhhc190YWtlbl9wYXJ0GAEgASgIUgxoYXNUYWtlblBhcnQiUgoVVHJhbnNmZXJMZWFkZXJSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KC3RvX3N0b3JlX2lkGAIgASgEUgl0b1N0b3JlSWQiGAoWVHJhbnNmZXJMZWFkZXJSZXNwb25zZSKzAgoTUHJvYmVSZXBsaWNhUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQSHwoLbWVtYmVyX25hbWUYAyABKAlSCm1lbWJlck5hbWUSIQoMbWVtYmVyX25vbmNlGAQgASgMUgttZW1iZXJOb25jZRIgCgtpbmNhcm5hdGlvbhgFIAEoBFILaW5jYXJuYXRpb24SMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBiADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMSOgoKdGFpbF9zcGxpdBgHIAEoCzIWLm1hdHJpeGt2LnYxLlRhaWxTcGxpdEgAUgl0YWlsU3BsaXSIAQFCDQoLX3RhaWxfc3BsaXQiVgoJVGFpbFNwbGl0EhIKBHRhaWwYASABKARSBHRhaWwSEgoEcmVzdBgCIAEoBFIEcmVzdBIhCgxsYXN0X3ZlcnNpb24YAyABKARSC2xhc3RWZXJzaW9uIpwEChRQcm9iZVJlcGxpY2FSZXNwb25zZRItCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkSABSBXNoYXJkiAEBEh8KC2hhc19oaXN0b3J5GAIgASgIUgpoYXNIaXN0b3J5EiQKDmhhc19vdGhlcl9kaXNrGAMgASgIUgxoYXNPdGhlckRpc2sSJAoOaXNfbGVmdF9iZWhpbmQYBCABKAhSDGlzTGVmdEJlaGluZBIrChFzdXBwb3J0ZWRfdmVyc2lvbhgFIAEoDVIQc3VwcG9ydGVkVmVyc2lvbhInCg9jbHVzdGVyX3ZlcnNpb24YBiABKA1SDmNsdXN0ZXJWZXJzaW9uEi0KEmR1cmFibGVfZ2VuZXJhdGlvbhgHIAEoBFIRZHVyYWJsZUdlbmVyYXRpb24SFwoHaXNfYnVzeRgIIAEoCFIGaXNCdXN5El4KD2NsdXN0ZXJfb3B0aW9ucxgJIAMoCzI1Lm1hdHJpeGt2LnYxLlByb2JlUmVwbGljYVJlc3BvbnNlLkNsdXN0ZXJPcHRpb25zRW50cnlSDmNsdXN0ZXJPcHRpb25zEh0KCmlzX2Nyb3dkZWQYCiABKAhSCWlzQ3Jvd2RlZBpBChNDbHVzdGVyT3B0aW9uc0VudHJ5EhAKA2tleRgBIAEoCVIDa2V5EhQKBXZhbHVlGAIgASgJUgV2YWx1ZToCOAFCCAoGX3NoYXJkImQKElJlcGxpY2FIYXNoUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQSFAoFaW5kZXgYAyABKARSBWluZGV4Ir0BChNSZXBsaWNhSGFzaFJlc3BvbnNlEjwKBXN0YXRlGAEgASgOMiYubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXNwb25zZS5TdGF0ZVIFc3RhdGUSEgoEaGFzaBgCIAEoDFIEaGFzaCJUCgVTdGF0ZRIVChFTVEFURV9VTlNQRUNJRklFRBAAEhEKDVNUQVRFX1VOS05PV04QARIRCg1TVEFURV9QRU5ESU5HEAISDgoKU1RBVEVfRE9ORRADImsKDUV2ZW50c1JlcXVlc3QSFAoFbGltaXQYASABKA1SBWxpbWl0Eh0KCmFmdGVyX3Rlcm0YAiABKARSCWFmdGVyVGVybRIlCg5hZnRlcl9zZXF1ZW5jZRgDIAEoBFINYWZ0ZXJTZXF1ZW5jZSLyAQoMQ2x1c3RlckV2ZW50EhIKBHRlcm0YASABKARSBHRlcm0SGgoIc2VxdWVuY2UYAiABKARSCHNlcXVlbmNlEhcKB3dhbGxfbXMYAyABKARSBndhbGxNcxISCgR0eXBlGAQgASgJUgR0eXBlEh0KCmlzX3dhcm5pbmcYBSABKAhSCWlzV2FybmluZxIYCgdtZXNzYWdlGAYgASgJUgdtZXNzYWdlEhYKBnJlYXNvbhgHIAEoCVIGcmVhc29uEhkKCHNoYXJkX2lkGAggASgEUgdzaGFyZElkEhkKCHN0b3JlX2lkGAkgASgEUgdzdG9yZUlkIkMKDkV2ZW50c1Jlc3BvbnNlEjEKBmV2ZW50cxgBIAMoCzIZLm1hdHJpeGt2LnYxLkNsdXN0ZXJFdmVudFIGZXZlbnRzIg4KDFN0YXRzUmVxdWVzdCJdCg1SZXF1ZXN0VG90YWxzEhoKCHJlcXVlc3RzGAEgASgEUghyZXF1ZXN0cxIWCgZlcnJvcnMYAiABKARSBmVycm9ycxIYCgdsYXRlbmN5GAMgAygEUgdsYXRlbmN5Ir8BCg5LZXlzcGFjZVJlcG9ydBISCgRuYW1lGAEgASgJUgRuYW1lEhsKCXdpbmRvd19tcxgCIAEoBFIId2luZG93TXMSGgoIcmVxdWVzdHMYAyABKARSCHJlcXVlc3RzEiMKDXRocmVhZF9taWNyb3MYBCABKARSDHRocmVhZE1pY3JvcxIhCgxtZW1vcnlfYnl0ZXMYBSABKARSC21lbW9yeUJ5dGVzEhgKB3dhdGNoZXMYBiABKARSB3dhdGNoZXMi4QEKDVN0YXRzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIbCgl1cHRpbWVfbXMYAiABKARSCHVwdGltZU1zEjAKBXJlYWRzGAMgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IFcmVhZHMSMgoGd3JpdGVzGAQgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IGd3JpdGVzEjkKCWtleXNwYWNlcxgFIAMoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlUmVwb3J0UglrZXlzcGFjZXMiTAoKUGVybWlzc2lvbhISCgR0eXBlGAEgASgJUgR0eXBlEhYKBnByZWZpeBgCIAEoDFIGcHJlZml4EhIKBG5hbWUYAyABKAlSBG5hbWUiVQoEUm9sZRISCgRuYW1lGAEgASgJUgRuYW1lEjkKC3Blcm1pc3Npb25zGAIgAygLMhcubWF0cml4a3YudjEuUGVybWlzc2lvblILcGVybWlzc2lvbnMiIAoKUG9saWN5TmFtZRISCgRuYW1lGAEgASgJUgRuYW1lIkkKBFVzZXISEgoEbmFtZRgBIAEoCVIEbmFtZRItCgVyb2xlcxgCIAMoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVSBXJvbGVzIpUBCgtUb2tlblJlY29yZBISCgRoYXNoGAEgASgJUgRoYXNoEhIKBHVzZXIYAiABKAlSBHVzZXISIAoLZGVzY3JpcHRpb24YAyABKAlSC2Rlc2NyaXB0aW9uEh0KCmNyZWF0ZWRfYXQYBCABKARSCWNyZWF0ZWRBdBIdCgpleHBpcmVzX2F0GAUgASgEUglleHBpcmVzQXQikgEKDEFjY2Vzc1BvbGljeRInCgVyb2xlcxgBIAMoCzIRLm1hdHJpeGt2LnYxLlJvbGVSBXJvbGVzEicKBXVzZXJzGAIgAygLMhEubWF0cml4a3YudjEuVXNlclIFdXNlcnMSMAoGdG9rZW5zGAMgAygLMhgubWF0cml4a3YudjEuVG9rZW5SZWNvcmRSBnRva2VucyI2ChFSZWFkUG9saWN5UmVxdWVzdBIhCgxtaW5fcmV2aXNpb24YASABKARSC21pblJldmlzaW9uInMKElJlYWRQb2xpY3lSZXNwb25zZRIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SNgoGcG9saWN5GAIgASgLMhkubWF0cml4a3YudjEuQWNjZXNzUG9saWN5SABSBnBvbGljeYgBAUIJCgdfcG9saWN5IhwKGlByZXBhcmVQb2xpY3lDaGFuZ2VSZXF1ZXN0IlIKG1ByZXBhcmVQb2xpY3lDaGFuZ2VSZXNwb25zZRIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SFwoHd2FsbF9tcxgCIAEoBFIGd2FsbE1zIpYFChNDaGFuZ2VQb2xpY3lSZXF1ZXN0EhsKCWNoYW5nZV9pZBgBIAEoDFIIY2hhbmdlSWQSIwoNYmFzZV9yZXZpc2lvbhgCIAEoBFIMYmFzZVJldmlzaW9uEhcKB3dhbGxfbXMYAyABKARSBndhbGxNcxJAChFncmFudF9wZXJtaXNzaW9ucxgEIAEoCzIRLm1hdHJpeGt2LnYxLlJvbGVIAFIQZ3JhbnRQZXJtaXNzaW9ucxJCChJyZXZva2VfcGVybWlzc2lvbnMYBSABKAsyES5tYXRyaXhrdi52MS5Sb2xlSABSEXJldm9rZVBlcm1pc3Npb25zEjoKC2RlbGV0ZV9yb2xlGAYgASgLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZUgAUgpkZWxldGVSb2xlEjQKC2dyYW50X3JvbGVzGAcgASgLMhEubWF0cml4a3YudjEuVXNlckgAUgpncmFudFJvbGVzEjYKDHJldm9rZV9yb2xlcxgIIAEoCzIRLm1hdHJpeGt2LnYxLlVzZXJIAFILcmV2b2tlUm9sZXMSOgoLZGVsZXRlX3VzZXIYCSABKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lSABSCmRlbGV0ZVVzZXISPQoMY3JlYXRlX3Rva2VuGAogASgLMhgubWF0cml4a3YudjEuVG9rZW5SZWNvcmRIAFILY3JlYXRlVG9rZW4SPAoMZGVsZXRlX3Rva2VuGAsgASgLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZUgAUgtkZWxldGVUb2tlbhIxCgVtZXJnZRgMIAEoCzIZLm1hdHJpeGt2LnYxLkFjY2Vzc1BvbGljeUgAUgVtZXJnZUIICgZjaGFuZ2UiZAoUQ2hhbmdlUG9saWN5UmVzcG9uc2USGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEjAKBW5vZGVzGAIgAygLMhoubWF0cml4a3YudjEuTWVtYmVyQWRkcmVzc1IFbm9kZXMiNgoRQXV0aFN0YXR1c1JlcXVlc3QSIQoMbWluX3JldmlzaW9uGAEgASgEUgttaW5SZXZpc2lvbiLcAQoSQXV0aFN0YXR1c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSIQoMYXV0aF9lbmFibGVkGAIgASgIUgthdXRoRW5hYmxlZBIZCgh0bHNfbW9kZRgDIAEoCVIHdGxzTW9kZRIlCg5pc191bnByb3RlY3RlZBgEIAEoCFINaXNVbnByb3RlY3RlZBIfCghyZXZpc2lvbhgFIAEoBEgAUghyZXZpc2lvbogBARIfCgt0bHNfd2FybmluZxgGIAEoCVIKdGxzV2FybmluZ0ILCglfcmV2aXNpb24qhAEKCURpc2tMZXZlbBIaChZESVNLX0xFVkVMX1VOU1BFQ0lGSUVEEAASFAoQRElTS19MRVZFTF9ST09NWRABEhYKEkRJU0tfTEVWRUxfQ1JPV0RFRBACEhMKD0RJU0tfTEVWRUxfRlVMTBADEhgKFERJU0tfTEVWRUxfRVhIQVVTVEVEEARCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
+  imports: [BACKUP_PROTO, KEYSPACE_PROTO, KV_PROTO, READS_PROTO, SHARD_PROTO],
 };

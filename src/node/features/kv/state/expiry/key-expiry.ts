@@ -36,7 +36,7 @@ export function expireKeys(
       timers.report(timerKey(key), current.deadline);
     } else if (locks.isLocked(key)) {
       // The transaction has evaluated its condition on this version of the key.
-      timers.report(timerKey(key), clock.timestamp + LOCKED_RETRY_MS);
+      timers.reportLocked(timerKey(key), clock.timestamp + LOCKED_RETRY_MS);
     } else {
       version ??= values.nextVersion();
       values.delete(key, version, current, isMarked);

@@ -10,6 +10,8 @@ export interface TimerChange {
   readonly key: Uint8Array;
   /** Infinity if the record was deleted. */
   readonly deadline: number;
+  /** The key is overdue, and only a lock has kept it from expiring. */
+  readonly isLocked?: true;
 }
 
 const RECORD_VERSION = 1;
@@ -38,6 +40,10 @@ export class Timers {
   /** Tells the leader when to try again. It changes no state. */
   report(key: Uint8Array, deadline: number): void {
     this.#changes.push({ key, deadline });
+  }
+
+  reportLocked(key: Uint8Array, deadline: number): void {
+    this.#changes.push({ key, deadline, isLocked: true });
   }
 
   /** Undefined if nothing has changed since the last call. */

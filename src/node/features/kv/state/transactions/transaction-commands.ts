@@ -66,7 +66,19 @@ export type CleanupCommand = {
   | { readonly type: 'forget' }
 );
 
-export type TransactionCommand = PrepareCommand | CommitCommand | CleanupCommand;
+/** Locks the range from `key` to `end`, in any shard. It needs cluster version 13. */
+export interface LockRangeCommand {
+  readonly type: 'lock-range';
+  readonly generation: number;
+  readonly transaction: Transaction;
+  readonly key: Uint8Array;
+  readonly end: Uint8Array;
+}
+
+/** The range locks of one transaction, in all shards. Its commit lists each like a check. */
+export const TRANSACTION_RANGE_LOCKS_MAX = 1024;
+
+export type TransactionCommand = PrepareCommand | LockRangeCommand | CommitCommand | CleanupCommand;
 
 /** Must differ from the kinds of the other commands of a shard. */
 const KIND = 6;
@@ -77,6 +89,7 @@ const TYPES: readonly TransactionCommand['type'][] = [
   'abort',
   'resolve',
   'forget',
+  'lock-range',
 ];
 const ROLE = { write: 0, check: 1, leasedPut: 2, increment: 3 } as const;
 const OVERHEAD_BYTES = 256;
@@ -101,6 +114,7 @@ export function encodeTransactionCommand(command: TransactionCommand): Uint8Arra
   }
   if (command.type === 'commit') writePrepared(writer.u64(command.versionFloor), command.prepared);
   if (command.type === 'resolve') writer.bytes(command.key).u64(command.version);
+  if (command.type === 'lock-range') writer.bytes(command.key).bytes(command.end);
   return writer.finish();
 }
 
@@ -121,6 +135,14 @@ function readCommand(reader: ByteReader, type: TransactionCommand['type']): Tran
     const generation = reader.u64();
     return { type, transaction, generation, key: reader.bytes(), version: readVersion(reader) };
   }
+  if (type === 'lock-range')
+    return {
+      type,
+      transaction,
+      generation: reader.u64(),
+      key: reader.bytes(),
+      end: reader.bytes(),
+    };
   const header = { transaction, ...readHeader(reader) };
   if (type === 'prepare') return { type, ...header, writes: readWrites(reader) };
   const writes = readWrites(reader, 0);
@@ -173,7 +195,8 @@ function readRole(
 function readPrepared(reader: ByteReader, ownEntries: number): readonly PreparedKey[] {
   const count = reader.u32();
   const total = ownEntries + count;
-  if (total > BATCH_WRITES_MAX) throw new DecodeError(`A batch cannot have ${total} entries`);
+  if (total > BATCH_WRITES_MAX + TRANSACTION_RANGE_LOCKS_MAX)
+    throw new DecodeError(`A batch cannot have ${total} entries`);
   const prepared: PreparedKey[] = [];
   while (prepared.length < count) {
     const position = reader.u32();

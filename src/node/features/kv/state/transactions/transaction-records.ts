@@ -28,9 +28,16 @@ export interface RecordKind<Value> {
 export const LOCKS: RecordKind<Locks> = {
   keyOf: locksKey,
   rangeOf: locksRange,
-  write: (writer, { transaction, writes }) =>
-    encodeWrites(writeTransaction(writer, transaction), writes),
-  read: (reader) => ({ transaction: readTransaction(reader), writes: readWrites(reader) }),
+  write: (writer, { transaction, writes, ranges = [] }) => {
+    encodeWrites(writeTransaction(writer, transaction), writes);
+    for (const { start, end } of ranges) writer.bytes(start).bytes(end);
+  },
+  read: (reader) => {
+    const locks = { transaction: readTransaction(reader), writes: readWrites(reader, 0) };
+    const ranges: KeyRange[] = [];
+    while (reader.remaining() > 0) ranges.push({ start: reader.bytes(), end: reader.bytes() });
+    return ranges.length === 0 ? locks : { ...locks, ranges };
+  },
 };
 
 export const COMMITS: RecordKind<CommitRecord> = {

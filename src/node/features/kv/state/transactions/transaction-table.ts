@@ -1,35 +1,53 @@
 // The locks and commit records of one shard. They are replicated state, like its values.
 //
-// Invariants: a key has at most one lock, and every locked key and primary key is in the shard.
+// Invariants: at most one transaction locks a key, directly or by a range. Every locked key, range
+// and primary key is in the shard.
 
 import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
 import {
   compareBytes,
   equalBytes,
+  intersectRanges,
+  isEmptyRange,
   type KeyRange,
   rangeContains,
+  rangeCovers,
 } from '../../../../../lib/kernel/bytes.ts';
 import { BytesMap } from '../../../../../lib/kernel/bytes-map.ts';
 import type { ShardId } from '../../../../../lib/kernel/ids.ts';
+import { nativeRange } from '../../../../../lib/kernel/native-range.ts';
 import type { ShardMeta } from '../../../../core/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
 import type { EngineEntry } from '../../../../core/storage/engine.ts';
-import type { CommitRecord, Locks, Transaction } from './transaction.ts';
+import {
+  type Claim,
+  type CommitRecord,
+  type Locks,
+  overlapsClaim,
+  type Transaction,
+} from './transaction.ts';
 import { COMMITS, LOCKS, TransactionRecords } from './transaction-records.ts';
 
-export interface Lock {
+/** A lock of a key or of a range. */
+export interface AnyLock {
   readonly transaction: Transaction;
+}
+
+export interface Lock extends AnyLock {
   readonly write: BatchEntry;
 }
 
 /** Separate limits for locks and for commit records. The last record may exceed the size. */
 export const TRANSACTIONS_MAX = 4096;
 export const TRANSACTION_BYTES_MAX = 16 * 1024 * 1024;
+/** Every write is compared with each of them. */
+const RANGE_LOCKS_MAX = 256;
 
 export class TransactionTable {
   readonly #locks: TransactionRecords<Locks>;
   readonly #commits: TransactionRecords<CommitRecord>;
   readonly #byKey = new BytesMap<Lock>();
+  #ranges: (AnyLock & KeyRange)[] = [];
   #hasChanged = false;
 
   constructor(shardId: ShardId) {
@@ -40,6 +58,10 @@ export class TransactionTable {
   isFull(kind: 'locks' | 'commits'): boolean {
     const { size, bytes } = kind === 'locks' ? this.#locks : this.#commits;
     return size >= TRANSACTIONS_MAX || bytes >= TRANSACTION_BYTES_MAX;
+  }
+
+  get hasRoomForRange(): boolean {
+    return this.#ranges.length < RANGE_LOCKS_MAX && !this.isFull('locks');
   }
 
   get lockUsage(): { readonly count: number; readonly bytes: number } {
@@ -63,23 +85,36 @@ export class TransactionTable {
   }
 
   isLocked(key: Uint8Array): boolean {
-    return this.#byKey.get(key) !== undefined;
+    if (this.#byKey.get(key) !== undefined) return true;
+    return this.#ranges.length > 0 && this.#ranges.some((range) => rangeContains(range, key));
   }
 
   /** The locks on these keys, except those of `own`. Undefined if there are none. */
   conflictsOf(
-    writes: readonly Pick<BatchEntry, 'key'>[],
+    claims: readonly Claim[],
     own: Transaction | undefined,
-  ): readonly Lock[] | undefined {
-    let conflicts: Lock[] | undefined;
-    for (const { key } of writes) {
+  ): readonly AnyLock[] | undefined {
+    if (this.#locks.size === 0) return undefined;
+    const locks: AnyLock[] = this.#ranges.filter((range) =>
+      claims.some((claim) => overlapsClaim(range, claim)),
+    );
+    for (const { key, end } of claims) {
       const lock = this.#byKey.get(key);
-      if (lock === undefined) continue;
-      if (own !== undefined && equalBytes(own.id, lock.transaction.id)) continue;
-      conflicts ??= [];
-      conflicts.push(lock);
+      if (lock !== undefined) locks.push(lock);
+      if (end === undefined) continue;
+      locks.push(...this.#holdersOf((write) => rangeContains({ start: key, end }, write.key)));
     }
-    return conflicts;
+    const others = locks.filter(({ transaction }) => !own || !equalBytes(own.id, transaction.id));
+    return others.length === 0 ? undefined : others;
+  }
+
+  /** One lock of each transaction that is writing a key of the range. */
+  writeLocksIn(range: KeyRange): readonly AnyLock[] {
+    return this.#holdersOf(({ type, key }) => type !== 'check' && rangeContains(range, key));
+  }
+
+  #holdersOf(isWanted: (write: BatchEntry) => boolean): readonly AnyLock[] {
+    return this.allLocks().filter(({ writes }) => writes.some(isWanted));
   }
 
   /** The lock for which a read must wait. A check changes nothing, so it blocks no read. */
@@ -108,10 +143,14 @@ export class TransactionTable {
   }
 
   /** Adds to the locks that the transaction has. The keys must be free of other locks. */
-  lock({ transaction, writes }: Locks): void {
-    const added = writes.filter(({ key }) => !this.isLocked(key));
-    const held = this.unlock(transaction)?.writes ?? [];
-    this.#index(this.#locks.set({ transaction, writes: [...held, ...added] }));
+  lock({ transaction, writes, ranges = [] }: Locks): void {
+    const added = writes.filter(({ key }) => this.#byKey.get(key) === undefined);
+    const { writes: held = [], ranges: heldRanges = [] } = this.unlock(transaction) ?? {};
+    const addedRanges = ranges.filter(
+      (range) => !heldRanges.some((own) => rangeCovers(own, range)),
+    );
+    const all = { writes: [...held, ...added], ranges: [...heldRanges, ...addedRanges] };
+    this.#index(this.#locks.set({ transaction, ...all }));
     this.#hasChanged = true;
   }
 
@@ -120,6 +159,8 @@ export class TransactionTable {
     const locks = this.#locks.get(transaction);
     if (locks === undefined) return undefined;
     for (const { key } of locks.writes) this.#byKey.delete(key);
+    if (locks.ranges !== undefined)
+      this.#ranges = this.#ranges.filter((range) => range.transaction !== locks.transaction);
     this.#locks.delete(transaction);
     this.#hasChanged = true;
     return locks;
@@ -139,7 +180,7 @@ export class TransactionTable {
   copyTo(part: ShardMeta, batch: ApplyBatch): void {
     for (const locks of this.allLocks()) {
       const share = clip(locks, part);
-      if (share.writes.length > 0) this.#locks.putInto(part.id, share, batch);
+      if (share !== undefined) this.#locks.putInto(part.id, share, batch);
     }
     for (const record of this.allCommits()) {
       if (isPrimaryOf(part, record)) this.#commits.putInto(part.id, record, batch);
@@ -151,7 +192,7 @@ export class TransactionTable {
     for (const locks of this.allLocks()) {
       const share = clip(locks, range);
       this.unlock(locks.transaction);
-      if (share.writes.length > 0) this.lock(share);
+      if (share !== undefined) this.lock(share);
     }
     for (const record of this.allCommits()) {
       if (!isPrimaryOf(range, record)) this.forget(record.transaction);
@@ -163,6 +204,7 @@ export class TransactionTable {
     this.#locks.load(records);
     this.#commits.load(records);
     this.#byKey.clear();
+    this.#ranges = [];
     for (const locks of this.allLocks()) this.#index(locks);
   }
 
@@ -171,13 +213,19 @@ export class TransactionTable {
     this.#commits.flush(batch);
   }
 
-  #index({ transaction, writes }: Locks): void {
+  #index({ transaction, writes, ranges = [] }: Locks): void {
+    for (const range of ranges) this.#ranges.push({ ...range, transaction });
     for (const write of writes) this.#byKey.set(write.key, { transaction, write });
   }
 }
 
-function clip({ transaction, writes }: Locks, range: KeyRange): Locks {
-  return { transaction, writes: writes.filter(({ key }) => rangeContains(range, key)) };
+/** Undefined if nothing in the shard is locked. */
+function clip({ transaction, ...locks }: Locks, shard: KeyRange): Locks | undefined {
+  const writes = locks.writes.filter(({ key }) => rangeContains(shard, key));
+  const ranges = (locks.ranges ?? [])
+    .map((range) => intersectRanges(range, nativeRange(shard)))
+    .filter((range) => !isEmptyRange(range));
+  return writes.length + ranges.length === 0 ? undefined : { transaction, writes, ranges };
 }
 
 function isPrimaryOf(range: KeyRange, { transaction }: CommitRecord): boolean {

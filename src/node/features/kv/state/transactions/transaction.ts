@@ -3,7 +3,13 @@
 
 import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
-import { compareBytes, toHex } from '../../../../../lib/kernel/bytes.ts';
+import {
+  compareBytes,
+  type KeyRange,
+  rangeContains,
+  rangesOverlap,
+  toHex,
+} from '../../../../../lib/kernel/bytes.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../../../lib/kernel/write-session.ts';
 
 export interface Transaction {
@@ -22,13 +28,21 @@ export interface Transaction {
 export interface Locks {
   readonly transaction: Transaction;
   readonly writes: readonly BatchEntry[];
+  /** No other transaction locks or writes a key in these, not even an absent one. */
+  readonly ranges?: readonly KeyRange[];
+}
+
+/** What a command needs to be unlocked: a key, or with `end` the range that starts at it. */
+export interface Claim {
+  readonly key: Uint8Array;
+  readonly end?: Uint8Array;
 }
 
 /** The primary keeps it until every lock of the committed transaction is resolved. */
 export interface CommitRecord {
   readonly transaction: Transaction;
   readonly version: number;
-  /** The locked keys. */
+  /** The locked keys, and the first key of each locked range. */
   readonly keys: readonly Uint8Array[];
 }
 
@@ -49,6 +63,10 @@ export function stampOf({ id, acknowledgedBelow }: Transaction): SessionStamp {
 
 export function nameOf({ id }: Transaction): string {
   return toHex(id);
+}
+
+export function overlapsClaim(range: KeyRange, { key, end }: Claim): boolean {
+  return end === undefined ? rangeContains(range, key) : rangesOverlap(range, { start: key, end });
 }
 
 export type Age = Pick<Transaction, 'startedAt' | 'id'>;

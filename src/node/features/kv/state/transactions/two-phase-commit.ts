@@ -10,14 +10,21 @@
 // Every change of the locks raises the version counter, by which a backup identifies the state.
 
 import { isUpdate } from '../../../../../lib/api/kv/batches.ts';
-import type { KeyRange } from '../../../../../lib/kernel/bytes.ts';
+import type { BatchedResult } from '../../../../../lib/api/kv/kv-types.ts';
+import { type KeyRange, rangeCovers } from '../../../../../lib/kernel/bytes.ts';
+import { nativeRange } from '../../../../../lib/kernel/native-range.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
 import type { SessionTable } from '../../../machine/sessions.ts';
 import { type CommandResult, encodeResult } from '../results.ts';
 import { entriesOf, type StampedCommand } from '../shard-command.ts';
 import { isApplicable, resultOfKey, type ShardValues } from '../shard-values.ts';
 import { NOT_COMMITTED, stampOf, type Transaction } from './transaction.ts';
-import type { CleanupCommand, CommitCommand, PrepareCommand } from './transaction-commands.ts';
+import type {
+  CleanupCommand,
+  CommitCommand,
+  LockRangeCommand,
+  PrepareCommand,
+} from './transaction-commands.ts';
 import type { TransactionTable } from './transaction-table.ts';
 
 export interface TwoPhaseCommitOptions {
@@ -59,6 +66,18 @@ export class TwoPhaseCommit {
     return { type: 'prepared', results, lastVersion: values.lastVersion };
   }
 
+  /** It needs no session: a late duplicate changes no key, and its lock times out. */
+  lockRange(command: LockRangeCommand): CommandResult {
+    const { values, table, range: shard } = this.#options;
+    const { transaction, key: start, end } = command;
+    if (!rangeCovers(nativeRange(shard()), { start, end })) return { type: 'keys-apart' };
+    if (table.conflictsOf([command], transaction) !== undefined) return { type: 'locked' };
+    if (!table.hasRoomForRange) return { type: 'transactions-full' };
+    table.lock({ transaction, writes: [], ranges: [{ start, end }] });
+    values.nextVersion();
+    return { type: 'done' };
+  }
+
   commit(command: CommitCommand, batch: ApplyBatch): CommandResult {
     const { values, table } = this.#options;
     const { transaction, prepared } = command;
@@ -71,13 +90,14 @@ export class TwoPhaseCommit {
       values.writeAll(found, version);
       table.addCommit({ transaction, version, keys: prepared.map(({ key }) => key) });
     }
-    const results = found.map((one) => resultOfKey(one, version));
+    const results: BatchedResult[] = [];
     for (const { position, isCheck, key: _, lease: __, ...result } of prepared) {
-      results.splice(
-        position,
-        0,
-        isCheck || version === undefined ? result : { ...result, version },
-      );
+      results[position] = isCheck || version === undefined ? result : { ...result, version };
+    }
+    let gap = 0;
+    for (const one of found) {
+      while (results[gap] !== undefined) gap += 1;
+      results[gap] = resultOfKey(one, version);
     }
     return { type: applied ? 'committed' : 'batch-written', applied, results };
   }

@@ -1,0 +1,140 @@
+// Reads keys and ranges of several shards at one point in time, on the node that a client has
+// called (ADR 0066). The first attempt delays no writer. Later ones place holds.
+
+import type { ScanRequest, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
+import type { ReadRequest, ReadResult } from '../../../../lib/api/kv/reads.ts';
+import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { Random } from '../../../../lib/kernel/random.ts';
+import { nextBackoffMs } from '../../../../lib/retry/backoff.ts';
+import type { HoldOwner } from '../../../../lib/wire/gen/matrixkv/v1/reads_pb.ts';
+import { type CallContext, withinBudget } from '../../../core/routing/call-context.ts';
+import type { Router } from '../../../core/routing/router.ts';
+import type { RangeRequests } from '../keys/range-requests.ts';
+import type { PriorityClock } from '../transactions/priority-clock.ts';
+import { groupByShard } from '../transactions/transaction-context.ts';
+import { TRANSACTION_OWNER } from './holds.ts';
+import { CONFLICT, ReadAttempt } from './read-attempt.ts';
+import { RELEASE } from './read-operations.ts';
+import { ReadSize } from './read-size.ts';
+
+export interface ConsistentReadsOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly observer: Observer;
+  readonly router: Router;
+  readonly priority: PriorityClock;
+  readonly ranges: RangeRequests;
+}
+
+interface Read {
+  readonly call: CallContext;
+  /** Set for a transaction, which places holds from the first attempt on. */
+  readonly startedAt?: number | undefined;
+  readonly keepHolds?: boolean | undefined;
+}
+
+/** These attempts follow each other without a backoff. */
+const EAGER_ATTEMPTS = 4;
+const BACKOFF = { firstMs: 2, maxMs: 250 };
+const RELEASE_MS = 250;
+
+export class ConsistentReads {
+  readonly #options: ConsistentReadsOptions;
+
+  constructor(options: ConsistentReadsOptions) {
+    this.#options = options;
+  }
+
+  read(request: ReadRequest, call: CallContext): Promise<ReadResult> {
+    const { priority, ranges } = this.#options;
+    const { keepHolds, startedAt = keepHolds ? priority.now() : undefined } = request;
+    return this.repeat({ call, startedAt, keepHolds }, async (attempt) => {
+      const size = new ReadSize();
+      const values = await attempt.readKeys(request.keys, size);
+      const pages = await size.readPages(request.ranges, { ranges, source: attempt.pageSource() });
+      await attempt.confirm();
+      return { values, pages, startedAt: keepHolds ? startedAt : undefined };
+    });
+  }
+
+  /**
+   * A page with items ends before an unavailable shard or a stuck lock. After conflicts for half of
+   * the call's time, it ends with its first part, which needs no confirmation.
+   */
+  scan(request: ScanRequest, call: CallContext): Promise<ScanResult> {
+    const { clock, ranges } = this.#options;
+    const halfTime = (clock.now() + call.deadline) / 2;
+    return this.repeat({ call }, async (attempt) => {
+      const isLate = clock.now() >= halfTime;
+      let source = attempt.pageSource();
+      const page = await ranges.scanFrom(request, {
+        find: (key) => source.find(key),
+        send: async (key, scan) => {
+          const part = await source.send(key, scan);
+          if (part.items.length > 0)
+            source = attempt.pageSource({ ...call, deadline: halfTime, whenStalled: 'fail' });
+          return part;
+        },
+        ...(isLate && { partsMax: 1 }),
+      });
+      await attempt.confirm();
+      return page;
+    });
+  }
+
+  /** Runs attempts until one has no conflict. */
+  async repeat<Result>(
+    { call, startedAt, keepHolds }: Read,
+    read: (attempt: ReadAttempt) => Promise<Result>,
+  ): Promise<Result> {
+    const { clock, random, observer, router, priority } = this.#options;
+    const firstAt = priority.now();
+    const held: Uint8Array[] = [];
+    let owner = startedAt === undefined ? undefined : { startedAt, id: TRANSACTION_OWNER };
+    const attempt = (): Promise<Result> =>
+      read(new ReadAttempt({ router, priority, call, owner, held }));
+    try {
+      for (let count = 1; ; count += 1) {
+        try {
+          const result = await withinBudget(call, () => router.admit(attempt));
+          if (keepHolds === true) held.length = 0;
+          return result;
+        } catch (error) {
+          if (error !== CONFLICT) throw error;
+        }
+        observer.metrics.count('matrixkv_read_conflicts_total', 1);
+        owner ??= { startedAt: firstAt, id: 1 + random.below(2 ** 31) };
+        if (count < EAGER_ATTEMPTS) continue;
+        const delayMs = nextBackoffMs(random, { ...BACKOFF, round: count - EAGER_ATTEMPTS });
+        if (clock.now() + delayMs >= call.deadline) throw tooManyConflicts(count);
+        await sleep(clock, delayMs, call.signal);
+      }
+    } finally {
+      if (owner !== undefined) this.#release(owner, held);
+    }
+  }
+
+  /** Runs in the background, and only saves time: a hold that remains times out. */
+  #release(owner: HoldOwner, keys: readonly Uint8Array[]): void {
+    const { clock, router } = this.#options;
+    const call = { deadline: clock.now() + RELEASE_MS, whenStalled: 'fail' } as const;
+    const routes = { known: (key: Uint8Array) => router.known(key) };
+    for (const [first] of groupByShard(
+      routes,
+      keys.map((key) => ({ key, owner })),
+    )) {
+      if (first !== undefined) router.attempts(RELEASE, first, call).run().catch(ignoreFailure);
+    }
+  }
+}
+
+export function ignoreFailure(error: unknown): void {
+  if (!(error instanceof MatrixError)) throw error;
+}
+
+function tooManyConflicts(attempts: number): MatrixError {
+  const text = `Writes changed the keys of the read in each of its ${attempts} attempts`;
+  return new MatrixError('TIMEOUT', text, { outcome: 'not-applied' });
+}

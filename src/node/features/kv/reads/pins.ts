@@ -1,0 +1,144 @@
+// A store's parts of the snapshots that clients have open. A pin is an engine snapshot of a range
+// without locks. It does not depend on the replica, so it outlives splits, merges and elections.
+
+import type { ScanItem, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
+import { READ_BYTES_MAX, readTooLarge, SNAPSHOT_TTL_MS } from '../../../../lib/api/kv/reads.ts';
+import { assert } from '../../../../lib/kernel/assert.ts';
+import { isEmptyRange, type KeyRange, rangeCovers } from '../../../../lib/kernel/bytes.ts';
+import type { Timer } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Mark } from '../../../../lib/wire/gen/matrixkv/v1/reads_pb.ts';
+import { dataRange } from '../../../core/storage/keys.ts';
+import { pointRange } from '../../../core/store/shard-access.ts';
+import type { StoreContext } from '../../../core/store/store-context.ts';
+import type { Pinned, ReadRequests, ShardScan } from '../keys/read-requests.ts';
+import type { KvReplica } from '../kv-shards.ts';
+
+export interface PinsOptions
+  extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'storeId' | 'failed'> {
+  readonly reads: ReadRequests;
+}
+
+/** reads.proto describes the fields. */
+export interface PinCall extends Pick<ShardScan, 'budget'> {
+  readonly snapshotId: string;
+  readonly close?: boolean;
+  readonly mark?: Mark | undefined;
+  readonly keys?: readonly Uint8Array[];
+  readonly scan?: ShardScan['scan'] | undefined;
+}
+
+interface Pin extends Pinned, KeyRange {
+  /** A repeated collect may have pinned another state of the same shard. */
+  readonly version: number;
+}
+
+interface OpenSnapshot {
+  readonly pins: Pin[];
+  /** The reads in flight, which may still be waiting for the disk when it is closed. */
+  readonly reads: Set<Promise<ScanResult>>;
+  expiry?: Timer;
+}
+
+/** Each makes a checkpoint save the old values of the keys that it writes (ADR 0036). */
+const SNAPSHOTS_MAX = 64;
+const ONE_KEY = { limit: 1, reverse: false, keysOnly: false };
+
+export class Pins {
+  readonly #options: PinsOptions;
+  readonly #open = new Map<string, OpenSnapshot>();
+
+  constructor(options: PinsOptions) {
+    this.#options = options;
+  }
+
+  /** Throws OVERLOADED at the limit. */
+  add(
+    id: string,
+    { replica, range, mark }: { replica: KvReplica; range: KeyRange; mark: Mark },
+  ): void {
+    const { engine, storeId } = this.#options;
+    assert(replica.isFlushed, 'A range was pinned before the flush');
+    if (this.#open.size >= SNAPSHOTS_MAX && !this.#open.has(id)) {
+      const text = `Store ${storeId()} has ${SNAPSHOTS_MAX} open snapshots, which is the limit: close some`;
+      throw new MatrixError('OVERLOADED', text);
+    }
+    // The bounds are views of a whole frame.
+    const bounds = { start: Uint8Array.from(range.start), end: Uint8Array.from(range.end) };
+    const snapshot = engine.snapshot([dataRange(bounds)]);
+    const open: OpenSnapshot = this.#open.get(id) ?? { pins: [], reads: new Set() };
+    open.pins.push({ ...bounds, ...mark, snapshot, clock: replica.machine.clock });
+    this.#open.set(id, open);
+    this.#renew(id);
+    this.#publish();
+  }
+
+  /** Fails with SNAPSHOT_GONE. */
+  async handle(call: PinCall): Promise<ScanResult> {
+    const { snapshotId, keys = [], scan } = call;
+    if (call.close === true) this.#close(snapshotId);
+    else this.#renew(snapshotId);
+    if (scan !== undefined) return await this.#scan(call, scan);
+    const items: ScanItem[] = [];
+    let bytes = 0;
+    for (const key of keys) {
+      if (bytes > READ_BYTES_MAX) throw readTooLarge();
+      const [item] = (await this.#scan(call, { ...pointRange(key), ...ONE_KEY })).items;
+      if (item !== undefined) items.push(item);
+      bytes += item?.value.length ?? 0;
+    }
+    return { items };
+  }
+
+  clear(): void {
+    for (const id of this.#open.keys()) this.#close(id);
+  }
+
+  async #scan({ snapshotId, mark, budget }: PinCall, scan: ShardScan['scan']): Promise<ScanResult> {
+    const isWanted = (pin: Pin): boolean =>
+      pin.shardId === mark?.shardId && pin.version === mark.version && rangeCovers(pin, scan);
+    const open = this.#open.get(snapshotId);
+    const pin = open?.pins.find(isWanted);
+    if (open === undefined || pin === undefined || isEmptyRange(scan)) throw snapshotGone();
+    const read = this.#options.reads.scanPinned(pin, { scan, budget });
+    open.reads.add(read);
+    try {
+      return await read;
+    } catch (error) {
+      // The engine has dropped the snapshot, or one of its records is corrupt.
+      const isLost =
+        error instanceof MatrixError && ['UNAVAILABLE', 'SHARD_NOT_FOUND'].includes(error.code);
+      throw isLost ? snapshotGone() : error;
+    } finally {
+      open.reads.delete(read);
+    }
+  }
+
+  #renew(id: string): void {
+    const open = this.#open.get(id);
+    if (open === undefined) throw snapshotGone();
+    open.expiry?.cancel();
+    open.expiry = this.#options.clock.after(SNAPSHOT_TTL_MS, () => this.#close(id));
+  }
+
+  #close(id: string): void {
+    const open = this.#open.get(id);
+    if (open === undefined) return;
+    open.expiry?.cancel();
+    Promise.allSettled(open.reads)
+      .then(() => Promise.all(open.pins.map(({ snapshot }) => snapshot.close())))
+      .catch(this.#options.failed);
+    this.#open.delete(id);
+    this.#publish();
+  }
+
+  #publish(): void {
+    this.#options.observer.metrics.gauge('matrixkv_read_snapshots', this.#open.size);
+  }
+}
+
+export function snapshotGone(): MatrixError {
+  const text =
+    'The snapshot was closed or not renewed in time, or one of its nodes restarted or ran out of space: open a new one';
+  return new MatrixError('SNAPSHOT_GONE', text);
+}

@@ -1,0 +1,101 @@
+// Evaluates the range checks of a batch: lock, then verify (ADR 0066). A state machine cannot scan,
+// so the coordinator does that while the range is locked. A lock is only lost after `abort` has
+// fenced the commit.
+
+import type { ScanResult } from '../../../../lib/api/kv/kv-types.ts';
+import { type Commit, READ_KEYS_MAX } from '../../../../lib/api/kv/reads.ts';
+import {
+  EMPTY,
+  earlierEnd,
+  endsAfter,
+  equalBytes,
+  type KeyRange,
+  keyAfter,
+} from '../../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { nativeEnd } from '../../../../lib/kernel/native-range.ts';
+import { RangeDigest } from '../../../../lib/wire/range-digest.ts';
+import type { CallContext } from '../../../core/routing/call-context.ts';
+import { visitAll } from '../../../core/routing/visit-all.ts';
+import type { Transaction } from '../state/transactions/transaction.ts';
+import {
+  type PreparedKey,
+  TRANSACTION_RANGE_LOCKS_MAX,
+} from '../state/transactions/transaction-commands.ts';
+import { unexpected } from './transact-operation.ts';
+import type { TransactionContext } from './transaction-context.ts';
+
+interface RangeAttempt extends Commit {
+  readonly transaction: Transaction;
+  readonly call: CallContext;
+  /** Receives the first key of each range lock that may have been taken. */
+  readonly sent: Uint8Array[];
+}
+
+const FIRST_KEY = keyAfter(EMPTY);
+const PAGE = { limit: 4096, reverse: false, keysOnly: true };
+
+/**
+ * Returns what the commit lists after the batch's writes: a check with the result of each range,
+ * and then a check for each lock, which makes the primary resolve it.
+ */
+export async function checkRanges(
+  context: TransactionContext,
+  attempt: RangeAttempt,
+): Promise<readonly PreparedKey[]> {
+  const { writes, ranges, sent, transaction } = attempt;
+  await visitAll(ranges, (range) => lock(context, { ...attempt, range }));
+  const verdicts = await verify(context, attempt);
+  return [
+    ...verdicts.map((conditionHeld) => ({ key: sent[0] ?? transaction.primaryKey, conditionHeld })),
+    ...sent.map((key) => ({ key, conditionHeld: true })),
+  ].map((check, at) => ({
+    ...check,
+    position: writes.length + at,
+    isCheck: true,
+    existed: false,
+    version: 0,
+  }));
+}
+
+async function lock(
+  { known, send }: TransactionContext,
+  { range, transaction, call, sent }: RangeAttempt & { readonly range: KeyRange },
+): Promise<void> {
+  let key = range.start.length === 0 ? FIRST_KEY : range.start;
+  while (key.length > 0 && endsAfter(range.end, key)) {
+    if (sent.length >= TRANSACTION_RANGE_LOCKS_MAX) {
+      const text = `The ranges of a batch may span at most ${TRANSACTION_RANGE_LOCKS_MAX} shards`;
+      throw new MatrixError('TOO_LARGE', text);
+    }
+    sent.push(key);
+    const end = earlierEnd(range.end, nativeEnd(known(key)?.end ?? EMPTY));
+    const result = await send({ type: 'lock-range', transaction, key, end }, call).run();
+    if (result.type === 'done') key = end;
+    // After `keys-apart`, the cache has the shard's current range.
+    else if (result.type !== 'keys-apart') throw unexpected(result);
+  }
+}
+
+/** A range fails its check if the ranges have more keys than a read returns. */
+async function verify(
+  { scan }: TransactionContext,
+  { ranges, call }: RangeAttempt,
+): Promise<readonly boolean[]> {
+  // The budget would repeat the whole call, and each page is dropped before the next.
+  const unbudgeted = { ...call, budget: undefined };
+  const verdicts: boolean[] = [];
+  let keys = 0;
+  for (const range of ranges) {
+    const digest = new RangeDigest();
+    let start: Uint8Array | undefined = range.start;
+    while (start !== undefined && keys <= READ_KEYS_MAX) {
+      const page: ScanResult = await scan({ ...PAGE, start, end: range.end }, unbudgeted);
+      digest.add(page.items);
+      keys += page.items.length;
+      start = page.next;
+    }
+    verdicts.push(keys <= READ_KEYS_MAX && equalBytes(digest.finish(), range.digest));
+  }
+  return verdicts;
+}
