@@ -39,25 +39,29 @@ import {
   type Item,
   type LifetimeOptions,
   type Range,
+  type ScanFields,
   type TouchOptions,
   toBatchEntry,
   toBytes,
   toDeletedRange,
+  toFlag,
   toIncrement,
   toKeyRange,
   toKeyWrite,
   toNumber,
+  toScanRequest,
   toTouch,
   type Write,
 } from './item.ts';
 import { type GrantOptions, type Lease, Leases, type Renewal } from './lease.ts';
-import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
+import { CLIENT_LIMITS, type ClientLimits, deadlineAfter } from './limits.ts';
 import { Locks } from './lock/locks.ts';
 import type { Lock, LockOptions } from './lock.ts';
 import { settleAll, settleWrites } from './many-calls.ts';
 import { rejectMisplacedWatchOptions } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
+import { needsFallback, type Read, readItems, readRequest } from './reads.ts';
 import {
   batchRequest,
   countRequest,
@@ -71,6 +75,7 @@ import {
 } from './requests.ts';
 import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts';
 import { SharedPolls } from './shared-polls.ts';
+import { OpenSnapshot, type Snapshot, snapshotPages } from './snapshot.ts';
 import { runTransaction, type Transaction, type TransactionPorts } from './transaction.ts';
 import { Watch, type WatchedRange, type WatchOptions, type WatchPorts } from './watch.ts';
 import {
@@ -140,13 +145,17 @@ export interface PutOptions extends WriteOptions, LifetimeOptions {}
 
 export interface IncrementOptions extends CallOptions, IncrementFields {}
 
-export interface ScanOptions extends CallOptions {
-  /** The maximum number of items to return. Default: no limit. */
-  readonly limit?: number;
-  /** Return the items in descending key order. */
-  readonly reverse?: boolean;
-  /** Return empty values. */
-  readonly keysOnly?: boolean;
+export interface ScanOptions extends CallOptions, ScanFields {
+  /** Show all pages at one point in time. The scan can then fail with SNAPSHOT_GONE. */
+  readonly snapshot?: boolean;
+}
+
+export interface GetManyOptions extends CallOptions {
+  /**
+   * By default, a call beyond 16,384 keys or 4 MiB, or below cluster version 13, reads each key at
+   * its own point in time. With true it rejects instead, and with false it always does so.
+   */
+  readonly atomic?: boolean;
 }
 
 export interface ParallelScanOptions extends CallOptions {
@@ -164,8 +173,7 @@ const PARTS_DEFAULT = 4;
  */
 export class Client implements AsyncDisposable {
   readonly #calls: Calls;
-  readonly #pageItems: number;
-  readonly #forTransactions: Omit<TransactionPorts, 'kv'>;
+  readonly #forReads: TransactionPorts;
   readonly #forWatches: WatchPorts;
   readonly #locks: Locks;
   readonly #leases: Leases;
@@ -185,8 +193,13 @@ export class Client implements AsyncDisposable {
     const nodes = new Nodes({ endpoints, clock, dial, limits, credentials });
     const timers = new SharedTimers(clock);
     this.#calls = new Calls({ clock, timers, random, limits, nodes, credentials, waitForReady });
-    this.#pageItems = limits.scanPage;
-    this.#forTransactions = { clock, random, timeoutMs: limits.timeoutMs };
+    this.#forReads = {
+      clock,
+      random,
+      calls: this.#calls,
+      timeoutMs: limits.timeoutMs,
+      pageItems: limits.scanPage,
+    };
     const startTask = this.#calls.startTask.bind(this.#calls);
     const send = this.#calls.send.bind(this.#calls);
     const starts = new Semaphore({ clock, callsMax: limits.watchesStarting });
@@ -278,7 +291,7 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Applies up to 1,024 writes and checks on distinct keys atomically. If any condition fails,
+   * Applies up to 16,384 writes and checks on distinct keys atomically. If any condition fails,
    * nothing is written and the result has `applied: false`. The result also reports the previous
    * state of each key.
    */
@@ -292,7 +305,7 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Calls `work`, and then applies its writes atomically if no key that it read has changed.
+   * Calls `work`, and then applies its writes atomically if nothing that it read has changed.
    * Otherwise it calls `work` again, so `work` must have no other side effects. Resolves with the
    * value of the call that committed. `timeoutMs` applies to all attempts together.
    */
@@ -301,18 +314,25 @@ export class Client implements AsyncDisposable {
     options: CallOptions = {},
   ): Promise<Value> {
     checkOptions(WRITE_CALLS.transaction, [options]);
-    return await runTransaction({ ...this.#forTransactions, kv: this }, work, options);
+    return await runTransaction(this.#forReads, work, options);
   }
 
   /**
-   * Iterates over a range in key order, fetching pages on demand. Each key is read linearizably,
-   * but the scan is not a snapshot. `timeoutMs` applies to each page.
+   * Iterates over a range in key order, fetching pages on demand. Each page shows one point in
+   * time, and with `snapshot` all show the same. `timeoutMs` applies to each page.
    */
   scan(options: Range & ScanOptions = {}): AsyncIterableIterator<Item> {
-    const { limit = Number.POSITIVE_INFINITY, reverse = false, keysOnly = false } = options;
-    const itemsMax = Math.floor(toNumber('limit', limit));
-    const scan = { ...toKeyRange(options), limit: itemsMax, reverse, keysOnly };
-    return new ItemStream(this.#scanOf(scan, options));
+    const scan = toScanRequest(options);
+    return new ItemStream(
+      toFlag('snapshot', options.snapshot)
+        ? snapshotPages(this.#forReads, scan, options)
+        : scanPages(this.#scanOf(scan, options)),
+    );
+  }
+
+  /** Preserves the current state of a range until the snapshot is closed. */
+  async snapshot(options: Range & CallOptions = {}): Promise<Snapshot> {
+    return await OpenSnapshot.open(this.#forReads, toKeyRange(options), options);
   }
 
   /**
@@ -370,14 +390,31 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads several keys concurrently. Returns the items in the order of `keys`, with undefined for a
-   * key that does not exist. Each read is linearizable, but together they are not a snapshot.
+   * Reads several keys at one point in time. Returns the items in the order of `keys`, with
+   * undefined for a key that does not exist.
    */
-  getMany(
+  async getMany(
     keys: readonly Bytes[],
-    options: CallOptions = {},
+    options: GetManyOptions = {},
   ): Promise<readonly (Item | undefined)[]> {
-    return settleAll(keys.map((key) => this.get(key, options)));
+    const { clock, timeoutMs } = this.#forReads;
+    const atomic = toFlag('atomic', options.atomic);
+    if (atomic === false || keys.length < 2)
+      return await settleAll(keys.map((key) => this.get(key, options)));
+    const deadline = deadlineAfter(clock, options.timeoutMs ?? timeoutMs);
+    const copies = keys.map(toBytes);
+    const read: Read = (request) =>
+      this.#calls.send(readRequest({ ...request, noWait: !atomic }), options);
+    try {
+      return await readItems(read, copies);
+    } catch (error) {
+      if (atomic || !needsFallback(error)) throw error;
+      return await this.getMany(copies, {
+        ...options,
+        atomic: false,
+        timeoutMs: deadline - clock.now(),
+      });
+    }
   }
 
   /** Writes several keys independently. If the call fails, some of them may have been written. */
@@ -506,7 +543,7 @@ export class Client implements AsyncDisposable {
   #scanOf(scan: ScanRequest, options: CallOptions): ItemScan {
     return {
       scan,
-      pageItems: this.#pageItems,
+      pageItems: this.#forReads.pageItems,
       fetch: (page) => this.#calls.send(scanRequest(page), options),
     };
   }

@@ -19,6 +19,7 @@ export type {
 export type { ErrorCode, Outcome, RetryAdvice } from '../lib/kernel/errors.ts';
 export type {
   ClientOptions,
+  GetManyOptions,
   IncrementOptions,
   ParallelScanOptions,
   PutOptions,
@@ -50,6 +51,7 @@ export type {
 } from './item.ts';
 export type { GrantOptions, Lease, Renewal } from './lease.ts';
 export type { Lock, LockOptions } from './lock.ts';
+export type { Snapshot } from './snapshot.ts';
 export type { Transaction } from './transaction.ts';
 export type { Watch, WatchBatch, WatchEvent, WatchedRange, WatchOptions } from './watch.ts';
 export type { Client };

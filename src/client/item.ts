@@ -11,6 +11,7 @@ import type {
   Lifetime,
   Precondition,
   RemainingLifetime,
+  ScanRequest,
 } from '../lib/api/kv/kv-types.ts';
 import { type LeaseId, parseLeaseId } from '../lib/api/kv/lease-id.ts';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../lib/kernel/bytes.ts';
@@ -85,6 +86,15 @@ export type DeletedRange =
   | (Range & { readonly all?: never })
   | { readonly all: true; readonly prefix?: never; readonly start?: never; readonly end?: never };
 
+export interface ScanFields {
+  /** The maximum number of items to return. Default: no limit. */
+  readonly limit?: number;
+  /** Return the items in descending key order. */
+  readonly reverse?: boolean;
+  /** Return empty values. */
+  readonly keysOnly?: boolean;
+}
+
 /** One write in a batch. */
 export type Write = {
   readonly key: Bytes;
@@ -144,6 +154,12 @@ function toValue(bytes: Bytes): Uint8Array {
 export function toNumber(name: string, value: number): number {
   if (typeof value === 'number' && !Number.isNaN(value)) return value;
   throw invalid(`${name} is ${describe(value)}, but must be a number`);
+}
+
+/** Throws INVALID_ARGUMENT for other types, because the text 'false' would count as true. */
+export function toFlag(name: string, value: boolean | undefined): boolean | undefined {
+  if (value === undefined || typeof value === 'boolean') return value;
+  throw invalid(`${name} is ${describe(value)}, but must be true or false`);
 }
 
 /** Throws INVALID_ARGUMENT for an invalid write or check. */
@@ -262,6 +278,13 @@ export function toKeyRange(range: Range): KeyRange {
   }
   const bytes = toBytes(prefix);
   return { start: bytes, end: prefixEnd(bytes) };
+}
+
+/** The limit applies to all pages together, and may be infinite. */
+export function toScanRequest(options: Range & ScanFields): ScanRequest {
+  const { limit = Number.POSITIVE_INFINITY, reverse = false, keysOnly = false } = options;
+  const itemsMax = Math.floor(toNumber('limit', limit));
+  return { ...toKeyRange(options), limit: itemsMax, reverse, keysOnly };
 }
 
 /** Throws INVALID_ARGUMENT for a range that may be unbounded by mistake. */

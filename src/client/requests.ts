@@ -14,6 +14,7 @@ import type {
   WriteResult,
 } from '../lib/api/kv/kv-types.ts';
 import { formatLeaseId, type LeaseId, parseLeaseId } from '../lib/api/kv/lease-id.ts';
+import type { Commit } from '../lib/api/kv/reads.ts';
 import type { WatchRequest, WatchResult } from '../lib/api/kv/watch-types.ts';
 import { EMPTY, type KeyRange } from '../lib/kernel/bytes.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
@@ -84,11 +85,15 @@ export function touchRequest(touch: KeyTouch): TypedRequest<WriteResult> {
 }
 
 export function batchRequest(writes: readonly BatchEntry[]): TypedRequest<BatchResult> {
+  return commitRequest({ writes, ranges: [] });
+}
+
+export function commitRequest({ writes, ranges, startedAt }: Commit): TypedRequest<BatchResult> {
   return {
     case: 'batch',
-    value: toBatchRequest(writes),
+    value: { writes: toBatchRequest([...writes, ...ranges]).writes, startedAt },
     key: writes[0]?.key ?? EMPTY,
-    bytes: bytesOf(writes),
+    bytes: ranges.reduce((sum, range) => sum + atRange(range).bytes, bytesOf(writes)),
     weight: sessionWeightOf(writes),
     read: fromBatchResponse,
   };
@@ -141,7 +146,7 @@ export function atKey(key: Uint8Array): { key: Uint8Array; bytes: number } {
   return { key, bytes: key.length };
 }
 
-function atRange({ start, end }: KeyRange): { key: Uint8Array; bytes: number } {
+export function atRange({ start, end }: KeyRange): { key: Uint8Array; bytes: number } {
   return { key: start, bytes: start.length + end.length };
 }
 

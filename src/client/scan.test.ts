@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../lib/kernel/bytes.ts';
-import { ItemStream } from './scan.ts';
+import { ItemStream, scanPages } from './scan.ts';
 
 const ITEMS = 10;
 
@@ -12,7 +12,7 @@ function digit(number: number): Uint8Array {
 /** The digits as keys, three to a page. */
 function digits(): ItemStream {
   const range = { start: digit(0), end: EMPTY, limit: ITEMS };
-  return new ItemStream({
+  const pages = scanPages({
     scan: { ...range, reverse: false, keysOnly: false },
     pageItems: 3,
     fetch: async ({ start, limit }) => {
@@ -24,6 +24,7 @@ function digits(): ItemStream {
       return next === ITEMS ? { items } : { items, next: digit(next) };
     },
   });
+  return new ItemStream(pages);
 }
 
 test('concurrent next() calls get each item once, in order', async () => {

@@ -27,8 +27,8 @@ export class ItemStream implements AsyncIterableIterator<Item, void, undefined> 
    */
   #asking = 0;
 
-  constructor(scan: ItemScan) {
-    this.#items = this.#generate(scan);
+  constructor(pages: AsyncIterable<readonly Item[]>) {
+    this.#items = this.#generate(pages);
   }
 
   next(): Promise<IteratorResult<Item, void>> {
@@ -59,8 +59,8 @@ export class ItemStream implements AsyncIterableIterator<Item, void, undefined> 
     }
   }
 
-  async *#generate(scan: ItemScan): AsyncGenerator<Item, void, undefined> {
-    for await (const page of scanPages(scan)) {
+  async *#generate(pages: AsyncIterable<readonly Item[]>): AsyncGenerator<Item, void, undefined> {
+    for await (const page of pages) {
       this.#page = page;
       this.#at = 0;
       for (let item = page[0]; item !== undefined; item = page[this.#at]) {

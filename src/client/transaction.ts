@@ -1,8 +1,15 @@
-// Optimistic transactions. The client notes the version of each key that it reads, buffers the
-// writes, and commits both as one batch. The nodes keep no state until then.
+// Optimistic transactions. The client notes what the function reads, buffers its writes, and commits
+// both as one batch. After a conflict it reads everything again at one point in time, and runs the
+// function on that view. From the third attempt on, the view holds its keys (ADR 0066).
 
-import type { BatchResult, Precondition } from '../lib/api/kv/kv-types.ts';
-import { toMapKey } from '../lib/kernel/bytes.ts';
+import type { BatchEntry, KeyWrite, ScanRequest } from '../lib/api/kv/kv-types.ts';
+import {
+  type Commit,
+  type ReadRequest,
+  type ReadResult,
+  readTooLarge,
+} from '../lib/api/kv/reads.ts';
+import { compareBytes, EMPTY, rangeContains, toMapKey } from '../lib/kernel/bytes.ts';
 import { type Clock, sleep, type Timer } from '../lib/kernel/clock.ts';
 import { invalid, MatrixError } from '../lib/kernel/errors.ts';
 import { unlessAborted } from '../lib/kernel/promised.ts';
@@ -11,24 +18,34 @@ import { nextBackoffMs } from '../lib/retry/backoff.ts';
 import {
   type Bytes,
   type CallOptions,
-  type Check,
   Item,
   type LifetimeOptions,
+  type Range,
+  type ScanFields,
   toBytes,
   toLifetime,
-  type Write,
+  toScanRequest,
 } from './item.ts';
 import { deadlineAfter } from './limits.ts';
+import { ReadSet, type View } from './read-set.ts';
+import { needsFallback, readRequest } from './reads.ts';
+import { commitRequest, getRequest } from './requests.ts';
+import type { SnapshotPorts } from './snapshot.ts';
 import { abortedBy } from './task.ts';
 import { checkOptions, WRITE_CALLS } from './write-options.ts';
 
-/** The reads and writes of one attempt of `Client.transaction`. It can name up to 1,024 keys. */
+/** The reads and writes of one attempt of `Client.transaction`. It can name up to 16,384 keys. */
 export interface Transaction {
   /**
    * Returns the value of a key, or undefined if the key does not exist. A repeated read gives the
    * same item. After a write of the key, it gives the written value with version 0.
    */
   get(key: Bytes): Promise<Item | undefined>;
+  /**
+   * Iterates over a range, including the writes that the transaction made before this call. The
+   * transaction conflicts with any change in the part that it has iterated over, also a new key.
+   */
+  scan(options?: Range & ScanFields): AsyncIterableIterator<Item>;
   /** Sets the value of a key when the transaction commits. */
   put(key: Bytes, value: Bytes, options?: LifetimeOptions): void;
   /** Deletes a key when the transaction commits. */
@@ -36,25 +53,10 @@ export interface Transaction {
 }
 
 /** @internal */
-export interface TransactionPorts {
-  readonly clock: Clock;
+export interface TransactionPorts extends SnapshotPorts {
   readonly random: Random;
   /** The default timeout. */
   readonly timeoutMs: number;
-  readonly kv: {
-    get(key: Bytes, options: CallOptions): Promise<Item | undefined>;
-    batch(writes: readonly (Write | Check)[], options: CallOptions): Promise<BatchResult>;
-  };
-}
-
-interface KeyUse {
-  readonly key: Uint8Array;
-  read?: Promise<Item | undefined>;
-  isReading?: boolean;
-  /** Set when the read has returned. */
-  onlyIf?: Precondition;
-  /** `value` is undefined for a delete. */
-  written?: { readonly value: Uint8Array | undefined } & LifetimeOptions;
 }
 
 const BACKOFF = { firstMs: 4, maxMs: 500 };
@@ -65,24 +67,28 @@ export async function runTransaction<Value>(
   work: (tx: Transaction) => Value | Promise<Value>,
   { timeoutMs = ports.timeoutMs, signal }: CallOptions,
 ): Promise<Value> {
-  const { clock, random, kv } = ports;
+  const { clock, random } = ports;
   if (typeof work !== 'function')
     throw invalid('A transaction takes a function: async (tx) => ...');
   const deadline = deadlineAfter(clock, timeoutMs);
-  const call = (): CallOptions => ({
+  const cluster = new TransactionCalls(ports, () => ({
     timeoutMs: deadline - clock.now(),
     ...(signal && { signal }),
-  });
+  }));
+  let view: View | undefined;
   for (let round = 0; ; round += 1) {
-    const attempt = new Attempt(kv, call);
+    const attempt = new Attempt(cluster, view);
     const outcome = await attempt.run((tx) => inTime(() => work(tx), { clock, deadline, signal }));
     if (outcome !== undefined) return outcome.value;
+    view = attempt.newerView;
+    if (view !== undefined && round === 0) continue;
     const delayMs = nextBackoffMs(random, { ...BACKOFF, round });
     if (clock.now() + delayMs >= deadline) {
       const text = `Other writes changed the keys of the transaction in each of its ${round + 1} attempts`;
       throw new MatrixError('TIMEOUT', text, { outcome: 'not-applied' });
     }
     await sleep(clock, delayMs, signal);
+    if (round > 0) view = (await cluster.hold(attempt.reads.request())) ?? view;
   }
 }
 
@@ -105,15 +111,73 @@ function inTime<Value>(
   return raced.finally(() => timer?.cancel());
 }
 
+/** The calls of all attempts, which share a deadline and an age. */
+class TransactionCalls {
+  readonly #ports: TransactionPorts;
+  readonly #options: () => CallOptions;
+  #startedAt: number | undefined;
+  #mayHold = true;
+
+  constructor(ports: TransactionPorts, options: () => CallOptions) {
+    this.#ports = ports;
+    this.#options = options;
+  }
+
+  readSet(view: View | undefined): ReadSet {
+    const { calls, pageItems } = this.#ports;
+    const get = (key: Uint8Array): Promise<Item | undefined> =>
+      calls.send(getRequest(key), this.#options());
+    return new ReadSet({ get, read: (request) => this.#read(request), pageItems, view });
+  }
+
+  /** Releases the holds on these keys. Undefined if the cluster cannot read the keys at once. */
+  async view(request: ReadRequest): Promise<View | undefined> {
+    try {
+      return {
+        request,
+        result: await this.#read({ ...request, noWait: request.ranges.length === 0 }),
+      };
+    } catch (error) {
+      if (needsFallback(error)) return undefined;
+      throw error;
+    }
+  }
+
+  async hold(request: ReadRequest): Promise<View | undefined> {
+    const view = this.#mayHold ? await this.view({ ...request, keepHolds: true }) : undefined;
+    this.#mayHold &&= view !== undefined;
+    return view && { ...view, request };
+  }
+
+  async commit(batch: Commit): Promise<boolean> {
+    const request = commitRequest({ ...batch, startedAt: this.#startedAt });
+    return (await this.#ports.calls.send(request, this.#options(), true)).applied;
+  }
+
+  async #read(request: ReadRequest): Promise<ReadResult> {
+    const typed = readRequest({ ...request, startedAt: this.#startedAt });
+    const result = await this.#ports.calls.send(typed, this.#options());
+    this.#startedAt ??= result.startedAt;
+    // The user may not write one of the keys, so the commit would wait for its own holds.
+    if (request.keepHolds === true && result.startedAt === undefined) this.#mayHold = false;
+    return result;
+  }
+}
+
 class Attempt {
-  readonly #kv: TransactionPorts['kv'];
-  readonly #call: () => CallOptions;
-  readonly #uses = new Map<string, KeyUse>();
+  readonly reads: ReadSet;
+  /** The result of the validation, if the attempt had one. */
+  newerView: View | undefined;
+  readonly #cluster: TransactionCalls;
+  readonly #view: View | undefined;
+  /** Every key in the order of its first use, because the first selects the primary. */
+  readonly #writes = new Map<string, KeyWrite | undefined>();
   #isOver = false;
 
-  constructor(kv: TransactionPorts['kv'], call: () => CallOptions) {
-    this.#kv = kv;
-    this.#call = call;
+  constructor(cluster: TransactionCalls, view: View | undefined) {
+    this.#cluster = cluster;
+    this.#view = view;
+    this.reads = cluster.readSet(view);
   }
 
   /** Returns undefined after a conflict. */
@@ -124,6 +188,7 @@ class Attempt {
     try {
       value = await work({
         get: (key) => this.#get(key),
+        scan: (options = {}) => this.#scan(toScanRequest(options), this.#written()),
         put: (key, bytes, ...rest) => this.#write(key, toBytes(bytes), rest),
         delete: (key, ...rest) => this.#write(key, undefined, rest),
       });
@@ -137,31 +202,33 @@ class Attempt {
     return (await this.#commit()) ? { value } : undefined;
   }
 
-  async #get(key: Bytes): Promise<Item | undefined> {
-    const use = this.#use(key);
-    if (use.written !== undefined) {
-      const { value, ttlMs, lease } = use.written;
-      const lifetime = lease ? { isLeased: true as const } : ttlMs && { ttlMs };
-      return value && new Item({ key: use.key, value, version: 0, ...lifetime });
-    }
-    use.read ??= this.#read(use);
-    return await use.read;
+  async #get(given: Bytes): Promise<Item | undefined> {
+    this.#checkOpen();
+    const key = toBytes(given);
+    const name = toMapKey(key);
+    const write = this.#writes.get(name);
+    this.#writes.set(name, write);
+    return write === undefined ? await this.reads.get(key) : itemOf(write);
   }
 
-  async #read(use: KeyUse): Promise<Item | undefined> {
-    use.isReading = true;
-    try {
-      const item = await this.#kv.get(use.key, this.#call());
-      use.onlyIf =
-        item === undefined ? { type: 'absent' } : { type: 'version', version: item.version };
-      return item;
-    } finally {
-      use.isReading = false;
+  async *#scan(scan: ScanRequest, written: readonly KeyWrite[]): AsyncGenerator<Item> {
+    this.#checkOpen();
+    let left = scan.limit;
+    if (left < 1) return;
+    const writes = written.filter(({ key }) => rangeContains(scan, key));
+    // Each write may hide a stored item.
+    const stored = this.reads.scan({ ...scan, limit: left + writes.length });
+    for await (const item of overlay(stored, { ...scan, writes })) {
+      if (item === undefined) continue;
+      yield item;
+      left -= 1;
+      if (left < 1) return;
+      this.#checkOpen();
     }
   }
 
   #write(
-    key: Bytes,
+    givenKey: Bytes,
     value: Uint8Array | undefined,
     [given, ...surplus]: readonly (LifetimeOptions | undefined)[],
   ): void {
@@ -177,48 +244,85 @@ class Attempt {
       );
     }
     checkOptions(value === undefined ? WRITE_CALLS.delete : WRITE_CALLS.put, [given, ...surplus]);
-    const use = this.#use(key);
-    // After an earlier write in this transaction, the lifetime to keep is that write's.
-    use.written =
-      keepTtl && use.written ? { ...use.written, value } : { value, ttlMs, lease, keepTtl };
-  }
-
-  /** Resolves with false if a key has changed since it was read. */
-  async #commit(): Promise<boolean> {
-    const uses = [...this.#uses.values()];
-    // The writes that follow such a read would be missing.
-    if (uses.some(({ isReading }) => isReading)) {
-      throw invalid('The function of a transaction returned during a get: await all its calls');
-    }
-    if (uses.every(({ written }) => written === undefined)) return await this.#validateReads();
-    const entries = uses.flatMap((use): readonly (Write | Check)[] => {
-      const { key, onlyIf, written } = use;
-      if (written === undefined) return checksOf(use);
-      const { value } = written;
-      if (value === undefined) return [{ type: 'delete', key, onlyIf }];
-      return [{ ...written, type: 'put', key, value, onlyIf }];
-    });
-    return (await this.#kv.batch(entries, this.#call())).applied;
-  }
-
-  /** Whether all reads show one moment. A single read always does. */
-  async #validateReads(): Promise<boolean> {
-    const checks = [...this.#uses.values()].flatMap(checksOf);
-    return checks.length < 2 || (await this.#kv.batch(checks, this.#call())).applied;
-  }
-
-  #use(given: Bytes): KeyUse {
-    if (this.#isOver) {
-      throw invalid('The transaction has ended: await its calls before its function returns');
-    }
-    const key = toBytes(given);
+    this.#checkOpen();
+    const key = toBytes(givenKey);
     const name = toMapKey(key);
-    const use = this.#uses.get(name) ?? { key };
-    this.#uses.set(name, use);
-    return use;
+    // After an earlier write in this transaction, the lifetime to keep is that write's.
+    const kept = (keepTtl && this.#writes.get(name)) || lifetime;
+    this.#writes.set(
+      name,
+      value === undefined ? { type: 'delete', key } : { ...kept, type: 'put', key, value },
+    );
+  }
+
+  #written(): readonly KeyWrite[] {
+    return [...this.#writes.values()].filter((write) => write !== undefined);
+  }
+
+  /** Resolves with false if something has changed since it was read. */
+  async #commit(): Promise<boolean> {
+    // The writes that follow such a read would be missing.
+    if (this.reads.isReading) {
+      throw invalid(
+        'The function of a transaction returned during a get or scan: await all its calls',
+      );
+    }
+    if (this.#written().length === 0) return await this.#validateReads();
+    const checks = new Map(this.reads.keyChecks().map((check) => [toMapKey(check.key), check]));
+    const writes = [...this.#writes].flatMap(([name, write]): BatchEntry | [] => {
+      const check = checks.get(name);
+      return write && check
+        ? { ...write, precondition: check.precondition }
+        : (write ?? check ?? []);
+    });
+    return await this.#cluster.commit({ writes, ranges: this.reads.rangeChecks() });
+  }
+
+  /** Whether all reads show one point in time. */
+  async #validateReads(): Promise<boolean> {
+    const { reads } = this;
+    const request = reads.request();
+    if (reads.isOneRead || request.keys.length + request.ranges.length === 0) {
+      // This only releases the holds, which would also time out.
+      if (this.#view?.result.startedAt !== undefined)
+        this.#cluster.view(this.#view.request).catch(() => {});
+      return true;
+    }
+    this.newerView = await this.#cluster.view(request);
+    if (this.newerView !== undefined) return reads.matches(this.newerView.result);
+    if (request.ranges.length > 0) throw readTooLarge();
+    return await this.#cluster.commit({ writes: reads.keyChecks(), ranges: [] });
+  }
+
+  #checkOpen(): void {
+    if (this.#isOver)
+      throw invalid('The transaction has ended: await its calls before its function returns');
   }
 }
 
-function checksOf({ key, onlyIf }: KeyUse): readonly Check[] {
-  return onlyIf === undefined ? [] : [{ type: 'check', key, onlyIf }];
+/** Merges the writes into the stored items, in the order of the scan. A delete gives undefined. */
+async function* overlay(
+  stored: AsyncIterable<Item>,
+  { writes, reverse, keysOnly }: ScanRequest & { readonly writes: readonly KeyWrite[] },
+): AsyncGenerator<Item | undefined> {
+  const order = (a: KeyWrite, b: Pick<Item, 'key'>): number =>
+    (reverse ? -1 : 1) * compareBytes(a.key, b.key);
+  const rest = writes.toSorted(order).values();
+  let write = rest.next().value;
+  for await (const item of stored) {
+    let isHidden = false;
+    for (; write !== undefined && order(write, item) <= 0; write = rest.next().value) {
+      isHidden = order(write, item) === 0;
+      yield itemOf(write, keysOnly);
+    }
+    if (!isHidden) yield item;
+  }
+  for (; write !== undefined; write = rest.next().value) yield itemOf(write, keysOnly);
+}
+
+function itemOf(write: KeyWrite, keysOnly = false): Item | undefined {
+  if (write.type === 'delete') return undefined;
+  const { key, value, ttlMs, lease } = write;
+  const lifetime = lease ? { isLeased: true as const } : ttlMs && { ttlMs };
+  return new Item({ key, value: keysOnly ? EMPTY : value, version: 0, ...lifetime });
 }

@@ -1,0 +1,182 @@
+// Snapshots, which give one point in time to any number of reads. The client renews them.
+
+import type { ScanRequest } from '../lib/api/kv/kv-types.ts';
+import { SNAPSHOT_TTL_MS } from '../lib/api/kv/reads.ts';
+import { isEmptyRange, type KeyRange } from '../lib/kernel/bytes.ts';
+import { type Clock, sleep } from '../lib/kernel/clock.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
+import type { Calls } from './calls.ts';
+import {
+  type Bytes,
+  type CallOptions,
+  Item,
+  type Range,
+  type ScanFields,
+  toBytes,
+  toScanRequest,
+} from './item.ts';
+import { needsFallback, type Read, readItems, readPage, readRequest } from './reads.ts';
+import { atRange, type TypedRequest } from './requests.ts';
+import { ItemStream, scanPages } from './scan.ts';
+import type { Task } from './task.ts';
+
+/**
+ * A range as it was at one point in time. Its calls reject with SNAPSHOT_GONE once it is closed, or
+ * one of its nodes has restarted, and with INVALID_ARGUMENT for a key outside the range.
+ */
+export interface Snapshot extends AsyncDisposable {
+  get(key: Bytes, options?: CallOptions): Promise<Item | undefined>;
+  getMany(keys: readonly Bytes[], options?: CallOptions): Promise<readonly (Item | undefined)[]>;
+  /** A missing bound is that of the snapshot. */
+  scan(options?: Range & ScanFields & CallOptions): AsyncIterableIterator<Item>;
+  /** Frees the snapshot. It never rejects, because the nodes also free one that is not renewed. */
+  close(): Promise<void>;
+}
+
+/** @internal */
+export interface SnapshotPorts {
+  readonly clock: Clock;
+  readonly calls: Calls;
+  readonly pageItems: number;
+}
+
+const RENEW_MS = SNAPSHOT_TTL_MS / 4;
+const CLOSE_MS = 2000;
+
+/** @internal */
+export class OpenSnapshot implements Snapshot {
+  readonly #ports: SnapshotPorts;
+  readonly #range: KeyRange;
+  readonly #token: string;
+  readonly #task: Task;
+  #closing: Promise<void> | undefined;
+
+  static async open(
+    ports: SnapshotPorts,
+    range: KeyRange,
+    options: CallOptions,
+  ): Promise<OpenSnapshot> {
+    const request: TypedRequest<string> = {
+      case: 'openSnapshot',
+      value: range,
+      ...atRange(range),
+      read: ({ snapshot }) => snapshot,
+    };
+    const snapshot = new OpenSnapshot(ports, range, await ports.calls.send(request, options));
+    void snapshot.#keepAlive();
+    return snapshot;
+  }
+
+  private constructor(ports: SnapshotPorts, range: KeyRange, token: string) {
+    this.#ports = ports;
+    this.#range = range;
+    this.#token = token;
+    this.#task = ports.calls.startTask();
+  }
+
+  async get(key: Bytes, options: CallOptions = {}): Promise<Item | undefined> {
+    return (await this.getMany([key], options))[0];
+  }
+
+  async getMany(
+    given: readonly Bytes[],
+    options: CallOptions = {},
+  ): Promise<readonly (Item | undefined)[]> {
+    const keys = given.map(toBytes);
+    try {
+      return await readItems(this.#reader(options), keys);
+    } catch (error) {
+      if (keys.length < 2 || !needsFallback(error)) throw error;
+      const first = await this.getMany(keys.splice(0, keys.length / 2), options);
+      return [...first, ...(await this.getMany(keys, options))];
+    }
+  }
+
+  scan(options: Range & ScanFields & CallOptions = {}): AsyncIterableIterator<Item> {
+    const scan = toScanRequest(options);
+    const start = scan.start.length === 0 ? this.#range.start : scan.start;
+    const end = scan.end.length === 0 ? this.#range.end : scan.end;
+    return new ItemStream(this.pages({ ...scan, start, end }, options));
+  }
+
+  pages(scan: ScanRequest, options: CallOptions): AsyncIterable<readonly Item[]> {
+    const read = this.#reader(options);
+    return scanPages({
+      scan,
+      pageItems: this.#ports.pageItems,
+      fetch: (page) => readPage(read, page),
+    });
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    this.#task.end(new MatrixError('SNAPSHOT_GONE', 'The snapshot is closed'));
+    try {
+      await this.#ports.calls.send(this.#request('closeSnapshot'), { timeoutMs: CLOSE_MS });
+    } catch {
+      // The snapshot expires.
+    }
+  }
+
+  /** It outlasts failures, because the parts on other nodes remain readable. */
+  async #keepAlive(): Promise<void> {
+    const { clock } = this.#ports;
+    const task = this.#task;
+    while (task.reason === undefined) {
+      await sleep(clock, RENEW_MS, task.signal);
+      await task
+        .send(this.#request('renewSnapshot'), { deadline: clock.now() + RENEW_MS })
+        .catch(() => {});
+    }
+  }
+
+  #reader(options: CallOptions): Read {
+    return (request) => {
+      if (this.#task.reason !== undefined) throw this.#task.reason;
+      return this.#ports.calls.send(readRequest({ ...request, snapshot: this.#token }), options);
+    };
+  }
+
+  #request(name: 'renewSnapshot' | 'closeSnapshot'): TypedRequest<void> {
+    const snapshot = this.#token;
+    return {
+      case: name,
+      value: { snapshot },
+      key: this.#range.start,
+      bytes: snapshot.length,
+      read: () => {},
+    };
+  }
+}
+
+/** @internal A scan that fits in one page needs no snapshot. */
+export async function* snapshotPages(
+  ports: SnapshotPorts,
+  scan: ScanRequest,
+  options: CallOptions,
+): AsyncGenerator<readonly Item[]> {
+  if (scan.limit < 1 || isEmptyRange(scan)) return;
+  const read: Read = (request) => ports.calls.send(readRequest(request), options);
+  const { items, next } = await readPage(read, {
+    ...scan,
+    limit: Math.min(scan.limit, ports.pageItems),
+  });
+  if (next === undefined || items.length >= scan.limit) {
+    yield items.map((item) => new Item(item));
+    return;
+  }
+  const snapshot = await OpenSnapshot.open(ports, scan, options);
+  try {
+    yield* snapshot.pages(scan, options);
+  } finally {
+    await snapshot.close();
+  }
+}
