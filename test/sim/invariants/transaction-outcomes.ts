@@ -28,6 +28,8 @@ interface Progress {
   /** The keys for which a prepare was seen, and which no resolve has covered. */
   readonly unresolved: Map<string, Uint8Array>;
   readonly prepared: Set<string>;
+  /** The first keys of its range locks, which the commit lists as checks. */
+  readonly ranges: Set<string>;
   /** Of the first resolve. */
   version?: number;
   isForgotten?: true;
@@ -52,9 +54,13 @@ export class TransactionOutcomes {
   /** Describes the violation, if there is one. */
   #follow(command: TransactionCommand, range: KeyRange | undefined): string | undefined {
     const id = toMapKey(command.transaction.id);
-    const progress: Progress = this.#byId.get(id) ?? { unresolved: new Map(), prepared: new Set() };
+    const progress: Progress = this.#byId.get(id) ?? {
+      unresolved: new Map(),
+      prepared: new Set(),
+      ranges: new Set(),
+    };
     this.#byId.set(id, progress);
-    // The primary reports a forgotten commit as an abort, which finds no lock to drop.
+    // The primary reports a forgotten commit as an abort, which can only drop range locks.
     if (progress.isForgotten) return undefined;
     const wrong = follow(progress, command, range);
     return wrong && `Transaction ${nameOf(command.transaction)} ${wrong}`;
@@ -76,7 +82,7 @@ function follow(
   command: TransactionCommand,
   range: KeyRange | undefined,
 ): string | undefined {
-  const { prepared, unresolved } = progress;
+  const { prepared, ranges, unresolved } = progress;
   switch (command.type) {
     case 'prepare':
       for (const { key } of command.writes) {
@@ -85,8 +91,14 @@ function follow(
         prepared.add(toMapKey(key));
       }
       return undefined;
+    case 'lock-range':
+      ranges.add(toMapKey(command.key));
+      return undefined;
     case 'commit': {
-      const free = command.prepared.find(({ key }) => !prepared.has(toMapKey(key)));
+      const free = command.prepared.find(
+        ({ key, isCheck }) =>
+          !(prepared.has(toMapKey(key)) || (isCheck && ranges.has(toMapKey(key)))),
+      );
       return free && `commits without a lock on ${describeKey(free.key)}`;
     }
     case 'resolve':

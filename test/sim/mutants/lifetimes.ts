@@ -149,7 +149,7 @@ export const LIFETIMES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/kv/state/transactions/two-phase-commit.ts',
-        replace: "return { type: 'locked' };",
+        replace: "own) !== undefined) return { type: 'locked' };",
         // The scenario's other conditional deletes may fail at any time.
         by: `{
           const skipped = { applied: false, conditionHeld: false, existed: false, version: 0 };

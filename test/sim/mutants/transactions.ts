@@ -84,8 +84,8 @@ export const TRANSACTIONS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/kv/state/transactions/transaction-table.ts',
-        replace: 'if (lock === undefined) continue;',
-        by: 'if (lock === undefined || (own === undefined && writes.length === 1)) continue;',
+        replace: 'if (this.#locks.size === 0) return undefined;',
+        by: 'if (own === undefined && claims.length === 1) return undefined;',
       },
     ],
     scenario: 'transactions',
@@ -168,7 +168,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/kv/state/transactions/transaction-table.ts',
-        replace: 'if (share.writes.length > 0) this.#locks.putInto(part.id, share, batch);',
+        replace: 'if (share !== undefined) this.#locks.putInto(part.id, share, batch);',
         by: '',
       },
     ],
