@@ -194,9 +194,11 @@ describe('verify detects', () => {
 });
 
 describe('--workload', () => {
-  test('runs all workloads together, and leaves no key', async () => {
+  test('runs the workloads together, and leaves no key', async () => {
     const { url, kv } = await startNode();
-    const flags = WORKLOAD_NAMES.flatMap((name) => ['--workload', name]);
+    // This store has no consistent reads: see reads-workload.long.test.ts.
+    const names = WORKLOAD_NAMES.filter((name) => name !== 'reads');
+    const flags = names.flatMap((name) => ['--workload', name]);
     const { code, out, notes } = await verifyCalls(kv, '-e', url, ...flags);
     assert.equal(code, 0, `${out}${notes}`);
     assert.match(out, /^Linearizable: .*\nPassed transfers: .*\nPassed lock: .*\nPassed mirror: /);

@@ -58,6 +58,25 @@ export interface CheckedWatch {
   close(): unknown;
 }
 
+export interface Named {
+  readonly name: string;
+  readonly text: string;
+}
+
+interface Bounds {
+  readonly start: string;
+  readonly end: string;
+}
+
+export interface CheckedReader {
+  scan(range: Bounds & Partial<Call>): AsyncIterable<Named>;
+}
+
+interface CheckedTransaction extends CheckedReader {
+  put(key: string, value: string): void;
+  delete(key: string): void;
+}
+
 export interface CheckedStore {
   get(key: string, call: Call): Promise<Stored | undefined>;
   put(key: string, value: string, call: PutCall): Promise<WriteResult>;
@@ -66,7 +85,11 @@ export interface CheckedStore {
   touch(key: string, call: Call & { readonly ttlMs: number | null }): Promise<WriteResult>;
   batch(entries: readonly (Entry | Increment | LockCheck)[], call: Call): Promise<BatchResult>;
   lock(key: string, options: Call & { readonly ttlMs: number }): Promise<CheckedLock>;
-  watch(
-    range: Call & { readonly start: string; readonly end: string; readonly initial: true },
-  ): CheckedWatch;
+  watch(range: Call & Bounds & { readonly initial: true }): CheckedWatch;
+  getMany(
+    keys: readonly string[],
+    call: Call & { readonly atomic: true },
+  ): Promise<readonly (Named | undefined)[]>;
+  snapshot(range: Call & Bounds): Promise<CheckedReader & { close(): Promise<void> }>;
+  transaction<Value>(work: (tx: CheckedTransaction) => Promise<Value>, call: Call): Promise<Value>;
 }

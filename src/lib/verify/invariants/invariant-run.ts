@@ -6,6 +6,7 @@ import type { Counts } from '../availability.ts';
 import { CounterRound } from './counter.ts';
 import { LockRound } from './lock.ts';
 import { MirrorRound } from './mirror.ts';
+import { ReadsRound } from './reads.ts';
 import { Caller, type CallerOptions, type Round, type RoundVerdict } from './round.ts';
 import { TransferRound } from './transfers.ts';
 import type { InvariantName } from './workload-names.ts';
@@ -15,6 +16,7 @@ const WORKLOADS = {
   lock: { Round: LockRound, unit: 'increment' },
   mirror: { Round: MirrorRound, unit: 'write' },
   counter: { Round: CounterRound, unit: 'increment' },
+  reads: { Round: ReadsRound, unit: 'transaction' },
 } as const;
 
 /** Keeps a history small enough for a linearizability search over all of its keys. */

@@ -1,7 +1,7 @@
 // The names of the workloads. The command line needs them without loading the workloads.
 
 /** Each of these workloads has its own checker. */
-export const INVARIANT_NAMES = ['transfers', 'lock', 'mirror', 'counter'] as const;
+export const INVARIANT_NAMES = ['transfers', 'lock', 'mirror', 'counter', 'reads'] as const;
 export type InvariantName = (typeof INVARIANT_NAMES)[number];
 
 /** `register` is the workload of single keys, which is checked for linearizability. */
