@@ -138,16 +138,24 @@ export interface TouchOptions extends CallOptions {
  * Copies the bytes, because a call that has timed out may still be in a socket buffer while the
  * caller reuses the memory.
  */
-export function toBytes(bytes: Bytes): Uint8Array {
+export function toValueBytes(bytes: Bytes): Uint8Array {
   if (typeof bytes === 'string') return utf8(bytes);
   // `instanceof` fails under test runners whose global Uint8Array comes from another realm.
   if (types.isUint8Array(bytes)) return new Uint8Array(bytes);
   throw invalid(`${describe(bytes)} is not a valid key or value: use a string or a Uint8Array`);
 }
 
-/** Like `toBytes`, for bytes that are never returned. A pooled Buffer is cheaper to allocate. */
+/** Like `toValueBytes`, for keys and names, which UTF-8 would merge if they had lone surrogates. */
+export function toBytes(key: Bytes): Uint8Array {
+  if (typeof key !== 'string' || key.isWellFormed()) return toValueBytes(key);
+  throw invalid(
+    `${describe(key)} is not a valid key: it has a lone surrogate, such as half an emoji`,
+  );
+}
+
+/** Like `toValueBytes`, for bytes that are never returned. A pooled Buffer is cheaper. */
 function toValue(bytes: Bytes): Uint8Array {
-  return types.isUint8Array(bytes) ? Buffer.from(bytes) : toBytes(bytes);
+  return types.isUint8Array(bytes) ? Buffer.from(bytes) : toValueBytes(bytes);
 }
 
 /** Throws INVALID_ARGUMENT for NaN and other types, because comparisons with them fail silently. */

@@ -7,7 +7,7 @@ import { equalBytes, keyAfter } from '../../lib/kernel/bytes.ts';
 import { MatrixError, type Outcome } from '../../lib/kernel/errors.ts';
 import { unlessAborted } from '../../lib/kernel/promised.ts';
 import { Semaphore } from '../../lib/kernel/semaphore.ts';
-import { type Bytes, type CallOptions, type Check, ownCopy, toBytes } from '../item.ts';
+import { type Bytes, type CallOptions, type Check, ownCopy, toValueBytes } from '../item.ts';
 import type { Lease } from '../lease.ts';
 import { deadlineAfter } from '../limits.ts';
 import type { Lock } from '../lock.ts';
@@ -76,7 +76,7 @@ export class HeldLock implements Lock {
 
   async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
     checkOptions(WRITE_CALLS.proclaim, [options]);
-    const copy = ownCopy(toBytes(value));
+    const copy = ownCopy(toValueBytes(value));
     const { clock, limits } = this.#ports;
     const deadline = deadlineAfter(clock, options.timeoutMs ?? limits.timeoutMs);
     const { signal } = options;

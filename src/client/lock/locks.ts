@@ -3,7 +3,7 @@
 import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '../../lib/api/kv/kv-limits.ts';
 import { toMapKey } from '../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { type Bytes, toBytes, toNumber, toTtl } from '../item.ts';
+import { type Bytes, toBytes, toNumber, toTtl, toValueBytes } from '../item.ts';
 import { TIMER_MS_MAX } from '../limits.ts';
 import type { Lock, LockOptions } from '../lock.ts';
 import { Line } from './line.ts';
@@ -29,7 +29,7 @@ export class Locks {
     const { ttlMs = TTL_MS_DEFAULT, value = '', timeoutMs = Number.POSITIVE_INFINITY } = options;
     const claim = {
       key: toBytes(name),
-      value: toBytes(value),
+      value: toValueBytes(value),
       ttlMs: toTtl(ttlMs, { min: LEASE_TTL_MS_MIN, max: LEASE_TTL_MS_MAX }),
       mayWait: toNumber('timeoutMs', timeoutMs) > 0,
     };
