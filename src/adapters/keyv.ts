@@ -2,35 +2,78 @@
 // Keyv 6 accepts too. It imports neither, because a program may contain both.
 
 import { EventEmitter } from 'node:events';
+import { inspect } from 'node:util';
 import { settleWrites } from '../client/many-calls.ts';
 import { TTL_MS_MAX } from '../lib/api/kv/kv-limits.ts';
-import { invalid } from '../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../lib/kernel/errors.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
-import { checkNotEmpty, keyPrefix } from './key-prefix.ts';
+import { checkPrefix, keyPrefix } from './key-prefix.ts';
+import { decodeKey, decodeValue, encodeKey, encodeValue } from './keyv-entry.ts';
 
 export type KeyvMatrixOptions = ConnectionOptions & {
   /** Entries are stored at `<prefix><namespace>:<key>`. Default: `keyv:`. */
   readonly prefix?: string;
 };
 
+type Entries<Value> = AsyncGenerator<[key: string, value: Value], void>;
+
+interface Entry {
+  readonly key: string;
+  readonly value: string;
+  readonly ttl?: number | string;
+}
+
+/** The keys of cacheable-request, the cache of got, with or without a namespace. */
+const HTTP_CACHE_KEY = /(?:^|:)[A-Z]+:https?:\/\//;
+
+const SHARED = 'Keyvs with different namespaces share a store: give each its own KeyvMatrix';
+
 /** Use it as `new Keyv({ store })`. Each Keyv needs its own store. Stores can share a client. */
 export class KeyvMatrix extends EventEmitter {
-  /** Keyv assigns it. Keyv 6 does that only if the property exists. */
-  namespace: string | undefined = undefined;
   /** Keyv 5 offers `iterator()` only for the dialects on its list. */
   readonly opts = { dialect: 'etcd' };
   readonly #connection: Connection;
   readonly #prefix: string;
+  #namespace: string | undefined;
+  /** The value of `#forwarders` with one Keyv. The application may have added some before it. */
+  #forwardersMax: number | undefined;
+  /** Whether the last written key started with the namespace, as Keyv 5's do by default. */
+  #hasNamespaceInKeys = false;
+  /** The namespaces of the Keyvs that used this store before the latest one. */
+  readonly #earlier: string[] = [];
 
   constructor(options: KeyvMatrixOptions) {
     super();
     this.#connection = new Connection(options);
     if ('namespace' in options) throw invalid('Pass the namespace to Keyv, and not to its store');
     const { prefix = 'keyv:' } = options;
-    checkNotEmpty({ prefix });
+    checkPrefix(prefix);
     this.#prefix = prefix;
   }
 
+  /** Keyv assigns it. Keyv 6 does that only if the property exists. */
+  get namespace(): string | undefined {
+    // Keyv 6 reads it just before it adds its listener, and may never assign it.
+    this.#forwardersMax ??= this.#forwarders + 1;
+    return this.#namespace;
+  }
+
+  /**
+   * Rejects the namespace of a second Keyv, because a call does not say which Keyv made it. Keyv's
+   * compliance suite needs one exception: a store whose keys have shown that they do say it.
+   */
+  set namespace(namespace: string | undefined) {
+    this.#forwardersMax ??= Math.max(1, this.#forwarders);
+    const current = this.#namespace ?? '';
+    if (this.#forwarders > this.#forwardersMax && (namespace ?? '') !== current) {
+      if (!this.#hasNamespaceInKeys) throw invalid(SHARED);
+      this.#earlier.push(current);
+    }
+    this.#namespace = namespace;
+  }
+
+  /** Values are always strings, but the store type of Keyv 5 requires the type parameters. */
+  get<Value = string>(key: string): Promise<Value | undefined>;
   async get(key: string): Promise<string | undefined> {
     try {
       return await this.#read(key);
@@ -41,6 +84,7 @@ export class KeyvMatrix extends EventEmitter {
     }
   }
 
+  getMany<Value = string>(keys: readonly string[]): Promise<(Value | undefined)[]>;
   async getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
     return await Promise.all(keys.map((key) => this.#read(key)));
   }
@@ -53,24 +97,42 @@ export class KeyvMatrix extends EventEmitter {
     return await Promise.all(keys.map((key) => this.has(key)));
   }
 
-  async set(key: string, value: string, ttl?: number): Promise<boolean> {
+  async set(key: string, value: string, ttl?: number | string): Promise<boolean> {
     // Bytes could be written, but `get` would corrupt them when it decodes them as text.
     if (typeof value !== 'string')
       throw invalid("Keyv's serializer must return a string: use the store as new Keyv({ store })");
-    const stored = this.#keyPrefix + key;
+    this.#hasNamespaceInKeys = String(key).startsWith(`${this.#namespace}:`);
+    const stored = this.#stored(key);
     const client = await this.#connection.client();
-    await client.put(stored, value, { ttlMs: toTtlMs(ttl) });
-    return true;
+    try {
+      await client.put(stored, encodeValue(stored, { key, value }), { ttlMs: toTtlMs(ttl) });
+      return true;
+    } catch (error) {
+      if (MatrixError.from(error).code !== 'TOO_LARGE' || !HTTP_CACHE_KEY.test(key)) throw error;
+      // An error would fail all of got's requests in flight. The previous response is outdated.
+      await client.delete(stored);
+      return false;
+    }
   }
 
-  async setMany(
-    entries: readonly { key: string; value: string; ttl?: number }[],
-  ): Promise<readonly boolean[]> {
-    return await settleWrites(entries.map(({ key, value, ttl }) => this.set(key, value, ttl)));
+  /** Returns false for an invalid or oversized entry, and emits its error. */
+  setMany(entries: readonly Entry[]): Promise<readonly boolean[]>;
+  /** The store type of Keyv 5 declares no result, although Keyv returns it. */
+  setMany(entries: readonly Entry[]): Promise<void>;
+  async setMany(entries: readonly Entry[]): Promise<unknown> {
+    const writes = entries.map(({ key, value, ttl }) =>
+      this.set(key, value, ttl).catch((error: unknown) => {
+        const { code } = MatrixError.from(error);
+        if (code !== 'TOO_LARGE' && code !== 'INVALID_ARGUMENT') throw error;
+        this.emit('error', error);
+        return false;
+      }),
+    );
+    return await settleWrites(writes);
   }
 
   async delete(key: string): Promise<boolean> {
-    const stored = this.#keyPrefix + key;
+    const stored = this.#stored(key);
     const client = await this.#connection.client();
     return (await client.delete(stored)).existed;
   }
@@ -81,17 +143,16 @@ export class KeyvMatrix extends EventEmitter {
   }
 
   async clear(): Promise<void> {
+    if (this.#earlier.length > 0) throw invalid(SHARED);
     const prefix = this.#keyPrefix;
     const client = await this.#connection.client();
     await client.deleteRange({ prefix });
   }
 
-  async *iterator(): AsyncGenerator<[key: string, value: string], void> {
-    const prefix = this.#keyPrefix;
-    const client = await this.#connection.client();
-    for await (const { name, text } of client.scan({ prefix })) {
-      yield [name.slice(prefix.length), text];
-    }
+  /** Keyv 5 reads this once, so the function knows whether another Keyv has come since. */
+  get iterator(): <Value = string>() => Entries<Awaited<Value>> {
+    const earlierCount = this.#earlier.length;
+    return () => this.#entries(earlierCount);
   }
 
   /** Rejects later calls, and closes the client unless the application has supplied it. */
@@ -99,24 +160,53 @@ export class KeyvMatrix extends EventEmitter {
     await this.#connection.close();
   }
 
+  /** Counts the listeners that emit an error again. One is the only trace that each Keyv leaves. */
+  get #forwarders(): number {
+    return this.listeners('error').filter((listener) => String(listener).includes('.emit(')).length;
+  }
+
   /** Read it before any `await`, because the namespace may change. */
   get #keyPrefix(): string {
-    return keyPrefix({ prefix: this.#prefix, name: this.namespace ?? '' });
+    return keyPrefix({ prefix: this.#prefix, name: this.#namespace ?? '' });
+  }
+
+  #stored(key: string): Uint8Array {
+    if (this.#earlier.length === 0) return encodeKey({ prefix: this.#keyPrefix, key });
+    const names = new Set([...this.#earlier, this.#namespace ?? '']);
+    const [name, other] = [...names].filter((each) => key.startsWith(`${each}:`));
+    if (name === undefined || other !== undefined) throw invalid(SHARED);
+    return encodeKey({ prefix: keyPrefix({ prefix: this.#prefix, name }), key });
+  }
+
+  #entries<Value>(earlierCount: number): Entries<Value>;
+  async *#entries(earlierCount: number): Entries<string> {
+    if (earlierCount !== this.#earlier.length) throw invalid(SHARED);
+    const prefix = this.#keyPrefix;
+    const client = await this.#connection.client();
+    for await (const item of client.scan({ prefix })) {
+      const key = decodeKey(item, prefix);
+      if (key !== undefined) yield [key, decodeValue(item)];
+    }
   }
 
   async #read(key: string): Promise<string | undefined> {
-    const stored = this.#keyPrefix + key;
+    const stored = this.#stored(key);
     const client = await this.#connection.client();
-    return (await client.get(stored))?.text;
+    const item = await client.get(stored);
+    return item && decodeValue(item);
   }
 }
 
 /**
  * Keyv stores the deadline in the value and checks it on each get, so the cluster only must not
- * delete a key early. The client rejects a TTL that is not a number.
+ * delete a key early. Keyv 5 passes on a TTL in text, such as an environment variable, unchanged.
  */
-function toTtlMs(ttl: number | undefined): number | undefined {
-  if (typeof ttl !== 'number') return ttl ?? undefined;
+function toTtlMs(given: number | string | undefined): number | undefined {
+  if (given === undefined || given === null) return undefined;
+  const ttl = typeof given === 'string' && given.trim() !== '' ? Number(given) : given;
+  if (typeof ttl !== 'number' || Number.isNaN(ttl)) {
+    throw invalid(`The TTL is ${inspect(given)}, but must be a number of milliseconds`);
+  }
   if (ttl === 0 || ttl > TTL_MS_MAX) return undefined;
   return Math.max(1, Math.ceil(ttl));
 }

@@ -6,7 +6,7 @@ import type { Client, ClientOptions, Write } from '../client/connect.ts';
 import { must } from '../lib/kernel/assert.ts';
 import { concatBytes, toMapKey, utf8, view } from '../lib/kernel/bytes.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
-import { checkNotEmpty, keyPrefix } from './key-prefix.ts';
+import { checkNotEmpty, checkPrefix, keyPrefix } from './key-prefix.ts';
 import { LevelIterator, type LevelIteratorOptions } from './level-iterator.ts';
 import { type LevelRange, toStoredRange } from './level-range.ts';
 
@@ -53,7 +53,8 @@ export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buf
   constructor(name: string, options: MatrixLevelOptions<Key, Value>) {
     // Validation comes first, because the base class opens the database even if this throws.
     const { prefix = 'level:' } = options ?? {};
-    checkNotEmpty({ name, prefix });
+    checkNotEmpty({ name });
+    checkPrefix(prefix);
     const connection = new Connection(options);
     super(MANIFEST, withoutOwnOptions(options));
     this.#options = options;

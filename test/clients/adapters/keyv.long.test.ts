@@ -4,10 +4,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { Keyv as Keyv6 } from 'keyv';
-import { Keyv as Keyv5 } from 'keyv-5';
+import { Keyv as Keyv5, type KeyvStoreAdapter } from 'keyv-5';
 import { KeyvMatrix, type KeyvMatrixOptions } from '../../../src/adapters/keyv.ts';
 import { type Client, connect, type MatrixError } from '../../../src/client/connect.ts';
-import { TTL_MS_MAX, VALUE_BYTES_DEFAULT } from '../../../src/lib/api/kv/kv-limits.ts';
+import {
+  KEY_BYTES_MAX,
+  TTL_MS_MAX,
+  VALUE_BYTES_DEFAULT,
+} from '../../../src/lib/api/kv/kv-limits.ts';
 import { findFreePorts } from '../../harness/free-ports.ts';
 import { LocalCluster } from '../../harness/local-cluster.ts';
 import { until } from '../../harness/until.ts';
@@ -28,6 +32,7 @@ after(async () => {
 
 /** What both versions have in common. */
 interface AnyKeyv {
+  namespace: string | undefined;
   get(key: string): Promise<unknown>;
   getMany(keys: string[]): Promise<unknown[]>;
   hasMany(keys: string[]): Promise<boolean[]>;
@@ -40,8 +45,13 @@ interface AnyKeyv {
   on(event: 'error', listener: (error: MatrixError) => void): unknown;
 }
 
-const VERSIONS: Record<number, new (options: { store: KeyvMatrix; namespace: string }) => AnyKeyv> =
-  { 5: Keyv5, 6: Keyv6 };
+const VERSIONS: Record<
+  number,
+  new (options: {
+    store: KeyvMatrix;
+    namespace?: string;
+  }) => AnyKeyv
+> = { 5: Keyv5, 6: Keyv6 };
 
 async function collect<Value>(values: AsyncIterable<Value> | Iterable<Value>): Promise<Value[]> {
   const all: Value[] = [];
@@ -74,6 +84,75 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
       const values = await Promise.all(others.map((other) => other.get('1')));
       assert.deepEqual(values, [0, 1, 2, undefined, 4]);
       assert.equal((await client.get('user:old:1'))?.text, 'native');
+    });
+
+    test('rejects a second Keyv with another namespace, and keeps serving the first', async () => {
+      for (const Second of Object.values(VERSIONS)) {
+        for (const options of [{ namespace: 'first' }, {}]) {
+          const store = new KeyvMatrix({ client, prefix: 'shared/' });
+          const first = new Keyv({ store, ...options });
+          await new Keyv({ store: new KeyvMatrix({ client, prefix: 'shared/' }), ...options }).set(
+            'key',
+            'own',
+          );
+          assert.throws(() => new Second({ store, namespace: 'second' }), {
+            code: 'INVALID_ARGUMENT',
+          });
+          assert.equal(await first.get('key'), 'own');
+        }
+      }
+    });
+
+    test('lets the namespace change until a second Keyv shares it', () => {
+      const store = new KeyvMatrix({ client });
+      store.on('error', (error) => process.emit('warning', error));
+      const first = new Keyv({ store, namespace: 'old' });
+      store.on('error', (error) => assert.fail(error));
+      first.namespace = 'new';
+      const second = new Keyv({ store, namespace: 'new' });
+      assert.throws(() => Object.assign(second, { namespace: 'other' }), {
+        code: 'INVALID_ARGUMENT',
+      });
+      assert.equal(store.namespace, 'new');
+    });
+
+    test('keeps long keys and keys with lone surrogates apart', async () => {
+      const { keyv, errors } = open('any');
+      const long = 'é\n'.repeat(KEY_BYTES_MAX / 3);
+      const listed = [`${long}a`, `${long}b`, '\ud83d', '\ud83e', '\ude00', '\ufffd', '😀'];
+      const keys = [...listed, 'k'.repeat(VALUE_BYTES_DEFAULT)];
+      await keyv.setMany(keys.map((key, value) => ({ key, value })));
+      assert.deepEqual(await keyv.getMany(keys), [...keys.keys()]);
+      const entries = await collect(keyv.iterator?.() ?? []);
+      assert.deepEqual(new Set(entries), new Set(listed.map((key, value) => [key, value])));
+      await keyv.deleteMany([`${long}a`, '\ud83d']);
+      assert.deepEqual(await keyv.hasMany(keys.slice(0, 4)), [false, true, false, true]);
+      await keyv.clear();
+      assert.ok(!(await keyv.hasMany(keys)).includes(true));
+      assert.deepEqual([...errors], []);
+    });
+
+    test('keeps namespaces with lone surrogates apart', async () => {
+      const all = ['\ud83d', '\ud83e', '\ufffd', '%ud83d', '😀'].map((name) => open(name).keyv);
+      await Promise.all(all.map((keyv, index) => keyv.set('key', index)));
+      await all[0]?.clear();
+      assert.deepEqual(await Promise.all(all.map((keyv) => keyv.get('key'))), [
+        undefined,
+        1,
+        2,
+        3,
+        4,
+      ]);
+      assert.equal(await client.count({ prefix: `v${version}/%F0%9F%98%80:` }), 1);
+    });
+
+    test('fails only the bad entry of a setMany()', async () => {
+      const { keyv, errors } = open('mixed');
+      const values = { a: 'a', b: 'b'.repeat(VALUE_BYTES_DEFAULT), c: 'c' };
+      const entries = Object.entries(values).map(([key, value]) => ({ key, value }));
+      assert.deepEqual(await keyv.setMany(entries), [true, false, true]);
+      assert.deepEqual(await keyv.getMany(['a', 'b', 'c']), ['a', undefined, 'c']);
+      assert.deepEqual([...errors], ['TOO_LARGE']);
     });
 
     test('gives the cluster each TTL that it can hold', async () => {
@@ -134,7 +213,7 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
 
 describe('KeyvMatrix', () => {
   test('finishes a write that is still connecting before it disconnects', async () => {
-    const store = new KeyvMatrix({ endpoints });
+    const store = new KeyvMatrix({ endpoints }) satisfies KeyvStoreAdapter;
     await Promise.all([store.set('early', 'value'), store.disconnect()]);
     assert.equal((await client.get('keyv::early'))?.text, 'value');
   });
@@ -148,12 +227,44 @@ describe('KeyvMatrix', () => {
     );
   });
 
+  test('keeps a Keyv 5 that has written apart from a later one, or fails the call', async () => {
+    const options = { store: new KeyvMatrix({ client }), throwOnErrors: true };
+    const first = new Keyv5({ ...options, namespace: 'first' });
+    await first.set('key', 1);
+    const second = new Keyv5({ ...options, namespace: 'second' });
+    await second.set('key', 2);
+    const shared = { code: 'INVALID_ARGUMENT' };
+    await assert.rejects(first.clear(), shared);
+    await assert.rejects(collect(first.iterator?.(undefined) ?? []), shared);
+    await assert.rejects(options.store.get('key'), shared);
+    assert.deepEqual(await collect(second.iterator?.(undefined) ?? []), [['key', 2]]);
+    assert.deepEqual([await first.get('key'), await second.get('key')], [1, 2]);
+  });
+
+  test('stores the longest key that fits as it is, like earlier versions', async () => {
+    const store = new KeyvMatrix({ client });
+    const key = 'k'.repeat(KEY_BYTES_MAX - 'keyv::'.length);
+    await client.put(`keyv::${key}`, 'old');
+    await store.set(`${key}k`, 'new');
+    assert.deepEqual(await store.getMany([key, `${key}k`]), ['old', 'new']);
+  });
+
+  test('applies a TTL that is a number in text', async () => {
+    const store = new KeyvMatrix({ client });
+    await store.set('text', 'value', '600000');
+    assert.equal(Math.round(Number((await client.get('keyv::text'))?.ttlMs) / 600_000), 1);
+    await store.set('text', 'value', '0');
+    assert.equal((await client.get('keyv::text'))?.ttlMs, undefined);
+  });
+
   test('rejects a value that is not a string, and a TTL that is not a number', async () => {
     const store = new KeyvMatrix({ client });
     const calls: unknown[][] = [
       ['key', Buffer.of(0xff)],
       ['key', 'value', Number.NaN],
       ['key', 'value', ''],
+      ['key', 'value', ' '],
+      ['key', 'value', '5m'],
     ];
     for (const call of calls) {
       await assert.rejects(Reflect.apply(store.set, store, call), { code: 'INVALID_ARGUMENT' });
@@ -167,6 +278,7 @@ describe('KeyvMatrix', () => {
       { client, endpoints },
       { client: Promise.resolve(client) },
       { client, prefix: '' },
+      { client, prefix: '\ud83d' },
     ]) {
       assert.throws(() => Reflect.construct(KeyvMatrix, [options]), { code: 'INVALID_ARGUMENT' });
     }
