@@ -19,6 +19,7 @@ import { runAdapterPrograms } from './adapter-programs.ts';
 import { runKeyvSuite, runLevelSuite } from './compliance-suites.ts';
 import { readGuide } from './guide.ts';
 import { type InstalledPackage, installPackage, link } from './installed-package.ts';
+import { runKeyvLibraries } from './keyv-libraries.ts';
 import { installTestRunners } from './test-runners.ts';
 
 const COMPILER = fileURLToPath(
@@ -238,6 +239,10 @@ describe('The packed package', () => {
     test('has adapters for a Node.js that cannot require() an ES module', async () => {
       const node = [process.execPath, '--no-experimental-require-module'];
       await runAdapterPrograms({ project: directory, address, node });
+    });
+
+    test('serves got and cache-manager as a Map does', async () => {
+      await runKeyvLibraries({ project: inProject(), address, compiler: COMPILER });
     });
 
     test('passes all of @keyv/test-suite', async () => {
