@@ -151,7 +151,7 @@ export const LIFETIMES: readonly Mutant[] = [
         file: 'node/features/kv/state/transactions/two-phase-commit.ts',
         replace: "own) !== undefined) return { type: 'locked' };",
         // The scenario's other conditional deletes may fail at any time.
-        by: `{
+        by: `own) !== undefined) {
           const skipped = { applied: false, conditionHeld: false, existed: false, version: 0 };
           if (command.type === 'delete' && command.precondition !== undefined)
             return { type: 'written', ...skipped };
