@@ -130,10 +130,10 @@ export function assertLimits(limits: ServerLimits): void {
     valueBytesMax >= 1 && valueBytesMax <= VALUE_BYTES_CEILING,
     () => `Value limit ${valueBytesMax} is not between 1 and ${VALUE_BYTES_CEILING}`,
   );
-  const largest = batchBodyBytesMax(limits);
+  const largest = setBodyBytesMax(limits);
   assert(
     bodyBytesInFlightMax >= largest,
-    () => `Body budget ${bodyBytesInFlightMax} is too small for one request of ${largest} bytes`,
+    () => `Body budget ${bodyBytesInFlightMax} is too small for one write of ${largest} bytes`,
   );
   assert(
     timeoutDefaultMs >= 1 && timeoutDefaultMs <= timeoutMaxMs,

@@ -16,6 +16,10 @@ export const BATCH_WRITES_MAX = 16_384;
 /** The limit below cluster version 13, where a replica may be unable to decode a larger commit. */
 export const SMALL_BATCH_WRITES_MAX = 1024;
 const KEY_BYTES_SHOWN = 64;
+/** A session spans a weight of 4,096, and a shard stores 256 KiB of its results. */
+const RESULT_BYTES_PER_WEIGHT = 64;
+/** The result of an entry has flags, and in a rejected batch also a version. */
+const RESULT_BYTES = { applied: 1, rejected: 9 };
 
 /** What a type of entry needs and costs. A type without its row in `KINDS` does not compile. */
 interface EntryKind<Entry> {
@@ -73,8 +77,14 @@ export function writesValue(write: BatchEntry): boolean {
 }
 
 /** A batch with large results counts as several writes of a session. */
-export function sessionWeightOf(writes: readonly BatchEntry[]): number {
-  return Math.floor(writes.reduce((sum, write) => sum + kindOf(write).resultWeight, 1));
+export function sessionWeightOf(writes: readonly BatchEntry[], checksRanges = false): number {
+  const weight = Math.floor(writes.reduce((sum, write) => sum + kindOf(write).resultWeight, 1));
+  if (writes.length <= SMALL_BATCH_WRITES_MAX) return weight;
+  const mayBeRejected =
+    checksRanges ||
+    writes.some((write) => write.type === 'increment' || write.precondition !== undefined);
+  const bytes = writes.length * RESULT_BYTES[mayBeRejected ? 'rejected' : 'applied'];
+  return weight + Math.ceil(bytes / RESULT_BYTES_PER_WEIGHT);
 }
 
 /** The feature with the highest cluster version that any of the entries needs. */

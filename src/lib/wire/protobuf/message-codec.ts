@@ -7,7 +7,7 @@
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { MessageReader } from './message-reader.ts';
+import { BATCH_FIELDS_MAX, MessageReader } from './message-reader.ts';
 import { MessageWriter } from './message-writer.ts';
 
 export interface MessageCodec<Init, Message> {
@@ -48,8 +48,9 @@ export function messageCodec<Init, Message>(
     WRITER.begin();
     write(WRITER, message);
   };
+  const fieldsMax = typeName === 'matrixkv.v1.BatchRequest' ? BATCH_FIELDS_MAX : undefined;
   const readRequest = (reader: MessageReader, end: number): Message => {
-    reader.beginRequest();
+    reader.beginRequest(fieldsMax);
     return read(reader, end);
   };
   return {

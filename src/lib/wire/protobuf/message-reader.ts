@@ -2,6 +2,7 @@
 // DecodeError, and every length is checked against the available bytes. Unknown fields are skipped,
 // because newer releases may add them.
 
+import { BATCH_WRITES_MAX } from '../../api/kv/batches.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { WIRE_TYPES } from './message-writer.ts';
@@ -13,10 +14,13 @@ const UINT32_MAX = 2 ** 32 - 1;
 const DOUBLE_BYTES = 8;
 
 /**
- * The limit on fields in one user request, including nested and unknown ones. The largest valid
- * batch has about 6,000. Protobuf allows any field to repeat, and each repetition costs CPU time.
+ * The limit on fields in one user request, including nested and unknown ones. Protobuf allows any
+ * field to repeat, and each repetition costs CPU time. Replicas decode nested etcd transactions
+ * with this limit, so changing it needs a cluster version.
  */
 const REQUEST_FIELDS_MAX = 32_768;
+/** The limit for a request that may be a batch. A put with a condition and a TTL has 7 fields. */
+export const BATCH_FIELDS_MAX = 8 * BATCH_WRITES_MAX;
 
 export class MessageReader {
   readonly #bytes: Uint8Array;
@@ -28,6 +32,7 @@ export class MessageReader {
   #type = 0;
   #fieldsRead = 0;
   #fieldsReadMax = Number.POSITIVE_INFINITY;
+  #requestFieldsMax = 0;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
@@ -42,8 +47,9 @@ export class MessageReader {
   }
 
   /** Until `endRequest`, `field` throws TOO_LARGE at the first field past the limit. */
-  beginRequest(): void {
-    this.#fieldsReadMax = this.#fieldsRead + REQUEST_FIELDS_MAX;
+  beginRequest(fieldsMax = REQUEST_FIELDS_MAX): void {
+    this.#requestFieldsMax = fieldsMax;
+    this.#fieldsReadMax = this.#fieldsRead + fieldsMax;
   }
 
   endRequest(): void {
@@ -60,7 +66,7 @@ export class MessageReader {
   /** Returns the number of the next field. The caller must then read or skip its value. */
   field(): number {
     this.#fieldsRead += 1;
-    if (this.#fieldsRead > this.#fieldsReadMax) throw tooManyFields();
+    if (this.#fieldsRead > this.#fieldsReadMax) throw tooManyFields(this.#requestFieldsMax);
     const tag = this.#varint();
     this.#field = Math.floor(tag / 8);
     this.#type = tag % 8;
@@ -255,8 +261,8 @@ export class MessageReader {
   }
 }
 
-function tooManyFields(): MatrixError {
-  return new MatrixError('TOO_LARGE', `Request has more than ${REQUEST_FIELDS_MAX} fields`);
+function tooManyFields(fieldsMax: number): MatrixError {
+  return new MatrixError('TOO_LARGE', `Request has more than ${fieldsMax} fields`);
 }
 
 /** Keeps a byte-order mark as part of the string. */

@@ -28,8 +28,7 @@ function batchOf(count: number) {
 test('the slices of a frame together are what the generated codec decodes', () => {
   const operations = Array.from({ length: 5000 }, (_, id) => ({
     id,
-    request:
-      id % 500 === 0 ? batchOf(BATCH_WRITES_MAX) : ({ case: 'get', value: { key } } as const),
+    request: id % 500 === 0 ? batchOf(1000) : ({ case: 'get', value: { key } } as const),
   }));
   const frame = OperateRequest.encode({ clusterId: 'c-1', operations });
   const slices = slicesOf(frame);
@@ -50,9 +49,9 @@ test('unknown fields of a frame end a slice too', () => {
 });
 
 test('a batch is decoded up to the first write past the limit, also when it comes in parts', () => {
-  const whole = BatchRequest.encode(batchOf(10 * BATCH_WRITES_MAX).value);
+  const whole = BatchRequest.encode(batchOf(2 * BATCH_WRITES_MAX).value);
   assert.equal(BatchRequest.decodeRequest(whole).writes.length, BATCH_WRITES_MAX + 1);
-  const part = Operation.encode({ request: batchOf(600) });
+  const part = Operation.encode({ request: batchOf(BATCH_WRITES_MAX / 2) });
   const parts = Buffer.concat([part, part, part, part, Operation.encode({ id: 9 })]);
   const { id, request } = Operation.decode(parts);
   assert.equal(id, 9);
@@ -63,4 +62,14 @@ test('the field limit holds for requests of users, and not for messages of nodes
   const bytes = Buffer.alloc(300_000, GetRequest.encode({ key }));
   assert.throws(() => GetRequest.decodeRequest(bytes), { code: 'TOO_LARGE' });
   assert.deepEqual(GetRequest.decode(bytes), { key });
+});
+
+test('a full batch with conditions and TTLs is within the field limit', () => {
+  const precondition = { condition: { case: 'version', value: 7 } } as const;
+  const write = { case: 'expiringPut', value: { key, value: key, precondition, ttlMs: 9 } };
+  const value = { writes: new Array(BATCH_WRITES_MAX).fill({ write }) };
+  const { writes } = BatchRequest.decodeRequest(BatchRequest.encode(value));
+  assert.equal(writes.length, BATCH_WRITES_MAX);
+  const frame = OperateRequest.encode({ operations: [{ request: { case: 'batch', value } }] });
+  assert.equal(decodeOperationSlice(frame).operations[0]?.error, undefined);
 });

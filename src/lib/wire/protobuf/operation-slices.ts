@@ -10,7 +10,7 @@ import {
   readOperation,
 } from '../gen/matrixkv/v1/operations_pb.ts';
 import { type MessageCodec, readMessage } from './message-codec.ts';
-import type { MessageReader } from './message-reader.ts';
+import { BATCH_FIELDS_MAX, type MessageReader } from './message-reader.ts';
 
 /** For the node's end of a stream, which passes frames on without decoding them. */
 export const ENCODED_OPERATE_REQUEST: MessageCodec<OperateRequestInit, Uint8Array> = {
@@ -71,7 +71,7 @@ function readLimitedOperation(reader: MessageReader): ReadOperation {
     bytes: end - reader.position,
     error: undefined,
   };
-  reader.beginRequest();
+  reader.beginRequest(BATCH_FIELDS_MAX);
   try {
     readOperation(reader, end, operation);
   } catch (error) {

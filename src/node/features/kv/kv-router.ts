@@ -5,6 +5,7 @@ import {
   featureOf,
   isUpdate,
   onlyResult,
+  SMALL_BATCH_WRITES_MAX,
   sessionWeightOf,
 } from '../../../lib/api/kv/batches.ts';
 import { checkIncrements } from '../../../lib/api/kv/counters.ts';
@@ -23,6 +24,7 @@ import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.
 import { isEmptyRange, type KeyRange } from '../../../lib/kernel/bytes.ts';
 import {
   CONSISTENT_READ_VERSION,
+  FIRST_CLUSTER_VERSION,
   MERGE_VERSION,
   TRANSACTION_VERSION,
 } from '../../../lib/kernel/cluster/cluster-version.ts';
@@ -178,7 +180,17 @@ export class KvRouter implements KvService, PlaceService {
   }
 
   batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
-    return this.#commit({ writes, ranges: [] }, featureOf(writes), context);
+    const feature = featureOf(writes);
+    const version = this.#clusterVersion();
+    const commit = () => this.#commit({ writes, ranges: [] }, feature, context);
+    if (feature !== 'largeBatch' || version >= CONSISTENT_READ_VERSION) return commit();
+    // Programs split a batch after TOO_LARGE. Only a new cluster or disk is worth a wait.
+    const text = `Batch has ${writes.length} writes, at most ${SMALL_BATCH_WRITES_MAX} are allowed below cluster version ${CONSISTENT_READ_VERSION}`;
+    const tooLarge = new MatrixError('TOO_LARGE', text);
+    if (version > FIRST_CLUSTER_VERSION) return Promise.reject(tooLarge);
+    return commit().catch((error: unknown) => {
+      throw error instanceof MatrixError && error.code === 'UNSUPPORTED' ? tooLarge : error;
+    });
   }
 
   commit(request: Commit, context: CallContext): Promise<BatchResult> {
@@ -197,7 +209,7 @@ export class KvRouter implements KvService, PlaceService {
         ? this.#coordinator(request, stamp, call)
         : this.#router.attempts(BATCH, { type: 'batch', writes, session: stamp }, call);
     const write = (): Promise<BatchResult> =>
-      this.#router.write(attemptsWith, call, sessionWeightOf(writes));
+      this.#router.write(attemptsWith, call, sessionWeightOf(writes, request.ranges.length > 0));
     const written = feature ? this.#gated(feature, call, write) : this.#router.admit(write);
     return writes.some(isUpdate) ? written.then((all) => checkIncrements(writes, all)) : written;
   }

@@ -66,7 +66,7 @@ test('a failed precondition prevents all writes, and is named in the response', 
 test('a malformed batch is rejected, and the error names the invalid write', async () => {
   const server = await startTestServer();
   const put = { type: 'put', key: 'a', value: '1' };
-  const many = Array.from({ length: 1025 }, (_, n) => ({ ...put, key: `k${n}` }));
+  const many = Array.from({ length: 16_385 }, (_, n) => ({ ...put, key: `k${n}` }));
   const large = { type: 'put', value: 'x'.repeat(600_000) };
   const table: readonly (readonly [unknown, number, RegExp])[] = [
     [undefined, 400, /"writes" is missing/],
@@ -83,7 +83,7 @@ test('a malformed batch is rejected, and the error names the invalid write', asy
     [[{ ...put, encoding: 'hex' }], 400, /"encoding" is "hex"/],
     [[{ ...put, key: '' }], 400, /Key is empty/],
     [[put, { type: 'delete', key: 'a' }], 400, /Key "a" appears twice/],
-    [many, 413, /Batch has 1025 writes/],
+    [many, 413, /Batch has 16385 writes/],
     [
       [
         { ...large, key: 'a' },
@@ -113,11 +113,11 @@ test('a conditional header is rejected, because it does not identify a write', a
 
 test('the largest batch fits, even if its text is fully escaped', async () => {
   const server = await startTestServer();
-  const value = '\u0000'.repeat(1000);
-  const writes = Array.from({ length: 1024 }, (_, n) => {
-    return { type: 'put', key: `key ${n}`, value, if: 'absent', encoding: 'text' };
+  const value = '\u0000'.repeat(55);
+  const writes = Array.from({ length: 16_384 }, (_, n) => {
+    return { type: 'put', key: `key ${n}`, value, if: 'absent', encoding: 'text', ttlMs: 1e9 };
   });
   const { status, body } = await send(server, writes);
   assert.equal(status, 200, JSON.stringify(body).slice(0, 200));
-  assert.equal(server.kv.size, 1024);
+  assert.equal(server.kv.size, 16_384);
 });

@@ -27,8 +27,11 @@ import {
   stringField,
 } from './json-body.ts';
 
+/** An entry has up to 7 fields. */
+const JSON_LIMITS = { listItemsMax: BATCH_WRITES_MAX, elementsMax: 9 * BATCH_WRITES_MAX };
+
 export function parseBatch(body: Uint8Array): readonly BatchEntry[] {
-  const json = parseJsonObject(body, { listItemsMax: BATCH_WRITES_MAX });
+  const json = parseJsonObject(body, JSON_LIMITS);
   allowFields(json, ['writes']);
   return objectsField(json, 'writes').map((write, at) => {
     try {

@@ -13,7 +13,7 @@ export interface JsonLimits {
   readonly elementsMax?: number;
 }
 
-/** List items and object fields at any depth. The largest valid batch has about 6,000. */
+/** List items and object fields at any depth. */
 const ELEMENTS_MAX = 65_536;
 
 const QUOTE = 0x22;
