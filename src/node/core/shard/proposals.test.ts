@@ -122,3 +122,20 @@ test('writes expire at their own deadlines', () => {
   proposals.settle({ term: 2, index: 5 }, [EMPTY]);
   assert.equal(proposals.size, 1);
 });
+
+test('afterPending() waits for the newest proposal, for any number of callers', () => {
+  const rig = new Rig();
+  let calls = 0;
+  const count = () => {
+    calls += 1;
+  };
+  rig.proposals.afterPending(count);
+  rig.write({ term: 2, index: 5 }, [rig.waiter('a')]);
+  rig.write({ term: 2, index: 6 }, [rig.waiter('b')]);
+  for (let caller = 0; caller < 20_000; caller += 1) rig.proposals.afterPending(count);
+  rig.proposals.settle({ term: 2, index: 5 }, [utf8('five')]);
+  assert.equal(calls, 1);
+  rig.proposals.expire(5000);
+  assert.equal(calls, 20_001);
+  assert.deepEqual(rig.said, ['a: five', 'b: TIMEOUT unknown']);
+});

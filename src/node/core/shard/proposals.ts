@@ -114,9 +114,10 @@ export class Proposals {
   afterPending(done: () => void): void {
     const pending: { readonly waiter: Waiter<Uint8Array> }[] | undefined =
       this.#queue.length > 0 ? this.#queue : [...this.#inLog.values()].at(-1)?.writers;
-    const last = pending?.pop();
+    const last = pending?.at(-1);
     if (last === undefined) done();
-    else pending?.push({ ...last, waiter: followedBy(last.waiter, done) });
+    else if (last.waiter instanceof ObservedWaiter) last.waiter.observers.push(done);
+    else pending?.splice(-1, 1, { ...last, waiter: new ObservedWaiter(last.waiter, [done]) });
   }
 
   /** Proposes one turn's worth of the queue in as few entries as possible, or rejects it. */
@@ -272,18 +273,27 @@ function queueBytesMax(limits: ProposalsOptions['limits']): number {
   return uncommittedBytesMax + Math.max(0, uncommittedBytesMax - proposeBytesMax);
 }
 
-function followedBy<Value>(waiter: Waiter<Value>, done: () => void): Waiter<Value> {
-  return {
-    deadline: waiter.deadline,
-    resolve: (value) => {
-      waiter.resolve(value);
-      done();
-    },
-    reject: (error) => {
-      waiter.reject(error);
-      done();
-    },
-  };
+/** Calls its observers after the proposal's own waiter. */
+class ObservedWaiter implements Waiter<Uint8Array> {
+  readonly deadline: number;
+  readonly observers: (() => void)[];
+  readonly #waiter: Waiter<Uint8Array>;
+
+  constructor(waiter: Waiter<Uint8Array>, observers: (() => void)[]) {
+    this.deadline = waiter.deadline;
+    this.observers = observers;
+    this.#waiter = waiter;
+  }
+
+  resolve(value: Uint8Array): void {
+    this.#waiter.resolve(value);
+    for (const done of this.observers) done();
+  }
+
+  reject(error: MatrixError): void {
+    this.#waiter.reject(error);
+    for (const done of this.observers) done();
+  }
 }
 
 /** A single command is stored without the batch wrapper. */
