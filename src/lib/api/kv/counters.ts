@@ -46,6 +46,6 @@ export function onlyIncrement({ results }: BatchResult): IncrementResult {
 }
 
 /** A client chooses its stamps, and a repeated one gets the result of the first request. */
-function reusedStamp(): MatrixError {
+export function reusedStamp(): MatrixError {
   return invalid('The session and sequence number were already used for another request');
 }
