@@ -44,8 +44,12 @@ export async function checkRanges(
   attempt: RangeAttempt,
 ): Promise<readonly PreparedKey[]> {
   const { writes, ranges, sent, transaction } = attempt;
-  await visitAll(ranges, (range) => lock(context, { ...attempt, range }));
-  const verdicts = await verify(context, attempt);
+  // A batch that is going to fail must not block the writers of its ranges.
+  let verdicts = await verify(context, attempt);
+  if (verdicts.every(Boolean)) {
+    await lock(context, attempt, ranges);
+    verdicts = await verify(context, attempt);
+  }
   return [
     ...verdicts.map((conditionHeld) => ({ key: sent[0] ?? transaction.primaryKey, conditionHeld })),
     ...sent.map((key) => ({ key, conditionHeld: true })),
@@ -58,22 +62,35 @@ export async function checkRanges(
   }));
 }
 
-async function lock(
-  { known, send }: TransactionContext,
-  { range, transaction, call, sent }: RangeAttempt & { readonly range: KeyRange },
+function lock(
+  context: TransactionContext,
+  attempt: RangeAttempt,
+  ranges: readonly KeyRange[],
 ): Promise<void> {
-  let key = range.start.length === 0 ? FIRST_KEY : range.start;
-  while (key.length > 0 && endsAfter(range.end, key)) {
-    if (sent.length >= TRANSACTION_RANGE_LOCKS_MAX) {
-      const text = `The ranges of a batch may span at most ${TRANSACTION_RANGE_LOCKS_MAX} shards`;
-      throw new MatrixError('TOO_LARGE', text);
-    }
-    sent.push(key);
-    const end = earlierEnd(range.end, nativeEnd(known(key)?.end ?? EMPTY));
-    const result = await send({ type: 'lock-range', transaction, key, end }, call).run();
-    if (result.type === 'done') key = end;
-    // After `keys-apart`, the cache has the shard's current range.
-    else if (result.type !== 'keys-apart') throw unexpected(result);
+  const { transaction, call, sent } = attempt;
+  const parts = ranges.flatMap((range) => [...cutAtShards(context, range)]);
+  if (sent.length + parts.length > TRANSACTION_RANGE_LOCKS_MAX) {
+    const text = `The ranges of a batch may span at most ${TRANSACTION_RANGE_LOCKS_MAX} shards`;
+    throw new MatrixError('TOO_LARGE', text);
+  }
+  sent.push(...parts.map(({ start }) => start));
+  return visitAll(parts, async ({ start, end }) => {
+    const result = await context
+      .send({ type: 'lock-range', transaction, key: start, end }, call)
+      .run();
+    // The cache now has the shard's current range.
+    if (result.type === 'keys-apart') await lock(context, attempt, [{ start, end }]);
+    else if (result.type !== 'done') throw unexpected(result);
+  });
+}
+
+/** A part may still span shards, because routes can be stale or unknown. */
+function* cutAtShards({ known }: TransactionContext, range: KeyRange): Generator<KeyRange> {
+  let start = range.start.length === 0 ? FIRST_KEY : range.start;
+  while (start.length > 0 && endsAfter(range.end, start)) {
+    const end = earlierEnd(range.end, nativeEnd(known(start)?.end ?? EMPTY));
+    yield { start, end };
+    start = end;
   }
 }
 

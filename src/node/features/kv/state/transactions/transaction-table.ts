@@ -15,7 +15,7 @@ import {
 } from '../../../../../lib/kernel/bytes.ts';
 import { BytesMap } from '../../../../../lib/kernel/bytes-map.ts';
 import type { ShardId } from '../../../../../lib/kernel/ids.ts';
-import { nativeRange } from '../../../../../lib/kernel/native-range.ts';
+import { isReserved, nativeRange } from '../../../../../lib/kernel/native-range.ts';
 import type { ShardMeta } from '../../../../core/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
 import type { EngineEntry } from '../../../../core/storage/engine.ts';
@@ -224,7 +224,7 @@ function clip({ transaction, ...locks }: Locks, shard: KeyRange): Locks | undefi
   const writes = locks.writes.filter(({ key }) => rangeContains(shard, key));
   const ranges = (locks.ranges ?? [])
     .map((range) => intersectRanges(range, nativeRange(shard)))
-    .filter((range) => !isEmptyRange(range));
+    .filter((range) => !isEmptyRange(range) && !isReserved(range.start));
   return writes.length + ranges.length === 0 ? undefined : { transaction, writes, ranges };
 }
 
