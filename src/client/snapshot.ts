@@ -84,12 +84,12 @@ export class OpenSnapshot implements Snapshot {
   ): Promise<readonly (Item | undefined)[]> {
     const keys = given.map(toBytes);
     try {
-      return await readItems(this.#reader(options), keys);
+      if (keys.length <= this.#ports.pageItems) return await readItems(this.#reader(options), keys);
     } catch (error) {
       if (keys.length < 2 || !needsFallback(error)) throw error;
-      const first = await this.getMany(keys.splice(0, keys.length / 2), options);
-      return [...first, ...(await this.getMany(keys, options))];
     }
+    const first = await this.getMany(keys.splice(0, keys.length / 2), options);
+    return [...first, ...(await this.getMany(keys, options))];
   }
 
   scan(options: Range & ScanFields & CallOptions = {}): AsyncIterableIterator<Item> {

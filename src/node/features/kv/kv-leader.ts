@@ -174,6 +174,7 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
 
   onWritten(operations: readonly WriteOperation[]): void {
     this.reads.written(operations);
+    this.pins.written(operations);
   }
 
   onOutOfSpace(): void {

@@ -18,10 +18,7 @@ import { type PinCall, type Pins, snapshotGone } from './pins.ts';
 
 export type PinCallOptions = Pick<RouterOptions, 'transport' | 'addressBook' | 'localStore'>;
 
-export type CallPins = (
-  storeId: StoreId,
-  call: PinCall & { readonly deadline: number },
-) => Promise<ScanResult>;
+export type CallPins = (storeId: StoreId, call: PinCall) => Promise<ScanResult>;
 
 export function pinCaller(
   { transport, addressBook, localStore }: PinCallOptions,
@@ -50,12 +47,12 @@ export function pinCaller(
 }
 
 export async function handlePinCall(
-  request: PinCall,
+  request: Omit<PinCall, 'deadline'>,
   { pins, deadline, budget }: IncomingCall & { readonly pins: Pins | undefined },
 ): Promise<ScanResponseInit> {
   if (pins === undefined) throw snapshotGone();
   if (request.scan !== undefined) checkedScan(request.scan);
-  const read = (): Promise<ScanResult> => pins.handle({ ...request, budget });
+  const read = (): Promise<ScanResult> => pins.handle({ ...request, deadline, budget });
   // A renewal must not wait for memory.
   return toScanResponse(await (request.mark ? withinBudget({ deadline, budget }, read) : read()));
 }

@@ -8,6 +8,7 @@ import { isEmptyRange, type KeyRange, rangeCovers } from '../../../../lib/kernel
 import type { Timer } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Mark } from '../../../../lib/wire/gen/matrixkv/v1/reads_pb.ts';
+import type { WriteOperation } from '../../../core/storage/engine.ts';
 import { dataRange } from '../../../core/storage/keys.ts';
 import { pointRange } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
@@ -22,6 +23,7 @@ export interface PinsOptions
 /** reads.proto describes the fields. */
 export interface PinCall extends Pick<ShardScan, 'budget'> {
   readonly snapshotId: string;
+  readonly deadline: number;
   readonly close?: boolean;
   readonly mark?: Mark | undefined;
   readonly keys?: readonly Uint8Array[];
@@ -35,6 +37,8 @@ interface Pin extends Pinned, KeyRange {
 
 interface OpenSnapshot {
   readonly pins: Pin[];
+  /** Snapshots with the same number were opened close together, and retain the same memtables. */
+  readonly memtable: number;
   /** The reads in flight, which may still be waiting for the disk when it is closed. */
   readonly reads: Set<Promise<ScanResult>>;
   expiry?: Timer;
@@ -42,11 +46,15 @@ interface OpenSnapshot {
 
 /** Each makes a checkpoint save the old values of the keys that it writes (ADR 0036). */
 const SNAPSHOTS_MAX = 64;
+/** A pin retains the engine's memtables, which are replaced after about this many bytes. */
+const MEMTABLE_BYTES = 4 * 1024 * 1024;
+const MEMTABLES_MAX = 16;
 const ONE_KEY = { limit: 1, reverse: false, keysOnly: false };
 
 export class Pins {
   readonly #options: PinsOptions;
   readonly #open = new Map<string, OpenSnapshot>();
+  #writtenBytes = 0;
 
   constructor(options: PinsOptions) {
     this.#options = options;
@@ -57,16 +65,11 @@ export class Pins {
     id: string,
     { replica, range, mark }: { replica: KvReplica; range: KeyRange; mark: Mark },
   ): void {
-    const { engine, storeId } = this.#options;
     assert(replica.isFlushed, 'A range was pinned before the flush');
-    if (this.#open.size >= SNAPSHOTS_MAX && !this.#open.has(id)) {
-      const text = `Store ${storeId()} has ${SNAPSHOTS_MAX} open snapshots, which is the limit: close some`;
-      throw new MatrixError('OVERLOADED', text);
-    }
+    const open = this.#open.get(id) ?? this.#admit();
     // The bounds are views of a whole frame.
     const bounds = { start: Uint8Array.from(range.start), end: Uint8Array.from(range.end) };
-    const snapshot = engine.snapshot([dataRange(bounds)]);
-    const open: OpenSnapshot = this.#open.get(id) ?? { pins: [], reads: new Set() };
+    const snapshot = this.#options.engine.snapshot([dataRange(bounds)]);
     open.pins.push({ ...bounds, ...mark, snapshot, clock: replica.machine.clock });
     this.#open.set(id, open);
     this.#renew(id);
@@ -80,18 +83,49 @@ export class Pins {
     else this.#renew(snapshotId);
     if (scan !== undefined) return await this.#scan(call, scan);
     const items: ScanItem[] = [];
+    const unbudgeted = { ...call, budget: undefined };
     let bytes = 0;
+    let claimed = 0;
     for (const key of keys) {
       if (bytes > READ_BYTES_MAX) throw readTooLarge();
-      const [item] = (await this.#scan(call, { ...pointRange(key), ...ONE_KEY })).items;
+      if (this.#options.clock.now() >= call.deadline)
+        throw new MatrixError('TIMEOUT', 'The snapshot was not read in time', {
+          outcome: 'not-applied',
+        });
+      const [item] = (await this.#scan(unbudgeted, { ...pointRange(key), ...ONE_KEY })).items;
       if (item !== undefined) items.push(item);
       bytes += item?.value.length ?? 0;
+      if (bytes <= claimed) continue;
+      // The claim doubles, because the read starts over whenever one does not fit.
+      call.budget?.claim(2 * bytes - claimed);
+      claimed = 2 * bytes;
     }
     return { items };
   }
 
+  written(operations: readonly WriteOperation[]): void {
+    if (this.#open.size === 0) return;
+    for (const one of operations) {
+      if (one.inLog !== true)
+        this.#writtenBytes += one.key.length + (one.type === 'put' ? one.value.length : 0);
+    }
+  }
+
   clear(): void {
     for (const id of this.#open.keys()) this.#close(id);
+  }
+
+  /** The rejection is final, because the caller must not keep its pins elsewhere while it waits. */
+  #admit(): OpenSnapshot {
+    const { size } = this.#open;
+    const memtable = Math.floor(this.#writtenBytes / MEMTABLE_BYTES);
+    const retained = new Set(Array.from(this.#open.values(), (open) => open.memtable)).add(
+      memtable,
+    );
+    if (size < SNAPSHOTS_MAX && retained.size <= MEMTABLES_MAX)
+      return { pins: [], memtable, reads: new Set() };
+    const text = `Store ${this.#options.storeId()} has ${size} open snapshots, and no room for another: close some`;
+    throw new MatrixError('OVERLOADED', text, { retry: 'no' });
   }
 
   async #scan({ snapshotId, mark, budget }: PinCall, scan: ShardScan['scan']): Promise<ScanResult> {

@@ -73,7 +73,9 @@ export class Snapshots {
         return formatSnapshot(snapshot);
       } catch (error) {
         void this.#close(snapshot);
-        throw error;
+        // With its pins closed, the client may try again.
+        const isFull = error instanceof MatrixError && error.code === 'OVERLOADED';
+        throw isFull ? new MatrixError(error.code, error.text) : error;
       }
     });
   }
