@@ -25,6 +25,7 @@ import {
   toBytes,
   toLifetime,
   toScanRequest,
+  toValueBytes,
 } from './item.ts';
 import { deadlineAfter } from './limits.ts';
 import { ReadSet, type View } from './read-set.ts';
@@ -189,7 +190,7 @@ class Attempt {
       value = await work({
         get: (key) => this.#get(key),
         scan: (options = {}) => this.#scan(toScanRequest(options), this.#written()),
-        put: (key, bytes, ...rest) => this.#write(key, toBytes(bytes), rest),
+        put: (key, bytes, ...rest) => this.#write(key, toValueBytes(bytes), rest),
         delete: (key, ...rest) => this.#write(key, undefined, rest),
       });
     } catch (error) {
