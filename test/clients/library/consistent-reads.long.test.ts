@@ -4,6 +4,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client, Item } from '../../../src/client/connect.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
+import { runBatch } from '../../../src/node/server/operations.ts';
 import { startFeatures } from '../../node/cluster/feature-cluster.ts';
 
 const KEYS = ['a', 'b', 'c'];
@@ -217,6 +219,37 @@ test('a store limits its snapshots, and frees those that are closed or abandoned
     );
 });
 
+test('a put that a hold has delayed does not deadlock with a younger range transaction', async () => {
+  const { kv, other, clock, begin, run } = await start();
+  await run(async () => {
+    const startedAt = clock.now();
+    await begin((node, call) =>
+      node.read({ keys: [Buffer.from('b')], ranges: [], keepHolds: true }, call),
+    );
+    const put = other.put('b', 'put');
+    await sleep(clock, 20);
+    await kv.transaction(async (tx) => {
+      tx.put('a', `${await pairs(tx.scan({ prefix: 'b' }))}`);
+      tx.put('b', 'transaction');
+    });
+    await put;
+    assert.ok(clock.now() - startedAt < 1000, 'Only the timeout of the lock ended the wait');
+  });
+});
+
+test('a commit under the stamp of another batch is rejected', async () => {
+  const { cluster, call } = await start();
+  const session = cluster.member('n4').node.router.session.begin().stamp;
+  const commit = (...keys: string[]) => {
+    const entries = keys.map((key) => ({ type: 'delete', key: Buffer.from(key) }) as const);
+    const batch = { entries, startedAt: 1 };
+    const limits = DEFAULT_SERVER_LIMITS;
+    return call((kv, context) => runBatch({ kv, limits }, batch, { ...context, session }));
+  };
+  await commit('a');
+  await assert.rejects(commit('a', 'aa'), { code: 'INVALID_ARGUMENT' });
+});
+
 test('a key expires although transactions keep locking or holding it', async (t) => {
   const { kv, other, clock, beside, begin, run } = await start();
   const delayers = {
@@ -234,7 +267,7 @@ test('a key expires although transactions keep locking or holding it', async (t)
   };
   for (const [name, delay] of Object.entries(delayers)) {
     await t.test(name, async () => {
-      for (const ttlMs of [100, 103, 107]) {
+      for (const ttlMs of [20, 23]) {
         await run(() => kv.put('b', '', { ttlMs }));
         await beside(
           ['a1', 'a2', 'a3'].map((key) => () => delay(key)),

@@ -53,7 +53,7 @@ export interface PageSource {
   send(key: Uint8Array, part: ScanRequest): Promise<ShardPage>;
   /** These replace `scanBytes` and `scanShards`. */
   readonly bytesMax?: number;
-  readonly partsMax?: number;
+  readonly partsMax?: number | undefined;
   /** A part that fails makes the scan fail, instead of ending the page. */
   readonly isStrict?: boolean;
 }

@@ -160,7 +160,7 @@ export class WriteRequests {
     };
     return new Promise<Result>((resolve, reject) => {
       const replica = shards.leaderAt(address);
-      const wait = this.#obstacle(replica, { command, address, deadline });
+      const wait = this.#obstacle(replica, { request, address, deadline });
       if (wait !== undefined) {
         resolve(retryAfter(wait));
         return;
@@ -221,10 +221,15 @@ export class WriteRequests {
   /** What the command must wait for before it is worth proposing. */
   #obstacle(
     replica: KvReplica,
-    call: { readonly command: ShardCommand; readonly address: Address; readonly deadline: number },
+    call: {
+      readonly request: ShardWrite<ShardCommand>;
+      readonly address: Address;
+      readonly deadline: number;
+    },
   ): Promise<void> | undefined {
     const { shards, lockWaits } = this.#options;
-    const { command, address, deadline } = call;
+    const { request, address, deadline } = call;
+    const { command } = request;
     if (!replica.hasAppliedOwnTerm && needsTime(command)) {
       return shards.whenReadable(address, { deadline, wantsEngine: true }, () => {});
     }
@@ -241,7 +246,7 @@ export class WriteRequests {
     const locks = replica.machine.transactions.conflictsOf(entries, transaction);
     if (locks === undefined && !takesLocks) return undefined;
     const bytes = bytesOf(entriesOf(command));
-    const write = { entries, age: ageOf(command), takesLocks, deadline, bytes };
+    const write = { entries, age: ageOf(command) ?? request.age, takesLocks, deadline, bytes };
     return lockWaits.waitToWrite(replica.shardId, locks ?? [], write);
   }
 

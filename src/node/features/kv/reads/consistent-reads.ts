@@ -11,10 +11,10 @@ import { nextBackoffMs } from '../../../../lib/retry/backoff.ts';
 import type { HoldOwner } from '../../../../lib/wire/gen/matrixkv/v1/reads_pb.ts';
 import { type CallContext, withinBudget } from '../../../core/routing/call-context.ts';
 import type { Router } from '../../../core/routing/router.ts';
-import type { RangeRequests } from '../keys/range-requests.ts';
+import { RANGE_LIMITS, type RangeRequests } from '../keys/range-requests.ts';
 import type { PriorityClock } from '../transactions/priority-clock.ts';
 import { groupByShard } from '../transactions/transaction-context.ts';
-import { TRANSACTION_OWNER } from './holds.ts';
+import { HOLD_MS, TRANSACTION_OWNER } from './holds.ts';
 import { CONFLICT, ReadAttempt } from './read-attempt.ts';
 import { RELEASE } from './read-operations.ts';
 import { ReadSize } from './read-size.ts';
@@ -60,14 +60,19 @@ export class ConsistentReads {
   }
 
   /**
-   * A page with items ends before an unavailable shard or a stuck lock. After conflicts for half of
-   * the call's time, it ends with its first part, which needs no confirmation.
+   * A page with items ends before an unavailable shard or a stuck lock. It also gets shorter with
+   * each attempt that has outlasted its holds, down to one part, which needs no confirmation.
    */
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult> {
     const { clock, ranges } = this.#options;
     const halfTime = (clock.now() + call.deadline) / 2;
+    let partsMax: number | undefined;
+    let attemptAt = clock.now();
     return this.repeat({ call }, async (attempt) => {
-      const isLate = clock.now() >= halfTime;
+      const now = clock.now();
+      if (now - attemptAt > HOLD_MS)
+        partsMax = Math.ceil((partsMax ?? RANGE_LIMITS.scanShards) / 4);
+      attemptAt = now;
       let source = attempt.pageSource();
       const page = await ranges.scanFrom(request, {
         find: (key) => source.find(key),
@@ -77,7 +82,7 @@ export class ConsistentReads {
             source = attempt.pageSource({ ...call, deadline: halfTime, whenStalled: 'fail' });
           return part;
         },
-        ...(isLate && { partsMax: 1 }),
+        partsMax: now >= halfTime ? 1 : partsMax,
       });
       await attempt.confirm();
       return page;
@@ -109,6 +114,7 @@ export class ConsistentReads {
         if (count < EAGER_ATTEMPTS) continue;
         const delayMs = nextBackoffMs(random, { ...BACKOFF, round: count - EAGER_ATTEMPTS });
         if (clock.now() + delayMs >= call.deadline) throw tooManyConflicts(count);
+        this.#release(owner, held.splice(0));
         await sleep(clock, delayMs, call.signal);
       }
     } finally {

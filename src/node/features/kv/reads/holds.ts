@@ -30,7 +30,7 @@ type Write = ShardWrite<ShardCommand>;
 export const TRANSACTION_OWNER = 0;
 
 /** The life of a hold. Holds can overlap forever, so it also bounds a command's total wait. */
-const HOLD_MS = 250;
+export const HOLD_MS = 250;
 /** Beyond these, a read goes without a hold. */
 const HOLDS_PER_SHARD_MAX = 256;
 const BYTES_MAX = 16 * 1024 * 1024;

@@ -55,6 +55,8 @@ export class ReadAttempt {
       keys: keys.filter((key) => rangeContains(found, key)),
       range: scan && intersectRanges(found, coveredRange(scan, found.page)),
     };
+    // With a stale route, a reverse scan reaches another shard than that of its first key.
+    if (owner !== undefined && scan?.reverse === true) held.push(firstKeyOf(part));
     this.#isLastAlone = this.#parts.length === partsBefore;
     this.#parts.push(part);
     return { ...found, ...part };

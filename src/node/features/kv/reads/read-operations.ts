@@ -38,7 +38,8 @@ export const COLLECT: ShardOperation<
 > = {
   name: 'collect',
   keyOf: routingKeyOf,
-  keysOf: ({ keys, scan }) => [firstKeyOf({ keys, range: scan }), ...keys],
+  // Any one key, because a hot shard is not split between the keys of a sample.
+  keysOf: ({ keys, scan, time }) => [keys[time % keys.length] ?? firstKeyOf({ keys, range: scan })],
   isWrite: () => false,
   isBudgeted: true,
   run: ({ collector }, request, deadline) => collector.collect(request, deadline),
@@ -67,7 +68,6 @@ export const COLLECT: ShardOperation<
 export const CONFIRM: ShardOperation<'confirmMark', ReadLeader, Confirm, boolean> = {
   name: 'confirmMark',
   keyOf: firstKeyOf,
-  keysOf: (request) => [firstKeyOf(request), ...request.keys],
   isWrite: () => false,
   run: ({ collector }, request, deadline) => collector.confirm(request, deadline),
   encodeRequest: (value) => ({ value }),
