@@ -194,8 +194,8 @@ paths:
       x-permission: read
       summary: Scans keys in order, page by page
       description: |
-        The range is the intersection of `prefix`, `start` and `end`. A page shows each shard at one point in time.
-        Several shards or pages do not form one snapshot, and can show part of a batch.
+        The range is the intersection of `prefix`, `start` and `end`. From cluster version 13, a page shows one point in time.
+        Several pages can show part of a batch, unless `/v1/read` takes them from a snapshot.
         A page can have fewer items than `limit`, or none, and still be followed
         by another. The scan is complete only when `next` is absent.
       parameters:
@@ -316,8 +316,9 @@ paths:
         A check is a precondition on a key that the batch does not write. The keys may be in any shards, and applied
         batches are strictly serializable. Keys and values together may be as large as one value.
 
-        A check needs `read` on its key, a put or delete `write`, and an increment both. Below cluster
-        version 5, a batch across shards fails with `INVALID_ARGUMENT`, and a check with `UNSUPPORTED`.
+        A check needs `read` on its key or range, a put or delete `write`, and an increment both. Below cluster
+        version 5, a batch across shards fails with `INVALID_ARGUMENT`, and a check with `UNSUPPORTED`. Below version 13,
+        more than 1,024 entries fail with `TOO_LARGE`, and a range check with `UNSUPPORTED`.
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
@@ -333,13 +334,14 @@ paths:
                 writes:
                   type: array
                   minItems: 1
-                  maxItems: 1024
+                  maxItems: 16384
                   description: Each entry must have a different key. Put the most contended key first.
                   items:
                     oneOf:
                       - $ref: '#/components/schemas/BatchedWrite'
                       - $ref: '#/components/schemas/BatchedIncrement'
                       - $ref: '#/components/schemas/BatchedCheck'
+                      - $ref: '#/components/schemas/RangeCheck'
             example:
               writes:
                 - { type: put, key: job/7, value: done, if: 17 }
@@ -360,6 +362,152 @@ paths:
                   - $ref: '#/components/schemas/Error'
                   - $ref: '#/components/schemas/BatchResult'
                 unevaluatedProperties: false
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/read:
+    post:
+      tags: [keys]
+      operationId: readKeys
+      x-permission: read
+      summary: Reads keys and ranges at one point in time
+      description: |
+        Needs a key or a range, and cluster version 13. Several keys and their values may have 4 MiB. The pages end at
+        16,384 items together, or at the rest of the 4 MiB. If no room is left to begin a page, the read fails with `TOO_LARGE`.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              unevaluatedProperties: false
+              properties:
+                keys: { type: array, maxItems: 16384, items: { type: string } }
+                ranges:
+                  type: array
+                  maxItems: 64
+                  items:
+                    type: object
+                    description: The intersection of `prefix`, `start` and `end`.
+                    unevaluatedProperties: false
+                    properties:
+                      prefix: { type: string }
+                      start: { type: string }
+                      end: { type: string }
+                      limit: { type: integer, minimum: 1, maximum: 16384, default: 100 }
+                      reverse: { type: boolean, default: false }
+                      keysOnly: { type: boolean, default: false }
+                      continue: { type: string, description: The `next` of the previous page. }
+                snapshot: { type: string, description: Reads this snapshot. It must contain all the keys and ranges. }
+                encoding: { type: string, enum: [text, base64], default: text, description: The encoding of the keys and bounds. `base64` also applies to the response. }
+            example: { keys: [room/7], ranges: [{ prefix: booking/7/ }] }
+      responses:
+        '200':
+          description: One value for each key and one page for each range, in request order.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [values, pages]
+                unevaluatedProperties: false
+                properties:
+                  values:
+                    type: array
+                    description: A missing key is null.
+                    items:
+                      oneOf: [{ $ref: '#/components/schemas/Item' }, { type: 'null' }]
+                  pages:
+                    type: array
+                    items:
+                      type: object
+                      required: [items, check]
+                      unevaluatedProperties: false
+                      properties:
+                        items: { type: array, items: { $ref: '#/components/schemas/Item' } }
+                        next: { type: string, description: An opaque continuation token. Present if more keys may follow. }
+                        check: { $ref: '#/components/schemas/RangeCheck' }
+        '410': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/read/snapshots:
+    post:
+      tags: [keys]
+      operationId: openReadSnapshot
+      x-permission: read
+      summary: Preserves a range for later reads
+      description: |
+        The range is the intersection of `prefix`, `start` and `end`, and may span 128 shards. The snapshot is lost if one
+        of its nodes restarts. Needs cluster version 13.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              unevaluatedProperties: false
+              properties:
+                prefix: { type: string }
+                start: { type: string }
+                end: { type: string }
+                encoding: { type: string, enum: [text, base64], default: text, description: The encoding of the bounds. }
+      responses:
+        '201':
+          description: The snapshot is open.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [snapshot, ttlMs]
+                unevaluatedProperties: false
+                properties:
+                  snapshot: { type: string, description: A token that is valid on every node. }
+                  ttlMs: { type: integer, description: The snapshot is freed unless it is renewed within this time. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/read/snapshots/renew:
+    post:
+      tags: [keys]
+      operationId: renewReadSnapshot
+      x-permission: read
+      summary: Starts the TTL of a snapshot again
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/ReadSnapshot' }
+      responses:
+        '204': { description: The snapshot was renewed. }
+        '410': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/read/snapshots/close:
+    post:
+      tags: [keys]
+      operationId: closeReadSnapshot
+      x-permission: read
+      summary: Frees a snapshot
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/ReadSnapshot' }
+      responses:
+        '204': { description: 'The snapshot is freed, or was already gone.' }
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
@@ -2360,6 +2508,7 @@ components:
             - UNSUPPORTED
             - INTERNAL
             - HISTORY_GONE
+            - SNAPSHOT_GONE
         retry:
           type: string
           enum: ['no', later, elsewhere]
@@ -2471,6 +2620,25 @@ components:
           default: text
           description: The encoding of the key.
         if: { $ref: '#/components/schemas/BatchCondition' }
+    RangeCheck:
+      type: object
+      description: |
+        Holds while the keys that a page of `/v1/read` covers, and their versions, are unchanged. A batch may have 64, and
+        must also write a key. Only `conditionHeld` of its result has a meaning.
+      required: [type, start, end, digest]
+      unevaluatedProperties: false
+      properties:
+        type: { type: string, const: check-range }
+        start: { type: string }
+        end: { type: string }
+        encoding: { type: string, enum: [text, base64], default: text, description: The encoding of the bounds. }
+        digest: { type: string, pattern: '^[0-9a-f]{64}$' }
+    ReadSnapshot:
+      type: object
+      required: [snapshot]
+      unevaluatedProperties: false
+      properties:
+        snapshot: { type: string }
     BatchCondition:
       description: The key must be absent, be present, or have this version.
       oneOf:
@@ -2495,6 +2663,17 @@ components:
                 $ref: '#/components/schemas/Counter'
                 description: For an increment in a batch that was applied, the counter after it.
               version: { $ref: '#/components/schemas/Version' }
+    Item:
+      type: object
+      required: [key, version]
+      unevaluatedProperties: false
+      properties:
+        key: { type: string }
+        value: { type: string }
+        encoding: { $ref: '#/components/schemas/Encoding' }
+        version: { $ref: '#/components/schemas/Version' }
+        ttlMs: { type: integer, minimum: 1, description: The approximate time until the key expires. Present only if it has a TTL. }
+        leased: { const: true, description: Present only if the key is deleted when a lease ends. }
     Page:
       type: object
       required: [items]
@@ -2502,17 +2681,7 @@ components:
       properties:
         items:
           type: array
-          items:
-            type: object
-            required: [key, version]
-            unevaluatedProperties: false
-            properties:
-              key: { type: string }
-              value: { type: string }
-              encoding: { $ref: '#/components/schemas/Encoding' }
-              version: { $ref: '#/components/schemas/Version' }
-              ttlMs: { type: integer, minimum: 1, description: The approximate time until the key expires. Present only if it has a TTL. }
-              leased: { const: true, description: Present only if the key is deleted when a lease ends. }
+          items: { $ref: '#/components/schemas/Item' }
         next:
           type: string
           description: An opaque continuation token. Present if more keys may follow.

@@ -7,11 +7,19 @@ import { describeRejection } from '../../lib/api/kv/batches.ts';
 import { VALUE_BYTES_CEILING } from '../../lib/api/kv/kv-limits.ts';
 import type { BatchEntry } from '../../lib/api/kv/kv-types.ts';
 import { formatLeaseId } from '../../lib/api/kv/lease-id.ts';
+import type { RangeCheck } from '../../lib/api/kv/reads.ts';
 import { assert } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
+import { numberIn, objectsIn, parseObject } from '../../lib/kernel/json-reader.ts';
 import { batchResultToJson, parseBatch } from '../../node/server/routes/input/batch-json.ts';
-import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import {
+  type CommandContext,
+  callerOf,
+  type GlobalOptions,
+  printJson,
+} from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
+import { decode } from '../http/api.ts';
 import { withClient } from '../key-client.ts';
 import { readLimited } from '../limited-input.ts';
 
@@ -21,7 +29,8 @@ const INPUT_BYTES_MAX = 7 * VALUE_BYTES_CEILING;
 const EXAMPLES = `
 The file has the form of the body of POST /v1/batch. "if" is "absent", "present" or a version.
 If a condition fails, nothing is written and the exit code is 1. A put may have "ttlMs", "lease" or
-"keepTtl". With -o json, the result of an increment has the new value.
+"keepTtl". With -o json, the result of an increment has the new value. An entry can also be the
+"check" of a page from POST /v1/read, which holds while that range is unchanged.
 
 Example:
   mkv batch - <<'EOF'
@@ -41,13 +50,12 @@ export function addBatchCommand(program: Command, context: CommandContext): void
     .addHelpText('after', EXAMPLES)
     .action(async (file: string, options: GlobalOptions) => {
       const { terminal } = context;
-      const entries = await readBatch(file, context);
-      const result = await withClient(options, context, (kv, call) =>
-        kv.batch(entries.map(toWrite), call),
-      );
-      if (!result.applied) throw new MatrixError('PRECONDITION_FAILED', describeRejection(result));
-      const version = result.results[entries.findIndex(({ type }) => type !== 'check')]?.version;
-      if (options.output === 'json') printJson(terminal, batchResultToJson(result));
+      const { body, entries } = await readBatch(file, context);
+      const { json, versions } = entries.every((entry) => entry.type !== 'check-range')
+        ? await sendWrites(entries, options, context)
+        : await postBody(body, options, context);
+      const version = versions[entries.findIndex(({ type }) => !type.startsWith('check'))];
+      if (options.output === 'json') printJson(terminal, json);
       else
         terminal.out(
           version === undefined ? 'OK, all checks passed\n' : `OK, version ${version}\n`,
@@ -55,16 +63,49 @@ export function addBatchCommand(program: Command, context: CommandContext): void
     });
 }
 
+interface Applied {
+  readonly json: object;
+  readonly versions: readonly number[];
+}
+
+async function sendWrites(
+  entries: readonly BatchEntry[],
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<Applied> {
+  const result = await withClient(options, context, (kv, call) =>
+    kv.batch(entries.map(toWrite), call),
+  );
+  if (!result.applied) throw new MatrixError('PRECONDITION_FAILED', describeRejection(result));
+  return { json: batchResultToJson(result), versions: result.results.map((one) => one.version) };
+}
+
+/** The client library checks ranges only in its own transactions. */
+async function postBody(
+  body: Uint8Array,
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<Applied> {
+  const caller = await callerOf(options, context);
+  const response = await caller.call({ method: 'POST', path: '/v1/batch', body });
+  return decode(() => {
+    const json = parseObject(Buffer.from(response.body).toString());
+    return { json, versions: objectsIn(json, 'results').map((one) => numberIn(one, 'version')) };
+  });
+}
+
 async function readBatch(
   file: string,
   { terminal }: CommandContext,
-): Promise<readonly BatchEntry[]> {
+): Promise<{ readonly body: Uint8Array; readonly entries: readonly (BatchEntry | RangeCheck)[] }> {
   const name = file === '-' ? 'standard input' : file;
   try {
     const input = file === '-' ? terminal.input() : createReadStream(file);
-    return parseBatch(
-      await readLimited(input, { bytesMax: INPUT_BYTES_MAX, what: `The batch in ${name}` }),
-    );
+    const body = await readLimited(input, {
+      bytesMax: INPUT_BYTES_MAX,
+      what: `The batch in ${name}`,
+    });
+    return { body, entries: parseBatch(body) };
   } catch (error) {
     if (error instanceof CliError) throw error;
     throw new CliError(

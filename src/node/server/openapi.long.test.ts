@@ -141,6 +141,10 @@ function aboutA(method: string, path: string, body?: string): Call {
   };
 }
 
+function post(path: string, body: object): Call {
+  return { method: 'POST', path, init: { body: JSON.stringify(body) }, status: 200 };
+}
+
 function restoreStep(step: string, body?: string): Call {
   const path = `/v1/restore/${step}`;
   return {
@@ -208,6 +212,11 @@ const CALLS: readonly Call[] = [
   { method: 'GET', path: '/v1/kv', url: '/v1/kv?limit=1', status: 200 },
   { method: 'GET', path: '/v1/kv', url: '/v1/kv?encoding=base64&keysOnly', status: 200 },
   { method: 'GET', path: '/v1/kv', url: '/v1/kv?limit=0', status: 400 },
+  post('/v1/read', { keys: ['a', 'missing'], ranges: [{ limit: 1 }] }),
+  post('/v1/read', { ranges: [{ keysOnly: true }], encoding: 'base64' }),
+  { ...post('/v1/read/snapshots', { prefix: 'a' }), status: 201 },
+  { ...post('/v1/read/snapshots/renew', { snapshot: 'x' }), status: 204 },
+  { ...post('/v1/read/snapshots/close', { snapshot: 'x' }), status: 204 },
   { method: 'GET', path: '/v1/count', url: '/v1/count?prefix=a', status: 200 },
   { method: 'GET', path: '/v1/count', url: '/v1/count?limit=1', status: 400 },
   { method: 'DELETE', path: '/v1/range', url: '/v1/range?prefix=z', status: 200 },
@@ -313,6 +322,7 @@ const CALLS: readonly Call[] = [
 
 test('real responses match their schemas on every route', async () => {
   const server = await startTestServer({ consoleDirectory: await writeConsoleFiles() });
+  server.kv.readsConsistently = true;
   await server.fetch('/v1/kv/%FF', { method: 'PUT', body: Uint8Array.of(0xff) });
   for (const call of CALLS) await check(server, call);
   const tried = new Set(CALLS.map(({ method, path }) => `${method} ${path}`));

@@ -21,6 +21,7 @@ export const ORDINARY_CODES: readonly RequestCode[] = [
   'UNSUPPORTED',
   'CANCELLED',
   'SESSION_EXPIRED',
+  'SNAPSHOT_GONE',
   'UNAUTHENTICATED',
   'PERMISSION_DENIED',
 ];

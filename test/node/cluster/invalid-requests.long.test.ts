@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KEY_BYTES_MAX, TTL_MS_MAX } from '../../../src/lib/api/kv/kv-limits.ts';
+import { READ_KEYS_MAX, READ_RANGES_MAX } from '../../../src/lib/api/kv/reads.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import type { ErrorCode } from '../../../src/lib/kernel/errors.ts';
 import { SCAN_LIMIT_MAX } from '../../../src/node/server/limits.ts';
@@ -25,6 +26,9 @@ const [key, long, large] = [utf8('k'), utf8(LONG), utf8(LARGE)];
 const ttlMs = TTL_MS_MAX + 1;
 const limit = SCAN_LIMIT_MAX + 1;
 const DELETE = { write: { case: 'delete', value: { key } } } as const;
+const tooMany = <Item>(max: number, item: Item): Item[] => new Array(max + 1).fill(item);
+const ranges = tooMany(READ_RANGES_MAX, {});
+const longPage = { ranges: [{ limit: READ_KEYS_MAX + 1 }] };
 
 const INVALID_REQUESTS: { readonly [Name in KvOperation]: readonly Row<Name>[] } = {
   get: [
@@ -56,7 +60,31 @@ const INVALID_REQUESTS: { readonly [Name in KvOperation]: readonly Row<Name>[] }
       batch({ type: 'put', value: LARGE }),
       { writes: [{ write: { case: 'put', value: { key, value: large } } }] },
     ],
+    rangeChecks(INVALID, { deletes: 0 }),
+    rangeChecks(INVALID, { digestBytes: 31 }),
+    rangeChecks('TOO_LARGE', { start: LONG }),
+    rangeChecks('TOO_LARGE', { checks: READ_RANGES_MAX + 1 }),
   ],
+  read: [
+    [INVALID, post('read', {}), {}],
+    [INVALID, post('read', { keys: [''] }), { keys: [utf8('')] }],
+    [INVALID, post('read', longPage), longPage],
+    ['TOO_LARGE', post('read', { keys: [LONG] }), { keys: [long] }],
+    ['TOO_LARGE', post('read', { ranges: [{ end: LONG }] }), { ranges: [{ end: long }] }],
+    ['TOO_LARGE', post('read', { ranges }), { ranges }],
+    [
+      'TOO_LARGE',
+      post('read', { keys: tooMany(READ_KEYS_MAX, 'k') }),
+      { keys: tooMany(READ_KEYS_MAX, key) },
+    ],
+  ],
+  openSnapshot: [
+    [INVALID, post('read/snapshots', { start: 'k', end: 'k' }), { start: key, end: key }],
+    ['TOO_LARGE', post('read/snapshots', { start: LONG }), { start: long }],
+  ],
+  // The service parses their tokens.
+  renewSnapshot: [],
+  closeSnapshot: [],
   scan: [
     [INVALID, [`GET /v1/kv?limit=${limit}`], { limit }],
     ['TOO_LARGE', [`GET /v1/kv?start=${LONG}`], { start: long }],
@@ -80,6 +108,7 @@ for (const way of ALL_WAYS) {
   test(`${way}: an invalid request gets its error code, and never reaches the store`, async (t) => {
     const node = await startMemoryNode({ limits: { valueBytesMax: VALUE_BYTES_MAX } });
     t.after(() => node.close());
+    node.kv.readsConsistently = true;
     for (const [name, rows] of Object.entries(INVALID_REQUESTS)) {
       for (const [at, [code, http, value]] of rows.entries()) {
         // The type of the table ties each message to its name.
@@ -98,4 +127,20 @@ function post(path: string, body: object): KvRequest['http'] {
 
 function batch(...writes: readonly object[]): KvRequest['http'] {
   return post('batch', { writes: writes.map((write) => ({ key: 'k', ...write })) });
+}
+
+function rangeChecks(
+  code: ErrorCode,
+  { checks = 1, deletes = 1, digestBytes = 32, start = '' },
+): Row<'batch'> {
+  const digest = Buffer.alloc(digestBytes);
+  const entries = (check: object, write: object) => ({
+    writes: [...new Array(checks).fill(check), ...new Array(deletes).fill(write)],
+  });
+  const json = { type: 'check-range', start, end: '', digest: digest.toString('hex') };
+  return [
+    code,
+    post('batch', entries(json, { type: 'delete', key: 'k' })),
+    entries({ write: { case: 'checkRange', value: { start: utf8(start), digest } } }, DELETE),
+  ];
 }

@@ -30,6 +30,7 @@ type Need =
   | 'nothing'
   | 'credentials'
   | 'read'
+  | 'read anywhere'
   | 'write'
   | 'both'
   | 'every key'
@@ -82,7 +83,7 @@ const CALLERS: readonly (Presented & { readonly name: string; readonly meets: re
     {
       name: 'another prefix',
       token: await node.addUser('o', onPrefix('read', 'b/'), onPrefix('write', 'b/')),
-      meets: [],
+      meets: ['read anywhere'],
     },
     {
       name: 'monitor',
@@ -122,6 +123,10 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'POST /v1/increment': ['both', '{"key":"a/n"}'],
   'POST /v1/touch': ['write', '{"key":"a/1","ttlMs":null}'],
   'GET /v1/kv': ['read', '?prefix=a/'],
+  'POST /v1/read': ['read', '{"keys":["a/1"]}'],
+  'POST /v1/read/snapshots': ['read', '{"prefix":"a/"}'],
+  'POST /v1/read/snapshots/renew': ['read anywhere', '{"snapshot":"x"}'],
+  'POST /v1/read/snapshots/close': ['read anywhere', '{"snapshot":"x"}'],
   'GET /v1/count': ['read', '?prefix=a/'],
   'DELETE /v1/range': ['both', '?prefix=a/'],
   'GET /v1/watch': ['read', `?prefix=a/&token=${MALFORMED}`],
@@ -205,6 +210,10 @@ const LIST_SERVICES = Uint8Array.of(0x3a, 0);
 const RPCS: Readonly<Record<string, readonly [Need, Uint8Array]>> = {
   '/matrixkv.v1.KV/Get': ['read', KV.methods.get.request.encode({ key })],
   '/matrixkv.v1.KV/Scan': ['read', KV.methods.scan.request.encode(range)],
+  '/matrixkv.v1.KV/Read': ['read', KV.methods.read.request.encode({ ranges: [range] })],
+  '/matrixkv.v1.KV/OpenSnapshot': ['read', KV.methods.openSnapshot.request.encode(range)],
+  '/matrixkv.v1.KV/RenewSnapshot': ['read anywhere', EMPTY],
+  '/matrixkv.v1.KV/CloseSnapshot': ['read anywhere', EMPTY],
   '/matrixkv.v1.KV/Count': ['read', KV.methods.count.request.encode(range)],
   '/matrixkv.v1.KV/Put': ['write', KV.methods.put.request.encode(put)],
   '/matrixkv.v1.KV/Delete': ['write', KV.methods.delete.request.encode({ key })],
@@ -239,6 +248,10 @@ type Checked = Exclude<StreamRequest['case'], 'authenticate' | 'cancelPoll' | un
 const OPERATIONS: Readonly<Record<Checked, readonly [Need, StreamRequest]>> = {
   get: ['read', { case: 'get', value: { key } }],
   scan: ['read', { case: 'scan', value: range }],
+  read: ['read', { case: 'read', value: { keys: [key], snapshot: 'x' } }],
+  openSnapshot: ['read', { case: 'openSnapshot', value: range }],
+  renewSnapshot: ['read anywhere', { case: 'renewSnapshot', value: {} }],
+  closeSnapshot: ['read anywhere', { case: 'closeSnapshot', value: {} }],
   count: ['read', { case: 'count', value: range }],
   put: ['write', { case: 'put', value: put }],
   delete: ['write', { case: 'delete', value: { key } }],
@@ -259,6 +272,7 @@ const OPERATIONS: Readonly<Record<Checked, readonly [Need, StreamRequest]>> = {
 };
 
 node.kv.deletesRanges = true;
+node.kv.readsConsistently = true;
 
 test('the list of shards names a hot key only to a caller who may read it', async () => {
   const { shardViews } = node.admin;
@@ -281,6 +295,7 @@ type Caller = (typeof CALLERS)[number];
 
 function expectedOf({ token, files, meets }: Caller, need: Need): string {
   if (need === 'nothing' || meets.includes(need)) return 'OK';
+  if (need === 'read anywhere' && meets.includes('read')) return 'OK';
   if ((token === undefined && files === undefined) || need === 'node') return 'UNAUTHENTICATED';
   return need === 'credentials' ? 'OK' : 'PERMISSION_DENIED';
 }

@@ -11,6 +11,7 @@ import {
   type WriteResult,
 } from './kv-types.ts';
 import { isSameLease, type LeaseId } from './lease-id.ts';
+import type { RangeCheck } from './reads.ts';
 
 export const BATCH_WRITES_MAX = 16_384;
 /** The limit below cluster version 13, where a replica may be unable to decode a larger commit. */
@@ -117,9 +118,15 @@ export function describeKeyRange({ start, end }: KeyRange): string {
 }
 
 /** Names the first failed precondition of a batch that was not applied. */
-export function describeRejection({ results }: BatchResult): string {
+export function describeRejection(
+  { results }: BatchResult,
+  entries: readonly (BatchEntry | RangeCheck)[] = [],
+): string {
   const at = results.findIndex(({ conditionHeld }) => !conditionHeld);
-  const now = describeVersion(results[at]?.version ?? 0);
+  const now =
+    entries[at]?.type === 'check-range'
+      ? 'the range has changed'
+      : describeVersion(results[at]?.version ?? 0);
   return `Nothing was written because the precondition of write ${at + 1} failed: ${now}`;
 }
 

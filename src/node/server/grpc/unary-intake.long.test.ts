@@ -133,7 +133,7 @@ const FORMS: Readonly<Record<string, readonly [number, Sent]>> = {
   'an unused unknown encoding': [0, { headers: { 'grpc-encoding': 'zip' }, pieces: [PUT] }],
   'malformed protobuf': [3, { pieces: [framed(Buffer.of(0xff))] }],
   'undeclared gzip': [3, { pieces: [GZIPPED] }],
-  'a prefix above the value limit': [3, { pieces: [framed(Buffer.of(), { length: 2 ** 21 })] }],
+  'a prefix above the value limit': [3, { pieces: [framed(Buffer.of(), { length: 2 ** 22 })] }],
   'gzip that inflates above the value limit': [3, { headers: GZIP, pieces: [BOMB] }],
   'a prefix above the gRPC limit': [8, { pieces: [framed(Buffer.of(), { length: 2 ** 31 })] }],
   'no message': [12, { pieces: [] }],

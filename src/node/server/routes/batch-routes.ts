@@ -19,10 +19,11 @@ export function batchRoutes(backend: Backend): Route[] {
         'Applies several writes atomically: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
       bodyBytesMax: batchBodyBytesMax(backend.limits),
       handle: async ({ body, context }) => {
-        const result = await runBatch(backend, { entries: parseBatch(body) }, context);
+        const entries = parseBatch(body);
+        const result = await runBatch(backend, { entries }, context);
         return result.applied
           ? jsonResponse(batchResultToJson(result))
-          : preconditionFailed(result);
+          : preconditionFailed(result, describeRejection(result, entries));
       },
     },
   ];
@@ -31,7 +32,6 @@ export function batchRoutes(backend: Backend): Route[] {
 /**
  * A 412 response like that of a single write, with the current version of every key in the batch.
  */
-function preconditionFailed(result: BatchResult): RouteResponse {
-  const text = describeRejection(result);
+function preconditionFailed(result: BatchResult, text: string): RouteResponse {
   return errorResponse(new MatrixError('PRECONDITION_FAILED', text), { fields: { ...result } });
 }

@@ -24,6 +24,7 @@ import { kvRoutes } from './kv-routes.ts';
 import { leaseRoutes } from './lease-routes.ts';
 import { memberRoutes } from './member-routes.ts';
 import { policyRoutes } from './policy-routes.ts';
+import { readRoutes } from './read-routes.ts';
 import { restoreRoutes } from './restore-routes.ts';
 import { jsonResponse, PROBE, type Route, type RouteResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
@@ -57,6 +58,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...updateRoutes(options),
     ...batchRoutes(options),
     ...scanRoutes(kv, options.clock),
+    ...readRoutes(options),
     ...inspectionRoutes(kv),
     ...leaseRoutes(kv),
     ...watchRoutes(options),

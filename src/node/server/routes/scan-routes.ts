@@ -146,14 +146,14 @@ function checkDeletedBounds(query: Query): void {
   if (first !== 'start' && second !== undefined) reject(`Parameter ${first} excludes ${second}`);
 }
 
-function nextToJson(
+export function nextToJson(
   { next }: { readonly next?: Uint8Array },
   isReverse: boolean,
 ): { readonly next?: string } {
   return next === undefined ? {} : { next: encodeScanToken({ isReverse, next }) };
 }
 
-function itemToJson(
+export function itemToJson(
   item: ScanItem,
   { keysOnly, encoding }: { readonly keysOnly: boolean; readonly encoding: Encoding },
 ): unknown {
@@ -168,14 +168,13 @@ function rangeOf(query: Query, isReverse: boolean): KeyRange {
   const ranges: KeyRange[] = [
     { start: prefix, end: prefixEnd(prefix) },
     { start: boundOf(query, 'start'), end: boundOf(query, 'end') },
-    pageOf(query, isReverse),
+    rangeAfter(query.text('continue'), isReverse),
   ];
   return ranges.reduce(intersectRanges);
 }
 
 /** The range that remains after the previous pages. */
-function pageOf(query: Query, isReverse: boolean): KeyRange {
-  const token = query.text('continue');
+export function rangeAfter(token: string | undefined, isReverse: boolean): KeyRange {
   if (token === undefined) return { start: EMPTY, end: EMPTY };
   const position = decodeScanToken(token);
   checkBound(position.next);

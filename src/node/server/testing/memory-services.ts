@@ -18,6 +18,7 @@ import type {
   WriteResult,
 } from '../../../lib/api/kv/kv-types.ts';
 import { formatLeaseId, isSameLease, type LeaseId } from '../../../lib/api/kv/lease-id.ts';
+import type { Commit, ReadRequest, ReadResult } from '../../../lib/api/kv/reads.ts';
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import {
@@ -93,12 +94,8 @@ export class MemoryKv implements KvService {
   countMax = 100_000;
   /** False in a cluster before version 7. */
   deletesRanges = false;
-  /** As in a cluster before version 13. */
-  readonly commit: KvService['commit'] = unsupported;
-  readonly read: KvService['read'] = unsupported;
-  readonly openSnapshot: KvService['openSnapshot'] = unsupported;
-  readonly renewSnapshot: KvService['renewSnapshot'] = unsupported;
-  readonly closeSnapshot: KvService['closeSnapshot'] = unsupported;
+  /** False in a cluster before version 13. Snapshots preserve nothing, and range checks hold. */
+  readsConsistently = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -176,6 +173,40 @@ export class MemoryKv implements KvService {
     const following = all[limit];
     if (following === undefined) return { items };
     return { items, next: reverse ? (items.at(-1)?.key ?? end) : following.key };
+  }
+
+  async read({ keys, ranges }: ReadRequest, context: KvContext): Promise<ReadResult> {
+    await this.#enterGated('read', context);
+    return {
+      values: await Promise.all(keys.map((key) => this.get(key, context))),
+      pages: await Promise.all(ranges.map((range) => this.scan(range, context))),
+    };
+  }
+
+  async commit({ writes, ranges }: Commit, context: KvContext): Promise<BatchResult> {
+    await this.#enterGated('commit', context);
+    const { applied, results } = this.#write(writes);
+    const held = ranges.map(() => ({ conditionHeld: true, existed: false, version: 0 }));
+    return { applied, results: [...results, ...held] };
+  }
+
+  async openSnapshot(_: KeyRange, context: KvContext): Promise<string> {
+    await this.#enterGated('openSnapshot', context);
+    return 'token';
+  }
+
+  renewSnapshot(_: string, context: KvContext): Promise<void> {
+    return this.#enterGated('renewSnapshot', context);
+  }
+
+  closeSnapshot(_: string, context: KvContext): Promise<void> {
+    return this.#enterGated('closeSnapshot', context);
+  }
+
+  async #enterGated(name: string, context: KvContext): Promise<void> {
+    if (!this.readsConsistently)
+      throw new MatrixError('UNSUPPORTED', 'This operation needs cluster version 13');
+    await this.#enter(name, context);
   }
 
   async grant({ name, ttlMs }: GrantRequest, context: KvContext): Promise<Lease> {
@@ -487,8 +518,4 @@ export function routesOfServer(): readonly Route[] {
     observer: NOOP_OBSERVER,
     metricsText: async () => ({ contentType: 'text/plain', body: '' }),
   });
-}
-
-function unsupported(): Promise<never> {
-  return Promise.reject(new MatrixError('UNSUPPORTED', 'This operation needs cluster version 13'));
 }

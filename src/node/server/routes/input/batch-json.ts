@@ -14,10 +14,12 @@ import type {
   Precondition,
 } from '../../../../lib/api/kv/kv-types.ts';
 import { parseLeaseId } from '../../../../lib/api/kv/lease-id.ts';
+import type { RangeCheck } from '../../../../lib/api/kv/reads.ts';
+import { toHex } from '../../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { JsonObject } from '../../../../lib/kernel/json-reader.ts';
 import { checkLifetime } from '../../limits.ts';
-import { bytesFromJson } from './byte-text.ts';
+import { bytesFromJson, bytesToJson, type Encoding } from './byte-text.ts';
 import {
   allowFields,
   flagField,
@@ -30,7 +32,7 @@ import {
 /** An entry has up to 7 fields. */
 const JSON_LIMITS = { listItemsMax: BATCH_WRITES_MAX, elementsMax: 9 * BATCH_WRITES_MAX };
 
-export function parseBatch(body: Uint8Array): readonly BatchEntry[] {
+export function parseBatch(body: Uint8Array): readonly (BatchEntry | RangeCheck)[] {
   const json = parseJsonObject(body, JSON_LIMITS);
   allowFields(json, ['writes']);
   return objectsField(json, 'writes').map((write, at) => {
@@ -47,6 +49,11 @@ export function parseBatch(body: Uint8Array): readonly BatchEntry[] {
 /** A counter is a string, because many JSON parsers round numbers above 2^53. */
 export function batchResultToJson({ applied, results }: BatchResult): object {
   return { applied, results: results.map((one) => ({ ...one, value: one.value?.toString() })) };
+}
+
+export function rangeCheckToJson(check: RangeCheck, encoding: Encoding): object {
+  const { type, start, end, digest } = check;
+  return { type, ...bytesToJson({ start, end }, encoding), digest: toHex(digest) };
 }
 
 export function parseIncrement(json: JsonObject): KeyIncrement {
@@ -69,7 +76,7 @@ export function parseTouch(json: JsonObject): KeyTouch {
   return { type: 'touch', ...bytesFromJson(json, ['key']), ...preconditionIn(json), ...lifetime };
 }
 
-function parseWrite(json: JsonObject): BatchEntry {
+function parseWrite(json: JsonObject): BatchEntry | RangeCheck {
   const type = stringField(json, 'type');
   switch (type) {
     case 'put':
@@ -93,9 +100,16 @@ function parseWrite(json: JsonObject): BatchEntry {
       if (precondition === undefined) throw invalid('Field "if" is missing, which a check needs');
       return { type, ...bytesFromJson(json, ['key']), precondition };
     }
+    case 'check-range': {
+      allowFields(json, ['type', 'start', 'end', 'encoding', 'digest']);
+      const digest = stringField(json, 'digest');
+      if (!/^[0-9a-f]{64}$/.test(digest))
+        throw invalid('Field "digest" is not 64 hex digits: take the check from POST /v1/read');
+      return { type, ...bytesFromJson(json, ['start', 'end']), digest: Buffer.from(digest, 'hex') };
+    }
     default:
       throw invalid(
-        `Field "type" is ${JSON.stringify(type)}, expected put, delete, increment or check`,
+        `Field "type" is ${JSON.stringify(type)}, expected put, delete, increment, check or check-range`,
       );
   }
 }
