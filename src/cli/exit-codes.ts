@@ -32,7 +32,7 @@ export const EXIT_CODE_HELP = `Exit codes:
   7  verify: undecided, because the checker reached its search limit
   8  the credentials are missing or invalid, or lack a permission
   9  watch: the cluster no longer has the changes after the token; scan, export: the keyspace
-     has compacted the revision that was being read
+     has compacted the revision that was being read, or the snapshot was lost
  10  lock: the lock was lost while the command ran; lease keep-alive: the lease was lost`;
 
 /** A command failure. The message states the problem and then the remedy. */
@@ -99,6 +99,7 @@ function kindOf(error: MatrixError): FailureKind {
     case 'PERMISSION_DENIED':
       return 'denied';
     case 'HISTORY_GONE':
+    case 'SNAPSHOT_GONE':
       return 'historyGone';
     case 'INTERNAL':
     case 'UNSUPPORTED':

@@ -22,6 +22,7 @@ interface ScanOptions extends KeysOptions {
   readonly limit: number;
   readonly reverse?: boolean;
   readonly keysOnly?: boolean;
+  readonly snapshot?: boolean;
 }
 
 export function addScanCommand(program: Command, context: CommandContext): void {
@@ -38,6 +39,7 @@ export function addScanCommand(program: Command, context: CommandContext): void 
     )
     .option('--reverse', 'list in descending order')
     .option('--keys-only', 'omit the values')
+    .option('--snapshot', 'read all keys at one point in time')
     .addOption(keyspaceOption())
     .addHelpText('after', EXAMPLES)
     .action((prefix: string, options: ScanOptions) => runScan(prefix, options, context));
@@ -45,14 +47,14 @@ export function addScanCommand(program: Command, context: CommandContext): void 
 
 const EXAMPLES = `
 Keys are sorted bytewise. The table shows binary data as 0x... and truncates long values; -o json
-prints them in full, and shows the lifetime of keys that expire. Each page of up to 1000 keys is
-consistent, but a longer scan is not a snapshot. A scan of a keyspace reads one revision.
+prints them in full, and shows the lifetime of keys that expire. Each page of up to 1000 keys shows
+one point in time, and with --snapshot the whole scan does. A keyspace is always read at one revision.
 
 Examples:
   mkv scan user:                          all keys that begin with user:
   mkv scan --start a --end b --keys-only
   mkv scan /registry/ --keyspace kubernetes --keys-only
-  mkv scan --limit 0 -o json > all.json`;
+  mkv scan --limit 0 --snapshot -o json > all.json`;
 
 async function runScan(
   prefix: string,
@@ -89,7 +91,7 @@ async function eachItem(
   { kv, call, prefix, options }: ItemScan,
   print: (item: StoredKey) => Promise<boolean>,
 ): Promise<boolean> {
-  const { limit, reverse = false, keysOnly = false } = options;
+  const { limit, reverse = false, keysOnly = false, snapshot = false } = options;
   const start = utf8(prefix);
   const range = intersectRanges(
     { start, end: prefixEnd(start) },
@@ -98,7 +100,8 @@ async function eachItem(
   const itemsMax = limit === 0 ? Number.POSITIVE_INFINITY : limit;
   let count = 0;
   // Fetch one extra item to find out whether there are more.
-  for await (const item of kv.scan({ ...range, ...call, reverse, keysOnly, limit: itemsMax + 1 })) {
+  const items = kv.scan({ ...range, ...call, reverse, keysOnly, snapshot, limit: itemsMax + 1 });
+  for await (const item of items) {
     if (count === itemsMax) return true;
     count += 1;
     if (!(await print(item))) break;

@@ -14,8 +14,8 @@ import { JsonLinesReader } from './json-lines.ts';
 export interface ExportFileOptions {
   readonly path: string;
   readonly prefix: string;
-  /** Its export cannot be resumed, so an incomplete file is deleted. */
   readonly keyspace?: string;
+  readonly snapshot?: boolean;
   readonly resume?: boolean;
   readonly force?: boolean;
 }
@@ -90,11 +90,16 @@ export class ExportFile implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     try {
       await this.#handle.close();
-      if (this.#options.keyspace !== undefined) await rm(this.partialPath, { force: true });
+      if (!isResumable(this.#options)) await rm(this.partialPath, { force: true });
     } finally {
       await this.#lock.release();
     }
   }
+}
+
+/** A later run could not read the same point in time, so such an incomplete file is deleted. */
+export function isResumable({ keyspace, snapshot }: Omit<ExportFileOptions, 'path'>): boolean {
+  return keyspace === undefined && snapshot !== true;
 }
 
 async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
@@ -107,7 +112,7 @@ async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
   }
   if (hasPartial && !resume) {
     const text = `${partial} is an incomplete export: continue it with --resume, or start again with --force`;
-    if (!force && options.keyspace === undefined) throw new CliError('usage', text);
+    if (!force && isResumable(options)) throw new CliError('usage', text);
     await rm(partial);
   }
   const earlier = resume ? await cutToCompleteLines(partial) : NO_EARLIER_PART;
@@ -115,10 +120,11 @@ async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
   return { handle, earlier };
 }
 
-function partialPathOf({ path, prefix, keyspace }: ExportFileOptions): string {
+function partialPathOf({ path, prefix, keyspace, snapshot }: ExportFileOptions): string {
   const selection = keyspace === undefined ? prefix : `${keyspace}\0${prefix}`;
   const hash = createHash('sha256').update(selection).digest('hex').slice(0, PREFIX_HASH_LENGTH);
-  return selection === '' ? `${path}.partial` : `${path}.${hash}.partial`;
+  const suffix = snapshot === true ? 'snapshot.partial' : 'partial';
+  return selection === '' ? `${path}.${suffix}` : `${path}.${hash}.${suffix}`;
 }
 
 async function checkReplaceable({ path, force }: ExportFileOptions): Promise<void> {

@@ -10,13 +10,14 @@ import type { Keys } from '../keys.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
-import { type EarlierPart, ExportFile, NO_EARLIER_PART } from './export-file.ts';
+import { type EarlierPart, ExportFile, isResumable, NO_EARLIER_PART } from './export-file.ts';
 import { describeSkippedLeased } from './leased-keys.ts';
 
 export interface ExportOptions extends KeysOptions {
   /** `-` is standard output. */
   readonly file: string;
   readonly prefix: string;
+  readonly snapshot?: boolean;
   readonly resume?: boolean;
   readonly force?: boolean;
   readonly signal: AbortSignal;
@@ -57,10 +58,9 @@ async function exportToFile(options: ExportOptions, context: CommandContext): Pr
       await file.complete();
       return written;
     } catch (error) {
-      const advice =
-        options.keyspace === undefined
-          ? `The export in ${file.partialPath} is incomplete. To continue, run the command with --resume`
-          : `${path} was not written`;
+      const advice = isResumable(options)
+        ? `The export in ${file.partialPath} is incomplete. To continue, run the command with --resume`
+        : `${path} was not written`;
       throw failureOf(error, { ...options, advice });
     }
   });
@@ -120,7 +120,8 @@ async function writeLines(
     progress.update({ done: keys, detail: formatSize(bytes) });
   };
   try {
-    const items = kv.scan({ start, end: prefixEnd(prefix), signal: options.signal });
+    const { signal, snapshot = false } = options;
+    const items = kv.scan({ start, end: prefixEnd(prefix), signal, snapshot });
     for await (const { key, value, ttlMs, isLeased } of items) {
       if (isLeased) {
         leased += 1;

@@ -18,6 +18,7 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .argument('[file]', 'the file to create, or - for standard output', '-')
     .addOption(prefixOption('export'))
     .addOption(keyspaceOption().conflicts('resume'))
+    .addOption(new Option('--snapshot', 'read all keys at one point in time').conflicts('resume'))
     .option('--resume', 'continue an incomplete export to this file')
     .option('--force', 'replace the file if it exists')
     .addHelpText('after', EXPORT_EXAMPLES)
@@ -54,13 +55,14 @@ function prefixOption(verb: string): Option {
 }
 
 const EXPORT_EXAMPLES = `
-An export is not a snapshot: it reads the keys page by page while writes continue. For one
-consistent moment, use \`mkv backup create\`. Keys keep their remaining TTL, and leased keys
-are skipped. An export of a keyspace reads one revision, so it cannot be resumed.
+An export reads the keys page by page while writes continue. With --snapshot or --keyspace, it
+shows one point in time, and cannot be resumed. Keys keep their remaining TTL, and leased keys
+are skipped.
 
 Examples:
   mkv export all.jsonl
   mkv export all.jsonl --resume          continue after a failure or Ctrl-C
+  mkv export orders.jsonl --prefix order/ --snapshot
   mkv export shop.jsonl --keyspace shop
   mkv export --prefix user: | gzip > users.jsonl.gz`;
 
