@@ -17,7 +17,6 @@ const REACHED_THROUGH_OTHERS: readonly string[] = [
   'src/node/server/routes/http-errors.ts parserErrorResponse',
   'src/node/core/shard/model/shard-meta-codec.ts decodeShardMeta',
   'src/lib/wire/grpc/grpc.ts fromServiceError',
-  'src/lib/wire/protobuf/kv-codec.ts fromBatchWrite',
   'src/lib/wire/protobuf/shard-codec.ts fromEpoch',
   'src/lib/wire/protobuf/shard-codec.ts fromReplica',
   'src/lib/wire/protobuf/shard-codec.ts fromShard',

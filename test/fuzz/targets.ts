@@ -20,6 +20,7 @@ import { MAINTENANCE } from './targets/maintenance.ts';
 import { MESSAGES } from './targets/messages.ts';
 import { NONSENSE } from './targets/nonsense.ts';
 import { PEERS } from './targets/peers.ts';
+import { READS } from './targets/reads.ts';
 import { SNAPSHOTS } from './targets/snapshots.ts';
 import { TEXTS } from './targets/texts.ts';
 import { UPDATES } from './targets/updates.ts';
@@ -28,6 +29,7 @@ export const TARGETS: readonly Target[] = [
   ...LOG_ENTRIES,
   ...EXPIRY_AND_WATCH,
   ...UPDATES,
+  ...READS,
   ...MAINTENANCE,
   ...KEYSPACES,
   ...LOG_FILES,

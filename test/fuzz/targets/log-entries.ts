@@ -112,6 +112,7 @@ const TRANSACTION_STEPS: readonly Uint8Array[] = (
         { position: 2, key: utf8('lm'), isCheck: false, ...held, value: 1n },
       ],
     },
+    { type: 'lock-range', ...step, key: utf8('l'), end: utf8('m') },
     { type: 'abort', ...step },
     { type: 'resolve', ...step, key: utf8('l'), version: 5 },
     { type: 'forget', ...step },

@@ -1,8 +1,10 @@
 // Fuzzes text from users, clients and files: options, addresses, bodies, queries and histories.
 
+import * as keyv from '../../../src/adapters/keyv-entry.ts';
 import { parseLocation } from '../../../src/cli/backup/location.ts';
 import { CliError, EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { parseEndpoints } from '../../../src/cli/http/endpoints.ts';
+import { Item } from '../../../src/client/item.ts';
 import { parseHex, toHex } from '../../../src/console/model/bytes.ts';
 import * as notation from '../../../src/console/model/key-notation.ts';
 import { AssertionError } from '../../../src/lib/kernel/assert.ts';
@@ -208,9 +210,18 @@ export const TEXTS: readonly Target[] = [
     samples: [
       '{"writes":[{"type":"put","key":"YQ==","value":"AP8=","encoding":"base64","if":"absent"},' +
         '{"type":"delete","key":"\\u00e9","if":17}]}',
+      `{"writes":[{"type":"check-range","start":"a","end":"","digest":"${'0a'.repeat(32)}"}]}`,
     ],
     decode: (text) => parseBatch(Buffer.from(text, 'utf8')),
     isRejection: isInvalid,
+  }),
+  textDecoder('hashed-keyv-entry', {
+    samples: ['"key"\nvalue', '\nvalue'],
+    decode: (text) => {
+      const item = new Item({ key: Uint8Array.of(0xff), value: Buffer.from(text), version: 1 });
+      return [keyv.decodeKey(item, ''), keyv.decodeValue(item)];
+    },
+    isRejection: (error) => error instanceof SyntaxError,
   }),
   textDecoder('preconditions', {
     samples: ['"17"', '*'],
