@@ -24,7 +24,7 @@ import {
 const REQUESTS = 'matrixkv_requests_total';
 const LATENCY = 'matrixkv_request_seconds';
 const FAILED = `code!~"${ORDINARY_CODES.join('|')}"`;
-const READS = 'operation=~"get|scan|count"';
+const READS = 'operation=~"get|read|scan|count"';
 const WRITES = 'operation=~"put|delete|batch"';
 
 const LEADERLESS = prophetGauge('matrixkv_prophet_shards_without_leader');
@@ -154,7 +154,10 @@ function requestTiles(): readonly Panel[] {
       unit: 'percentunit',
       colors: { green: 0, orange: 0.001, red: FAILED_SHARE_RED },
     }),
-    tile('Read latency, p99', { description: 'Of gets, scans and counts.', ...latency(READS) }),
+    tile('Read latency, p99', {
+      description: 'Of gets, reads, scans and counts.',
+      ...latency(READS),
+    }),
     tile('Write latency, p99', {
       description: 'Of puts, deletes and batches.',
       ...latency(WRITES),
@@ -203,7 +206,7 @@ function requestGraphs(): Lines {
     ],
     [
       graph('Read latency', {
-        description: 'Of gets, scans and counts, including forwarding to the leader.',
+        description: 'Of gets, reads, scans and counts, including forwarding to the leader.',
         queries: percentiles(READS),
         unit: 's',
       }),

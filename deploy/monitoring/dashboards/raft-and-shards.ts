@@ -30,7 +30,7 @@ export function raftAndShards(): Dashboard {
       Proposals: proposals(),
       'Leaders and followers': leadership(),
       'Snapshots and shards': shards(),
-      'Transactions, watches and expiry': [transactions(), watchesAndExpiry()],
+      'Transactions, watches and expiry': [transactions(), consistentReads(), watchesAndExpiry()],
       'Keyspaces of the etcd API': [keyspaces(), ...keyspaceUsage()],
     },
   });
@@ -206,6 +206,28 @@ function transactions(): readonly Panel[] {
       queries: { '{{reason}}': rate('matrixkv_lock_aborts_total', { by: 'reason' }) },
       unit: 'ops',
       colors: { conflict: 'blue', timeout: 'orange' },
+    }),
+  ];
+}
+
+function consistentReads(): readonly Panel[] {
+  return [
+    nodeGraph('Read conflicts', {
+      description:
+        'Reads, scan pages and snapshots that were repeated, because their keys changed or were locked.',
+      query: rate('matrixkv_read_conflicts_total', PER_NODE),
+      unit: 'ops',
+    }),
+    nodeGraph('Hold wait, p99', {
+      description: 'Of the writes that waited for a reader of their keys.',
+      query: quantile('matrixkv_hold_wait_seconds', P99),
+      unit: 's',
+      noValue: 'No waits',
+    }),
+    nodeGraph('Open read snapshots', {
+      description: 'A store keeps at most 64.',
+      query: sum('matrixkv_read_snapshots', PER_NODE),
+      unit: 'short',
     }),
   ];
 }
