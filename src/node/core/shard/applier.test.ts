@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
 import type { EntryId } from '../../../lib/kernel/ids.ts';
+import { Slice } from '../../../lib/kernel/steps.ts';
 import { encodeCommand, type WriteCommand } from '../../features/kv/state/commands.ts';
 import { KvMachine } from '../../features/kv/state/kv-machine.ts';
 import { decodeResult } from '../../features/kv/state/results.ts';
@@ -38,6 +39,7 @@ class ApplierRig {
   readonly told: ConfState[] = [];
   readonly answers: string[] = [];
   readonly applier: Applier;
+  slice: Slice | undefined;
   #index = 5;
 
   constructor(options: { replicaId?: number; meta?: ShardMeta } = {}) {
@@ -61,13 +63,17 @@ class ApplierRig {
       this.#index += 1;
       return { term: 5, index: this.#index, kind, data };
     });
-    this.applier.apply(numbered, {
-      batch: this.batch,
-      send: () => {},
-      checkpoint: () => {},
-      effect: (effect) => this.effects.push(effect),
-      reserve: ({ id }) => this.reserved.push(id),
-    });
+    this.applier.apply(
+      numbered,
+      {
+        batch: this.batch,
+        send: () => {},
+        checkpoint: () => {},
+        effect: (effect) => this.effects.push(effect),
+        reserve: ({ id }) => this.reserved.push(id),
+      },
+      this.slice,
+    );
     this.applier.flush(this.batch);
   }
 
@@ -236,4 +242,12 @@ test('the removal of another replica is applied like any other change', () => {
   assert.equal(rig.applier.isRemoved, false);
   assert.deepEqual([rig.meta(1).state, rig.meta(1).replicaId], ['normal', 11]);
   assert.deepEqual(rig.told, [{ voters: [11], learners: [12] }]);
+});
+
+test('a turn stops between entries once they have taken 100 ms', () => {
+  const rig = new ApplierRig();
+  let readings = 0;
+  rig.slice = new Slice({ now: () => 60 * readings++ }, { costMax: 1000, msMax: 10 });
+  rig.apply(...Array.from({ length: 5 }, () => ({ kind: 'normal', data: utf8('slow') }) as const));
+  assert.equal(rig.applier.applied.index, 7);
 });

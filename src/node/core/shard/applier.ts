@@ -37,6 +37,8 @@ export interface ApplierOptions {
 }
 
 const NOTHING = [new Uint8Array(0)];
+/** Commands without steps can overrun a slice. Together they must not cause an election. */
+const APPLY_MS_MAX = 100;
 
 export class Applier {
   readonly #kindOf: KindOf;
@@ -158,6 +160,7 @@ export class Applier {
       if (this.#isRemoved) return;
       // The next entry could end the turn in a state that cannot be flushed.
       if (isHashWanted(entry) || (this.#wantsFlush && this.#machine.appliesInSteps)) break;
+      if (slice !== undefined && slice.spentMs >= APPLY_MS_MAX) break;
     }
     this.#batch.target = undefined;
     this.#isBehind = this.isWithinEntry || due.length < entries.length;
