@@ -94,7 +94,7 @@ export function commitRequest({ writes, ranges, startedAt }: Commit): TypedReque
     value: { writes: toBatchRequest([...writes, ...ranges]).writes, startedAt },
     key: writes[0]?.key ?? EMPTY,
     bytes: ranges.reduce((sum, range) => sum + atRange(range).bytes, bytesOf(writes)),
-    weight: sessionWeightOf(writes),
+    weight: sessionWeightOf(writes, ranges.length > 0),
     read: fromBatchResponse,
   };
 }

@@ -29,7 +29,7 @@ const REQUESTS_MAX = 100;
 const KEY = 'k'.repeat(10 * 4096);
 const BOUND = 'k'.repeat(10 * 4097);
 const VALUE = 'v'.repeat(10 * MIB);
-const WRITES = 10 * 1024;
+const WRITES = 10 * 16_384;
 const SCAN_LIMIT = 10 * 1000;
 const TIMEOUT_MS = 10 * 60_000;
 
