@@ -142,6 +142,7 @@ const INVARIANTS: Readonly<Record<InvariantName, string>> = {
   lock: 'no update was lost, and the fencing tokens grew',
   mirror: 'each write arrived once and in order, and the mirrors equal the store',
   counter: 'each increment counted once, and no touched key changed or expired early',
+  reads: 'each read saw one whole booking or none, and the room was never booked twice',
 };
 
 function invariantHeadline({ name, verdict }: InvariantResult): string {

@@ -12,7 +12,11 @@ const CASES: Record<string, [RegExp, (kv: Client) => object]> = {
   'detects independent gets': [
     /^violation A getMany saw/,
     (kv) => ({
-      getMany: (keys: string[]) => Array.fromAsync(keys, (key) => kv.get(key)),
+      getMany: async (keys: string[]) => {
+        const items = [];
+        for (const key of keys) items.push(await kv.get(key));
+        return items;
+      },
     }),
   ],
   'detects a snapshot that follows the writes': [
