@@ -1,6 +1,6 @@
-// Optimistic transactions. The client notes what the function reads, buffers its writes, and commits
-// both as one batch. After a conflict it reads everything again at one point in time, and runs the
-// function on that view. From the third attempt on, the view holds its keys (ADR 0066).
+// Optimistic transactions. The client notes what the function reads, buffers its writes, and
+// commits both as one batch. After a conflict it reads everything again at one point in time, and
+// runs the function on that view. From the third attempt on, the view holds its keys (ADR 0066).
 
 import type { BatchEntry, KeyWrite, ScanRequest } from '../lib/api/kv/kv-types.ts';
 import {

@@ -1,5 +1,5 @@
 // A hold briefly delays the younger writes of some keys, so that a read or a transaction that has
-// met conflicts can finish. It exists only in the leader's memory, and safety does not depend on it.
+// met conflicts can finish. It exists only in the leader's memory, and safety never depends on it.
 
 import { EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { Timer } from '../../../../lib/kernel/clock.ts';
