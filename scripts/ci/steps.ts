@@ -36,7 +36,8 @@ const GATE: readonly Step[] = [
 const NODE_TEST = 'node --test --test-reporter=spec';
 /** From the time, so that no two runs share a seed. */
 const FRESH = '--from "$(date +%s)000" --jobs 2';
-const WORKLOADS = 'wipes auth backups restores transactions merges load watches keyspaces counters';
+const WORKLOADS =
+  'wipes auth backups restores transactions merges load watches keyspaces counters reads';
 const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8'];
 /** Each group gets a new cluster. An interruption loses the work of one group. */
 const SCENARIOS_PER_STEP = 5;

@@ -29,6 +29,7 @@ import {
 } from './faults/reduction.ts';
 import { inspectDisks } from './invariants/disk-inspection.ts';
 import { KeyspaceClients, type KeyspaceSettings } from './keyspaces/keyspace-clients.ts';
+import { ReadClients, readKeysFrom } from './reads/read-clients.ts';
 import {
   type ActorContext,
   type CreateActor,
@@ -82,11 +83,13 @@ const DRAWN_ADDITIONS = [
   { name: 'merges', salt: 0x3e26e5, oneIn: 3, add: withMerges },
   { name: 'load', salt: 0x10ad, oneIn: 4, add: withLoad },
   { name: 'counters', salt: 0xc0047, oneIn: 4, add: withCounters },
+  { name: 'reads', salt: 0x2ead5, oneIn: 4, add: withReads },
 ] as const;
 const WATCHES_CLIENTS = 4;
 const MERGES_CLIENTS = 3;
 const MERGES_KEYS_MIN = 5;
 const COUNTERS_CLIENTS = 4;
+const READS_CLIENTS = 3;
 const LOAD_KEYS = 12;
 const KEYSPACES_CLIENTS = 2;
 const KEYSPACES_SALT = 0xe7cd;
@@ -103,13 +106,14 @@ interface Workloads {
   readonly watches: WatchClientsOptions | undefined;
   readonly keyspaces: KeyspaceSettings | undefined;
   readonly counters: CounterSettings | undefined;
+  readonly reads?: DrawnRun['reads'];
 }
 
 /** The participants that these additions need. Throws SimulationFailure. */
 export async function actorsOf(
   seed: number,
-  additions: Omit<Additions, 'watches' | 'keyspaces' | 'counters'>,
-  { watches, keyspaces, counters }: Workloads,
+  additions: Omit<Additions, keyof Workloads>,
+  { watches, keyspaces, counters, reads }: Workloads,
 ): Promise<readonly CreateActor[]> {
   const actors: CreateActor[] = additions.auth === true ? [...AUTH.actors] : [];
   const backUp: CreateActor = (context) => new BackupAdministrator(context);
@@ -123,6 +127,7 @@ export async function actorsOf(
   if (keyspaces !== undefined) actors.push((context) => new KeyspaceClients(context, keyspaces));
   if (watches !== undefined) actors.push((context) => new WatchClients(context, watches));
   if (counters !== undefined) actors.push((context) => new CounterClients(context, counters));
+  if (reads !== undefined) actors.push((context) => new ReadClients(context, reads));
   return actors;
 }
 
@@ -195,7 +200,7 @@ async function runDrawn(
   const { settings, errands, founders, nodes, clients, keys, load, programs, faultsMs } = run;
   const mayHibernate = settings.hashCheckIntervalMs === 0;
   const watches = run.watches && { ...run.watches, keys, mayHibernate };
-  const { keyspaces, headStartMs = 0 } = run;
+  const { keyspaces, reads, headStartMs = 0 } = run;
   const isSupported = settings.releases !== 'reverted';
   const counters = run.counters === true ? { firstKey: usedKeys(run), isSupported } : undefined;
   const versionNeeded = keyspaces === undefined ? 0 : KEYSPACE_VERSION;
@@ -211,7 +216,7 @@ async function runDrawn(
     clients,
     keys,
     scanPercent: SCAN_PERCENT,
-    hasLaterKeys: watches !== undefined || counters !== undefined,
+    hasLaterKeys: watches !== undefined || counters !== undefined || reads !== undefined,
     load,
     programs,
     mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings, versionNeeded) : undefined,
@@ -235,7 +240,7 @@ async function runDrawn(
       return reducePlan({ ...plan, faults, lossiness }, { reduction, nodes });
     },
     errands,
-    actors: await actorsOf(seed, reduction, { watches, keyspaces, counters }),
+    actors: await actorsOf(seed, reduction, { watches, keyspaces, counters, reads }),
     settings: JSON.stringify({
       ...settings,
       ...errands,
@@ -247,6 +252,7 @@ async function runDrawn(
       watches,
       keyspaces,
       counters,
+      reads,
       nodes: nodes.length,
     }),
   });
@@ -341,6 +347,16 @@ function withLoad(run: DrawnRun, random: Random): DrawnRun {
 function withCounters(run: DrawnRun): DrawnRun {
   const errands = { ...run.errands, splitsAmongKeys: usedKeys(run) + COUNTER_PREFIXES };
   return { ...run, counters: true, errands, clients: Math.min(run.clients, COUNTERS_CLIENTS) };
+}
+
+/** The keys follow all others, and an administrator splits shards between them. */
+function withReads(run: DrawnRun): DrawnRun {
+  // Such a cluster never reaches the version of consistent reads.
+  if (run.settings.releases === 'reverted') return run;
+  const first = usedKeys(run) + (run.counters === true ? COUNTER_PREFIXES : 0);
+  const reads = { keys: readKeysFrom(first), hasOldRelease: run.settings.releases === 'upgraded' };
+  const errands = { pauseMsMax: 500, ...run.errands, splitsAmongKeys: first + reads.keys.length };
+  return { ...run, reads, errands, clients: Math.min(run.clients, READS_CLIENTS) };
 }
 
 function usedKeys({ keys, watches }: DrawnRun): number {

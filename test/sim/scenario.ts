@@ -19,7 +19,7 @@ import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real
 import { THREE } from './world/topologies.ts';
 
 export interface Scene
-  extends Omit<Additions, 'wipes' | 'watches' | 'merges' | 'load' | 'keyspaces'> {
+  extends Omit<Additions, 'wipes' | 'watches' | 'merges' | 'load' | 'keyspaces' | 'reads'> {
   /** The seed for all delays. Defaults to 1. */
   readonly seed?: number;
   readonly nodes?: readonly string[];

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { runCluster, runManualSplits } from './cluster-run.ts';
 import type { Additions } from './faults/reduction.ts';
+import { READ_KINDS } from './reads/read-clients.ts';
 
 const FROM = 1;
 const SPLIT_SEEDS = 10;
@@ -13,6 +14,7 @@ const AUTH_SEEDS = 10;
 const BACKUP_SEEDS = 5;
 const RESTORE_SEEDS = 5;
 const WATCH_SEEDS = 8;
+const READ_SEEDS = 4;
 const KEYSPACE_SEEDS = 4;
 
 /** Runs seeds, and returns the kinds of events that they counted. */
@@ -61,6 +63,11 @@ describe('a simulated cluster of real nodes', () => {
     assert.ok(seen.has('put that keeps a TTL'));
     assert.ok(seen.has('put that keeps a lease'));
     assert.ok(seen.has('touch'));
+  });
+
+  test('reads several keys at one point in time, while shards split and merge', async () => {
+    const seen = await eventsOf({ reads: true, merges: true }, READ_SEEDS);
+    for (const kind of READ_KINDS) assert.ok(seen.has(`atomic ${kind}`), kind);
   });
 
   test('serves the etcd API linearizably, while keyspaces are created and deleted', async () => {

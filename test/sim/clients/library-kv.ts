@@ -76,7 +76,7 @@ function fieldsOf({ key, value, version }: ScanItem): ScanItem {
 }
 
 /** A scan that stopped at its limit gives no information about the remaining keys. */
-function resultOf(items: readonly ScanItem[], { limit, reverse }: ScanRequest): ScanResult {
+export function resultOf(items: readonly ScanItem[], { limit, reverse }: ScanRequest): ScanResult {
   const last = items.at(-1);
   if (last === undefined || items.length < limit) return { items };
   return { items, next: reverse ? last.key : keyAfter(last.key) };

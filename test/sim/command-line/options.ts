@@ -142,6 +142,11 @@ function command(): Command {
       .default(false)
       .conflicts(['auth', 'restores']),
   );
+  program.addOption(
+    new Option('--reads', 'use consistent reads, snapshots and range checks in every run')
+      .default(false)
+      .conflicts(['auth', 'backups', 'restores']),
+  );
   program.option(
     '--mutants [names]',
     'check that planted bugs are detected: all, or the named ones',

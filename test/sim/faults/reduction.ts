@@ -3,6 +3,7 @@
 
 import { type Load, STEADY } from '../clients/load.ts';
 import type { KeyspaceSettings } from '../keyspaces/keyspace-clients.ts';
+import type { ReadSettings } from '../reads/read-clients.ts';
 import type { WatchSettings } from '../watches/watch-settings.ts';
 import { type ClusterSettings, USUAL_SETTINGS } from '../world/real-node.ts';
 import type { Errands } from './administrator.ts';
@@ -21,6 +22,7 @@ import type { Fault } from './faults.ts';
  * - `load`: shards split by load, and Prophet balances it.
  * - `keyspaces`: further clients use the etcd API, while keyspaces are created and deleted.
  * - `counters`: further clients increment and touch keys.
+ * - `reads`: further clients use consistent reads, snapshots and transactions with scans.
  */
 export const ADDITIONS = [
   'wipes',
@@ -33,6 +35,7 @@ export const ADDITIONS = [
   'load',
   'keyspaces',
   'counters',
+  'reads',
 ] as const;
 export type Additions = { readonly [Name in (typeof ADDITIONS)[number]]?: boolean };
 
@@ -63,6 +66,7 @@ export interface DrawnRun {
   readonly programs: boolean;
   readonly watches?: WatchSettings | undefined;
   readonly counters?: boolean;
+  readonly reads?: ReadSettings | undefined;
   readonly keyspaces?: KeyspaceSettings;
   /** Delays all planned faults, and the end of the fault phase. */
   readonly headStartMs?: number;
@@ -91,6 +95,7 @@ const MOVES = {
   programs: (run) => ({ ...run, programs: false }),
   watches: (run) => ({ ...run, watches: undefined }),
   counters: (run) => ({ ...run, counters: false }),
+  reads: (run) => ({ ...run, reads: undefined }),
   'one-by-one': (run) => withSetting(run, 'oneByOne'),
   sleep: (run) => withSetting(run, 'quietTicks'),
   zones: (run) => withSetting(run, 'zones'),

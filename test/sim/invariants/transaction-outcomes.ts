@@ -7,7 +7,13 @@
 // first reach any disk, whatever the replicas lose later.
 
 import { describeKey } from '../../../src/lib/api/kv/batches.ts';
-import { EMPTY, type KeyRange, rangeContains, toMapKey } from '../../../src/lib/kernel/bytes.ts';
+import {
+  EMPTY,
+  equalBytes,
+  type KeyRange,
+  rangeContains,
+  toMapKey,
+} from '../../../src/lib/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
 import { commandsOf } from '../../../src/node/core/shard/entry-batch.ts';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
@@ -95,9 +101,12 @@ function follow(
       ranges.add(toMapKey(command.key));
       return undefined;
     case 'commit': {
+      // If a range check fails before any lock is taken, the results carry the primary key.
+      const hasFailed = command.prepared.some(({ conditionHeld }) => !conditionHeld);
+      const isOfRange = (key: Uint8Array): boolean =>
+        ranges.has(toMapKey(key)) || (hasFailed && equalBytes(key, command.transaction.primaryKey));
       const free = command.prepared.find(
-        ({ key, isCheck }) =>
-          !(prepared.has(toMapKey(key)) || (isCheck && ranges.has(toMapKey(key)))),
+        ({ key, isCheck }) => !(prepared.has(toMapKey(key)) || (isCheck && isOfRange(key))),
       );
       return free && `commits without a lock on ${describeKey(free.key)}`;
     }

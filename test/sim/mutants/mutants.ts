@@ -11,6 +11,7 @@ import { MEMBERS } from './members.ts';
 import { MERGES } from './merges.ts';
 import type { Mutant } from './mutant.ts';
 import { PLACEMENT } from './placement.ts';
+import { READS } from './reads.ts';
 import { SHARDS } from './shards.ts';
 import { STORE_ROUNDS } from './store-rounds.ts';
 import { STORES } from './stores.ts';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MERGES,
   ...KEYSPACES,
   ...UPDATES,
+  ...READS,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

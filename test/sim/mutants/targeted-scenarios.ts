@@ -15,6 +15,7 @@ import { forbidLockTimeouts } from './lock-timeouts.ts';
 import { runLoneFounder } from './lone-founder.ts';
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { oldestCallWins, stuckShardIsIsolated } from './progress.ts';
+import { RACE_SCENARIOS } from './race-scenarios.ts';
 import { READ_SCENARIOS } from './read-scenarios.ts';
 import { watchSafety } from './safety-watch.ts';
 import { watchSleeper } from './sleeper.ts';
@@ -550,6 +551,7 @@ const SCENARIOS = {
   ...READ_SCENARIOS,
   ...WATCH_SCENARIOS,
   ...MERGE_SCENARIOS,
+  ...RACE_SCENARIOS,
 } satisfies Readonly<Record<string, TargetedScenario>>;
 
 export type ScenarioName = keyof typeof SCENARIOS | 'member-changes' | 'lone-founder';
@@ -565,8 +567,9 @@ export function runTargetedScenario(
   name: ScenarioName | undefined,
   seed: number,
 ): Promise<SimulationReport> {
-  // No such mutant needs watches, merges or counters, which would take the place of other clients.
-  if (name === undefined) return runCluster(seed, { without: ['watches', 'merges', 'counters'] });
+  // No such mutant needs these workloads, which would take the place of other clients.
+  if (name === undefined)
+    return runCluster(seed, { without: ['watches', 'merges', 'counters', 'reads'] });
   if (name === 'member-changes') return runMemberChanges(seed);
   if (name === 'lone-founder') return runLoneFounder(seed);
   const scenario: TargetedScenario = SCENARIOS[name];

@@ -1,6 +1,6 @@
 // Checks that a TTL or an unrenewed lease ends within a bound, also while faults repeat. A shard
 // without a quorum may delay that without limit, so the bound counts only the time between two
-// writes to the probe's key that both commit quickly. No other client locks that key.
+// writes to the probe's key that both commit quickly. No other client writes that key.
 
 import type { Lifetime } from '../../../src/lib/api/kv/kv-types.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';

@@ -1,6 +1,7 @@
 // How clients reach the nodes: with one call that they may abandon, or through the client library.
 
 import { Client } from '../../../src/client/client.ts';
+import type { ClientLimits } from '../../../src/client/limits.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import type { ErrorCode } from '../../../src/lib/kernel/errors.ts';
 import { between, fork, type Random } from '../../../src/lib/kernel/random.ts';
@@ -45,12 +46,15 @@ export function callNode<Result>(
 }
 
 /** The application has the slowest clock, with which it trusts its leases the longest. */
-export function openClient({ world, scheduler, random }: ActorContext): Client {
+export function openClient(
+  { world, scheduler, random }: ActorContext,
+  limits: Partial<ClientLimits> = {},
+): Client {
   const machine = pick(random, world.targets()).name;
   const clock = new SimulatedClock({ scheduler, driftPpm: -DRIFT_PPM_MAX });
   const endpoints = [...new Set([machine, ...world.targets().map(({ name }) => name)])];
   const ports = { clock, random: fork(random), dial: world.dialFrom(machine) };
-  return new Client(ports, { endpoints });
+  return new Client(ports, { endpoints }, limits);
 }
 
 function responseOf(error: unknown): Response<never> {

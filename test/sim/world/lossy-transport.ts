@@ -2,7 +2,7 @@
 // their order and lose nothing unless they break, but Raft must tolerate more, because the
 // `Transport` interface allows lost, late and duplicated messages.
 
-import { EMPTY, type KeyRange } from '../../../src/lib/kernel/bytes.ts';
+import { EMPTY, type KeyRange, view } from '../../../src/lib/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../src/lib/kernel/clock.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
@@ -32,6 +32,16 @@ export interface Lossiness {
   readonly losesResponses?: boolean;
   /** Selects shards that lose all their Raft messages. */
   readonly isShardCut?: ((shard: KeyRange) => boolean) | undefined;
+  /** A call is sent once the returned promise resolves. */
+  readonly delayOf?: ((call: ShardCall) => Promise<void> | undefined) | undefined;
+}
+
+export interface ShardCall {
+  readonly from: string;
+  /** The type of the command, or else the name of the operation. */
+  readonly type: string | undefined;
+  /** The start of the range that the call collects. */
+  readonly key: string | undefined;
 }
 
 const CALLS_PER_DELAYED = { backup: 4, resolve: 2 };
@@ -42,6 +52,7 @@ const CALLS_PER_LOST = 4;
 const LOSS_MS_MAX = 900;
 
 export interface LossyOptions {
+  readonly name: string;
   readonly clock: Clock;
   readonly random: Random;
   /** Called for each message, so that a run can heal. */
@@ -72,6 +83,8 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
     start: (handlers) => inner.start(handlers),
     call: (address, request, callOptions) => {
       const call = (): ReturnType<Transport['call']> => inner.call(address, request, callOptions);
+      const delay = options.lossiness().delayOf?.(shardCallOf(options.name, request));
+      if (delay !== undefined) return delay.then(call);
       const { repeatsTransactionCalls, delaysBackupCalls, delaysResolves } = options.lossiness();
       if (repeatsTransactionCalls === true && commandTypeOf(request) !== undefined) {
         return call().then((response) => {
@@ -102,6 +115,12 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
       if (chance(random, repeatedPerMille, 1000)) sendOnce(address, envelope);
     },
   };
+}
+
+function shardCallOf(from: string, call: Parameters<Transport['call']>[1]): ShardCall {
+  const operation = call.request?.case === 'shard' ? call.request.value.operation : undefined;
+  const key = operation?.case === 'collect' ? operation.value.scan?.start : undefined;
+  return { from, type: commandTypeOf(call) ?? operation?.case, key: key && view(key).toString() };
 }
 
 /** Undefined unless the call carries a command of a transaction, a batch or a lease. */

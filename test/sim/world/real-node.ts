@@ -190,7 +190,7 @@ class RealNode implements SimulatedNode {
         observer,
         engine: await openEngine((error) => this.#end(error)),
         transport: watchedTransport(
-          lossyTransport(transport, { clock, random: fork(random), lossiness }),
+          lossyTransport(transport, { clock, random: fork(random), lossiness, name }),
           this.#ports,
         ),
         diskSpace: async () => diskSpace(),

@@ -17,10 +17,7 @@ export interface Target {
 }
 
 /** The calls of the workload, which the client library and the toy nodes serve too. */
-export type KeyService = Omit<
-  KvService,
-  'deleteRange' | 'grant' | 'renew' | 'revoke' | 'listLeases' | 'showLease' | 'watch'
->;
+export type KeyService = Pick<KvService, 'get' | 'put' | 'delete' | 'batch' | 'scan' | 'count'>;
 
 /** Runs the call in the node's process. A node that starts or ends rejects it. */
 export type EnterEtcd = <Result>(call: (etcd: InstalledEtcd) => Promise<Result>) => Promise<Result>;

@@ -110,7 +110,7 @@ async function beat(
     listenAddress: name,
     address: name,
   });
-  const transport = lossyTransport(inner, { clock, random, lossiness });
+  const transport = lossyTransport(inner, { clock, random, lossiness, name: 'one' });
   await transport.start({
     onEnvelope: ({ message }) => {
       if (message.type === 'heartbeat') seen.heard.push(message.commit);

@@ -201,13 +201,19 @@ export class World {
     this.#lossiness = { ...this.#lossiness, isShardCut };
   }
 
+  /** Replaces the rule by which calls to shards are delayed. Those that wait keep waiting. */
+  delayCalls(delayOf: Lossiness['delayOf']): void {
+    this.#lossiness = { ...this.#lossiness, delayOf };
+  }
+
   /** Ends all faults: every machine runs, and the network delivers every message. */
   heal(): void {
     this.#scheduler.record('heal');
     this.#faults.end();
     this.#network.heal();
     this.#network.setQuality(CALM_NETWORK);
-    this.#lossiness = NOTHING_LOST;
+    // A script may still be waiting for a call, and ends its own delays.
+    this.#lossiness = { ...NOTHING_LOST, delayOf: this.#lossiness.delayOf };
     for (const machine of this.#machines.values()) {
       machine.disk.troubles.end();
       machine.clock?.resume();
