@@ -1,9 +1,21 @@
-// An iterator of abstract-level on a scan. A seek starts a new scan.
+// An iterator of abstract-level on a scan of the cluster or of a view. A seek starts a new scan.
 
 import { AbstractIterator } from 'abstract-level';
-import type { Client, Item } from '../client/connect.ts';
+import { type Client, MatrixError } from '../client/connect.ts';
+import type { ScanRequest } from '../lib/api/kv/kv-types.ts';
 import { concatBytes, type KeyRange, keyAfter, rangeContains, view } from '../lib/kernel/bytes.ts';
+import type { CallOrder } from './level-order.ts';
 import { type LevelRange, toStoredRange } from './level-range.ts';
+import {
+  closeView,
+  type Entry,
+  type LevelSnapshot,
+  openView,
+  PAGE_ENTRIES,
+  readPage,
+  type View,
+  viewOf,
+} from './level-snapshot.ts';
 
 export interface LevelIteratorOptions extends LevelRange {
   readonly values: boolean;
@@ -13,28 +25,45 @@ interface Source {
   readonly client: Client;
   readonly prefix: Uint8Array;
   readonly options: LevelIteratorOptions;
+  readonly snapshot: LevelSnapshot | undefined;
+  /** Undefined if the database has no snapshots. */
+  readonly order: CallOrder | undefined;
 }
+
+type Pair = [key: Buffer, value: Buffer];
 
 export class LevelIterator<Database> extends AbstractIterator<Database, Uint8Array, Uint8Array> {
   readonly #source: Source;
   readonly #range: KeyRange;
-  /** Undefined after a seek outside of the range. */
-  #items: AsyncIterator<Item> | undefined;
+  readonly #view: Promise<View> | undefined;
+  /** The part of the range to scan. Undefined after a seek outside of the range. */
+  #rest: KeyRange | undefined;
+  /** Starts at the first read after a seek, and holds nothing that must be closed. */
+  #items: AsyncIterator<Entry> | undefined;
   /** A failed scan is finished, which a later read must not mistake for the end of the range. */
   #failure: unknown;
+  /** The number of entries that the first read has asked for. */
+  #firstReadSize = 0;
+  #isViewPartial = false;
 
   constructor(database: Database, source: Source) {
     super(database, source.options);
     this.#source = source;
     this.#range = toStoredRange(source.prefix, source.options);
-    this.#items = this.#scan(this.#range);
+    this.#rest = this.#range;
+    this.#view = source.snapshot?.view ?? source.order?.read(this.#openView());
   }
 
-  async _next(): Promise<[key: Buffer, value: Buffer] | undefined> {
+  async _next(): Promise<Pair | undefined> {
     if (this.#failure !== undefined) throw this.#failure;
+    if (this.#rest === undefined) return undefined;
+    this.#firstReadSize ||= 1;
     try {
-      const next = await this.#items?.next();
-      if (next === undefined || next.done) return undefined;
+      this.#items ??= (this.#view ? await this.#view : this.#source.client).scan(
+        this.#scanOf(this.#rest),
+      );
+      const next = await this.#items.next();
+      if (next.done) return undefined;
       const { key, value } = next.value;
       return [view(key).subarray(this.#source.prefix.length), view(value)];
     } catch (error) {
@@ -43,18 +72,48 @@ export class LevelIterator<Database> extends AbstractIterator<Database, Uint8Arr
     }
   }
 
+  async _nextv(size: number): Promise<Pair[]> {
+    this.#firstReadSize ||= size;
+    const pairs: Pair[] = [];
+    while (pairs.length < size) {
+      const pair = await this._next();
+      if (pair === undefined) break;
+      pairs.push(pair);
+    }
+    return pairs;
+  }
+
   _seek(target: Uint8Array): void {
     const { prefix, options } = this.#source;
     const key = concatBytes(prefix, target);
     const rest = { ...this.#range, ...(options.reverse ? { end: keyAfter(key) } : { start: key }) };
-    this.#items = rangeContains(this.#range, key) ? this.#scan(rest) : undefined;
-    this.#failure = undefined;
+    this.#rest = rangeContains(this.#range, key) ? rest : undefined;
+    this.#items = undefined;
+    // A partial view is read again only if its entries could not be decoded.
+    this.#failure = this.#isViewPartial
+      ? new MatrixError('SNAPSHOT_GONE', 'The iterator has read up to its limit')
+      : undefined;
   }
 
-  /** A scan sends no request before its first read, and holds nothing that must be closed. */
-  #scan(range: KeyRange): AsyncIterator<Item> {
-    const { client, options } = this.#source;
-    const limit = this.limit - this.count;
-    return client.scan({ ...range, limit, reverse: options.reverse, keysOnly: !options.values });
+  async _close(): Promise<void> {
+    if (this.#source.snapshot === undefined) await closeView(this.#view);
+  }
+
+  /** A seek can reach the whole range, unless a waiting read is about to use up the limit. */
+  async #openView(): Promise<View> {
+    const { client } = this.#source;
+    const scan = this.#scanOf(this.#range);
+    const page = scan.limit <= PAGE_ENTRIES ? await readPage(client, scan) : undefined;
+    if (page !== undefined) {
+      if (page.length < scan.limit) return viewOf(page);
+      this.#isViewPartial = this.#rest === this.#range && this.#firstReadSize >= scan.limit;
+      if (this.#isViewPartial) return viewOf(page);
+    }
+    return await openView(client, scan);
+  }
+
+  #scanOf(range: KeyRange): ScanRequest {
+    const { reverse, values } = this.#source.options;
+    return { ...range, limit: this.limit - this.count, reverse, keysOnly: !values };
   }
 }

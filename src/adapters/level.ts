@@ -1,19 +1,35 @@
 // The abstract-level database, published as `matrixkv/level`. abstract-level validates and encodes
 // all arguments, and calls the methods that start with an underscore only while it is open.
 
-import { type AbstractDatabaseOptions, AbstractLevel } from 'abstract-level';
+import {
+  type AbstractDatabaseOptions,
+  AbstractLevel,
+  type AbstractReadOptions,
+} from 'abstract-level';
 import type { Client, ClientOptions, Write } from '../client/connect.ts';
 import { must } from '../lib/kernel/assert.ts';
-import { concatBytes, toMapKey, utf8, view } from '../lib/kernel/bytes.ts';
+import {
+  concatBytes,
+  type KeyRange,
+  prefixEnd,
+  toMapKey,
+  utf8,
+  view,
+} from '../lib/kernel/bytes.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
 import { checkNotEmpty, checkPrefix, keyPrefix } from './key-prefix.ts';
 import { LevelIterator, type LevelIteratorOptions } from './level-iterator.ts';
+import { CallOrder } from './level-order.ts';
 import { type LevelRange, toStoredRange } from './level-range.ts';
+import { type Entry, getAtomically, LevelSnapshot, openView } from './level-snapshot.ts';
 
 export type MatrixLevelOptions<Key = string, Value = string> = ConnectionOptions &
   AbstractDatabaseOptions<Key, Value> & {
     /** Entries are stored at `<prefix><name>:<key>`. Default: `level:`. */
     readonly prefix?: string;
+    /** Enables implicit and explicit snapshots. Writes then wait for earlier reads. */
+    readonly snapshots?: boolean;
   };
 
 type Operation =
@@ -23,16 +39,17 @@ type Operation =
 const MANIFEST = {
   encodings: { buffer: true },
   has: true,
-  implicitSnapshots: false,
-  explicitSnapshots: false,
+  // Without this legacy flag, y-leveldb deletes a range with one batch of unbounded size.
+  clear: true,
   getSync: false,
   createIfMissing: false,
   errorIfExists: false,
 };
 
-const OWN_OPTIONS: Record<keyof ClientOptions | 'client' | 'prefix', true> = {
+const OWN_OPTIONS: Record<keyof ClientOptions | 'client' | 'prefix' | 'snapshots', true> = {
   client: true,
   prefix: true,
+  snapshots: true,
   endpoints: true,
   timeoutMs: true,
   discover: true,
@@ -47,18 +64,23 @@ const CLEAR_PAGE_KEYS = 1000;
 export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buffer, Key, Value> {
   readonly #options: ConnectionOptions;
   readonly #prefix: Uint8Array;
+  /** Undefined without snapshots. */
+  readonly #order: CallOrder | undefined;
   #connection: Connection;
   #opened: Client | undefined;
 
   constructor(name: string, options: MatrixLevelOptions<Key, Value>) {
     // Validation comes first, because the base class opens the database even if this throws.
-    const { prefix = 'level:' } = options ?? {};
+    const { prefix = 'level:', snapshots = false } = options ?? {};
     checkNotEmpty({ name });
     checkPrefix(prefix);
+    if (typeof snapshots !== 'boolean') throw invalid('The snapshots option must be true or false');
     const connection = new Connection(options);
-    super(MANIFEST, withoutOwnOptions(options));
+    const manifest = { ...MANIFEST, implicitSnapshots: snapshots, explicitSnapshots: snapshots };
+    super(manifest, withoutOwnOptions(options));
     this.#options = options;
     this.#prefix = utf8(keyPrefix({ prefix, name }));
+    this.#order = snapshots ? new CallOrder() : undefined;
     this.#connection = connection;
   }
 
@@ -69,41 +91,50 @@ export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buf
 
   /** @internal */
   async _close(): Promise<void> {
+    await this.#order?.idle();
     await this.#connection.close();
     // The database can be opened again.
     this.#connection = new Connection(this.#options);
   }
 
   /** @internal */
-  async _get(key: Buffer): Promise<Buffer | undefined> {
+  async _get(key: Buffer, options: AbstractReadOptions): Promise<Buffer | undefined> {
+    if (this.#order || options.snapshot) return (await this._getMany([key], options))[0];
     const item = await this.#client.get(this.#stored(key));
     return item && view(item.value);
   }
 
   /** @internal */
-  async _getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
-    const items = await this.#client.getMany(keys.map((key) => this.#stored(key)));
+  async _getMany(
+    given: readonly Buffer[],
+    options: AbstractReadOptions,
+  ): Promise<(Buffer | undefined)[]> {
+    const keys = given.map((key) => this.#stored(key));
+    const items = await (this.#snapshotIn(options)?.getMany(keys) ?? this.#getCurrent(keys));
     return items.map((item) => item && view(item.value));
   }
 
   /** @internal */
-  async _has(key: Buffer): Promise<boolean> {
-    return (await this._get(key)) !== undefined;
+  async _has(key: Buffer, options: AbstractReadOptions): Promise<boolean> {
+    return (await this._get(key, options)) !== undefined;
   }
 
   /** @internal */
-  async _hasMany(keys: readonly Buffer[]): Promise<boolean[]> {
-    return (await this._getMany(keys)).map((value) => value !== undefined);
+  async _hasMany(keys: readonly Buffer[], options: AbstractReadOptions): Promise<boolean[]> {
+    return (await this._getMany(keys, options)).map((value) => value !== undefined);
   }
 
   /** @internal */
   async _put(key: Buffer, value: Buffer): Promise<void> {
-    await this.#client.put(this.#stored(key), value);
+    const stored = this.#stored(key);
+    const kept = this.#keep(value);
+    await this.#write(() => this.#client.put(stored, kept));
   }
 
   /** @internal */
   async _del(key: Buffer): Promise<void> {
-    await this.#client.delete(this.#stored(key));
+    const stored = this.#stored(key);
+    await this.#write(() => this.#client.delete(stored));
   }
 
   /** @internal A batch beyond the limits is rejected, because parts would not be atomic. */
@@ -113,32 +144,71 @@ export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buf
     const writes = Array.from(last.values(), (operation): Write => {
       const key = this.#stored(operation.key);
       return operation.type === 'put'
-        ? { type: 'put', key, value: operation.value }
+        ? { type: 'put', key, value: this.#keep(operation.value) }
         : { type: 'delete', key };
     });
-    await this.#client.batch(writes);
+    await this.#write(() => this.#client.batch(writes));
   }
 
   /** @internal */
-  async _clear(options: LevelRange): Promise<void> {
+  async _clear(options: LevelRange & AbstractReadOptions): Promise<void> {
     const client = this.#client;
     const range = toStoredRange(this.#prefix, options);
-    const { limit, reverse } = options;
-    if (limit < 0) {
-      await client.deleteRange(range);
+    const snapshot = this.#snapshotIn(options);
+    if (options.limit < 0 && snapshot === undefined) {
+      await this.#write(() => client.deleteRange(range));
       return;
     }
-    const keys: Uint8Array[] = [];
-    for await (const { key } of client.scan({ ...range, limit, reverse, keysOnly: true })) {
-      keys.push(key);
-      if (keys.length === CLEAR_PAGE_KEYS) await client.deleteMany(keys.splice(0));
-    }
-    await client.deleteMany(keys);
+    const limit = options.limit < 0 ? Number.POSITIVE_INFINITY : options.limit;
+    const scan = { ...range, limit, reverse: options.reverse, keysOnly: true };
+    await this.#write(async () => {
+      const keys: Uint8Array[] = [];
+      for await (const { key } of (snapshot ? await snapshot.view : client).scan(scan)) {
+        keys.push(key);
+        if (keys.length === CLEAR_PAGE_KEYS) await client.deleteMany(keys.splice(0));
+      }
+      await client.deleteMany(keys);
+    });
   }
 
   /** @internal */
-  _iterator(options: LevelIteratorOptions): LevelIterator<this> {
-    return new LevelIterator(this, { client: this.#client, prefix: this.#prefix, options });
+  _iterator(options: LevelIteratorOptions & AbstractReadOptions): LevelIterator<this> {
+    const source = { client: this.#client, prefix: this.#prefix, order: this.#order };
+    return new LevelIterator(this, { ...source, options, snapshot: this.#snapshotIn(options) });
+  }
+
+  /** @internal The snapshot of a sublevel also serves its parent, so it covers the database. */
+  _snapshot(options: object): LevelSnapshot {
+    if (this.#order === undefined) {
+      const error = new Error('Snapshots need the option { snapshots: true }');
+      throw Object.assign(error, { code: 'LEVEL_NOT_SUPPORTED' });
+    }
+    const opening = this.#order.read(openView(this.#client, this.#range));
+    return new LevelSnapshot(options, { database: this, view: opening });
+  }
+
+  #snapshotIn({ snapshot }: AbstractReadOptions): LevelSnapshot | undefined {
+    if (!snapshot) return undefined;
+    if (snapshot instanceof LevelSnapshot && snapshot.database === this) return snapshot;
+    throw invalid('The snapshot does not belong to this database');
+  }
+
+  #getCurrent(keys: readonly Uint8Array[]): Promise<readonly (Entry | undefined)[]> {
+    if (this.#order === undefined) return this.#client.getMany(keys);
+    return this.#order.read(getAtomically(this.#client, { ...this.#range, keys }));
+  }
+
+  #write(start: () => Promise<unknown>): Promise<unknown> {
+    return this.#order === undefined ? start() : this.#order.write(start);
+  }
+
+  /** The caller may reuse its buffer while a write is delayed. */
+  #keep(value: Buffer): Buffer {
+    return this.#order === undefined ? value : Buffer.from(value);
+  }
+
+  get #range(): KeyRange {
+    return { start: this.#prefix, end: prefixEnd(this.#prefix) };
   }
 
   get #client(): Client {

@@ -24,7 +24,7 @@ describe('MatrixLevel', () => {
     cluster = await LocalCluster.prepare(1);
     await cluster.start();
     endpoints = [`127.0.0.1:${cluster.port}`];
-    client = await connect({ endpoints });
+    client = await connect({ endpoints, timeoutMs: 60_000 });
   });
   after(async () => {
     await client?.close();
@@ -53,6 +53,11 @@ describe('MatrixLevel', () => {
     assert.deepEqual(await db.iterator().all(), [['b', '2']]);
   });
 
+  test('writes a batch of the largest size', async () => {
+    await new MatrixLevel('largest', { client }).batch(puts(BATCH_WRITES_MAX));
+    assert.equal(await client.count({ prefix: 'level:largest:' }), BATCH_WRITES_MAX);
+  });
+
   test('writes nothing of a batch that exceeds a limit', async () => {
     const db = new MatrixLevel('limits', { client });
     for (const batch of [
@@ -68,7 +73,7 @@ describe('MatrixLevel', () => {
   test('seeks, limits and clears across the pages of a scan', async () => {
     const db = new MatrixLevel('pages', { client }).sublevel('sub');
     const all = puts(2500);
-    for (let at = 0; at < all.length; at += 500) await db.batch(all.slice(at, at + 500));
+    await db.batch(all);
     const keys = all.map(({ key }) => key).reverse();
 
     const iterator = db.keys({ reverse: true, limit: 1201 });
@@ -92,10 +97,10 @@ describe('MatrixLevel', () => {
   });
 
   test('finishes its writes when it closes, and can be opened again', async () => {
-    for (const options of [{ client }, { endpoints }]) {
+    for (const options of [{ client }, { endpoints }, { endpoints, snapshots: true }]) {
       const db = new MatrixLevel(`reopened ${Object.keys(options)}`, options);
       await db.open();
-      await Promise.all([db.put('key', 'value'), db.close()]);
+      await Promise.all([db.get('key'), db.put('key', 'value'), db.close()]);
       await db.open();
       assert.equal(await db.get('key'), 'value');
       await db.close();
@@ -111,7 +116,91 @@ describe('MatrixLevel', () => {
     );
   });
 
-  test('rejects snapshots and getSync()', async () => {
+  // The compliance suite has only small databases, which the adapter copies.
+  for (const [name, entries, opened] of [
+    ['few entries', puts(999, 'old'), 0],
+    ['many entries', puts(2100, 'old'), 1],
+    ['large entries', puts(5, 'x'.repeat(1_000_000)), 1],
+  ] as const) {
+    test(`hides later writes from every read of ${name}`, async (t) => {
+      const root = new MatrixLevel(name, { client, snapshots: true });
+      const db = root.sublevel('sub');
+      await Promise.all(entries.map(({ key, value }) => db.put(key, value)));
+      const keys = entries.map(({ key }) => key);
+      const values = entries.map(({ value }) => value);
+      const { mock } = t.mock.method(client, 'snapshot');
+      await db.snapshot().close();
+      assert.equal(mock.callCount(), opened);
+
+      const snapshot = db.snapshot();
+      const iterator = db.values();
+      const limited = db.keys({ reverse: true, limit: 2 });
+      const many = db.getMany(keys);
+      await Promise.all([
+        db.del('0001'),
+        db.put('new', ''),
+        db.batch(puts(1, 'new')),
+        db.clear({ gte: '0002', lte: '0003' }),
+      ]);
+      assert.deepEqual(await many, values);
+      assert.deepEqual(await iterator.nextv(9999), values);
+      iterator.seek('0001');
+      assert.equal(await iterator.next(), values[1]);
+      assert.equal(await limited.next(), keys.at(-1));
+      limited.seek('0002');
+      assert.deepEqual(await limited.all(), ['0002']);
+
+      await db.clear({ snapshot });
+      assert.deepEqual(await db.keys().all(), ['new']);
+      assert.deepEqual(await db.keys({ snapshot }).all(), keys);
+      (await db.get<string, Buffer>('0000', { snapshot, valueEncoding: 'buffer' }))?.fill(0);
+      assert.equal(await root.get('!sub!0000', { snapshot }), values[0]);
+      const [found] = await Promise.all([db.hasMany([...keys, 'new'], { snapshot }), root.close()]);
+      assert.deepEqual(found, [...keys.map(() => true), false]);
+      for (const { result } of mock.calls) {
+        await assert.rejects(async () => (await result)?.get('key'), { code: 'SNAPSHOT_GONE' });
+      }
+    });
+  }
+
+  test('opens no snapshot if the first read uses up the limit', async (t) => {
+    const db = new MatrixLevel('limited', { client, snapshots: true });
+    await db.batch(puts(1100));
+    const { mock } = t.mock.method(client, 'snapshot');
+    assert.deepEqual(await db.keys({ reverse: true, limit: 2 }).all(), ['1099', '1098']);
+    assert.equal(await db.keys({ limit: 1 }).next(), '0000');
+    const undecodable = db.iterator({ limit: 1, valueEncoding: 'json' });
+    await assert.rejects(undecodable.next(), { code: 'LEVEL_DECODE_ERROR' });
+    undecodable.seek('1050');
+    await assert.rejects(undecodable.next(), { code: 'SNAPSHOT_GONE' });
+    assert.equal(mock.callCount(), 0);
+
+    const moved = db.keys({ limit: 1, lte: 'x'.repeat(KEY_BYTES_MAX - 'level:limited:'.length) });
+    moved.seek('1050');
+    assert.deepEqual(await moved.all(), ['1050']);
+  });
+
+  test('writes the given bytes after an iterator has failed to open', async () => {
+    const db = new MatrixLevel('delayed', { client, snapshots: true });
+    await db.open();
+    const iterator = db.keys({ gte: 'x'.repeat(KEY_BYTES_MAX) });
+    const bytes = Buffer.from('a');
+    const writing = db.put(bytes, bytes, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
+    bytes.fill(0);
+    await writing;
+    assert.equal(await db.get('a'), 'a');
+    await assert.rejects(iterator.all(), { code: 'TOO_LARGE' });
+  });
+
+  test('rejects the snapshot of another database', async () => {
+    const other = new MatrixLevel('other', { client, snapshots: true });
+    await other.open();
+    const db = new MatrixLevel('own', { client, snapshots: true });
+    await assert.rejects(db.get('a', { snapshot: other.snapshot() }), { code: 'INVALID_ARGUMENT' });
+    await other.close();
+  });
+
+  test('rejects snapshots by default, and getSync()', async () => {
     const db = new MatrixLevel('unsupported', { client });
     await db.open();
     assert.equal(db.supports.implicitSnapshots, false);
@@ -120,7 +209,13 @@ describe('MatrixLevel', () => {
   });
 
   test('rejects invalid arguments', () => {
-    for (const args of [[{ client }], ['', { client }], ['db'], ['db', { client, prefix: '' }]]) {
+    for (const args of [
+      [{ client }],
+      ['', { client }],
+      ['db'],
+      ['db', { client, prefix: '' }],
+      ['db', { client, snapshots: 'false' }],
+    ]) {
       assert.throws(() => Reflect.construct(MatrixLevel, args), { code: 'INVALID_ARGUMENT' });
     }
   });
