@@ -32,15 +32,18 @@ keyvIteratorTests(test, Keyv, store);
 `;
 
 const LEVEL_SUITE = `
-const suite = require('abstract-level/test');
+// The suite compares classes, so it needs the adapter's abstract-level, not that of quadstore.
+const suite = require('../node_modules/abstract-level/test');
 const { connect } = require('matrixkv/client');
 const { MatrixLevel } = require('matrixkv/level');
 const test = require('tape');
 
 connect({ endpoints: [process.env.ADDRESS] }).then((client) => {
+  const own = { client, snapshots: process.env.SNAPSHOTS === 'true' };
   let count = 0;
+  const name = () => 'db-' + own.snapshots + count++;
   test.onFinish(() => client.close());
-  suite({ test, factory: (options) => new MatrixLevel('db' + count++, { ...options, client }) });
+  suite({ test, factory: (options) => new MatrixLevel(name(), { ...options, ...own }) });
 });
 `;
 
@@ -60,10 +63,14 @@ export async function runKeyvSuite({ project, address }: SuiteOptions): Promise<
 }
 
 /** Counts assertions. Throws with the output if one fails. */
-export async function runLevelSuite({ project, address }: SuiteOptions): Promise<Counts> {
+export async function runLevelSuite(
+  options: SuiteOptions & { readonly snapshots: boolean },
+): Promise<Counts> {
+  const { project, address, snapshots } = options;
   const program = join(project, 'level-suite.cjs');
   await writeFile(program, LEVEL_SUITE);
-  const output = await mustRun([process.execPath, program], { environment: { ADDRESS: address } });
+  const environment = { ADDRESS: address, SNAPSHOTS: String(snapshots) };
+  const output = await mustRun([process.execPath, program], { environment });
   const count = (pattern: RegExp): number => output.match(pattern)?.length ?? 0;
   return {
     passed: count(/^ok /gm),

@@ -20,6 +20,7 @@ import { runKeyvSuite, runLevelSuite } from './compliance-suites.ts';
 import { readGuide } from './guide.ts';
 import { type InstalledPackage, installPackage, link } from './installed-package.ts';
 import { runKeyvLibraries } from './keyv-libraries.ts';
+import { runLevelLibraries } from './level-libraries.ts';
 import { installTestRunners } from './test-runners.ts';
 
 const COMPILER = fileURLToPath(
@@ -75,12 +76,20 @@ const { connect, MatrixError } = require('matrixkv/client');
 const ADAPTER_TYPES = `
 import type { AbstractLevel } from 'abstract-level';
 import { Keyv } from 'keyv';
+import type { Client, GetManyOptions, Snapshot } from 'matrixkv/client';
 import { KeyvMatrix } from 'matrixkv/keyv';
 import { MatrixLevel } from 'matrixkv/level';
 
 new Keyv({ store: new KeyvMatrix({ endpoints: [] }) });
 new Keyv(new KeyvMatrix({ endpoints: [] }));
 const db: AbstractLevel<Buffer, string, number> = new MatrixLevel('a', { endpoints: [] });
+db.get('key', { snapshot: new MatrixLevel('a', { endpoints: [], snapshots: true }).snapshot() });
+async function read(client: Client, options: GetManyOptions = { atomic: true }) {
+  await using snapshot: Snapshot = await client.snapshot({ prefix: 'a' });
+  // @ts-expect-error
+  snapshot.put('a', '');
+  return [await snapshot.getMany(['a']), await client.getMany(['a'], options)];
+}
 // @ts-expect-error
 new KeyvMatrix({});
 // @ts-expect-error
@@ -250,11 +259,21 @@ describe('The packed package', () => {
       assert.deepEqual(counts, { passed: 42, failed: 0, skipped: 0 });
     });
 
-    test('passes all of abstract-level/test', async () => {
-      const { passed, ...others } = await runLevelSuite({ project: inProject(), address });
-      assert.deepEqual(others, { failed: 0, skipped: 0 });
-      assert.ok(passed > 4000, `Only ${passed} assertions ran`);
+    test('serves y-leveldb, search-index and quadstore as classic-level does', async () => {
+      await runLevelLibraries({ project: inProject(), address });
     });
+
+    for (const snapshots of [false, true]) {
+      test(`passes all of abstract-level/test with snapshots: ${snapshots}`, async () => {
+        const { passed, ...others } = await runLevelSuite({
+          project: inProject(),
+          address,
+          snapshots,
+        });
+        assert.deepEqual(others, { failed: 0, skipped: 0 });
+        assert.ok(passed > 4000, `Only ${passed} assertions ran`);
+      });
+    }
 
     test('works with the default setup of Jest', async () => {
       const calls = `test('calls', async () => {${callsTo()}}, 60_000);`;

@@ -1,6 +1,6 @@
-// Installs Jest, Vitest, jsdom, tape and Keyv's compliance suite as in a user's project. They have
-// their own lock file, because 600 more packages would slow down every `npm ci` and every
-// installation from a Git URL.
+// Installs test runners, and libraries for the adapters, as in a user's project. They have their
+// own lock file, because 700 more packages would slow down every `npm ci` and every installation
+// from a Git URL.
 
 import { cp } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
