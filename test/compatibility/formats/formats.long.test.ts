@@ -96,7 +96,7 @@ async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
   assert.deepEqual([header.revision, kvs], [String(revision + 1), undefined]);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
@@ -107,6 +107,14 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]) {
       assert.deepEqual(await (await fetch(`${cluster.url(0)}/v1/restore`)).json(), restore);
       if (format >= 8) await assertLeaseAndHistory(cluster, format);
       if (format >= 10) await assertKeyspaces(cluster);
+      if (format >= 14) {
+        // The key is in a range that an unfinished transaction had locked.
+        const put = await fetch(`${cluster.url(0)}/v1/kv/x-undecided-2`, {
+          method: 'PUT',
+          body: '',
+        });
+        assert.equal(put.status, 201);
+      }
       if (format > 1) return;
       // A program of format 1 compares it with the database before it sees that it must refuse.
       const archive = join(import.meta.dirname, 'format-1.tar.gz');

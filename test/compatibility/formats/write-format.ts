@@ -8,9 +8,11 @@ import { execFileSync } from 'node:child_process';
 import { globSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { connect } from '../../../src/client/connect.ts';
 import { encodeEntries } from '../../../src/lib/backup/api/entries.ts';
 import { assert, must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { collect } from '../../harness/collect.ts';
 import { LocalCluster, mkv } from '../../harness/local-cluster.ts';
 import {
   PATIENCE_MS,
@@ -148,6 +150,15 @@ async function writeAcrossShards(url: string): Promise<void> {
   await ask(`${url}/v1/batch`, { method: 'POST', body: JSON.stringify({ writes }) });
 }
 
+/** Gives the Raft logs range locks, and a commit of more than 1,024 entries. */
+async function checkRange(url: string): Promise<void> {
+  await using kv = await connect({ endpoints: [url] });
+  await kv.transaction(async (tx) => {
+    tx.put('across', `${(await collect(tx.scan({ prefix: 'key-' }))).length} keys`);
+    for (let at = 0; at < 1100; at += 1) tx.delete(`z${at}`);
+  });
+}
+
 /** Gives the shards clocks, timers, a lease and histories, one of them with an origin. */
 async function writeLifetimes(url: string, directory: string): Promise<void> {
   const post = (path: string, body: object) =>
@@ -250,6 +261,8 @@ async function leaveTransactions(directory: string, shardIds: readonly number[])
     put(LOCKS, shardIds.at(-1), {
       transaction,
       writes: [{ type: 'put', key, value: utf8(COMMITTED.value) }],
+      // Releases before format 14 ignore this field.
+      ranges: [{ start: key, end: utf8(`${name}~`) }],
     });
     if (name === COMMITTED.key)
       put(COMMITS, shardIds[0], { transaction, version: COMMITTED.version, keys: [key] });
@@ -329,6 +342,7 @@ try {
   }
   await write(cluster, 4);
   if (Number(format) >= 7) await writeAcrossShards(cluster.url(0));
+  if (Number(format) >= 14) await checkRange(cluster.url(0));
   if (Number(format) >= 9) await merge(cluster.url(0));
   if (Number(format) >= 8) await writeLifetimes(cluster.url(0), cluster.directory);
   if (Number(format) >= 10) await writeKeyspaces(cluster.url(0));
