@@ -1,13 +1,20 @@
 // Planted bugs in consistent reads, holds and range locks. A confirmation by a frozen shard is
 // `frozen-shard-reads`, because all reads share that check.
 
-import type { Mutant } from './mutant.ts';
+import type { Edit, Mutant } from './mutant.ts';
 
 const COLLECTOR = 'node/features/kv/reads/collector.ts';
 const HOLDS = 'node/features/kv/reads/holds.ts';
 const TABLE = 'node/features/kv/state/transactions/transaction-table.ts';
 const VALUES = 'node/features/kv/state/shard-values.ts';
 const NO_ORDER = /No serial order explains the reads/;
+
+/** The mutants of scans need it too, because the confirmation would hide most of their errors. */
+export const CONFIRM_IGNORES_LOCKS: Edit = {
+  file: COLLECTOR,
+  replace: 'writeLocksOf(replica, request).length > 0',
+  by: 'false',
+};
 
 export const READS: readonly Mutant[] = [
   {
@@ -97,7 +104,7 @@ export const READS: readonly Mutant[] = [
   {
     name: 'confirm-ignores-locks',
     text: 'A read is confirmed although a key has a write lock',
-    edits: [{ file: COLLECTOR, replace: 'writeLocksOf(replica, request).length > 0', by: 'false' }],
+    edits: [CONFIRM_IGNORES_LOCKS],
     scenario: 'torn-reads',
     check: NO_ORDER,
     runsMax: 6,

@@ -1,6 +1,7 @@
 // Planted bugs in batches across shards.
 
 import type { Mutant } from './mutant.ts';
+import { CONFIRM_IGNORES_LOCKS } from './reads.ts';
 
 export const TRANSACTIONS: readonly Mutant[] = [
   {
@@ -49,6 +50,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     name: 'scans-pass-locks',
     text: 'A scan does not stop at a lock',
     edits: [
+      CONFIRM_IGNORES_LOCKS,
       {
         file: 'node/features/kv/state/transactions/transaction-table.ts',
         replace: '    return first;',
@@ -63,6 +65,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     name: 'scan-waits-once',
     text: 'A scan that has waited for one lock reads through all others',
     edits: [
+      CONFIRM_IGNORES_LOCKS,
       {
         file: 'node/features/kv/keys/read-requests.ts',
         replace: '=> this.scan(next, deadline, onRead);',
@@ -76,7 +79,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     ],
     scenario: 'late-resolves',
     check: /^not-linearizable/,
-    runsMax: 6,
+    runsMax: 15,
   },
   {
     name: 'puts-pass-locks',
