@@ -263,7 +263,7 @@ test('the budget follows the memory limit, and always holds the largest request'
   assert.deepEqual(budgetOf(undefined), [128, 32]);
   assert.deepEqual(budgetOf(256 * MIB), [32, 8]);
   assert.deepEqual(budgetOf(65_536 * MIB), [512, 128]);
-  assert.deepEqual(budgetOf(256 * MIB, 8 * MIB).map(Math.floor), [48, 8]);
+  assert.deepEqual(budgetOf(256 * MIB, 8 * MIB).map(Math.floor), [54, 8]);
 });
 
 test('the watchers of all tenants together leave connections free', () => {

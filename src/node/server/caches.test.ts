@@ -38,6 +38,10 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
   'POST /v1/keyspaces/{name}/load': { query: '?source=7', body: '\0'.repeat(8) },
   'POST /v1/keyspaces/{name}/discard': { query: '?source=7' },
   'POST /v1/keyspaces/{name}/open': { query: '?source=7' },
+  'POST /v1/read': { body: '{"keys":["7"]}' },
+  'POST /v1/read/snapshots': { body: '{}' },
+  'POST /v1/read/snapshots/renew': { body: '{"snapshot":"7"}' },
+  'POST /v1/read/snapshots/close': { body: '{"snapshot":"7"}' },
   'POST /v1/watch': { body: '{}' },
   'POST /v1/leases': { body: '{"name":"7","ttlMs":7000}' },
   'GET /v1/lock': { query: '?name=7' },
@@ -71,6 +75,7 @@ test('no route lets a cache serve a stale response, on success or failure', asyn
   const { fetch, kv, admin } = await startTestServer({ consoleDirectory, policyAdmin });
   await fetch('/v1/kv/7', { method: 'PUT', body: 'v' });
   const { id } = await kv.grant({ name: Uint8Array.of(7), ttlMs: 7000 }, { deadline: 0 });
+  kv.readsConsistently = true;
   const routes = routesOfServer();
   const ask = async ({ method, path }: Route, isBroken: boolean): Promise<Response> => {
     const name = `${method} ${path}`;

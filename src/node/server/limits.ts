@@ -7,6 +7,7 @@ import {
   describeKey,
   leaseOf,
   repeatedKey,
+  SMALL_BATCH_WRITES_MAX,
 } from '../../lib/api/kv/batches.ts';
 import {
   KEY_BYTES_MAX,
@@ -130,10 +131,10 @@ export function assertLimits(limits: ServerLimits): void {
     valueBytesMax >= 1 && valueBytesMax <= VALUE_BYTES_CEILING,
     () => `Value limit ${valueBytesMax} is not between 1 and ${VALUE_BYTES_CEILING}`,
   );
-  const largest = setBodyBytesMax(limits);
+  const largest = batchBodyBytesMax(limits, SMALL_BATCH_WRITES_MAX);
   assert(
     bodyBytesInFlightMax >= largest,
-    () => `Body budget ${bodyBytesInFlightMax} is too small for one write of ${largest} bytes`,
+    () => `Body budget ${bodyBytesInFlightMax} is too small for one request of ${largest} bytes`,
   );
   assert(
     timeoutDefaultMs >= 1 && timeoutDefaultMs <= timeoutMaxMs,
@@ -147,8 +148,8 @@ export function setBodyBytesMax(limits: ServerLimits): number {
 }
 
 /** The largest JSON body of a legal batch. The syntax around each write takes up to 120 bytes. */
-export function batchBodyBytesMax(limits: ServerLimits): number {
-  return setBodyBytesMax(limits) + BATCH_WRITES_MAX * 128;
+export function batchBodyBytesMax(limits: ServerLimits, writes = BATCH_WRITES_MAX): number {
+  return setBodyBytesMax(limits) + writes * 128;
 }
 
 /** The largest protobuf message of a legal request: a full batch with preconditions, or a watch. */
