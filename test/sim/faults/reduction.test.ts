@@ -27,6 +27,7 @@ const drawn: DrawnRun = {
   load: { largePercent: 5, burstPercent: 5, retryPercent: 50, restMs: 700, batchPercent: 9 },
   programs: true,
   watches: { watchers: 1, ttlWriters: 1, leaseHolders: 1, readers: 1, applications: 1 },
+  reads: { keys: ['a'] },
   faultsMs: 20_000,
 };
 
