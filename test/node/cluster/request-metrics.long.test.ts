@@ -88,7 +88,7 @@ for (const way of ALL_WAYS) {
 
   test(`${way}: a request that is too large to be read counts once`, async (context) => {
     const { url, shown } = await serve(context);
-    await send(url, way, putOf(600_000));
+    await send(url, way, putOf(1_200_000));
     const operation = way === 'http' || way === 'unary gRPC' ? 'put' : 'unknown';
     assert.deepEqual(shown('requests_total'), { [`${protocol} ${operation} TOO_LARGE`]: 1 });
   });
