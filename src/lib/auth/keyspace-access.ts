@@ -5,11 +5,6 @@ import type { Credential } from './credential.ts';
 
 const ACTION = 'etcd';
 
-/** Whether `authorizeKeyspace` would succeed now. It logs no denial. */
-export function mayUseKeyspace(credential: Credential, name: string): boolean {
-  return credential.allows('authenticated') && covers(credential.authenticate(ACTION), name);
-}
-
 /**
  * Logs a denial and throws like `Credential.authorize`, unless the caller may use the keyspace now.
  * `name` must be a valid keyspace name, because it appears in the error and in the audit log.

@@ -1,6 +1,5 @@
 // The routes that etcd serves to monitors: `/version`, `/health` and `/metrics`.
 
-import { mayUseKeyspace } from '../../../../lib/auth/keyspace-access.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
@@ -86,7 +85,7 @@ async function healthOf(
   const keyspace = opener.keyspaceOf(socket, headers);
   const credential = must(context.credential, 'A request has no credential');
   const isAllowed =
-    opener.isBound(socket) || credential.allows('monitor') || mayUseKeyspace(credential, keyspace);
+    opener.isBound(socket) || credential.allows('monitor') || credential.mayUseKeyspace(keyspace);
   if (!isAllowed) return { isFull: false, hasLeader: !leaders.isLeaderlessLocally(keyspace) };
   const { value } = (await viewOf(keyspace, leaders)) ?? {};
   return { isFull: value?.isFull === true, hasLeader: value?.leaderStoreId !== NO_ID };
@@ -100,7 +99,7 @@ async function metrics(
   const credential = must(context.credential, 'A request has no credential');
   const isForEtcd = opener.isForEtcd(socket, headers);
   const keyspace = isForEtcd ? opener.keyspaceOf(socket, headers) : undefined;
-  if (keyspace === undefined || !mayUseKeyspace(credential, keyspace))
+  if (keyspace === undefined || !credential.mayUseKeyspace(keyspace))
     credential.authorize('monitor', 'GET /metrics');
   const view = keyspace === undefined ? undefined : await viewOf(keyspace, leaders);
   const node = credential.allows('monitor') ? await metricsText() : undefined;
