@@ -122,11 +122,16 @@ export class ShardAccess<Machine extends StateMachine> {
     try {
       return read();
     } catch (error) {
-      if (!(error instanceof CorruptRecordError)) throw error;
-      this.#options.recordCorrupted(shardId, error);
-      const text = `Shard ${shardId} is corrupt on this store`;
-      throw new MatrixError('SHARD_NOT_FOUND', text, { cause: error });
+      throw this.readFailed(shardId, error);
     }
+  }
+
+  /** Like `checked`, for a read that has thrown already. Returns the error for its caller. */
+  readFailed(shardId: ShardId, error: unknown): unknown {
+    if (!(error instanceof CorruptRecordError)) return error;
+    this.#options.recordCorrupted(shardId, error);
+    const text = `Shard ${shardId} is corrupt on this store`;
+    return new MatrixError('SHARD_NOT_FOUND', text, { cause: error });
   }
 
   #epochError(address: Address, meta: ShardMeta): MatrixError {

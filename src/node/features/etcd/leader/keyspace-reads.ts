@@ -69,9 +69,7 @@ export class KeyspaceReads {
     try {
       result = yield* this.#read(leader, call);
     } catch (error) {
-      return shards.checked(call.shardId, () => {
-        throw error;
-      });
+      throw shards.readFailed(call.shardId, error);
     }
     const response = respond(leader, result, revision);
     budget?.claim(response.sizeBytes);
