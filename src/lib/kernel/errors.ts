@@ -151,6 +151,10 @@ export function invalid(text: string): MatrixError {
   return new MatrixError('INVALID_ARGUMENT', text);
 }
 
+export function cancelled(): MatrixError {
+  return new MatrixError('UNAVAILABLE', 'The caller cancelled the request', { retry: 'no' });
+}
+
 /** Wraps the failure of one write when others may have been applied. */
 export function inPart(error: MatrixError): MatrixError {
   const { code, text, retry } = error;

@@ -11,7 +11,7 @@
 // - A target has at most one open attempt. Choosing it again waits for that attempt.
 
 import { type Clock, sleep, type Timer } from '../kernel/clock.ts';
-import { isFinal, MatrixError, type MatrixErrorOptions } from '../kernel/errors.ts';
+import { cancelled, isFinal, MatrixError, type MatrixErrorOptions } from '../kernel/errors.ts';
 import { promised } from '../kernel/promised.ts';
 import type { Random } from '../kernel/random.ts';
 import type { Attempts } from '../kernel/write-session.ts';
@@ -277,9 +277,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
 
   #checkWanted(): void {
     if (this.#isWanted()) return;
-    if (this.#policy.request.signal?.aborted === true) {
-      this.end(new MatrixError('UNAVAILABLE', 'The caller cancelled the request', { retry: 'no' }));
-    }
+    if (this.#policy.request.signal?.aborted === true) this.end(cancelled());
     throw this.timeout();
   }
 }

@@ -8,7 +8,7 @@
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { cancelled, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { promised } from '../../../../lib/kernel/promised.ts';
 import { SharedTimers } from '../../../../lib/retry/shared-timers.ts';
 
@@ -128,8 +128,4 @@ export class FairQueue {
       waiting.add(go);
     });
   }
-}
-
-function cancelled(): MatrixError {
-  return new MatrixError('UNAVAILABLE', 'The caller cancelled the request', { retry: 'no' });
 }

@@ -51,7 +51,6 @@ const EARLY_COMPACTION = { usedMin: 0.8, historyMin: 0.1 };
 /** One for each replica, because a follower must know the age of revisions when it is elected. */
 export class Housekeeping {
   readonly #replica: Replica<KeyspaceMachine>;
-  readonly #clock: Clock;
   readonly #options: HousekeepingOptions;
   /** Periodic samples of the current revision, oldest first. They give the age of a revision. */
   #marks: Mark[] = [];
@@ -64,7 +63,6 @@ export class Housekeeping {
 
   constructor(replica: Replica<KeyspaceMachine>, options: HousekeepingOptions) {
     this.#replica = replica;
-    this.#clock = options.clock;
     this.#options = options;
   }
 
@@ -80,7 +78,7 @@ export class Housekeeping {
   hold(reader: number, revision: number): void {
     const key = reader || -revision;
     this.#holds.delete(key);
-    this.#holds.set(key, { revision, until: this.#clock.now() + HOLD_MS });
+    this.#holds.set(key, { revision, until: this.#options.clock.now() + HOLD_MS });
     forgetOldest(this.#holds, HOLDS_MAX);
   }
 
@@ -88,13 +86,13 @@ export class Housekeeping {
   release(reader: number): void {
     const hold = this.#holds.get(reader);
     if (hold === undefined) return;
-    this.#holds.set(reader, { ...hold, until: this.#clock.now() + TRIM_DELAY_MS });
+    this.#holds.set(reader, { ...hold, until: this.#options.clock.now() + TRIM_DELAY_MS });
   }
 
   /** Called at each tick, and after each of its commands. */
   next(): Action | undefined {
     const { machine, hasAppliedOwnTerm } = this.#replica;
-    const now = this.#clock.now();
+    const now = this.#options.clock.now();
     const expired = this.#expiredRevision(now);
     for (const [key, { until }] of this.#holds) if (until <= now) this.#holds.delete(key);
     if (!hasAppliedOwnTerm) return undefined;
