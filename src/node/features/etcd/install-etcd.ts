@@ -20,6 +20,7 @@ import { KeyspaceRouter } from './client/keyspace-router.ts';
 import { LeaderMonitor } from './client/leader-monitor.ts';
 import type { RevisionFloorOptions } from './client/revision-floor.ts';
 import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
+import { KeyspaceAddresses } from './keyspace-addresses.ts';
 import { IndexMemoryReview } from './leader/index-memory.ts';
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
@@ -58,7 +59,8 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const thread = new ThreadShare({ clock, usage });
   const { clusterVersion } = options;
   const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
-  const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion });
+  const addresses = new KeyspaceAddresses();
+  const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion, addresses });
   store.addService(leader);
   store.addService(new IndexMemoryReview(onStore));
   store.addService(usage);
@@ -66,8 +68,8 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
 
   // The member id is the store id. A node without a store still needs one that is not 0.
   const memberId = (): bigint => BigInt(store.storeId) || 1n << 62n;
-  const router = new KeyspaceRouter({ ...options, memberId, usage });
-  const leaders = new LeaderMonitor({ clock, router, store, kind, memberId });
+  const router = new KeyspaceRouter({ ...options, memberId, usage, addresses });
+  const leaders = new LeaderMonitor({ clock, router, store, kind, memberId, addresses });
   const ports = new EtcdPorts(options);
   const keyspaces = new KeyspaceAdmin({ ...options, router });
   const feeds = new Feeds({ clock, router, usage });

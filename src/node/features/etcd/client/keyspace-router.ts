@@ -3,7 +3,6 @@
 // router's, which native keys use.
 
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
-import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { promised } from '../../../../lib/kernel/promised.ts';
@@ -20,8 +19,9 @@ import {
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Router } from '../../../core/routing/router.ts';
 import { etcdError, type Failure, reportedError } from '../etcd-error.ts';
+import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
 import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
-import { addressOfKeyspace, KEYSPACE, KEYSPACE_READ } from '../leader/keyspace-operations.ts';
+import { KEYSPACE, KEYSPACE_READ } from '../leader/keyspace-operations.ts';
 import { type Action, revisionAfter } from '../state/commands.ts';
 import type { UsageMeter } from '../usage/usage-meter.ts';
 import { FairQueue } from './fair-queue.ts';
@@ -41,15 +41,9 @@ export interface KeyspaceRouterOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly router: Router;
+  readonly addresses: KeyspaceAddresses;
   readonly memberId: () => bigint;
   readonly usage: UsageMeter;
-}
-
-interface Destination {
-  /** Cached because each bound has over 4 KiB. */
-  readonly range: KeyRange;
-  /** Opened by the first command. */
-  session: WriteSession | undefined;
 }
 
 type Call = KeyspaceRequest['call'];
@@ -57,7 +51,7 @@ type Result = KeyspaceResponse['result'];
 type ValueOf<Type> = Extract<Result, { case: Type }>['value'];
 
 export const NO_HEADER: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
-const DESTINATIONS_MAX = 1024;
+const SESSIONS_MAX = 1024;
 /** The router limits smaller requests only by their number, and larger ones also by size. */
 const SMALL_REQUEST_BYTES = 1024;
 /** One keyspace gets half, which fills a leader's batches. A call weighs 1, and more if large. */
@@ -72,7 +66,8 @@ export class KeyspaceRouter {
   readonly #router: Router;
   readonly #memberId: () => bigint;
   readonly #usage: UsageMeter;
-  readonly #destinations = new Map<string, Destination>();
+  readonly #addresses: KeyspaceAddresses;
+  readonly #sessions = new Map<string, WriteSession>();
   readonly #calls: FairQueue;
   /** Renewals and descriptions, which must not wait behind reads and writes. */
   readonly #urgentCalls: FairQueue;
@@ -80,8 +75,9 @@ export class KeyspaceRouter {
   /** It starts at a random number, so that the readers of nodes differ. */
   #lastReader: number | undefined;
 
-  constructor({ clock, random, router, memberId, usage }: KeyspaceRouterOptions) {
+  constructor({ clock, random, router, addresses, memberId, usage }: KeyspaceRouterOptions) {
     this.#router = router;
+    this.#addresses = addresses;
     this.#memberId = memberId;
     this.#usage = usage;
     this.#random = random;
@@ -156,19 +152,13 @@ export class KeyspaceRouter {
     return isUrgent ? this.#urgentCalls : this.#calls;
   }
 
-  #destinationOf(name: string): Destination {
-    const known = this.#destinations.get(name);
-    if (known !== undefined) return known;
-    const destination = { range: addressOfKeyspace(name), session: undefined };
-    this.#destinations.set(name, destination);
-    forgetOldest(this.#destinations, DESTINATIONS_MAX);
-    return destination;
-  }
-
   #sessionOf(name: string): WriteSession {
-    const destination = this.#destinationOf(name);
-    destination.session ??= this.#router.openSession();
-    return destination.session;
+    const known = this.#sessions.get(name);
+    if (known !== undefined) return known;
+    const session = this.#router.openSession();
+    this.#sessions.set(name, session);
+    forgetOldest(this.#sessions, SESSIONS_MAX);
+    return session;
   }
 
   #attempts(call: Call, caller: KeyspaceContext): Attempts<KeyspaceResponse> {
@@ -179,7 +169,7 @@ export class KeyspaceRouter {
     // A cancelled call keeps its turn, or a client could start any number of them at the leader.
     const awaitsAttempts = waitMs === 0;
     const context = { ...caller, bytes, awaitsAttempts };
-    const { range } = this.#destinationOf(name);
+    const range = this.#addresses.of(name);
     if (call.case === 'range' || call.case === 'lease' || call.case === 'leases') {
       return this.#router.attempts(KEYSPACE_READ, { name, call, range, budget }, context);
     }

@@ -1,7 +1,7 @@
 // What a node knows about the leader of a keyspace, also while there is none. Every member of an
 // etcd knows that from its own Raft state, but a node may have no replica, so it also asks.
 
-import { keyspaceKey, keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -13,6 +13,7 @@ import type { Replica } from '../../../core/shard/replica.ts';
 import type { Store } from '../../../core/store/store.ts';
 import { waitAtMost } from '../../../server/failure.ts';
 import { EtcdError } from '../etcd-error.ts';
+import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { type KeyspaceRouter, NO_HEADER, type Reply } from './keyspace-router.ts';
 
@@ -21,6 +22,7 @@ export interface LeaderMonitorOptions {
   readonly router: KeyspaceRouter;
   readonly store: Pick<Store, 'routeAt' | 'replica'>;
   readonly kind: ShardKind<KeyspaceMachine>;
+  readonly addresses: KeyspaceAddresses;
   readonly memberId: () => bigint;
 }
 
@@ -191,8 +193,8 @@ export class LeaderMonitor {
 
   /** The shard that holds the keyspace's key, which is another one if it does not exist. */
   #replicaOf(keyspace: string): Replica | undefined {
-    const { store } = this.#options;
-    const route = store.routeAt(keyspaceKey(keyspace));
+    const { store, addresses } = this.#options;
+    const route = store.routeAt(addresses.of(keyspace).start);
     return route && store.replica(route.meta.id);
   }
 }

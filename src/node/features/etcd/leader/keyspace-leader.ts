@@ -22,6 +22,7 @@ import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts'
 import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
+import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
 import { encodeKeyspaceCommand, needsTime, SESSION_FAILURES } from '../state/commands.ts';
 import { indexGrowthOf } from '../state/index-growth.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
@@ -43,6 +44,7 @@ import { splitOff } from './split-off.ts';
 
 export interface KeyspaceLeaderOptions extends StoreContext {
   readonly kind: ShardKind<KeyspaceMachine>;
+  readonly addresses: KeyspaceAddresses;
   readonly disk: DiskAdmission;
   readonly memory: MemoryAdmission;
   readonly thread: ThreadShare;
@@ -62,6 +64,7 @@ const COSTLY = { total: 4 * 1024 * 1024, callsMax: 2 };
 
 export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
+  readonly addresses: KeyspaceAddresses;
   readonly #options: KeyspaceLeaderOptions;
   readonly #shards: ShardAccess<KeyspaceMachine>;
   readonly #reads: KeyspaceReads;
@@ -74,6 +77,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
 
   constructor(options: KeyspaceLeaderOptions) {
     this.kind = options.kind;
+    this.addresses = options.addresses;
     this.#options = options;
     this.#shards = new ShardAccess(options.kind, options);
     const housekeepingOf = (leader: Leader): Housekeeping => this.#housekeepingOf(leader);

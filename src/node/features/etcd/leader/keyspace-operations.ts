@@ -3,9 +3,7 @@
 import {
   checkKeyspaceName,
   KEYSPACE_NAME_LENGTH_MAX,
-  keyspaceKey,
 } from '../../../../lib/api/keyspace/keyspace-name.ts';
-import { type KeyRange, keyAfter } from '../../../../lib/kernel/bytes.ts';
 import { invalid } from '../../../../lib/kernel/errors.ts';
 import type { KeyspaceResponse } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ShardOperation } from '../../../core/routing/shard-operation.ts';
@@ -18,11 +16,6 @@ export const KEYSPACE = operation('keyspace');
 /** For large results. Never for a write, because a call runs again if its result does not fit. */
 export const KEYSPACE_READ = operation('keyspaceRead');
 
-export function addressOfKeyspace(name: string): KeyRange {
-  const start = keyspaceKey(name);
-  return { start, end: keyAfter(start) };
-}
-
 function operation(
   name: Name,
 ): ShardOperation<Name, KeyspaceLeader, KeyspaceCall, KeyspaceResponse> {
@@ -34,11 +27,11 @@ function operation(
     isWrite: ({ call }) => call.case === 'command',
     run: (leader, request, deadline) => leader.run(request, deadline),
     encodeRequest: ({ name, call }) => ({ value: { name, call } }),
-    decodeRequest: (request, { budget }) => {
+    decodeRequest: (request, { budget, leader }) => {
       // A listing appends a zero byte to each name to find the next, so it sends invalid names.
       if (request.call.case !== 'describe') checkKeyspaceName(request.name);
       else if (request.name.length > KEYSPACE_NAME_LENGTH_MAX + 1) throw invalid('Invalid name');
-      const range = addressOfKeyspace(request.name);
+      const range = leader.addresses.of(request.name);
       return { ...request, range, budget: isBudgeted ? budget : undefined };
     },
     encodeResult: (value) => ({ case: 'keyspace', value }),
