@@ -3,18 +3,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client } from '../../../src/client/connect.ts';
+import { type Clock, sleep } from '../../../src/lib/kernel/clock.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { runInvariant } from '../../../src/lib/verify/invariants/invariant-run.ts';
 import { startFeatures } from '../../node/cluster/feature-cluster.ts';
 
-const CASES: Record<string, [RegExp, (kv: Client) => object]> = {
+const CASES: Record<string, [RegExp, (kv: Client, clock: Clock) => object]> = {
   'passes on a sound cluster': [/^passed $/, () => ({})],
   'detects independent gets': [
     /^violation A getMany saw/,
-    (kv) => ({
+    (kv, clock) => ({
       getMany: async (keys: string[]) => {
         const items = [];
-        for (const key of keys) items.push(await kv.get(key));
+        for (const key of keys) items.push(await sleep(clock, 10).then(() => kv.get(key)));
         return items;
       },
     }),
@@ -39,6 +40,7 @@ const CASES: Record<string, [RegExp, (kv: Client) => object]> = {
 
 test('the reads workload', async (t) => {
   const { cluster } = await startFeatures();
+  const { clock } = cluster.member('n4');
   for (const [name, [expected, weaken]] of Object.entries(CASES)) {
     await t.test(name, async () => {
       const kv = cluster.client(name, ['n4']);
@@ -46,9 +48,9 @@ test('the reads workload', async (t) => {
       const { verdict, acknowledged } = await cluster.settle(
         runInvariant({
           name: 'reads',
-          clock: cluster.member('n4').clock,
+          clock,
           random: new SeededRandom(1),
-          stores: [Object.assign(kv, weaken(kv))],
+          stores: [Object.assign(kv, weaken(kv, clock))],
           prefixes: ['a', 'b', 'c'],
           clients: 4,
           pauseMsMax: 5,
