@@ -11,6 +11,7 @@ import { pathToFileURL } from 'node:url';
 import { type Client, connect } from '../../../src/client/connect.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { readShards } from '../../harness/cluster-views.ts';
+import { collect } from '../../harness/collect.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { extractSource } from '../../harness/release-source.ts';
 import { until } from '../../harness/until.ts';
@@ -60,6 +61,17 @@ class Load {
       await client.put(key, value);
       this.values.set(key, value);
       this.writes += 1;
+      if (number % KEYS_PER_WRITER === 1) await this.#readAll(client, `${name}/`);
+    }
+  }
+
+  /** These calls change their protocol with the cluster version. */
+  async #readAll(client: Client, prefix: string): Promise<void> {
+    const keys = [...this.values.keys()].filter((key) => key.startsWith(prefix)).sort();
+    const expected = keys.map((key) => this.values.get(key));
+    for (const items of [await client.getMany(keys), await collect(client.scan({ prefix }))]) {
+      const found = items.map((item) => item?.text);
+      assert.deepEqual(found, expected, prefix);
     }
   }
 }
