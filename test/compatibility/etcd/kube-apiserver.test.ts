@@ -17,7 +17,6 @@ const KUBE = findProgram('kube');
 const CLUSTER = 'matrixkv://process-test';
 const TENANT = `${CLUSTER}/user/kube`;
 const NAMESPACE = '/api/v1/namespaces/kube-system';
-/** The server must become ready within the lifetime of its first certificate. */
 const CERTIFICATE_MS = 60_000;
 const AFTER_EXPIRY_MS = 10_000;
 /** Together they exceed 64 MiB, and the server reads them in one page when it starts. */
@@ -92,14 +91,17 @@ describe('kube-apiserver', { skip: KUBE.skip }, () => {
     expiresAt = Date.now() + CERTIFICATE_MS;
     const expiring = await authority.issue(TENANT, { notAfter: expiresAt });
     await writeTlsDirectory(tlsOf('tenant'), expiring);
-    server = await ApiServer.start(KUBE, {
+    const starting = ApiServer.start(KUBE, {
       'etcd-servers': urls.join(','),
       'etcd-cafile': join(tlsOf('tenant'), 'ca.crt'),
       'etcd-certfile': join(tlsOf('tenant'), 'tls.crt'),
       'etcd-keyfile': join(tlsOf('tenant'), 'tls.key'),
     });
-    // All its connections have presented the old certificate by now.
+    // Once it is ready, all its connections have presented the old certificate. A slow start must
+    // not delay the renewal beyond the expiry.
+    await Promise.race([starting, pause(CERTIFICATE_MS / 2)]);
     await writeTlsDirectory(tlsOf('tenant'), await authority.issue(TENANT));
+    server = await starting;
   });
 
   test('fails no request while its old certificate expires', async () => {
