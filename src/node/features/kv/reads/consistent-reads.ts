@@ -10,6 +10,7 @@ import type { Random } from '../../../../lib/kernel/random.ts';
 import { nextBackoffMs } from '../../../../lib/retry/backoff.ts';
 import type { HoldOwner } from '../../../../lib/wire/gen/matrixkv/v1/reads_pb.ts';
 import { type CallContext, withinBudget } from '../../../core/routing/call-context.ts';
+import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
 import type { Router } from '../../../core/routing/router.ts';
 import { RANGE_LIMITS, type RangeRequests } from '../keys/range-requests.ts';
 import type { PriorityClock } from '../transactions/priority-clock.ts';
@@ -131,13 +132,9 @@ export class ConsistentReads {
       routes,
       keys.map((key) => ({ key, owner })),
     )) {
-      if (first !== undefined) router.attempts(RELEASE, first, call).run().catch(ignoreFailure);
+      if (first !== undefined) router.attempts(RELEASE, first, call).run().catch(ignoreCallFailure);
     }
   }
-}
-
-export function ignoreFailure(error: unknown): void {
-  if (!(error instanceof MatrixError)) throw error;
 }
 
 function tooManyConflicts(attempts: number): MatrixError {

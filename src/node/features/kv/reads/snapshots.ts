@@ -20,10 +20,11 @@ import type { StoreId } from '../../../../lib/kernel/ids.ts';
 import { nativeRange } from '../../../../lib/kernel/native-range.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
+import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
 import type { Router } from '../../../core/routing/router.ts';
 import { visitAll } from '../../../core/routing/visit-all.ts';
 import type { PageSource, RangeRequests } from '../keys/range-requests.ts';
-import { type ConsistentReads, ignoreFailure } from './consistent-reads.ts';
+import type { ConsistentReads } from './consistent-reads.ts';
 import type { CallPins } from './pin-calls.ts';
 import { ReadSize } from './read-size.ts';
 import {
@@ -127,7 +128,7 @@ export class Snapshots {
     const { clock, callPins } = this.#options;
     const call = { snapshotId: snapshot.id, close: true, deadline: clock.now() + CLOSE_MS };
     return Promise.all(
-      storesOf(snapshot).map((storeId) => callPins(storeId, call).catch(ignoreFailure)),
+      storesOf(snapshot).map((storeId) => callPins(storeId, call).catch(ignoreCallFailure)),
     );
   }
 
