@@ -1,7 +1,10 @@
 // Scenarios for consistent reads and range checks (ADR 0066). Each is a list of scripted races,
 // because their windows last only milliseconds.
 
+import type { Item } from '../../../src/client/item.ts';
+import type { Transaction } from '../../../src/client/transaction.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { collect } from '../../harness/collect.ts';
 import { violated } from '../invariants/violation.ts';
 import { FAST, Race, SLOW, scanOf } from '../reads/race.ts';
 import { READ_KINDS, ReadClients } from '../reads/read-clients.ts';
@@ -10,6 +13,7 @@ import type { Scene } from '../scenario.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { callNode, openClient } from '../watches/node-calls.ts';
 import { SIX } from '../world/topologies.ts';
+import { forbidLockTimeouts } from './lock-timeouts.ts';
 import { actorOf } from './progress.ts';
 import type { TargetedScenario } from './targeted-scenario.ts';
 
@@ -61,6 +65,8 @@ export const RACE_SCENARIOS = {
     expireBesideRangeLocks,
     readBesideWriters,
   ]),
+  /** Transactions lock the same ranges, and abort each other. */
+  'range-conflicts': scripted([contendForRanges], { onBegin: forbidLockTimeouts }),
   /** A node has a release that cannot decode a large batch. */
   'early-large-batch': {
     scene: { ...IDLE, releases: 'reverted', actors: [sendLargeBatch], faultsMs: 3_000 },
@@ -258,6 +264,22 @@ async function readBesideWriters({ context, a, afterA, b }: Race): Promise<void>
   }
   await stop();
   clients.check();
+}
+
+/** Each transaction books a room in three shards if it is free, and otherwise frees it. */
+async function contendForRanges({ context }: Race): Promise<void> {
+  const prefixes = ['~a/', '~b/', '~c/'];
+  const guests = Array.from({ length: 6 }, async (_, guest) => {
+    await using client = openClient(context);
+    const toggle = async (tx: Transaction): Promise<void> => {
+      const found: Item[] = [];
+      for (const prefix of prefixes) found.push(...(await collect(tx.scan({ prefix }))));
+      for (const { key } of found) tx.delete(key);
+      if (found.length === 0) for (const prefix of prefixes) tx.put(prefix + guest, '');
+    };
+    for (let round = 0; round < 5; round += 1) await client.transaction(toggle);
+  });
+  await Promise.all(guests);
 }
 
 interface Held {

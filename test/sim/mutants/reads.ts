@@ -262,6 +262,20 @@ export const READS: readonly Mutant[] = [
     runsMax: 6,
   },
   {
+    name: 'range-check-without-age',
+    text: 'The scan of a range check waits for a younger transaction',
+    edits: [
+      {
+        file: 'node/features/kv/transactions/range-checks.ts',
+        replace: 'unbudgeted, transaction)',
+        by: 'unbudgeted)',
+      },
+    ],
+    scenario: 'range-conflicts',
+    check: /lock timed out/,
+    runsMax: 6,
+  },
+  {
     name: 'check-omits-tail',
     text: 'A range check ends at the last item of a complete scan',
     edits: [

@@ -129,7 +129,7 @@ export class KvRouter implements KvService, PlaceService {
       known,
       session: router.session,
       send: (command, context) => router.attempts(TRANSACT, { command, priority }, context),
-      scan: (request, context) => this.#ranges.scan(request, context),
+      scan: (request, context, age) => this.#ranges.scan(request, context, age),
     };
     this.resolver = new LockResolver(this.#transactions);
     this.leases = new Leases({

@@ -30,7 +30,14 @@ import type { ShardAddress } from '../../../core/store/shard-access.ts';
 import type { BatchCommand, WriteCommand } from '../state/commands.ts';
 import { claimPage, claimValue } from './item-pages.ts';
 import type { RangeDeletes, ShardRangeDelete } from './range-deletes.ts';
-import type { ReadRequests, ShardCount, ShardGet, ShardPage, ShardScan } from './read-requests.ts';
+import type {
+  Aged,
+  ReadRequests,
+  ShardCount,
+  ShardGet,
+  ShardPage,
+  ShardScan,
+} from './read-requests.ts';
 import type { WriteRequests } from './write-requests.ts';
 
 export interface KeyLeader {
@@ -43,7 +50,7 @@ export interface KeyLeader {
 type Unsent<Request> = Omit<Request, keyof ShardAddress>;
 type Write<Type> = Unsent<Extract<WriteCommand, { readonly type: Type }>>;
 /** `key` selects the shard, because a reverse scan begins before the end of its range. */
-type Scan = Unsent<ShardScan> & { readonly key: Uint8Array };
+type Scan = Unsent<Aged<ShardScan>> & { readonly key: Uint8Array };
 
 export const GET: ShardOperation<'get', KeyLeader, Unsent<ShardGet>, GetResult> = {
   name: 'get',
@@ -114,8 +121,14 @@ export const SCAN: ShardOperation<'scan', KeyLeader, Scan, ShardPage> = {
   isWrite: () => false,
   isBudgeted: true,
   run: ({ reads }, request, deadline) => reads.scan(request, deadline),
-  encodeRequest: ({ scan }) => ({ value: scan }),
-  decodeRequest: (scan, { budget }) => ({ key: scan.start, scan: checkedScan(scan), budget }),
+  encodeRequest: ({ scan, age }) =>
+    age === undefined ? { value: scan } : { value: scan, envelope: { startedAt: age.startedAt } },
+  decodeRequest: (scan, { budget, message: { startedAt } }) => ({
+    key: scan.start,
+    scan: checkedScan(scan),
+    budget,
+    age: startedAt === undefined ? undefined : { startedAt, id: EMPTY },
+  }),
   encodeResult: (page) => ({
     case: page.endsAtLock === true ? 'scanToLock' : 'scan',
     value: toScanResponse(page),

@@ -20,6 +20,7 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { nativeRange } from '../../../../lib/kernel/native-range.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Router } from '../../../core/routing/router.ts';
+import type { Age } from '../state/transactions/transaction.ts';
 import { COUNT, SCAN } from './key-operations.ts';
 import type { ShardPage } from './read-requests.ts';
 
@@ -69,13 +70,17 @@ export class RangeRequests {
   }
 
   /** Shows each shard at its own point in time. */
-  scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
+  scan(request: ScanRequest, context: CallContext, age?: Age): Promise<ScanResult> {
+    return this.scanFrom(request, this.pageSource(context, age));
+  }
+
+  pageSource(context: CallContext, age?: Age): PageSource {
     const { router } = this.#options;
     const { budget, deadline } = context;
-    return this.scanFrom(request, {
+    return {
       find: (key) => router.find(key, deadline),
-      send: (key, scan) => router.attempts(SCAN, { key, scan, budget }, context).run(),
-    });
+      send: (key, scan) => router.attempts(SCAN, { key, scan, budget, age }, context).run(),
+    };
   }
 
   /**

@@ -78,8 +78,8 @@ interface Unlocked extends KeyRange {
   readonly lock?: Lock;
 }
 
-/** A read has an age from its first wait on. */
-type Repeated<Request> = Request & { readonly age?: Age | undefined };
+/** A read has the age of its transaction, or gets one at its first wait. */
+export type Aged<Request> = Request & { readonly age?: Age | undefined };
 
 const NO_ITEMS: ScanPage<never> = { entries: [], hasMore: false };
 
@@ -136,8 +136,8 @@ export class ReadRequests {
 
   /** Reserves the key, because the next transaction would lock it during the second read round. */
   async #readAgain<Request extends ShardScan | ShardCount, Result>(
-    { lock, request, deadline }: { lock: Lock; request: Repeated<Request>; deadline: number },
-    read: (again: Repeated<Request>) => Promise<Result>,
+    { lock, request, deadline }: { lock: Lock; request: Aged<Request>; deadline: number },
+    read: (again: Aged<Request>) => Promise<Result>,
   ): Promise<Result> {
     const { lockWaits } = this.#options;
     const reservation = lockWaits.reserve([lock.write], request.age);
@@ -171,7 +171,7 @@ export class ReadRequests {
    * call of `onRead` sees the state that the page shows.
    */
   scan(
-    request: Repeated<ShardScan>,
+    request: Aged<ShardScan>,
     deadline: number,
     onRead?: (replica: KvReplica) => void,
   ): Promise<ShardPage> {
@@ -216,7 +216,7 @@ export class ReadRequests {
   }
 
   /** Takes the snapshot in the turn in which the read is released. Locks end it like a scan. */
-  count(request: Repeated<ShardCount>, deadline: number): Promise<CountResult> {
+  count(request: Aged<ShardCount>, deadline: number): Promise<CountResult> {
     const scan = { ...request.range, reverse: false };
     return this.#options.shards.whenOpen(
       request,

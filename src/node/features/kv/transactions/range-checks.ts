@@ -2,7 +2,7 @@
 // so the coordinator does that while the range is locked. A lock is only lost after `abort` has
 // fenced the commit.
 
-import type { ScanResult } from '../../../../lib/api/kv/kv-types.ts';
+import type { ScanRequest } from '../../../../lib/api/kv/kv-types.ts';
 import { type Commit, READ_KEYS_MAX } from '../../../../lib/api/kv/reads.ts';
 import {
   EMPTY,
@@ -94,10 +94,13 @@ function* cutAtShards({ known }: TransactionContext, range: KeyRange): Generator
   }
 }
 
-/** A range fails its check if the ranges have more keys than a read returns. */
+/**
+ * A range fails its check if the ranges have more keys than a read returns. The scans have the
+ * transaction's age, because the holder of a lock may be waiting for its holds or other locks.
+ */
 async function verify(
   { scan }: TransactionContext,
-  { ranges, call }: RangeAttempt,
+  { ranges, call, transaction }: RangeAttempt,
 ): Promise<readonly boolean[]> {
   // The budget would repeat the whole call, and each page is dropped before the next.
   const unbudgeted = { ...call, budget: undefined };
@@ -107,7 +110,8 @@ async function verify(
     const digest = new RangeDigest();
     let start: Uint8Array | undefined = range.start;
     while (start !== undefined && keys <= READ_KEYS_MAX) {
-      const page: ScanResult = await scan({ ...PAGE, start, end: range.end }, unbudgeted);
+      const rest: ScanRequest = { ...PAGE, start, end: range.end };
+      const page = await scan(rest, unbudgeted, transaction);
       digest.add(page.items);
       keys += page.items.length;
       start = page.next;

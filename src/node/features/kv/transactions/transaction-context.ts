@@ -9,6 +9,7 @@ import type { Attempts, WriteSession } from '../../../../lib/kernel/write-sessio
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import type { CommandResult } from '../state/results.ts';
+import type { Age } from '../state/transactions/transaction.ts';
 import type { PriorityClock } from './priority-clock.ts';
 import type { Unaddressed } from './transact-operation.ts';
 
@@ -24,7 +25,7 @@ export interface TransactionContext {
   /** Delivers the command to the leader of its shard. */
   send(command: Unaddressed, call: CallContext): Attempts<CommandResult>;
   /** Reads each shard at its own point in time. */
-  scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
+  scan(request: ScanRequest, call: CallContext, age: Age): Promise<ScanResult>;
 }
 
 /**
