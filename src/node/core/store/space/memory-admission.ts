@@ -52,14 +52,17 @@ export class MemoryAdmission {
   }
 
   get usedBytes(): number {
-    this.#holders.measureAll();
+    this.#holders.measureAwake();
     return this.#holders.bytes;
   }
 
   /** What the replicas would take if all had caught up. Prophet moves them by this. */
   get neededBytes(): number {
-    const neededBy = (one: Replica): number => Math.max(bytesOf(one), this.#rejected.get(one) ?? 0);
-    return this.#holders.measureAll().reduce((sum, replica) => sum + neededBy(replica), 0);
+    let bytes = this.usedBytes;
+    // A replica that lags does not hibernate.
+    for (const replica of this.#options.host.awake())
+      bytes += Math.max(0, (this.#rejected.get(replica) ?? 0) - bytesOf(replica));
+    return bytes;
   }
 
   // ---- on a follower ---------------------------------------------------------------------------

@@ -19,22 +19,25 @@ export class MemoryHolders {
 
   /** Returns the replica's memory. */
   measure(replica: Replica): number {
-    if (this.#host.ordered() !== this.#ordered) this.measureAll();
+    this.#selectHolders();
     return this.#update(replica);
   }
 
-  /** Returns the holders. */
-  measureAll(): readonly Replica[] {
+  /** A hibernating replica applies nothing, so its last measurement stays valid. */
+  measureAwake(): void {
+    this.#selectHolders();
+    for (const replica of this.#host.awake()) this.#update(replica);
+  }
+
+  #selectHolders(): void {
     const ordered = this.#host.ordered();
-    if (ordered !== this.#ordered) {
-      [this.#ordered, this.bytes, this.tenants] = [ordered, 0, 0];
-      this.#measured.clear();
-      for (const replica of ordered.filter(({ machine }) => machine.memoryBytes !== undefined))
-        this.#measured.set(replica, { bytes: 0, tenants: 0 });
+    if (ordered === this.#ordered) return;
+    [this.#ordered, this.bytes, this.tenants] = [ordered, 0, 0];
+    this.#measured.clear();
+    for (const replica of ordered.filter(({ machine }) => machine.memoryBytes !== undefined)) {
+      this.#measured.set(replica, { bytes: 0, tenants: 0 });
+      this.#update(replica);
     }
-    const holders = [...this.#measured.keys()];
-    for (const replica of holders) this.#update(replica);
-    return holders;
   }
 
   #update(replica: Replica): number {
