@@ -14,7 +14,8 @@ import type {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
-import { budgeted, type KeyspaceContext, type KeyspaceRouter } from '../client/keyspace-router.ts';
+import { withinBudget } from '../../../core/routing/call-context.ts';
+import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
 import { type EtcdCall, type ResponseSink, stepOf } from '../etcd-call.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { LEASE_ID_BYTES, TTL_SECONDS_MAX, TTL_SECONDS_MIN } from '../etcd-limits.ts';
@@ -84,14 +85,14 @@ export class LeaseCalls {
     value: LeaseTimeToLiveRequest,
     context: KeyspaceContext,
   ): Promise<LeaseTimeToLiveResponse> {
-    return budgeted(context, async () => {
+    return withinBudget(context, async () => {
       const reply = await this.#options.router.read({ case: 'lease', value }, 'lease', context);
       return { ...reply.value, header: reply.header };
     });
   }
 
   list(context: KeyspaceContext): Promise<LeaseLeasesResponseInit> {
-    return budgeted(context, async () => {
+    return withinBudget(context, async () => {
       const { router } = this.#options;
       const call = { case: 'leases', value: false } as const;
       const { header, value } = await router.read(call, ['leaseIds', 'leases'], context);

@@ -215,11 +215,3 @@ function showsExistence({ case: type, value }: Result, keyspace: string): boolea
     return value.name === keyspace && value.state?.phase === KeyspacePhase.OPEN;
   return type !== 'failure' || value !== ('keyspaceNotFound' satisfies Failure);
 }
-
-/** Runs a read when there is memory for its result, and again if the result does not fit. */
-export function budgeted<Result>(
-  context: CallContext,
-  read: () => Promise<Result>,
-): Promise<Result> {
-  return context.budget?.run(read, context) ?? read();
-}

@@ -4,16 +4,12 @@ import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import { RangeRequest, type RangeResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { withinBudget } from '../../../core/routing/call-context.ts';
 import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import { sizeOfKey } from '../events.ts';
 import { type ListCursor, PagedList } from '../large-response.ts';
 import { after, type Position } from '../state/positions.ts';
-import {
-  budgeted,
-  type KeyspaceContext,
-  type KeyspaceRouter,
-  type Reply,
-} from './keyspace-router.ts';
+import type { KeyspaceContext, KeyspaceRouter, Reply } from './keyspace-router.ts';
 
 export interface RangeQuery {
   readonly request: RangeRequest;
@@ -84,7 +80,7 @@ export function readRanges(
 ): Promise<RangeResult[]> {
   // An attempt that is repeated for lack of memory replaces the hold of the earlier one.
   const reader = router.newReader();
-  return budgeted(context, () => attemptRanges(router, { queries, reader }, context));
+  return withinBudget(context, () => attemptRanges(router, { queries, reader }, context));
 }
 
 async function attemptRanges(
