@@ -220,6 +220,20 @@ test('a store limits its snapshots, and frees those that are closed or abandoned
     );
 });
 
+test('snapshots that retain too many memtables leave no room for another', async () => {
+  const { kv, run } = await start();
+  const value = new Uint8Array(900_000);
+  const views: Awaited<ReturnType<Client['snapshot']>>[] = [];
+  for (let round = 0; round < 16; round += 1) {
+    views.push(await run(() => kv.snapshot({ end: 'b' })));
+    for (let put = 0; put < 5; put += 1) await run(() => kv.put('a', value));
+  }
+  const open = () => run(() => kv.snapshot({ end: 'b', timeoutMs: 500 }));
+  await assert.rejects(open(), /16 open snapshots/);
+  await run(async () => views[0]?.close());
+  await open();
+});
+
 test('a put that a hold has delayed does not deadlock with a younger range transaction', async () => {
   const { kv, other, clock, begin, run } = await start();
   await run(async () => {
@@ -247,8 +261,9 @@ test('a commit under the stamp of another batch is rejected', async () => {
     const limits = DEFAULT_SERVER_LIMITS;
     return call((kv, context) => runBatch({ kv, limits }, batch, { ...context, session }));
   };
-  await commit('a');
-  await assert.rejects(commit('a', 'aa'), { code: 'INVALID_ARGUMENT' });
+  await commit('a', 'aa');
+  await assert.rejects(commit('a'), { code: 'INVALID_ARGUMENT' });
+  await assert.rejects(commit('a', 'aa', 'ab'), { code: 'INVALID_ARGUMENT' });
 });
 
 test('a key expires although transactions keep locking or holding it', async (t) => {

@@ -81,11 +81,11 @@ export class BatchCoordinator implements Attempts<BatchResult> {
   }
 
   async run(): Promise<BatchResult> {
-    const { writes, ranges, prune } = this.#batch;
+    const { writes, prune } = this.#batch;
     try {
       for (;;) {
         const result = await this.#commit();
-        if (result.type !== 'lease-full') return resultOf(result, writes.length + ranges.length);
+        if (result.type !== 'lease-full') return resultOf(result, this.#batch);
         await prune(must(leaseOf(writes), 'Only a lease can be full'), result.bindings);
       }
     } catch (error) {
@@ -228,10 +228,12 @@ function writeOf({ write }: Placed): BatchEntry {
 }
 
 /** Omits the results of range locks, which follow those of the entries. */
-function resultOf(result: CommandResult, entries: number): BatchResult {
+function resultOf(result: CommandResult, { writes, ranges }: Commit): BatchResult {
   if (result.type === 'lease-not-found') throw leaseNotFound();
   if (result.type !== 'batch-written' && result.type !== 'committed') throw unexpected(result);
-  return { applied: result.applied, results: result.results.slice(0, entries) };
+  const { applied, results } = result;
+  if (ranges.length === 0) return { applied, results };
+  return { applied, results: results.slice(0, writes.length + ranges.length) };
 }
 
 function labelOf(result: CommandResult | undefined): string {
