@@ -65,6 +65,7 @@ export const RACE_SCENARIOS = {
     expireBesideRangeLocks,
     readBesideWriters,
   ]),
+  'slow-pages': scripted([scanSlowlyBesideWriters]),
   /** Transactions lock the same ranges, and abort each other. */
   'range-conflicts': scripted([contendForRanges], { onBegin: forbidLockTimeouts }),
   /** A node has a release that cannot decode a large batch. */
@@ -266,18 +267,35 @@ async function readBesideWriters({ context, a, afterA, b }: Race): Promise<void>
   clients.check();
 }
 
+/** Each part outlasts the holds of the previous one, so only a shorter page can succeed. */
+async function scanSlowlyBesideWriters(race: Race): Promise<void> {
+  const { context, a, b } = race;
+  await race.put(a, b);
+  context.world.delayCalls(({ type }) => (type === 'collect' ? race.sleep(300) : undefined));
+  const stop = keepCalling(() => race.put(a).then(() => race.sleep(20)));
+  const { request } = scanOf(a, b);
+  const dueMs = context.scheduler.now() + SLOW.timeoutMs;
+  // Any page ends after half of its timeout.
+  const patient = { ...SLOW, timeoutMs: 3 * SLOW.timeoutMs };
+  const page = await callNode(context, (kv, call) => kv.scan(request, call), patient);
+  if (page.type !== 'ok' || context.scheduler.now() > dueMs)
+    violated('Writers starved a slow page');
+  await stop();
+}
+
 /** Each transaction books a room in three shards if it is free, and otherwise frees it. */
 async function contendForRanges({ context }: Race): Promise<void> {
   const prefixes = ['~a/', '~b/', '~c/'];
   const guests = Array.from({ length: 6 }, async (_, guest) => {
     await using client = openClient(context);
-    const toggle = async (tx: Transaction): Promise<void> => {
+    const toggle = async (tx: Transaction, booking: string): Promise<void> => {
       const found: Item[] = [];
       for (const prefix of prefixes) found.push(...(await collect(tx.scan({ prefix }))));
       for (const { key } of found) tx.delete(key);
-      if (found.length === 0) for (const prefix of prefixes) tx.put(prefix + guest, '');
+      if (found.length === 0) for (const prefix of prefixes) tx.put(prefix + guest, booking);
     };
-    for (let round = 0; round < 5; round += 1) await client.transaction(toggle);
+    for (let round = 0; round < 5; round += 1)
+      await client.transaction((tx) => toggle(tx, `booking ${round}`));
   });
   await Promise.all(guests);
 }

@@ -182,6 +182,20 @@ export const READS: readonly Mutant[] = [
     runsMax: 6,
   },
   {
+    name: 'slow-page-keeps-length',
+    text: 'A page that outlasts its holds does not get shorter',
+    edits: [
+      {
+        file: 'node/features/kv/reads/consistent-reads.ts',
+        replace: 'partsMax: now >= halfTime ? 1 : partsMax,',
+        by: '',
+      },
+    ],
+    scenario: 'slow-pages',
+    check: /starved a slow page/,
+    runsMax: 6,
+  },
+  {
     name: 'overdue-key-unreserved',
     text: 'Transactions keep locking a key that is due to expire',
     edits: [
