@@ -25,7 +25,7 @@ export interface TransactionContext {
   /** Delivers the command to the leader of its shard. */
   send(command: Unaddressed, call: CallContext): Attempts<CommandResult>;
   /** Reads each shard at its own point in time. */
-  scan(request: ScanRequest, call: CallContext, age: Age): Promise<ScanResult>;
+  scan(request: ScanRequest, call: CallContext, age?: Age): Promise<ScanResult>;
 }
 
 /**
