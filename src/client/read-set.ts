@@ -173,7 +173,7 @@ export class ReadSet {
   #record(scanned: Scanned, item: ScanItem | undefined): void {
     const hasRoom = this.#scans.has(scanned) || this.#scans.size < READ_RANGES_MAX;
     if (!hasRoom || (item !== undefined && this.#scannedKeys >= READ_KEYS_MAX))
-      throw readTooLarge();
+      throw readTooLarge(hasRoom ? 'keys' : 'ranges');
     this.#scans.add(scanned);
     scanned.isExhausted = item === undefined;
     if (item === undefined) return;
@@ -193,6 +193,7 @@ function isSamePage({ items, isExhausted }: Scanned, page: ScanResult): boolean 
     return seen?.version === version && equalBytes(seen.key, key);
   });
   const isComplete = page.items.length === items.length;
-  if (isSameSoFar && page.next !== undefined && (isExhausted || !isComplete)) throw readTooLarge();
+  if (isSameSoFar && page.next !== undefined && (isExhausted || !isComplete))
+    throw readTooLarge('bytes');
   return isSameSoFar && isComplete;
 }

@@ -21,7 +21,7 @@ const KEY_OVERHEAD_BYTES = 8;
 
 export function readRequest(request: ReadRequest): TypedRequest<ReadResult> {
   const { keys, ranges, snapshot = '' } = request;
-  if (keys.length > READ_KEYS_MAX) throw readTooLarge();
+  if (keys.length > READ_KEYS_MAX) throw readTooLarge('keys');
   const named = [...keys, ...ranges.flatMap(({ start, end }) => [start, end])];
   return {
     case: 'read',

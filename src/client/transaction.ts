@@ -5,6 +5,7 @@
 import type { BatchEntry, KeyWrite, ScanRequest } from '../lib/api/kv/kv-types.ts';
 import {
   type Commit,
+  READ_KEYS_MAX,
   type ReadRequest,
   type ReadResult,
   readTooLarge,
@@ -291,7 +292,8 @@ class Attempt {
     }
     this.newerView = await this.#cluster.view(request);
     if (this.newerView !== undefined) return reads.matches(this.newerView.result);
-    if (request.ranges.length > 0) throw readTooLarge();
+    if (request.ranges.length > 0)
+      throw readTooLarge(request.keys.length > READ_KEYS_MAX ? 'keys' : 'bytes');
     return await this.#cluster.commit({ writes: reads.keyChecks(), ranges: [] });
   }
 

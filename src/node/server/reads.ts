@@ -30,7 +30,8 @@ export async function runRead(
   context: KvContext,
 ): Promise<CheckedRead> {
   const { keys, snapshot, keepHolds } = request;
-  if (keys.length > READ_KEYS_MAX || request.ranges.length > READ_RANGES_MAX) throw readTooLarge();
+  if (keys.length > READ_KEYS_MAX) throw readTooLarge('keys');
+  if (request.ranges.length > READ_RANGES_MAX) throw readTooLarge('ranges');
   if (keys.length + request.ranges.length === 0) throw invalid('A read needs a key or a range');
   if (snapshot !== undefined && keepHolds === true)
     throw invalid('A read of a snapshot cannot keep holds');

@@ -48,7 +48,8 @@ export function coveredRange(
   return reverse ? { start: next ?? start, end } : { start, end: next ?? end };
 }
 
-export function readTooLarge(): MatrixError {
-  const text = `A consistent read may have at most ${READ_KEYS_MAX} keys, ${READ_RANGES_MAX} ranges and ${READ_BYTES_MAX} bytes: read a snapshot in parts`;
+export function readTooLarge(unit: 'keys' | 'ranges' | 'bytes'): MatrixError {
+  const limit = { keys: READ_KEYS_MAX, ranges: READ_RANGES_MAX, bytes: READ_BYTES_MAX }[unit];
+  const text = `A consistent read may have at most ${limit} ${unit}: read a snapshot in parts`;
   return new MatrixError('TOO_LARGE', text);
 }

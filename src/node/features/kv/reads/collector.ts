@@ -177,7 +177,7 @@ export class Collector {
     this.#keysInTurn += keys.length;
     let bytes = 0;
     const values = keys.map((key) => {
-      if (bytes > READ_BYTES_MAX) throw readTooLarge();
+      if (bytes > READ_BYTES_MAX) throw readTooLarge('bytes');
       const result = reads.readValue(replica, key);
       bytes += result.found ? result.value.length : 0;
       return result;

@@ -87,7 +87,7 @@ export class Pins {
     let bytes = 0;
     let claimed = 0;
     for (const key of keys) {
-      if (bytes > READ_BYTES_MAX) throw readTooLarge();
+      if (bytes > READ_BYTES_MAX) throw readTooLarge('bytes');
       if (this.#options.clock.now() >= call.deadline)
         throw new MatrixError('TIMEOUT', 'The snapshot was not read in time', {
           outcome: 'not-applied',

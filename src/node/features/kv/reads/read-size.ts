@@ -13,7 +13,7 @@ export class ReadSize {
   addValue(key: Uint8Array, result: GetResult): void {
     this.#keys += 1;
     this.#bytes += key.length + (result.found ? result.value.length : 0);
-    if (this.#keys > 1 && this.#bytes > READ_BYTES_MAX) throw readTooLarge();
+    if (this.#keys > 1 && this.#bytes > READ_BYTES_MAX) throw readTooLarge('bytes');
   }
 
   /** Reads one range after another. Throws TOO_LARGE if there is no room to begin one. */
@@ -25,7 +25,7 @@ export class ReadSize {
     for (const scan of scans) {
       const limit = Math.min(scan.limit, READ_KEYS_MAX - this.#items);
       const bytesMax = READ_BYTES_MAX - this.#bytes;
-      if (limit <= 0 || bytesMax <= 0) throw readTooLarge();
+      if (limit <= 0 || bytesMax <= 0) throw readTooLarge(limit <= 0 ? 'keys' : 'bytes');
       const page = await ranges.scanFrom(
         { ...scan, limit },
         { ...source, bytesMax, isStrict: true },
