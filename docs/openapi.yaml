@@ -955,7 +955,7 @@ paths:
       operationId: splitShard
       x-permission: admin
       summary: Splits a shard so that a shard starts at the key
-      description: The key need not exist. The request is idempotent, and a split cannot be undone.
+      description: The key need not exist. The request is idempotent. Shards that stay small and idle merge again.
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
