@@ -8,6 +8,7 @@ import type {
   IncrementResult,
   Precondition,
   ScanRequest,
+  ScanResult,
   WriteResult,
 } from '../lib/api/kv/kv-types.ts';
 import { RangeDeletion } from '../lib/api/kv/range-deletion.ts';
@@ -75,9 +76,10 @@ import {
 } from './requests.ts';
 import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts';
 import { SharedPolls } from './shared-polls.ts';
-import { OpenSnapshot, type Snapshot, snapshotPages } from './snapshot.ts';
+import { OpenSnapshot, rejectSnapshot, type Snapshot, snapshotPages } from './snapshot.ts';
 import { runTransaction, type Transaction, type TransactionPorts } from './transaction.ts';
 import { Watch, type WatchedRange, type WatchOptions, type WatchPorts } from './watch.ts';
+import { wholePage } from './whole-page.ts';
 import {
   checkFields,
   checkOptions,
@@ -220,7 +222,10 @@ export class Client implements AsyncDisposable {
 
   /** Returns the current value of a key, or undefined if the key does not exist. */
   get(key: Bytes, options: CallOptions = {}): Promise<Item | undefined> {
-    return promised(() => this.#calls.send(getRequest(toBytes(key)), options));
+    return promised(() => {
+      rejectSnapshot('get', options);
+      return this.#calls.send(getRequest(toBytes(key)), options);
+    });
   }
 
   /**
@@ -343,6 +348,7 @@ export class Client implements AsyncDisposable {
     options: Range & ParallelScanOptions,
     visit: (items: readonly Item[]) => void | Promise<void>,
   ): Promise<void> {
+    rejectSnapshot('parallelScan', options);
     const range = toKeyRange(options);
     const { keysOnly = false, parts = PARTS_DEFAULT } = options;
     const endless = { limit: Number.POSITIVE_INFINITY, reverse: false, keysOnly };
@@ -360,6 +366,7 @@ export class Client implements AsyncDisposable {
    * not one snapshot, and `timeoutMs` applies to each part.
    */
   async count(options: Range & CallOptions = {}): Promise<number> {
+    rejectSnapshot('count', options);
     let keys = 0;
     let rest: KeyRange | undefined = toKeyRange(options);
     while (rest !== undefined) {
@@ -398,6 +405,8 @@ export class Client implements AsyncDisposable {
     options: GetManyOptions = {},
   ): Promise<readonly (Item | undefined)[]> {
     const { clock, timeoutMs } = this.#forReads;
+    if (!Array.isArray(keys)) throw invalid('getMany takes an array of keys');
+    rejectSnapshot('getMany', options);
     const atomic = toFlag('atomic', options.atomic);
     if (atomic === false || keys.length < 2)
       return await settleAll(keys.map((key) => this.get(key, options)));
@@ -541,11 +550,13 @@ export class Client implements AsyncDisposable {
   }
 
   #scanOf(scan: ScanRequest, options: CallOptions): ItemScan {
-    return {
-      scan,
-      pageItems: this.#forReads.pageItems,
-      fetch: (page) => this.#calls.send(scanRequest(page), options),
+    let isFirst = true;
+    const fetch = (page: ScanRequest): Promise<ScanResult> => {
+      if (!isFirst) return this.#calls.send(scanRequest(page), options);
+      isFirst = false;
+      return wholePage(this.#forReads, page, options);
     };
+    return { scan, pageItems: this.#forReads.pageItems, fetch };
   }
 
   #put({ key, value }: { key: Bytes; value: Bytes }, options: PutOptions): Promise<WriteResult> {

@@ -4,7 +4,7 @@ import type { ScanRequest } from '../lib/api/kv/kv-types.ts';
 import { SNAPSHOT_TTL_MS } from '../lib/api/kv/reads.ts';
 import { isEmptyRange, type KeyRange } from '../lib/kernel/bytes.ts';
 import { type Clock, sleep } from '../lib/kernel/clock.ts';
-import { MatrixError } from '../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../lib/kernel/errors.ts';
 import type { Calls } from './calls.ts';
 import {
   type Bytes,
@@ -179,4 +179,10 @@ export async function* snapshotPages(
   } finally {
     await snapshot.close();
   }
+}
+
+/** @internal A call that ignored the option would silently read the current state. */
+export function rejectSnapshot(call: string, options: CallOptions & { snapshot?: unknown }): void {
+  if (!options.snapshot) return;
+  throw invalid(`${call} has no snapshot option: use get, getMany or scan of kv.snapshot()`);
 }

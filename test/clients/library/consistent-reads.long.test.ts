@@ -188,6 +188,19 @@ test('a snapshot outlasts writes, splits, elections and its TTL, but no restart'
   );
 });
 
+test('a call that cannot use a snapshot rejects the option', async () => {
+  const { kv, run } = await start();
+  const options = { timeoutMs: 1000, snapshot: true };
+  const calls: (() => Promise<unknown>)[] = [
+    () => kv.get('a', options),
+    () => kv.getMany(KEYS, options),
+    () => kv.count(options),
+    () => kv.parallelScan(options, () => {}),
+  ];
+  for (const call of calls) await assert.rejects(run(call), /has no snapshot option/);
+  await assert.rejects(kv.getMany('abc' as never), { code: 'INVALID_ARGUMENT' });
+});
+
 test('a store limits its snapshots, and frees those that are closed or abandoned', async () => {
   const { cluster, kv, other, run } = await start();
   await run(() => setAll(kv, '0', [...'defghijklm']));

@@ -1,6 +1,7 @@
 // Scenarios for consistent reads and range checks (ADR 0066). Each is a list of scripted races,
 // because their windows last only milliseconds.
 
+import { Client } from '../../../src/client/client.ts';
 import type { Item } from '../../../src/client/item.ts';
 import type { Transaction } from '../../../src/client/transaction.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
@@ -65,7 +66,8 @@ export const RACE_SCENARIOS = {
     expireBesideRangeLocks,
     readBesideWriters,
   ]),
-  'slow-pages': scripted([scanSlowlyBesideWriters]),
+  /** A page meets a lock or a slow shard, and must neither starve nor end early. */
+  'slow-pages': scripted([scanAcrossDelay, scanAcrossLock, scanSlowlyBesideWriters]),
   /** Transactions lock the same ranges, and abort each other. */
   'range-conflicts': scripted([contendForRanges], { onBegin: forbidLockTimeouts }),
   /** A node has a release that cannot decode a large batch. */
@@ -265,6 +267,38 @@ async function readBesideWriters({ context, a, afterA, b }: Race): Promise<void>
   }
   await stop();
   clients.check();
+}
+
+/** Reads are slow for less than half of the timeout, so a short scan must stay one page. */
+async function scanAcrossDelay(race: Race): Promise<void> {
+  const { context, a, b, calls } = race;
+  const { clock, random, world } = context;
+  const ports = { clock, random, dial: world.dialFrom(SLOW.node) };
+  await using client = new Client(ports, { endpoints: [SLOW.node], discover: false });
+  await race.put(a, b);
+  const slowUntilMs = context.scheduler.now() + 6_000;
+  world.delayCalls(({ type }) => {
+    const isRead = type === 'scan' || type === 'collect';
+    return isRead && context.scheduler.now() < slowUntilMs ? race.sleep(300) : undefined;
+  });
+  const stop = keepCalling(() => race.put(a, b).then(() => race.sleep(100)));
+  const scan = scanOf(a, b);
+  await calls.record('scan', async () => ({
+    reads: await statesOfItems(scan, client.scan({ ...scan.request, timeoutMs: 20_000 })),
+  }));
+  await stop();
+}
+
+async function scanAcrossLock(race: Race): Promise<void> {
+  const { context, a, afterA, b } = race;
+  await race.put(a);
+  context.world.delayCalls(({ type }) => (type === 'commit' ? race.sleep(200) : undefined));
+  const written = race.put(b, afterA);
+  await race.sleep(100);
+  const { request } = scanOf(a, afterA);
+  const page = await callNode(context, (kv, call) => kv.scan(request, call), SLOW);
+  if (page.type !== 'ok' || page.result.next !== undefined) violated('A lock has ended a page');
+  await written;
 }
 
 /** Each part outlasts the holds of the previous one, so only a shorter page can succeed. */

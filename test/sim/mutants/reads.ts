@@ -196,6 +196,28 @@ export const READS: readonly Mutant[] = [
     runsMax: 6,
   },
   {
+    name: 'page-ends-at-lock',
+    text: 'A page of one shard ends at a lock that is about to be released',
+    edits: [
+      {
+        file: 'node/features/kv/keys/range-requests.ts',
+        replace: 'page + 1 === source.partsMax',
+        by: 'page + 1 === source.partsMax && !found.result.endsAtLock',
+      },
+    ],
+    scenario: 'slow-pages',
+    check: /lock has ended a page/,
+    runsMax: 6,
+  },
+  {
+    name: 'interrupted-page-accepted',
+    text: 'A short scan continues after a page that a slow shard has interrupted',
+    edits: [{ file: 'client/whole-page.ts', replace: 'page.interrupted &&', by: 'false &&' }],
+    scenario: 'slow-pages',
+    check: NO_ORDER,
+    runsMax: 6,
+  },
+  {
     name: 'overdue-key-unreserved',
     text: 'Transactions keep locking a key that is due to expire',
     edits: [

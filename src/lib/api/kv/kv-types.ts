@@ -154,6 +154,8 @@ export interface ScanResult {
    * forward scan, or as `end` (exclusive) in a reverse scan. Each page shows its own point in time.
    */
   readonly next?: Uint8Array;
+  /** The page has ended early, because a shard was slow or unavailable. */
+  readonly interrupted?: true;
 }
 
 /** Describes the current version of a key, for the message about a failed precondition. */

@@ -181,13 +181,14 @@ export function toScanResponse(page: ScanResult): ScanResponseInit {
   return { ...page, items: page.items.map((item) => ({ ...item, leased: item.isLeased })) };
 }
 
-export function fromScanResponse({ items: found, next }: ScanResponse): ScanResult {
+export function fromScanResponse({ items: found, next, interrupted }: ScanResponse): ScanResult {
   const items = found.map((item): ScanItem => {
     const { key, value, version, boundVersion } = item;
     if (boundVersion > 0) return { key, value, version, boundVersion, isLeased: true };
     return withLifetime({ key, value, version }, item);
   });
-  return next === undefined ? { items } : { items, next };
+  if (next === undefined) return { items };
+  return interrupted ? { items, next, interrupted } : { items, next };
 }
 
 function withLifetime<Item>(

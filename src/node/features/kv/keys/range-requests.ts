@@ -21,6 +21,7 @@ import { nativeRange } from '../../../../lib/kernel/native-range.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Router } from '../../../core/routing/router.ts';
 import type { Age } from '../state/transactions/transaction.ts';
+import { ITEM_BYTES } from './item-pages.ts';
 import { COUNT, SCAN } from './key-operations.ts';
 import type { ShardPage } from './read-requests.ts';
 
@@ -52,8 +53,9 @@ export interface PageSource {
   /** The bounds of the part that holds the key. They may be stale. */
   find(key: Uint8Array): Promise<KeyRange>;
   send(key: Uint8Array, part: ScanRequest): Promise<ShardPage>;
-  /** These replace `scanBytes` and `scanShards`. */
+  /** Replaces `scanBytes`. */
   readonly bytesMax?: number;
+  /** Interrupts a page that needs more parts. */
   readonly partsMax?: number | undefined;
   /** A part that fails makes the scan fail, instead of ending the page. */
   readonly isStrict?: boolean;
@@ -88,7 +90,7 @@ export class RangeRequests {
    * size limit or the end of the range.
    */
   async scanFrom(request: ScanRequest, source: PageSource): Promise<ScanResult> {
-    const scanShards = source.partsMax ?? this.#limits.scanShards;
+    const { scanShards } = this.#limits;
     const scanBytes = source.bytesMax ?? this.#limits.scanBytes;
     const items: ScanItem[] = [];
     let rest: ScanRequest | undefined = isEmptyRange(request) ? undefined : request;
@@ -99,7 +101,7 @@ export class RangeRequests {
       if (found instanceof MatrixError) {
         // Return the items so far as a valid page. The request for the next page hits the error.
         if (items.length === 0 || found.retry === 'no' || source.isStrict === true) throw found;
-        break;
+        return interrupted(items, rest);
       }
       rest = found.rest;
       for (const item of found.result.items) {
@@ -109,12 +111,15 @@ export class RangeRequests {
         items.push(item);
         bytes += sizeOf(item);
       }
-      if (items.length >= request.limit || bytes >= scanBytes) break;
+      // A shard counts the overhead of its records too. Another part would add only a few items.
+      const isShardFull = found.result.next !== undefined && source.isStrict !== true;
+      const overhead = isShardFull ? items.length * ITEM_BYTES : 0;
+      if (items.length >= request.limit || bytes + overhead >= scanBytes) break;
+      if (rest !== undefined && page + 1 === source.partsMax) return interrupted(items, rest);
       // Waiting for the lock would show the rest of the shard at another point in time.
       if (found.result.endsAtLock === true) break;
     }
-    if (rest === undefined) return { items };
-    return { items, next: request.reverse ? rest.end : rest.start };
+    return rest === undefined ? { items } : { items, next: nextOf(rest) };
   }
 
   /**
@@ -146,6 +151,14 @@ export class RangeRequests {
     }
     return rest === undefined ? { count } : { count, next: rest.start };
   }
+}
+
+function interrupted(items: readonly ScanItem[], rest: DirectedRange): ScanResult {
+  return { items, next: nextOf(rest), interrupted: true };
+}
+
+function nextOf(rest: DirectedRange): Uint8Array {
+  return rest.reverse ? rest.end : rest.start;
 }
 
 /** The continuation key that makes this item the first of the next page. */

@@ -12,7 +12,7 @@ import type { HoldOwner } from '../../../../lib/wire/gen/matrixkv/v1/reads_pb.ts
 import { type CallContext, withinBudget } from '../../../core/routing/call-context.ts';
 import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
 import type { Router } from '../../../core/routing/router.ts';
-import { type PageSource, RANGE_LIMITS, type RangeRequests } from '../keys/range-requests.ts';
+import { RANGE_LIMITS, type RangeRequests } from '../keys/range-requests.ts';
 import type { PriorityClock } from '../transactions/priority-clock.ts';
 import { groupByShard } from '../transactions/transaction-context.ts';
 import { HOLD_MS, TRANSACTION_OWNER } from './holds.ts';
@@ -63,11 +63,11 @@ export class ConsistentReads {
   /** Most pages come from one part of one shard, and need neither a mark nor a journal. */
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult> {
     const { router, ranges } = this.#options;
-    const read = () => ranges.scanFrom(request, firstPartOnly(ranges.pageSource(call)));
-    return withinBudget(call, () => router.admit(read)).catch((error: unknown) => {
-      if (error !== CONFLICT) throw error;
-      return this.#scanParts(request, call);
-    });
+    const { find, send } = ranges.pageSource(call);
+    const read = () => ranges.scanFrom(request, { find, send, partsMax: 1 });
+    return withinBudget(call, () => router.admit(read)).then((page) =>
+      page.interrupted ? this.#scanParts(request, call) : page,
+    );
   }
 
   /**
@@ -145,19 +145,6 @@ export class ConsistentReads {
       if (first !== undefined) router.attempts(RELEASE, first, call).run().catch(ignoreCallFailure);
     }
   }
-}
-
-/** Throws CONFLICT if the page needs a second part. */
-function firstPartOnly({ find, send }: PageSource): PageSource {
-  let parts = 0;
-  return {
-    find: (key) => {
-      parts += 1;
-      if (parts > 1) throw CONFLICT;
-      return find(key);
-    },
-    send,
-  };
 }
 
 function tooManyConflicts(attempts: number): MatrixError {
