@@ -121,13 +121,12 @@ export const SCAN: ShardOperation<'scan', KeyLeader, Scan, ShardPage> = {
   isWrite: () => false,
   isBudgeted: true,
   run: ({ reads }, request, deadline) => reads.scan(request, deadline),
-  encodeRequest: ({ scan, age }) =>
-    age === undefined ? { value: scan } : { value: scan, envelope: { startedAt: age.startedAt } },
-  decodeRequest: (scan, { budget, message: { startedAt } }) => ({
+  encodeRequest: ({ scan, age }) => ({ value: scan, envelope: { age } }),
+  decodeRequest: (scan, { budget, message: { age } }) => ({
     key: scan.start,
     scan: checkedScan(scan),
     budget,
-    age: startedAt === undefined ? undefined : { startedAt, id: EMPTY },
+    age,
   }),
   encodeResult: (page) => ({
     case: page.endsAtLock === true ? 'scanToLock' : 'scan',
