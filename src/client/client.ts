@@ -356,7 +356,7 @@ export class Client implements AsyncDisposable {
       range,
       parts: toNumber('parts', parts),
       places: await this.#calls.send(placesRequest(range, 0), options),
-      pages: (part) => scanPages(this.#scanOf({ ...part, ...endless }, options)),
+      pages: (part) => scanPages(this.#scanOf({ ...part, ...endless }, options, true)),
       visit,
     });
   }
@@ -549,11 +549,11 @@ export class Client implements AsyncDisposable {
     await this.close();
   }
 
-  #scanOf(scan: ScanRequest, options: CallOptions): ItemScan {
-    let isFirst = true;
+  #scanOf(scan: ScanRequest, options: CallOptions, isParallel = false): ItemScan {
+    let needsWholePage = !isParallel;
     const fetch = (page: ScanRequest): Promise<ScanResult> => {
-      if (!isFirst) return this.#calls.send(scanRequest(page), options);
-      isFirst = false;
+      if (!needsWholePage) return this.#calls.send(scanRequest(page), options);
+      needsWholePage = false;
       return wholePage(this.#forReads, page, options);
     };
     return { scan, pageItems: this.#forReads.pageItems, fetch };

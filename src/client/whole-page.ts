@@ -3,25 +3,32 @@
 
 import type { ScanRequest, ScanResult } from '../lib/api/kv/kv-types.ts';
 import { sleep } from '../lib/kernel/clock.ts';
+import { MatrixError } from '../lib/kernel/errors.ts';
 import type { CallOptions } from './item.ts';
 import { deadlineAfter } from './limits.ts';
 import { scanRequest } from './requests.ts';
 import type { SnapshotPorts } from './snapshot.ts';
 
-const RETRY_MS = 100;
+const FIRST_DELAY_MS = 50;
+const RETRYING_MS_MAX = 5000;
 
-/** Accepts the page after half of the timeout, so the keys before a lost shard are readable. */
+/** Accepts an interrupted page in the end, so that the keys before a lost shard stay readable. */
 export async function wholePage(
   { clock, calls, timeoutMs }: SnapshotPorts & { readonly timeoutMs: number },
   scan: ScanRequest,
   options: CallOptions,
 ): Promise<ScanResult> {
   const deadline = deadlineAfter(clock, options.timeoutMs ?? timeoutMs);
-  const retryUntil = (clock.now() + deadline) / 2 - RETRY_MS;
+  const now = clock.now();
+  const retryUntil = now + Math.min((deadline - now) / 2, RETRYING_MS_MAX);
   let page = await calls.send(scanRequest(scan), options);
-  while (page.interrupted && clock.now() < retryUntil) {
-    await sleep(clock, RETRY_MS, options.signal);
-    page = await calls.send(scanRequest(scan), { ...options, timeoutMs: deadline - clock.now() });
+  for (let delayMs = FIRST_DELAY_MS; page.interrupted && clock.now() < retryUntil; delayMs *= 2) {
+    await sleep(clock, Math.min(delayMs, Math.max(0, retryUntil - clock.now())), options.signal);
+    try {
+      page = await calls.send(scanRequest(scan), { ...options, timeoutMs: deadline - clock.now() });
+    } catch (error) {
+      if (!(error instanceof MatrixError && error.code === 'TIMEOUT')) throw error;
+    }
   }
   return page;
 }

@@ -269,7 +269,7 @@ async function readBesideWriters({ context, a, afterA, b }: Race): Promise<void>
   clients.check();
 }
 
-/** Reads are slow for less than half of the timeout, so a short scan must stay one page. */
+/** Reads are slow until the node has interrupted a page. A short scan must stay one page. */
 async function scanAcrossDelay(race: Race): Promise<void> {
   const { context, a, b, calls } = race;
   const { clock, random, world } = context;

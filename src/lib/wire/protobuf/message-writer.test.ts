@@ -19,7 +19,7 @@ function drawMessage(seal: number): ScanResponseInit {
       boundVersion: 0,
     };
   });
-  return { items, next: Uint8Array.of(seal) };
+  return { items, next: Uint8Array.of(seal), interrupted: false };
 }
 
 test('messages of all sizes keep their bytes while others are written', () => {
@@ -59,5 +59,9 @@ test('a message that fails to encode leaves no bytes behind', () => {
     assert.throws(() => ScanResponse.encode({ items }), /non-negative safe integer/);
     assert.deepEqual(ScanResponse.encode({ items: [small] }), kept);
   }
-  assert.deepEqual(ScanResponse.decode(kept), { items: [small], next: undefined });
+  assert.deepEqual(ScanResponse.decode(kept), {
+    items: [small],
+    next: undefined,
+    interrupted: false,
+  });
 });

@@ -3,8 +3,10 @@
 
 import type { ScanRequest, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
 import type { ReadRequest, ReadResult } from '../../../../lib/api/kv/reads.ts';
+import { rangeCovers } from '../../../../lib/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { nativeRange } from '../../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import type { Random } from '../../../../lib/kernel/random.ts';
 import { nextBackoffMs } from '../../../../lib/retry/backoff.ts';
@@ -40,6 +42,8 @@ interface Read {
 const EAGER_ATTEMPTS = 4;
 const BACKOFF = { firstMs: 2, maxMs: 250 };
 const RELEASE_MS = 250;
+/** So short a page rarely crosses a shard boundary, and is cheap to read again. */
+const FEW_ITEMS = 100;
 
 export class ConsistentReads {
   readonly #options: ConsistentReadsOptions;
@@ -60,23 +64,31 @@ export class ConsistentReads {
     });
   }
 
-  /** Most pages come from one part of one shard, and need neither a mark nor a journal. */
+  /** A page of one part needs neither a mark nor a journal, so a likely one is read without. */
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult> {
-    const { router, ranges } = this.#options;
+    const { clock, router, ranges } = this.#options;
+    const halfTime = (clock.now() + call.deadline) / 2;
+    if (!this.#expectsOnePart(request)) return this.#scanParts(request, call, halfTime);
     const { find, send } = ranges.pageSource(call);
     const read = () => ranges.scanFrom(request, { find, send, partsMax: 1 });
     return withinBudget(call, () => router.admit(read)).then((page) =>
-      page.interrupted ? this.#scanParts(request, call) : page,
+      page.interrupted && clock.now() < halfTime ? this.#scanParts(request, call, halfTime) : page,
     );
+  }
+
+  #expectsOnePart(request: ScanRequest): boolean {
+    if (request.limit <= FEW_ITEMS) return true;
+    const shard = this.#options.router.known(request.start);
+    // A part ends at the size of its values, even if the page omits them.
+    return !request.keysOnly && shard !== undefined && rangeCovers(nativeRange(shard), request);
   }
 
   /**
    * A page with items ends before an unavailable shard or a stuck lock. It also gets shorter with
    * each attempt that has outlasted its holds, down to one part, which needs no confirmation.
    */
-  #scanParts(request: ScanRequest, call: CallContext): Promise<ScanResult> {
+  #scanParts(request: ScanRequest, call: CallContext, halfTime: number): Promise<ScanResult> {
     const { clock, ranges } = this.#options;
-    const halfTime = (clock.now() + call.deadline) / 2;
     let partsMax: number | undefined;
     let attemptAt = clock.now();
     return this.repeat({ call }, async (attempt) => {
