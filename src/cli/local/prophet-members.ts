@@ -44,6 +44,6 @@ export function checkProphetMembers(cluster: LocalCluster, path: string): Checke
   throw new CliError(
     'failed',
     `${path} changes the role prophet of ${changed.join(', ')}, but editing roles does not change Prophet's members: ` +
-      `${remedy}. Use \`mkv prophet remove\`, or give a new member "join": true and use \`mkv prophet add\` (docs/get-started/local-cluster.md)`,
+      `${remedy}. Use \`mkv prophet remove\`, or give a new member "join": true and use \`mkv prophet add\` (docs/reference/local-cluster-file.md)`,
   );
 }
