@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const HOME = fileURLToPath(new URL('..', import.meta.url));
+const LAST_OUTPUT = join(HOME, 'dist', 'commonjs', 'package.json');
 
 /** Returns undefined if devDependencies are not installed, as after `npm ci --omit=dev`. */
 function findCompiler() {
@@ -30,7 +31,7 @@ function compile(compiler) {
     const { status } = spawnSync(process.execPath, args, { stdio: 'inherit' });
     if (status !== 0) return status ?? 1;
   }
-  writeFileSync(join(HOME, 'dist', 'commonjs', 'package.json'), '{ "type": "commonjs" }\n');
+  writeFileSync(LAST_OUTPUT, '{ "type": "commonjs" }\n');
   return 0;
 }
 
@@ -38,6 +39,8 @@ const { npm_command: command, npm_lifecycle_event: event } = process.env;
 const compiler = findCompiler();
 if (event === 'prepare' && (command === 'pack' || command === 'publish')) {
   // `prepack` has just compiled the package.
+} else if (command === 'exec' && existsSync(LAST_OUTPUT)) {
+  // The first `npx mkv` in a clone prepares it again, with hidden output, but runs its sources.
 } else if (compiler !== undefined && existsSync(join(HOME, 'src'))) {
   process.exitCode = compile(compiler);
 } else if (event === 'prepack') {
