@@ -2038,6 +2038,26 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/options:
+    get:
+      tags: [health]
+      operationId: getOptions
+      x-permission: monitor
+      summary: Returns the options that this node was started with
+      responses:
+        '200':
+          description: The options from flags and environment variables, by the name of the flag. Defaults are omitted.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [options]
+                unevaluatedProperties: false
+                properties:
+                  options: { type: object, additionalProperties: { type: string } }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /livez:
     get:
       tags: [health]

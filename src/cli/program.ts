@@ -21,6 +21,7 @@ import { addRecoverCommand } from './commands/recover-command.ts';
 import { addScanCommand } from './commands/scan-command.ts';
 import { addServerCommand } from './commands/server-command.ts';
 import { addUpdateCommands } from './commands/update-commands.ts';
+import { addDebugCommand } from './debug/debug-command.ts';
 import { type CliError, EXIT_CODE_HELP, type ExitCode } from './exit-codes.ts';
 import { addKeyspaceCommands } from './keyspace/keyspace-commands.ts';
 import { addLocalCommand } from './local/local-command.ts';
@@ -111,6 +112,7 @@ function createProgram(argv: readonly string[], { version, ...context }: Program
   addBackupCommands(program, context);
   addRestoreCommand(program, context);
   addVerifyCommand(program, context);
+  addDebugCommand(program, { ...context, version });
   addCertsCommand(program, context);
   addRecoverCommand(program);
   return program;

@@ -82,6 +82,7 @@ if (config.exitWithParent) {
   // Standard input ends when the supervisor that holds the other end of the pipe exits.
   process.stdin.on('end', onStopWanted).on('error', onStopWanted).resume();
 }
+const { readSource } = await import('./config/config-source.ts');
 const { createObserver } = await import('./wiring/observer.ts');
 const { runNode } = await import('./wiring/program.ts');
 const { level, format } = config.log;
@@ -93,6 +94,7 @@ const observed = createObserver({
 });
 const host = {
   die,
+  givenOptions: readSource(argv, process.env).given(),
   openFilesMax: readOpenFilesMax(),
   memoryBytesMax: readMemoryBytesMax(),
   v8Version: process.versions.v8,

@@ -29,6 +29,11 @@ export class OptionSource {
     return this.#values.has(name);
   }
 
+  /** No option holds a secret: those are in files. */
+  given(): Readonly<Record<string, string>> {
+    return Object.fromEntries(this.#values);
+  }
+
   required(name: OptionName): string {
     const value = this.text(name) ?? '';
     return value === '' ? reject(`--${name} is missing: ${option(name).help}`) : value;

@@ -243,6 +243,7 @@ const CALLS: readonly Call[] = [
   { method: 'POST', path: '/v1/shards/split', init: { body: '{"key":"m"}' }, status: 200 },
   { method: 'GET', path: '/v1/events', status: 200 },
   { method: 'GET', path: '/v1/stats', status: 200 },
+  { method: 'GET', path: '/v1/options', status: 200 },
   { method: 'GET', path: '/console', init: { redirect: 'manual' }, status: 302 },
   { method: 'GET', path: '/console/', status: 200 },
   { method: 'GET', path: '/console/{file}', url: '/console/app.js', status: 200 },

@@ -47,6 +47,8 @@ export interface Host {
   /** The memory limit of its cgroup; undefined if it has none. */
   readonly memoryBytesMax?: number | undefined;
   readonly v8Version?: string;
+  /** The options from its flags and environment, by the name of the flag. */
+  readonly givenOptions?: Readonly<Record<string, string>>;
   /** Prints the reason and exits the process. */
   readonly die: (error: unknown, exitCode?: number) => never;
   /** Reports that the storage is open. Until then, a stop request exits the process immediately. */
@@ -143,6 +145,7 @@ export async function runNode(
     observer,
     limits,
     metricsText,
+    givenOptions: host.givenOptions,
     detect: tls?.detectOnClientPort,
     openConnections,
     extraRoutes: [...gatewayRoutes(gateway), ...probeRoutes(gateway)],

@@ -148,6 +148,7 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'GET /v1/events': ['monitor'],
   'GET /v1/stats': ['monitor'],
   'GET /v1/health': ['monitor'],
+  'GET /v1/options': ['monitor'],
   'GET /metrics': ['monitor'],
   'GET /v1/auth/status': ['monitor'],
   'POST /v1/stores/{id}/drain': ['admin'],

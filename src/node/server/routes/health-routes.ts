@@ -25,9 +25,10 @@ export interface HealthOptions {
   readonly admin: AdminService;
   /** Returns the metrics in the Prometheus text format. */
   readonly metricsText: () => Promise<MetricsText>;
+  readonly givenOptions?: Readonly<Record<string, string>> | undefined;
 }
 
-export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
+export function healthRoutes({ admin, metricsText, givenOptions = {} }: HealthOptions): Route[] {
   return [
     {
       ...PROBE,
@@ -51,6 +52,13 @@ export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
       permission: 'monitor',
       summary: 'All health checks as JSON',
       handle: () => jsonResponse(healthToJson(admin)),
+    },
+    {
+      ...PROBE,
+      path: '/v1/options',
+      permission: 'monitor',
+      summary: 'The options that this node was started with',
+      handle: () => jsonResponse({ options: givenOptions }),
     },
     {
       ...PROBE,

@@ -16,7 +16,7 @@ import { adminRoutes } from './admin-routes.ts';
 import { batchRoutes } from './batch-routes.ts';
 import { compatRoutes } from './compat-routes.ts';
 import { consoleRoutes, isBrowserNavigation, redirectToConsole } from './console-routes.ts';
-import { healthRoutes, type MetricsText } from './health-routes.ts';
+import { type HealthOptions, healthRoutes } from './health-routes.ts';
 import type { GivenNames } from './input/origin-check.ts';
 import { inspectionRoutes } from './inspection-routes.ts';
 import { keyspaceRoutes } from './keyspace-routes.ts';
@@ -35,7 +35,7 @@ import { WHOAMI_ROUTE } from './whoami-route.ts';
 
 const DESCRIPTION = new URL('../../../../docs/openapi.yaml', import.meta.url);
 
-export interface RouteOptions extends GivenNames {
+export interface RouteOptions extends GivenNames, HealthOptions {
   readonly kv: KvService;
   readonly admin: AdminService;
   readonly snapshots: SnapshotService;
@@ -45,7 +45,6 @@ export interface RouteOptions extends GivenNames {
   readonly limits: ServerLimits;
   readonly clock: Clock;
   readonly observer: Observer;
-  readonly metricsText: () => Promise<MetricsText>;
   /** The built web console. Defaults to `dist/console`. */
   readonly consoleDirectory?: URL;
 }

@@ -1,0 +1,95 @@
+// Collects the files of `mkv debug bundle`. The cluster is probably unhealthy, so each request may
+// fail by itself. Only routes of the `monitor` permission are read, which return no secrets.
+
+import { messageOf } from '../../lib/kernel/error-text.ts';
+import { Api } from '../http/api.ts';
+import { isHttps, type Target } from '../http/endpoints.ts';
+import { HttpCaller } from '../http/http-caller.ts';
+
+export interface Bundle {
+  readonly files: { readonly name: string; readonly data: string }[];
+  readonly failures: { readonly name: string; readonly error: unknown }[];
+}
+
+type BundleTarget = Target & { readonly timeoutMs: number };
+
+const CLUSTER_FILES = {
+  'status.json': '/v1/cluster',
+  'stores.json': '/v1/stores',
+  'shards.json': '/v1/shards',
+  'keyspaces.json': '/v1/keyspaces',
+  'events.json': '/v1/events?limit=1000',
+  'stats.json': '/v1/stats',
+};
+/** A node serves these without a quorum. */
+const NODE_FILES = {
+  'options.json': '/v1/options',
+  'health.json': '/v1/health',
+  'replicas.json': '/v1/shards?local=true',
+  'metrics.txt': '/metrics',
+};
+/** A key can be a secret too, such as the id of a session. */
+const KEY_FIELDS: ReadonlySet<string> = new Set(['start', 'end', 'hotKey']);
+const CONCURRENT_NODES = 8;
+
+export async function collectBundle(target: BundleTarget): Promise<Bundle> {
+  const bundle: Bundle = { files: [], failures: [] };
+  const add = (folder: string, endpoints: readonly string[], paths: Record<string, string>) => {
+    const caller = new HttpCaller({ ...target, endpoints });
+    const reads = Object.entries(paths).map(async ([file, path]) => {
+      const name = `${folder}/${file}`;
+      try {
+        const text = Buffer.from((await caller.call({ method: 'GET', path })).body).toString();
+        bundle.files.push({ name, data: file.endsWith('.json') ? withoutKeys(text) : text });
+      } catch (error) {
+        bundle.failures.push({ name, error });
+      }
+    });
+    return Promise.all(reads);
+  };
+  const [nodes] = await Promise.all([
+    findNodes(target),
+    add('cluster', target.endpoints, CLUSTER_FILES),
+  ]);
+  const queue = nodes.entries();
+  const work = async (): Promise<void> => {
+    for (const [name, url] of queue) await add(`nodes/${name}`, [url], NODE_FILES);
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_NODES }, work));
+  return bundle;
+}
+
+export function describeFailures({ failures }: Bundle): string {
+  const lines = failures.map(({ name, error }) => `${name}: ${messageOf(error)}\n`);
+  return lines.sort().join('');
+}
+
+/** The URL of each node by its name. Without a quorum, only the given endpoints are known. */
+async function findNodes(target: BundleTarget): Promise<ReadonlyMap<string, string>> {
+  const api = new Api(new HttpCaller(target));
+  const [stores, cluster] = await Promise.all([
+    api.stores().catch(() => []),
+    api.cluster().catch(() => undefined),
+  ]);
+  const addresses = new Map<string, string>();
+  // A member without a store has no registered client address. Most clusters use one port.
+  const port = /:\d+$/.exec(stores[0]?.httpAddress ?? '')?.[0] ?? ':8080';
+  for (const { name, address } of cluster?.prophet.members ?? [])
+    addresses.set(name, address.replace(/:\d+$/, port));
+  for (const { name, state, httpAddress } of stores)
+    if (state !== 'removed') addresses.set(name, httpAddress);
+  const scheme = target.endpoints.some(isHttps) ? 'https' : 'http';
+  const nodes = new Map<string, string>();
+  for (const [name, address] of addresses)
+    nodes.set(encodeURIComponent(name), `${scheme}://${address}`);
+  const found = new Set(nodes.values());
+  for (const [at, url] of target.endpoints.entries())
+    if (!found.has(url)) nodes.set(`endpoint-${at + 1}`, url);
+  return nodes;
+}
+
+function withoutKeys(json: string): string {
+  const omit = (field: string, value: unknown): unknown =>
+    KEY_FIELDS.has(field) ? undefined : value;
+  return `${JSON.stringify(JSON.parse(json), omit, 2)}\n`;
+}
