@@ -121,13 +121,19 @@ spec:
 "
 }
 
+cluster=app.kubernetes.io/name=matrixkv,app.kubernetes.io/instance=$name
+# A node that is stopped during its first start leaves no database on its volume, and cannot join the plan.
+# One that keeps crashing must not prevent the recovery.
+log 'Waiting up to a minute for nodes that are starting'
+k wait pod --selector "$cluster" --timeout=1m \
+  --for='jsonpath={.status.containerStatuses[?(@.name=="node")].started}=true' >/dev/null 2>&1 || true
+
 log "Suspending $name"
 [ "$was_paused" != true ] || log 'Setting spec.paused to false, because the operator must stop the pods'
 k patch mkv "$name" --type merge --patch '{"spec":{"suspend":true,"paused":false}}' >/dev/null
 folder=$(mktemp -d)
 trap clean_up EXIT
 k delete pod --selector "$recovery_label" --grace-period=1 >/dev/null
-cluster=app.kubernetes.io/name=matrixkv,app.kubernetes.io/instance=$name
 for pod in $(k get pod --selector "$cluster" -o 'jsonpath={.items[*].metadata.name}'); do
   # A pod on a Node that is gone never terminates.
   is_lost "$pod" || k wait "pod/$pod" --for=delete --timeout=5m
