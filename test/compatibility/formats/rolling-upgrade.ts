@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Client, connect } from '../../../src/client/connect.ts';
@@ -15,6 +16,7 @@ import { collect } from '../../harness/collect.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { extractSource } from '../../harness/release-source.ts';
 import { until } from '../../harness/until.ts';
+import { KeyspaceLoad } from './keyspace-load.ts';
 
 const NODES = [0, 1, 2];
 const PATIENCE_MS = 120_000;
@@ -91,7 +93,16 @@ try {
   const endpoints = NODES.map((index) => nodes.peerAddress(index));
   const clients = [await connect({ endpoints }), await earlier.connect({ endpoints })] as const;
   for (const client of clients) load.add(client);
-  await load.pass('Before the upgrade');
+  const hasKeyspaces = existsSync(resolve(checkout, 'proto/etcd'));
+  const tenant = hasKeyspaces ? await KeyspaceLoad.create(nodes.url(0)) : undefined;
+  const withTenantAt = (index: number, work: Promise<void>): Promise<void> =>
+    tenant?.during(nodes.url(index % NODES.length), work) ?? work;
+  const upgrade = async (index: number): Promise<void> => {
+    await nodes.stop(index);
+    await nodes.start(index);
+    await nodes.untilReady(NODES, PATIENCE_MS);
+  };
+  await withTenantAt(0, load.pass('Before the upgrade'));
   for (const index of NODES) {
     // A call that the earlier release lacks must wait for the last node.
     if (!('increment' in clients[1])) {
@@ -99,13 +110,12 @@ try {
         code: 'UNSUPPORTED',
       });
     }
-    await nodes.stop(index);
-    await nodes.start(index);
-    await nodes.untilReady(NODES, PATIENCE_MS);
-    await load.pass(`node${index} is upgraded`);
+    await withTenantAt(index + 1, upgrade(index));
+    await withTenantAt(index, load.pass(`node${index} is upgraded`));
   }
   assert.equal((await clients[0].increment('counter')).value, 1n);
-  await load.pass('The cluster version is raised');
+  await withTenantAt(0, load.pass('The cluster version is raised'));
+  if (tenant) console.log(`A keyspace has served ${tenant.steps} lists and updates meanwhile.`);
   await load.stop();
   assert.deepEqual(load.failures, []);
   for (const [key, value] of load.values) assert.equal((await clients[0].get(key))?.text, value);
