@@ -68,6 +68,8 @@ export const RACE_SCENARIOS = {
   ]),
   /** A page meets a lock or a slow shard, and must neither starve nor end early. */
   'slow-pages': scripted([scanAcrossDelay, scanAcrossLock, scanSlowlyBesideWriters]),
+  /** A page meets the locks of two acknowledged batches, which are resolved one by one. */
+  'two-locks': scripted([scanAcrossTwoLocks]),
   /** Transactions lock the same ranges, and abort each other. */
   'range-conflicts': scripted([contendForRanges], { onBegin: forbidLockTimeouts }),
   /** A node has a release that cannot decode a large batch. */
@@ -299,6 +301,19 @@ async function scanAcrossLock(race: Race): Promise<void> {
   const page = await callNode(context, (kv, call) => kv.scan(request, call), SLOW);
   if (page.type !== 'ok' || page.result.next !== undefined) violated('A lock has ended a page');
   await written;
+}
+
+async function scanAcrossTwoLocks(race: Race): Promise<void> {
+  const { context, a, afterA, b } = race;
+  await race.moveLeader({ key: a, to: 'four' });
+  await race.moveLeader({ key: b, to: 'five' });
+  const delaysMs = [200, 600];
+  context.world.delayCalls(({ type }) =>
+    type === 'resolve' ? race.sleep(delaysMs.shift() ?? 0) : undefined,
+  );
+  await race.put(b, a);
+  await race.put(b, afterA);
+  await race.calls.page(scanOf(a, afterA), SLOW);
 }
 
 /** Each part outlasts the holds of the previous one, so only a shorter page can succeed. */

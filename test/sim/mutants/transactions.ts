@@ -65,7 +65,6 @@ export const TRANSACTIONS: readonly Mutant[] = [
     name: 'scan-waits-once',
     text: 'A scan that has waited for one lock reads through all others',
     edits: [
-      CONFIRM_IGNORES_LOCKS,
       {
         file: 'node/features/kv/keys/read-requests.ts',
         replace: '=> this.scan(next, deadline, onRead);',
@@ -77,9 +76,9 @@ export const TRANSACTIONS: readonly Mutant[] = [
         by: 'const { lock, ...readable } = request.hasWaited ? intersectRanges(replica.meta, scan) : unlockedPart(replica, scan);',
       },
     ],
-    scenario: 'late-resolves',
-    check: /^not-linearizable/,
-    runsMax: 15,
+    scenario: 'two-locks',
+    check: /No serial order explains the reads/,
+    runsMax: 6,
   },
   {
     name: 'puts-pass-locks',
