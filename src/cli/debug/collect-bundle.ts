@@ -1,6 +1,7 @@
 // Collects the files of `mkv debug bundle`. The cluster is probably unhealthy, so each request may
 // fail by itself. Only routes of the `monitor` permission are read, which return no secrets.
 
+import { forEachConcurrently } from '../../lib/backup/tasks/task-group.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
 import { Api } from '../http/api.ts';
 import { isHttps, type Target } from '../http/endpoints.ts';
@@ -51,11 +52,10 @@ export async function collectBundle(target: BundleTarget): Promise<Bundle> {
     findNodes(target),
     add('cluster', target.endpoints, CLUSTER_FILES),
   ]);
-  const queue = nodes.entries();
-  const work = async (): Promise<void> => {
-    for (const [name, url] of queue) await add(`nodes/${name}`, [url], NODE_FILES);
-  };
-  await Promise.all(Array.from({ length: CONCURRENT_NODES }, work));
+  const tasks = { items: nodes, tasksMax: CONCURRENT_NODES, signal: undefined };
+  await forEachConcurrently(tasks, async ([name, url]) => {
+    await add(`nodes/${name}`, [url], NODE_FILES);
+  });
   return bundle;
 }
 
