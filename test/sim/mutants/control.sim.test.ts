@@ -14,3 +14,7 @@ for (const [scenario, mutants] of Map.groupBy(MUTANTS, ({ scenario }) => scenari
     }
   });
 }
+
+test('late-resolves passes, although no planted bug records a seed for it', async () => {
+  await runTargetedScenario('late-resolves', 5);
+});
