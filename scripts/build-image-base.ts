@@ -44,15 +44,20 @@ export function makeBase(root: string, { nodeProgram }: { readonly nodeProgram: 
   rmSync(root, { recursive: true, force: true });
   const archives = `${root}.packages`;
   rmSync(archives, { recursive: true, force: true });
-  for (const directory of [archives, join(root, 'usr/local/bin')]) {
+  // Scanners read the installed packages from here, as in distroless images.
+  const status = join(root, 'var/lib/dpkg/status.d');
+  for (const directory of [archives, status, join(root, 'usr/local/bin')]) {
     mkdirSync(directory, { recursive: true });
   }
   run('apt-get', ['download', '-qq', ...PACKAGES], { directory: archives });
   for (const name of readdirSync(archives)) {
     run('dpkg-deb', ['--extract', name, root], { directory: archives });
+    const control = run('dpkg-deb', ['--field', name], { directory: archives });
+    writeFileSync(join(status, name.replace(/_.*/, '')), control);
   }
   rmSync(archives, { recursive: true });
-  for (const name of ['doc', 'man', 'locale']) {
+  // `doc` stays, because it has the copyright notices.
+  for (const name of ['man', 'locale']) {
     rmSync(join(root, 'usr/share', name), { recursive: true, force: true });
   }
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(root, name), text);

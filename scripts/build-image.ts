@@ -1,7 +1,7 @@
 // `npm run image` builds the image on a machine that cannot pull images. Elsewhere, `docker build`
 // is enough. The base image comes from Debian packages, /app is built on the host, where npm works,
 // and the regular Dockerfile uses both as its base images. Unchanged parts are reused from the
-// previous run.
+// previous run. An optional argument replaces the name of the image.
 
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -67,7 +67,7 @@ function appImage(base: string): string {
 const LOCKED = '--locked';
 if (!process.argv.includes(LOCKED)) {
   // Concurrent builds would write the same directories. The second waits and reuses the result.
-  const command = [process.execPath, import.meta.filename, LOCKED];
+  const command = [process.execPath, import.meta.filename, LOCKED, ...process.argv.slice(2)];
   const { status } = spawnSync('flock', [join(SOURCE, 'node_modules/.image-lock'), ...command], {
     stdio: 'inherit',
   });
@@ -97,7 +97,8 @@ function imageId(tag: string): string {
   return run(builder, ['images', '--quiet', '--no-trunc', tag], { directory: SOURCE }).trim();
 }
 
-const tag = `localhost/matrixkv:${manifest.version}`;
+const tag =
+  process.argv[process.argv.indexOf(LOCKED) + 1] ?? `localhost/matrixkv:${manifest.version}`;
 const stamp = join(KEPT, `${builder}.built`);
 const sources = hashSources();
 if (existsSync(stamp) && readFileSync(stamp, 'utf8') === `${sources} ${imageId(tag)}`) {
