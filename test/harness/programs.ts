@@ -11,7 +11,12 @@ import { must } from '../../src/lib/kernel/assert.ts';
 /** Where the end-to-end tests keep the programs that they build. */
 const { MATRIXKV_KIND_WORK: work = '/var/tmp/kind-node', PATH: path = '' } = process.env;
 /** After the PATH, the folders into which `.ci/install` installs. */
-const FOLDERS = [...path.split(delimiter), join(work, 'bin'), '/var/tmp/matrixkv-seaweedfs/bin'];
+const FOLDERS = [
+  ...path.split(delimiter),
+  join(work, 'bin'),
+  '/var/tmp/matrixkv-seaweedfs/bin',
+  '/var/tmp/matrixkv-release-tools/bin',
+];
 /** `--strict` sets this, so that a test without its program fails instead of being skipped. */
 export const ARE_PROGRAMS_REQUIRED = process.env['MATRIXKV_REQUIRE_PROGRAMS'] === '1';
 

@@ -1,0 +1,94 @@
+// Builds each artifact of a release.
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { run } from '../build-image-base.ts';
+import { ARTIFACTS, CHECKSUMS, VERSION } from './artifacts.ts';
+import { renderInstallManifest } from './install-manifest.ts';
+
+export interface Build {
+  /** A disposable copy of the repository, which the build changes. */
+  readonly source: string;
+  readonly output: string;
+  readonly imageRepository: string;
+  readonly programs: Readonly<Record<'helm' | 'skopeo' | 'syft', string>>;
+}
+
+const CHART = 'deploy/helm/matrixkv-operator';
+const DEFAULT_REPOSITORY = 'matrixkv/matrixkv';
+const FILES_WITH_REPOSITORY = [
+  `${CHART}/values.yaml`,
+  'deploy/compose/docker-compose.yml',
+  'docs/operate/kubernetes-security.md',
+];
+/** The manual, and the files that its commands use. */
+const MANUAL = ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'deploy', 'examples', 'proto'];
+
+export function buildArtifacts(build: Build): void {
+  setImageRepository(build);
+  for (const [file, step] of [
+    [ARTIFACTS.chart, packChart],
+    [ARTIFACTS.manifest, writeManifest],
+    [ARTIFACTS.manual, packManual],
+    [ARTIFACTS.package, packPackage],
+    [ARTIFACTS.image, buildImage],
+    [ARTIFACTS.sbom, writeSbom],
+    [CHECKSUMS, writeChecksums],
+  ] as const) {
+    console.log(`Building ${file}`);
+    step(build);
+  }
+}
+
+function setImageRepository({ source, imageRepository }: Build): void {
+  for (const file of FILES_WITH_REPOSITORY) {
+    const text = readFileSync(join(source, file), 'utf8');
+    if (!text.includes(DEFAULT_REPOSITORY)) throw new Error(`${file} lacks ${DEFAULT_REPOSITORY}`);
+    writeFileSync(join(source, file), text.replaceAll(DEFAULT_REPOSITORY, imageRepository));
+  }
+}
+
+function packChart({ source, output, programs }: Build): void {
+  const versions = ['--version', VERSION, '--app-version', VERSION];
+  run(programs.helm, ['package', join(source, CHART), ...versions], { directory: output });
+}
+
+function writeManifest({ output, programs }: Build): void {
+  const text = renderInstallManifest({ helm: programs.helm, chart: join(output, ARTIFACTS.chart) });
+  writeFileSync(join(output, ARTIFACTS.manifest), text);
+}
+
+function packManual({ source, output }: Build): void {
+  const options = ['--create', '--gzip', '--owner=0', '--group=0', '--mode=go-w'];
+  const file = join(output, ARTIFACTS.manual);
+  run('tar', [...options, '--file', file, ...MANUAL], { directory: source });
+}
+
+function packPackage({ source, output }: Build): void {
+  run('npm', ['ci', '--prefer-offline', '--loglevel=error'], { directory: source });
+  run('npm', ['pack', '--loglevel=error', '--pack-destination', output], { directory: source });
+}
+
+/** Builds the image as the end-to-end tests do, so that users get what was tested. */
+function buildImage({ source, output, imageRepository, programs }: Build): void {
+  const image = `${imageRepository}:${VERSION}`;
+  const saved = join(source, 'image.tar');
+  run('npm', ['run', 'image', '--', image], { directory: source });
+  run('docker', ['save', '--output', saved, image], { directory: source });
+  const copy = ['copy', `docker-archive:${saved}`, `oci-archive:${ARTIFACTS.image}:${image}`];
+  // A local build has no signature to verify.
+  run(programs.skopeo, ['--insecure-policy', ...copy], { directory: output });
+}
+
+/** The image contains the npm package's code and dependencies, so one list covers both. */
+function writeSbom({ output, imageRepository, programs }: Build): void {
+  const scan = ['scan', `oci-archive:${ARTIFACTS.image}`, `--output=spdx-json=${ARTIFACTS.sbom}`];
+  const subject = ['--source-name', imageRepository, '--source-version', VERSION];
+  const syft = ['SYFT_CHECK_FOR_APP_UPDATE=false', programs.syft];
+  run('env', [...syft, ...scan, ...subject], { directory: output });
+}
+
+function writeChecksums({ output }: Build): void {
+  const sums = run('sha256sum', Object.values(ARTIFACTS), { directory: output });
+  writeFileSync(join(output, CHECKSUMS), sums);
+}
