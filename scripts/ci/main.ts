@@ -8,6 +8,7 @@ import { PLANS } from './steps.ts';
 
 interface Options {
   readonly list?: true;
+  readonly part: string;
   readonly restart?: true;
   readonly strict?: true;
   readonly took?: readonly string[];
@@ -23,21 +24,25 @@ const program = new Command('node scripts/ci/main.ts')
   .addArgument(new Argument('<plan>').choices(Object.keys(PLANS)))
   .argument('[steps...]', 'run only the steps whose names contain one of these texts')
   .option('--list', 'print the steps and their commands')
+  .option('--part <i/n>', 'run every nth step from the ith, to use n machines', '1/1')
   .option('--restart', 'for the release plan: forget the results of earlier runs')
   .option('--strict', 'fail if a program that a step or a test needs is missing')
   .addOption(new Option('--took <name=seconds...>', 'add earlier steps to the table').hideHelp())
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? EXIT.passed : EXIT.usage))
   .parse();
 const [plan, wanted] = program.processedArgs as [keyof typeof PLANS, readonly string[]];
-const { list, restart, strict, took = [] } = program.opts<Options>();
+const { list, part, restart, strict, took = [] } = program.opts<Options>();
 
 for (const text of wanted) {
   if (PLANS[plan].some(({ name }) => name.includes(text))) continue;
   program.error(`error: no step has "${text}" in its name; --list prints the steps`);
 }
-const steps = PLANS[plan].filter(
-  ({ name }) => wanted.length === 0 || wanted.some((text) => name.includes(text)),
-);
+const [, first = 0, stride = 0] = /^(\d+)\/(\d+)$/.exec(part)?.map(Number) ?? [];
+if (first < 1 || first > stride)
+  program.error(`error: --part is ${part}, expected one such as 2/4`);
+const steps = PLANS[plan]
+  .filter(({ name }) => wanted.length === 0 || wanted.some((text) => name.includes(text)))
+  .filter((_, at) => at % stride === first - 1);
 if (list)
   for (const { name, command } of steps)
     console.log(name === command ? name : `${name}\n    ${command}`);
