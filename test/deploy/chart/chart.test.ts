@@ -149,7 +149,7 @@ for (const [options, areFixed] of USER_IDS) {
 test('the chart is a conditional subchart, also under an alias', { skip }, async () => {
   await using parent = await mkdtempDisposable(join(tmpdir(), 'matrixkv-parent-'));
   await cp(CHART, join(parent.path, 'charts/matrixkv-operator'), { recursive: true });
-  const dependency = { name: 'matrixkv-operator', version: '*', alias: 'kvOperator' };
+  const dependency = { name: 'matrixkv-operator', version: '>=0.0.0-0', alias: 'kvOperator' };
   const dependencies = [{ ...dependency, condition: 'kvOperator.enabled' }];
   const chart = { apiVersion: 'v2', name: 'platform', version: '1.0.0', dependencies };
   await writeFile(join(parent.path, 'Chart.yaml'), JSON.stringify(chart));
