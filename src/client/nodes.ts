@@ -7,14 +7,13 @@
 // A connection that ignores a ping is replaced, but only after a new one to the same node works:
 // then the fault is in the connection, for example because a NAT dropped it, and not in the node.
 
-import { RangeList } from '../lib/collections/range-list.ts';
-import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../lib/kernel/bytes.ts';
 import type { Clock } from '../lib/kernel/clock.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
 import type { Place } from '../lib/kernel/place.ts';
 import type { CredentialCache } from './credentials.ts';
 import type { ClientLimits } from './limits.ts';
 import { NodeStream } from './node-stream.ts';
+import { Places } from './places.ts';
 import type { Dial } from './ports.ts';
 
 export interface NodesOptions {
@@ -254,48 +253,4 @@ export class Nodes {
     this.#waiting.clear();
     for (const wake of waiting) wake();
   }
-}
-
-/**
- * A cache of which node leads which keys. It is only a hint: a wrong entry costs one hop, and the
- * response corrects it. The latest information therefore always wins.
- */
-class Places {
-  readonly #placesMax: number;
-  readonly #places = new RangeList<Place>();
-
-  constructor(options: { readonly placesMax: number }) {
-    this.#placesMax = options.placesMax;
-  }
-
-  addressAt(key: Uint8Array): string | undefined {
-    return this.#places.at(key)?.address;
-  }
-
-  learn({ start, end, address }: Place): void {
-    // The bounds are views into the received message, and the cache keeps them for a long time.
-    const place = { start: start.slice(), end: end.slice(), address };
-    if (isEmptyRange(place) || address === '' || this.#places.size >= this.#placesMax) return;
-    const known = this.#places.overlapping(place);
-    this.#places.replace(place, [
-      ...leftOf(known[0], place),
-      place,
-      ...rightOf(known.at(-1), place),
-    ]);
-  }
-
-  /** Drops the entries of an unreachable node. The next response supplies the new leader. */
-  forget(address: string): void {
-    this.#places.removeAll((place) => place.address === address);
-  }
-}
-
-function leftOf(place: Place | undefined, { start }: KeyRange): Place[] {
-  if (place === undefined || compareBytes(place.start, start) >= 0) return [];
-  return [{ ...place, end: start }];
-}
-
-function rightOf(place: Place | undefined, { end }: KeyRange): Place[] {
-  if (place === undefined || end.length === 0 || !endsAfter(place.end, end)) return [];
-  return [{ ...place, start: end }];
 }
