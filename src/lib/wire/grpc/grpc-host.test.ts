@@ -95,3 +95,17 @@ test('a close right after the last call still sends its status', async (context)
   const trailers = frame(HEADERS, END_HEADERS | END_STREAM, '').slice(3);
   assert.ok((await buffer(socket)).includes(trailers, 0, 'latin1'));
 });
+
+test('a connection ends after GOAWAY although the client never closes it', async (context) => {
+  const host = new GrpcHost({ 'grpc.keepalive_time_ms': 60_000, 'grpc.keepalive_timeout_ms': 10 });
+  host.onSession((session) => session.once('remoteSettings', () => session.close()));
+  const server = createServer((connection) => host.accept(connection));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => host.close().then(() => server.close()));
+  const { port } = server.address() as AddressInfo;
+  const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
+  context.after(() => socket.destroy());
+  socket.write(PREFACE, 'latin1');
+  const [accepted] = await once(server, 'connection');
+  await once(accepted, 'close');
+});

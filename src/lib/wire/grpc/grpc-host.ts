@@ -57,6 +57,7 @@ export class GrpcHost implements ServiceHost {
   readonly #sockets = new Set<Socket>();
   readonly #socketBySession = new WeakMap<Http2Session, Socket>();
   readonly #anonymous: AnonymousConnections | undefined;
+  readonly #halfClosedMs: number;
   /** Set while Node creates the session of a new connection. A session hides its real socket. */
   #accepting: Socket | undefined;
   /** By method path. */
@@ -66,6 +67,7 @@ export class GrpcHost implements ServiceHost {
 
   constructor(options: ChannelOptions, anonymous?: AnonymousConnections) {
     this.#anonymous = anonymous;
+    this.#halfClosedMs = options['grpc.keepalive_timeout_ms'] ?? CLOSE_GRACE_MS;
     this.#server = new Server({
       ...options,
       interceptors: [({ path }, call) => this.#intercept(path, call)],
@@ -106,6 +108,11 @@ export class GrpcHost implements ServiceHost {
   accept(connection: Socket): void {
     this.#sockets.add(connection);
     connection.once('close', () => this.#sockets.delete(connection));
+    // After GOAWAY, Node closes only its half, and no ping detects that the client has vanished.
+    connection.once('finish', () => {
+      if (!connection.timeout)
+        connection.setTimeout(this.#halfClosedMs, () => connection.destroy());
+    });
     this.#anonymous?.add(connection);
     this.#accepting = connection;
     this.#injector.injectConnection(connection);
