@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { rm, writeFile } from 'node:fs/promises';
+import { connect as connectHttp2 } from 'node:http2';
 import { Agent } from 'node:https';
 import { after, test } from 'node:test';
 import { connect } from 'node:tls';
@@ -186,6 +187,41 @@ test('credentials expire on open connections', async () => {
   for (const write of writers) await assertAll(write, /^OK$/);
   node.clock.advance(0.6 * DAY_MS);
   for (const write of writers) await assertAll(write, /^UNAUTHENTICATED: .* expired at /);
+});
+
+test('an HTTP client must connect again, and so presents its renewed certificate', async () => {
+  const node = await startAuthNode();
+  const token = await node.addUser('alice', ...EVERY_KEY);
+  const notAfter = node.clock.wallNow() + 600_000;
+  const files = await authority.issue(ALICE, { notAfter });
+  const open = (call: HttpCall = {}) => {
+    const agent = new Agent({ keepAlive: true });
+    after(() => agent.destroy());
+    return async () => {
+      const { status, headers } = await node.https('/v1/kv/k', { ...call, files, agent });
+      return `${status} ${headers.connection}`;
+    };
+  };
+  node.clock.advance(600_000 - 20_000);
+  const [fast, fallback] = [open(), open({ headers: { expect: 'fallback' } })];
+  const [idle, withToken] = [open(), open({ token })];
+  for (const get of [fast, fallback, idle, withToken]) assert.equal(await get(), '404 keep-alive');
+  node.clock.advance(15_000);
+  for (const get of [fast, fallback]) assert.equal(await get(), '404 close');
+  node.clock.advance(10_000);
+  assert.equal(await idle(), '401 close');
+  assert.equal(await withToken(), '404 keep-alive');
+});
+
+test('a gRPC client with a rejected certificate must connect again', async () => {
+  const node = await startAuthNode();
+  const files = await (await TestAuthority.create('other')).issue(ALICE);
+  const session = connectHttp2(`https://${node.clientAddress}`, { ...files, ca: authority.cert });
+  after(() => session.destroy());
+  const headers = { ':method': 'POST', ':path': PUT_RPC, 'content-type': 'application/grpc' };
+  const [response] = await once(session.request(headers).end().resume(), 'response');
+  assert.equal(response['grpc-status'], '16');
+  await eventually('the node sends GOAWAY', () => session.closed);
 });
 
 test('a certificate is outdated a minute before it expires, or after half of a shorter time', () => {

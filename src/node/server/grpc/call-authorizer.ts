@@ -30,12 +30,17 @@ export class CallAuthorizer {
 
   guard(call: NewCall, rule: CallRule): ServerListener | undefined {
     const { stream, headers } = call;
-    const credential = this.#connectionOf(stream.session)?.credentialOf(headers.authorization);
-    if (credential === undefined) return NEVER_STARTS;
+    const connection = this.#connectionOf(stream.session);
+    if (connection === undefined) return NEVER_STARTS;
+    const credential = connection.credentialOf(headers.authorization);
     const decide = (): ServerListener | undefined => {
       const error = denialOf(call, { credential, requirement: rule.requirement });
       if (error === undefined) return rule.admit(credential);
       rule.onDenied?.(error);
+      // Only a new connection can present the certificate that the client may have renewed.
+      if (headers.authorization === undefined && connection.certificateState() !== 'current') {
+        stream.session?.close();
+      }
       return discardRequest(call);
     };
     return whenVerified(call, { credential, decide });

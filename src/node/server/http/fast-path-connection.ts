@@ -179,6 +179,7 @@ export class FastPathConnection {
       this.#service.runner.credentialOf(this.#socket, request.headers);
     if (credential.verification !== undefined) return credential.verification;
     if (!credential.allows(route.permission)) return undefined;
+    if (this.#service.runner.mustReconnect(this.#socket, request.headers)) return undefined;
     const [own, socket, { headers }] = [this.#account, this.#socket, request];
     // A caller who is allowed a key-value operation has permissions.
     const isKnown = route.operation !== undefined;

@@ -200,6 +200,7 @@ export class RequestHandler {
     const { status, headers, body, moreChunks = [] } = result;
     // An idle connection would delay the shutdown until the grace period ends.
     if (this.#options.isClosing()) closeAfter(response);
+    if (this.#options.runner.mustReconnect(request.socket, request.headers)) closeAfter(response);
     const hasLength = body !== undefined || request.method === 'HEAD';
     const length = hasLength ? { 'content-length': contentLength(result) } : {};
     response.writeHead(status, { ...headers, ...length });

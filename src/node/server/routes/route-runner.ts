@@ -86,6 +86,12 @@ export class RouteRunner {
     return connection.credentialOf(headerOf(headers, 'authorization'));
   }
 
+  /** Only a new connection can present the certificate that the client may have renewed. */
+  mustReconnect(socket: ClientSocket, headers: Headers): boolean {
+    const state = this.#connections.get(socket)?.certificateState() ?? 'current';
+    return state !== 'current' && headerOf(headers, 'authorization') === undefined;
+  }
+
   /** Throws unless the caller may use the route. Call it before the body is read. */
   authorize(route: Route, credential: Credential): void {
     if (!credential.allows(route.permission)) credential.authorize(route.permission, nameOf(route));
