@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { CORE, SCENARIO_NAMES } from '../../test/e2e/scenarios.ts';
+import { CORE, DEFAULT } from '../../test/e2e/scenarios.ts';
 import type { Step } from './step.ts';
 
 /** Returns `missing` unless the shell script succeeds. */
@@ -41,7 +41,7 @@ const WORKLOADS =
 const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8'];
 /** Each group gets a new cluster. An interruption loses the work of one group. */
 const SCENARIOS_PER_STEP = 5;
-const SCENARIOS = SCENARIO_NAMES.filter((name) => !CORE.includes(name));
+const SCENARIOS = DEFAULT.filter((name) => !CORE.includes(name));
 
 const RELEASE: readonly Step[] = [
   {
@@ -87,6 +87,7 @@ const RELEASE: readonly Step[] = [
       needs: [GO, DOCKER],
     }),
   ),
+  { name: 'e2e: endurance', command: 'npm run e2e -- endurance', needs: [GO, DOCKER] },
 ];
 
 export const PLANS = { gate: GATE, release: RELEASE } as const;

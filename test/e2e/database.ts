@@ -35,6 +35,7 @@ export interface Cluster {
   readonly metadata: Meta;
   readonly spec: {
     readonly replication: number;
+    readonly tls?: { readonly certificateDuration: string };
     readonly data: {
       readonly replicas: number;
       readonly config?: Readonly<Record<string, string>>;
@@ -86,10 +87,12 @@ export interface Variant {
   readonly dataPods?: number;
   readonly whenDeleted?: 'Retain' | 'Delete';
   readonly tls?: object;
+  readonly awaitRestore?: boolean;
   readonly replication?: number;
   readonly storageClassName?: string;
   /** For both components. */
   readonly template?: object;
+  readonly config?: Readonly<Record<string, string>>;
 }
 
 function manifest(variant: Variant = {}): object {
@@ -98,7 +101,8 @@ function manifest(variant: Variant = {}): object {
   const { repository, version } = image;
   const resources = { requests: { cpu: '50m', memory: '128Mi' } };
   const storage = { size: '1Gi', storageClassName: variant.storageClassName };
-  const each = { storage, resources, config: CONFIG, template: variant.template };
+  const config = { ...CONFIG, ...variant.config };
+  const each = { storage, resources, config, template: variant.template };
   return {
     apiVersion: 'matrixkv.io/v1alpha1',
     kind: 'MatrixKVCluster',
@@ -112,6 +116,7 @@ function manifest(variant: Variant = {}): object {
       failover: { downAfter: `${DOWN_AFTER_MS / 1_000}s`, replaceAfter: '60s' },
       persistentVolumeClaimRetentionPolicy: { whenDeleted },
       tls: variant.tls,
+      awaitRestore: variant.awaitRestore,
     },
   };
 }

@@ -1,14 +1,17 @@
 // A second Kubernetes control plane, whose kube-apiserver stores its objects in a keyspace. It and
 // its controller manager run as pods beside the shared cluster, and so does their load.
 
+import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import type { TestContext } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../src/lib/kernel/assert.ts';
 import { TestAuthority } from '../../src/lib/tls/testing/test-authority.ts';
 import { nameOf } from './chart.ts';
 import { NAMESPACE, untilTrue } from './database.ts';
 import { apply, isReady, kubectl, look, type Pod, readText } from './kubernetes.ts';
+import { seconds } from './load.ts';
 import type { ObjectLoadReport } from './object-load.ts';
 import { readSession } from './session.ts';
 
@@ -17,10 +20,8 @@ const PROGRAM = new URL('object-load.ts', import.meta.url);
 /** The Nodes of the local cluster have the images of this version. */
 const VERSION = 'v1.34.4';
 const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
-/** The name of the Service, and of the Secret with the control plane's own files. */
-const HOSTED = 'hosted';
+/** Where the pods mount the Secret with the control plane's own files. */
 const FILES = '/hosted';
-const SERVER = `https://${HOSTED}:6443`;
 const WAIT_MS = 240_000;
 
 interface PodSpec {
@@ -29,69 +30,111 @@ interface PodSpec {
   readonly restartPolicy?: string;
 }
 
-export async function startControlPlane(): Promise<void> {
-  const metadata = { name: HOSTED, namespace: NAMESPACE };
-  await apply({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: await filesOf() });
-  const spec = { selector: { app: 'kube-apiserver' }, ports: [{ port: 6443 }] };
-  await apply({ apiVersion: 'v1', kind: 'Service', metadata, spec });
-  await startPod(await apiServerOf());
-  const name = 'kube-controller-manager';
-  const command = [name, `--kubeconfig=${FILES}/kubeconfig`, '--secure-port=0'];
-  await startPod({ containers: [{ name, command, image: `registry.k8s.io/${name}:${VERSION}` }] });
+/** All its objects have names that start with that of its keyspace. */
+export class HostedControlPlane {
+  readonly keyspace: string;
+
+  private constructor(keyspace: string) {
+    this.keyspace = keyspace;
+  }
+
+  static async start(keyspace: string): Promise<HostedControlPlane> {
+    const metadata = { name: keyspace, namespace: NAMESPACE };
+    await apply({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata,
+      stringData: await filesOf(keyspace),
+    });
+    const spec = { selector: { app: `${keyspace}-kube-apiserver` }, ports: [{ port: 6443 }] };
+    await apply({ apiVersion: 'v1', kind: 'Service', metadata, spec });
+    await startPod(keyspace, await apiServerOf(keyspace));
+    const name = 'kube-controller-manager';
+    const command = [name, `--kubeconfig=${FILES}/kubeconfig`, '--secure-port=0'];
+    const image = `registry.k8s.io/${name}:${VERSION}`;
+    await startPod(keyspace, { containers: [{ name, command, image }] });
+    return new HostedControlPlane(keyspace);
+  }
+
+  /** Each writer pauses for `paceMs` between its objects. */
+  async startLoad({ paceMs }: { readonly paceMs: number }): Promise<void> {
+    const container = {
+      name: 'load',
+      image: nameOf(readSession().image),
+      command: [
+        'node',
+        `${FILES}/load.mts`,
+        serverOf(this.keyspace),
+        `${FILES}/token`,
+        `${paceMs}`,
+      ],
+      env: [{ name: 'NODE_EXTRA_CA_CERTS', value: `${FILES}/ca.crt` }],
+    };
+    await startPod(this.keyspace, { containers: [container], restartPolicy: 'Never' });
+  }
+
+  /** Waits until the controllers have scaled the Deployment three more times. */
+  async untilScaled(): Promise<void> {
+    const count = async (): Promise<number> =>
+      (await this.#readLog()).match(/^Scaled/gm)?.length ?? 0;
+    const wanted = (await count()) + 3;
+    await untilTrue('the Deployment scales', {
+      withinMs: WAIT_MS,
+      problem: async () =>
+        (await count()) >= wanted ? '' : (await this.#readLog()).slice(-500) || 'a log',
+    });
+  }
+
+  /** Stops the load, and asserts that no acknowledged write and no event was lost. */
+  async finishLoad(context: TestContext): Promise<void> {
+    const stop = ['node', '--eval', 'process.kill(1, "SIGTERM")'];
+    await kubectl('exec', `${this.keyspace}-load`, '-n', NAMESPACE, '--', ...stop);
+    const find = async (): Promise<string> => /^\{.*\}$/m.exec(await this.#readLog())?.[0] ?? '';
+    await untilTrue('the load ends', {
+      withinMs: WAIT_MS,
+      problem: async () => ((await find()) === '' ? 'its report' : ''),
+    });
+    const report: ObjectLoadReport = JSON.parse(await find());
+    const { acknowledged, events, failures, lastFailure, longestOutageMs } = report;
+    context.diagnostic(`longest outage: ${seconds(longestOutageMs)}`);
+    context.diagnostic(`checked: ${acknowledged} writes, ${events} events`);
+    context.diagnostic(`failed requests: ${failures} ${lastFailure}`);
+    context.diagnostic(
+      `controller manager restarts: ${await this.#restartsOf('kube-controller-manager')}`,
+    );
+    assert.deepEqual(report.violations, []);
+    assert.ok(acknowledged > 0, lastFailure);
+    assert.equal(await this.#restartsOf('kube-apiserver'), 0);
+  }
+
+  async #restartsOf(container: string): Promise<number | undefined> {
+    const { status } = await look<Pod>(`${PODS}/${this.keyspace}-${container}`);
+    return status.containerStatuses?.[0]?.restartCount;
+  }
+
+  #readLog(): Promise<string> {
+    return readText(`${PODS}/${this.keyspace}-load/log`);
+  }
 }
 
-export async function startLoad(): Promise<void> {
-  const container = {
-    name: 'load',
-    image: nameOf(readSession().image),
-    command: ['node', `${FILES}/load.mts`, SERVER, `${FILES}/token`],
-    env: [{ name: 'NODE_EXTRA_CA_CERTS', value: `${FILES}/ca.crt` }],
-  };
-  await startPod({ containers: [container], restartPolicy: 'Never' });
-}
-
-/** Waits until the controllers have scaled the Deployment three more times. */
-export async function untilScaled(): Promise<void> {
-  const count = async (): Promise<number> => (await readLog()).match(/^Scaled/gm)?.length ?? 0;
-  const wanted = (await count()) + 3;
-  await untilTrue('the Deployment scales', {
-    withinMs: WAIT_MS,
-    problem: async () =>
-      (await count()) >= wanted ? '' : (await readLog()).slice(-500) || 'a log',
-  });
-}
-
-export async function finishLoad(): Promise<ObjectLoadReport> {
-  const stop = ['node', '--eval', 'process.kill(1, "SIGTERM")'];
-  await kubectl('exec', 'load', '-n', NAMESPACE, '--', ...stop);
-  const find = async (): Promise<string> => /^\{.*\}$/m.exec(await readLog())?.[0] ?? '';
-  await untilTrue('the load ends', {
-    withinMs: WAIT_MS,
-    problem: async () => ((await find()) === '' ? 'its report' : ''),
-  });
-  return JSON.parse(await find());
-}
-
-export async function restartsOf(pod: string): Promise<number | undefined> {
-  return (await look<Pod>(`${PODS}/${pod}`)).status.containerStatuses?.[0]?.restartCount;
-}
-
-function readLog(): Promise<string> {
-  return readText(`${PODS}/load/log`);
+function serverOf(keyspace: string): string {
+  return `https://${keyspace}:6443`;
 }
 
 /** It mounts the keyspace's Secret exactly as the guide shows. */
-async function apiServerOf(): Promise<PodSpec> {
+async function apiServerOf(keyspace: string): Promise<PodSpec> {
   const guide = await readFile(GUIDE, 'utf8');
   const text = /^## Connect a kube-apiserver$.*?^```yaml\n(.*?)^```/ms.exec(guide)?.[1];
-  const { containers, volumes } = parse(must(text, 'The guide shows the pod'));
+  const { containers, volumes } = parse(
+    must(text, 'The guide shows the pod').replaceAll('tenant', keyspace),
+  );
   const command = [
     'kube-apiserver',
     `--tls-cert-file=${FILES}/tls.crt`,
     `--tls-private-key-file=${FILES}/tls.key`,
     `--token-auth-file=${FILES}/tokens.csv`,
     '--authorization-mode=RBAC',
-    `--service-account-issuer=${SERVER}`,
+    `--service-account-issuer=${serverOf(keyspace)}`,
     `--service-account-key-file=${FILES}/accounts.key`,
     `--service-account-signing-key-file=${FILES}/accounts.key`,
     '--service-cluster-ip-range=10.97.0.0/16',
@@ -104,19 +147,19 @@ async function apiServerOf(): Promise<PodSpec> {
   return { containers: [{ ...containers[0], image, command, startupProbe }], volumes };
 }
 
-async function filesOf(): Promise<Readonly<Record<string, string>>> {
+async function filesOf(keyspace: string): Promise<Readonly<Record<string, string>>> {
   const authority = await TestAuthority.create();
-  const { cert, key, ca } = await authority.issue(SERVER, { hosts: [HOSTED] });
+  const { cert, key, ca } = await authority.issue(serverOf(keyspace), { hosts: [keyspace] });
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const token = randomUUID();
-  const cluster = { server: SERVER, 'certificate-authority': `${FILES}/ca.crt` };
+  const cluster = { server: serverOf(keyspace), 'certificate-authority': `${FILES}/ca.crt` };
   const kubeconfig = {
     apiVersion: 'v1',
     kind: 'Config',
-    'current-context': HOSTED,
-    clusters: [{ name: HOSTED, cluster }],
-    users: [{ name: HOSTED, user: { token } }],
-    contexts: [{ name: HOSTED, context: { cluster: HOSTED, user: HOSTED } }],
+    'current-context': keyspace,
+    clusters: [{ name: keyspace, cluster }],
+    users: [{ name: keyspace, user: { token } }],
+    contexts: [{ name: keyspace, context: { cluster: keyspace, user: keyspace } }],
   };
   return {
     token,
@@ -130,20 +173,19 @@ async function filesOf(): Promise<Readonly<Record<string, string>>> {
   };
 }
 
-/** The pod has the name of its container, and no credentials for the outer cluster. */
-async function startPod({
-  containers: [container],
-  volumes = [],
-  ...rest
-}: PodSpec): Promise<void> {
-  const { name } = container;
-  const mounts = [container['volumeMounts'] ?? [], { name: HOSTED, mountPath: FILES }].flat();
+/** The pod has no credentials for the outer cluster. */
+async function startPod(
+  keyspace: string,
+  { containers: [container], volumes = [], ...rest }: PodSpec,
+): Promise<void> {
+  const name = `${keyspace}-${container.name}`;
+  const mounts = [container['volumeMounts'] ?? [], { name: keyspace, mountPath: FILES }].flat();
   const spec = {
     ...rest,
     automountServiceAccountToken: false,
     terminationGracePeriodSeconds: 1,
     containers: [{ ...container, imagePullPolicy: 'IfNotPresent', volumeMounts: mounts }],
-    volumes: [...volumes, { name: HOSTED, secret: { secretName: HOSTED } }],
+    volumes: [...volumes, { name: keyspace, secret: { secretName: keyspace } }],
   };
   const metadata = { name, namespace: NAMESPACE, labels: { app: name } };
   await apply({ apiVersion: 'v1', kind: 'Pod', metadata, spec });

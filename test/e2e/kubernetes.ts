@@ -36,6 +36,7 @@ export interface Pod {
       readonly restartCount: number;
       readonly containerID?: string;
       readonly state: { readonly terminated?: { readonly exitCode: number } };
+      readonly lastState?: { readonly terminated?: { readonly exitCode: number } };
     }[];
   };
 }

@@ -36,6 +36,8 @@ export interface LoadPodOptions {
   /** Provides `mkv` and the client library. */
   readonly image: Image;
   readonly access?: Access;
+  /** Further options of `mkv verify`. */
+  readonly verifyOptions?: readonly string[];
 }
 
 interface PodKey {
@@ -99,7 +101,10 @@ async function remove({ namespace, name }: PodKey): Promise<void> {
   await kubectl('delete', 'pod', name, '-n', namespace, '--ignore-not-found', '--now');
 }
 
-function specFor(name: string, { service, image, access }: LoadPodOptions): object {
+function specFor(
+  name: string,
+  { service, image, access, verifyOptions = [] }: LoadPodOptions,
+): object {
   const env = [
     { name: 'MKV_TLS_DIR', value: CREDENTIALS },
     { name: 'MKV_TOKEN_FILE', value: `${CREDENTIALS}/token` },
@@ -122,8 +127,8 @@ function specFor(name: string, { service, image, access }: LoadPodOptions): obje
       capabilities: { drop: ['ALL'] },
     },
   };
-  const wish = ['--duration', '1h', '--clients', '4', '--output', 'json'];
-  const verify = ['mkv', 'verify', '--endpoint', service, ...wish];
+  const wish = ['--duration', '168h', '--clients', '4', '--output', 'json'];
+  const verify = ['mkv', 'verify', '--endpoint', service, ...wish, ...verifyOptions];
   const markers = ['node', `/program/${PROGRAM}`, LIBRARY, service, `marker/${Date.now()}/`];
   return {
     serviceAccountName: access?.serviceAccount,

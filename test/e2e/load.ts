@@ -87,7 +87,7 @@ async function judge(load: LoadPod, tell: Surroundings['tell']): Promise<Markers
   ];
   tell(`longest outage: ${outages.join(', ')}`);
   tell(`checked: ${verify.answered} responses, ${http.acknowledged + library.acknowledged} keys`);
-  assert.equal(verify.verdict, 'linearizable');
+  assert.equal(verify.verdict, 'linearizable', JSON.stringify(verify));
   assert.equal(markers.lost, 0, `Acknowledged and lost: ${markers.firstLost.join(', ')}`);
   assert.ok(http.acknowledged > 0, `No key was written over HTTP: ${http.lastFailure}`);
   assert.ok(library.isServed, `The client library did not recover: ${library.lastFailure}`);

@@ -57,7 +57,8 @@ async function runEndToEnd(options: EndToEndOptions): Promise<number> {
     await step('Installing the chart', () => installChart(place.image, { signal }));
     const api = join(directory, 'api');
     undo.defer(await serveApi(api));
-    const hasPassed = await runScenarios(options, { ...place, api, evidence: directory });
+    const session = { ...place, api, evidence: directory, enduranceMs: options.enduranceMs };
+    const hasPassed = await runScenarios(options, session);
     signal.throwIfAborted();
     if (!hasPassed) return EXIT.bad;
     await rm(directory, { recursive: true }); // It contains no diagnostics.
@@ -91,7 +92,9 @@ async function runScenarios(options: EndToEndOptions, session: Session): Promise
   const results = run({
     files: options.scenarios.map(fileOf),
     concurrency: 1,
-    timeout: SCENARIO_MS,
+    timeout: options.scenarios.includes('endurance')
+      ? options.enduranceMs + 3 * SCENARIO_MS
+      : SCENARIO_MS,
     signal: stop.signal,
     env: { ...process.env, ...sessionVariable(session) },
   });

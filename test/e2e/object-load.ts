@@ -36,12 +36,13 @@ interface View {
 
 const NAMESPACE = '/api/v1/namespaces/default';
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
-const PACE_MS = 50;
+const RETRY_MS = 250;
 const CALL_MS = 30_000;
 const SETTLE_MS = 60_000;
 const LISTED_MAX = 10;
 
-const [server = '', tokenFile = ''] = process.argv.slice(2);
+const [server = '', tokenFile = '', pace] = process.argv.slice(2);
+const paceMs = Number(pace);
 const authorization = `Bearer ${readFileSync(tokenFile, 'utf8')}`;
 const report = { acknowledged: 0, failures: 0, lastFailure: '', longestOutageMs: 0, events: 0 };
 const violations: string[] = [];
@@ -97,7 +98,7 @@ async function write(plural: string): Promise<readonly string[]> {
     } catch (error) {
       fail(error);
     }
-    await pause(PACE_MS);
+    await pause(paceMs);
   }
   noteOutage();
   return acknowledged;
@@ -115,7 +116,7 @@ async function scale(): Promise<void> {
     });
     if (isReached) console.log(`Scaled ${step} times`);
     else violations.push(`The Deployment did not reach ${replicas} pods`);
-    await pause(20 * PACE_MS);
+    await pause(20 * paceMs);
   }
 }
 
@@ -143,7 +144,7 @@ async function watch(plural: string): Promise<View> {
     for (;;)
       await follow()
         .catch(fail)
-        .then(() => pause(10 * PACE_MS));
+        .then(() => pause(RETRY_MS));
   })();
   return view;
 }
@@ -183,7 +184,7 @@ async function eventually(holds: () => Promise<boolean>): Promise<boolean> {
   const deadline = performance.now() + SETTLE_MS;
   while (performance.now() < deadline) {
     if (await holds().catch(fail)) return true;
-    await pause(5 * PACE_MS);
+    await pause(RETRY_MS);
   }
   return false;
 }

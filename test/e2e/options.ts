@@ -1,11 +1,13 @@
 // The command line of the end-to-end tests.
 
 import { parseArgs } from 'node:util';
+import { parseDuration } from '../../src/lib/kernel/quantity.ts';
 import { orUsageError, UsageError } from '../harness/usage-error.ts';
-import { CORE, SCENARIO_NAMES, SCENARIOS, type ScenarioName } from './scenarios.ts';
+import { CORE, DEFAULT, SCENARIO_NAMES, SCENARIOS, type ScenarioName } from './scenarios.ts';
 
 export interface EndToEndOptions {
   readonly scenarios: readonly ScenarioName[];
+  readonly enduranceMs: number;
   readonly isKept: boolean;
   /** The name of a cluster that was kept. */
   readonly reuse: string | undefined;
@@ -23,6 +25,7 @@ export const HELP = `Installs the chart on Kubernetes and runs upgrade and failu
 ${SCENARIO_NAMES.map((name) => `  ${name.padEnd(WIDTH)}${SCENARIOS[name]}`).join('\n')}
 
   --core          add the scenarios of the gate: ${CORE.join(', ')}
+  --duration TIME how long endurance runs, which you must name (default: 2h)
   --keep          keep the cluster, and print how to access it
   --reuse NAME    use a cluster from an earlier --keep, and keep it again
   --prepare       only build the cached prerequisites: the node image, kind, kubectl, helm,
@@ -43,6 +46,7 @@ export function readOptions(argv: readonly string[]): EndToEndOptions | 'help' {
       allowPositionals: true,
       options: {
         core: { type: 'boolean', default: false },
+        duration: { type: 'string', default: '2h' },
         keep: { type: 'boolean', default: false },
         reuse: { type: 'string' },
         prepare: { type: 'boolean', default: false },
@@ -61,9 +65,15 @@ export function readOptions(argv: readonly string[]): EndToEndOptions | 'help' {
       `--image ${values.image} has no version: use a name such as matrixkv:0.1.0`,
     );
   }
+  const enduranceMs = parseDuration(values.duration);
+  if (enduranceMs === undefined) {
+    throw new UsageError(`--duration ${values.duration} is not a duration, such as 30m or 2h`);
+  }
   const chosen = [...positionals, ...(values.core ? CORE : [])];
   return {
-    scenarios: SCENARIO_NAMES.filter((name) => chosen.length === 0 || chosen.includes(name)),
+    scenarios:
+      chosen.length === 0 ? DEFAULT : SCENARIO_NAMES.filter((name) => chosen.includes(name)),
+    enduranceMs,
     isKept: values.keep,
     reuse: values.reuse,
     image: values.image,

@@ -28,12 +28,17 @@ export const SCENARIOS = {
   tls: 'TLS is turned on, renewed, given a new authority and turned off without a failed operation',
   backup: 'a scheduled, encrypted backup outlives its namespace, and is restored into another',
   keyspace: 'a hosted Kubernetes loses nothing when its keyspace loses a pod and its volume',
+  artifacts: 'the chart and install.yaml of npm run release install its image',
   uninstall: 'clusters outlive the operator and its chart',
+  endurance: 'a cluster with two hosted control planes survives hours of random faults',
 } as const;
 
 export type ScenarioName = keyof typeof SCENARIOS;
 
 export const SCENARIO_NAMES = Object.keys(SCENARIOS) as readonly ScenarioName[];
+
+/** What runs unless scenarios are named. */
+export const DEFAULT = SCENARIO_NAMES.filter((name) => name !== 'endurance');
 
 /** What the gate runs. `npm run test:release` runs the others. */
 export const CORE: readonly ScenarioName[] = ['from-release', 'monitoring', 'keyspace'];

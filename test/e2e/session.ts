@@ -13,6 +13,7 @@ export interface Session {
   readonly ownsMachines: boolean;
   /** The directory for the diagnostics of a failed scenario. */
   readonly evidence: string;
+  readonly enduranceMs: number;
 }
 
 /** Encodes the session as an environment variable for the scenario processes. */

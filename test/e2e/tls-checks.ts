@@ -7,7 +7,12 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { must } from '../../src/lib/kernel/assert.ts';
 import { template } from '../deploy/chart/rendered-chart.ts';
-import { jobsOf, type PodMonitor, podMonitorJobs } from '../deploy/chart/scrape-configs.ts';
+import {
+  jobsOf,
+  type PodJob,
+  type PodMonitor,
+  podMonitorJobs,
+} from '../deploy/chart/scrape-configs.ts';
 import type { Program } from '../harness/programs.ts';
 import { nameOf } from './chart.ts';
 import { run } from './command.ts';
@@ -17,7 +22,8 @@ import { startPrometheus } from './pod-prometheus.ts';
 import { forward, getFrom } from './port-forward.ts';
 import { readSession } from './session.ts';
 
-export const AUDIENCE = `matrixkv/${NAME}.${NAMESPACE}`;
+const AUDIENCE = `matrixkv/${NAME}.${NAMESPACE}`;
+export const ACCESS = { serviceAccount: 'load', audience: AUDIENCE, trust: `${NAME}-trust` };
 export const GUIDE = new URL('../../docs/operate/kubernetes-security.md', import.meta.url);
 const CORE = `/api/v1/namespaces/${NAMESPACE}`;
 const POD_MONITORS = 'podmonitors.monitoring.coreos.com';
@@ -33,6 +39,13 @@ export async function readTrust(): Promise<string> {
 export async function readSecret(name: string): Promise<Files> {
   const { data } = await look<{ readonly data: Files }>(`${CORE}/secrets/${name}`);
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
+}
+
+/** Lets a `LoadPod` with `ACCESS` use the cluster. */
+export async function authorizeLoad(): Promise<void> {
+  await kubectl('create', 'serviceaccount', ACCESS.serviceAccount, '-n', NAMESPACE);
+  const prefixes = ['marker/', 'mkv-verify/'].flatMap((key) => ['--read', key, '--write', key]);
+  await mkv('user', 'add', '--service-account', `${NAMESPACE}/load`, '--monitor', ...prefixes);
 }
 
 /** Runs the commands and the pod under "Give an application access", except for the image. */
@@ -109,6 +122,14 @@ export async function definePodMonitors(undo: AsyncDisposableStack): Promise<voi
   });
 }
 
+/** Translates the PodMonitors of the operator and of the chart. See `jobsOf` for `mounts`. */
+export async function readScrapeJobs(mounts: string): Promise<readonly PodJob[]> {
+  const monitor = await look<PodMonitor>(
+    `/apis/monitoring.coreos.com/v1/namespaces/${NAMESPACE}/podmonitors/${NAME}-nodes`,
+  );
+  return [...jobsOf(monitor, mounts), ...(await podMonitorJobs())];
+}
+
 /** The operator's PodMonitor scrapes every pod, and the chart's scrapes none of them. */
 export async function checkScrapes(program: Program): Promise<void> {
   await using undo = new AsyncDisposableStack();
@@ -121,10 +142,7 @@ export async function checkScrapes(program: Program): Promise<void> {
     await mkdir(join(mounts, name));
     for (const [key, text] of Object.entries(files)) await writeFile(join(mounts, name, key), text);
   }
-  const monitor = await look<PodMonitor>(
-    `/apis/monitoring.coreos.com/v1/namespaces/${NAMESPACE}/podmonitors/${NAME}-nodes`,
-  );
-  const jobs = [...jobsOf(monitor, mounts), ...(await podMonitorJobs())].map((job) => ({
+  const jobs = (await readScrapeJobs(mounts)).map((job) => ({
     namespaces: [NAMESPACE],
     config: { ...job.config, scrape_interval: '3s' },
   }));

@@ -93,6 +93,6 @@ export class DashboardView {
 
 type Sample = readonly [time: number, value: string];
 
-function substitute(text: string, variables: Variables): string {
+export function substitute(text: string, variables: Variables): string {
   return text.replace(/\$(\w+)/g, (_, name) => must(variables[name], `$${name} is defined`));
 }

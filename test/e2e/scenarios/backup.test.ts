@@ -1,29 +1,29 @@
-// Disaster recovery as docs/operate/kubernetes-backup.md describes it, with its two examples. The
-// S3 server runs on this machine, outside Kubernetes, so it outlives the namespace.
+// Disaster recovery as docs/operate/kubernetes-backup.md describes it, with its two examples.
 
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
-import { isIPv4 } from 'node:net';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import type { BackupStatus, RestoreStatus } from '../../../src/operator/backup/resources.ts';
-import { BUCKET, Seaweed, SKIP_WITHOUT_SEAWEED, WRITER } from '../../cli/backup/seaweed.ts';
+import { BUCKET, type Seaweed } from '../../cli/backup/seaweed.ts';
+import {
+  applyExample,
+  createSecrets,
+  locationOf,
+  PREFIX,
+  SKIP_WITHOUT_S3,
+  startS3,
+  untilStatus,
+} from '../backups.ts';
 import { run } from '../command.ts';
-import { CONFIG, untilTrue } from '../database.ts';
+import { CONFIG } from '../database.ts';
 import { saveEvidence } from '../evidence.ts';
-import { apply, kubectl, look } from '../kubernetes.ts';
+import { apply, kubectl } from '../kubernetes.ts';
 import { seconds } from '../load.ts';
 import { readSession } from '../session.ts';
 
 const [OLD, NEW] = ['backup-old', 'backup-new'];
 const MKV = fileURLToPath(new URL('../../../bin/mkv.js', import.meta.url));
-const WAIT_MS = 300_000;
-/** The kubelet must not expand the variable. */
-const PREFIX = 'demo/$(AWS_REGION)';
-const KEY = randomBytes(32).toString('base64');
 /** Enough for several shards. */
 const ENTRIES = Array.from({ length: 500 }, (_, index): [string, string] => [
   `shop/${String(index).padStart(3, '0')}`,
@@ -50,12 +50,10 @@ const CLIENT = `
   console.log(JSON.stringify(found.map((item) => [item.name, hash('sha256', item.text)])));
   await kv.close();`;
 
-const skip = readSession().ownsMachines
-  ? SKIP_WITHOUT_SEAWEED
-  : 'An external cluster cannot reach the S3 server on this machine';
-
-test('a scheduled backup restores a deleted namespace into another', { skip }, async (context) => {
-  const s3 = await Seaweed.start({ host: await hostAddress() });
+test('a scheduled backup restores a deleted namespace into another', {
+  skip: SKIP_WITHOUT_S3,
+}, async (context) => {
+  const s3 = await startS3();
   try {
     const token = await fillAndBackUp(s3);
     await kubectl('delete', 'namespace', OLD, '--timeout=120s');
@@ -124,24 +122,11 @@ async function backUpToVolume(): Promise<void> {
   assert.deepEqual([lastBackup?.job, lastBackup?.keys], ['now', ENTRIES.length]);
 }
 
-/** This machine's address on the network of the kind Nodes. */
-async function hostAddress(): Promise<string> {
-  const format = '{{range .IPAM.Config}}{{.Gateway}} {{end}}';
-  const gateways = await run(['docker', 'network', 'inspect', 'kind', '--format', format]);
-  return must(gateways.split(/\s+/).find(isIPv4), 'The network has an IPv4 gateway');
-}
-
 /** Creates the namespace, the two Secrets and the cluster. */
 async function createCluster(namespace: string, spec: object): Promise<void> {
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
-  const secrets = {
-    s3: { AWS_ACCESS_KEY_ID: WRITER.accessKeyId, AWS_SECRET_ACCESS_KEY: WRITER.secretAccessKey },
-    'backup-key': { key: `${KEY}\n` },
-  };
-  for (const [name, stringData] of Object.entries(secrets)) {
-    await apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData });
-  }
+  await createSecrets(namespace);
   const { repository, version } = readSession().image;
   const each = { storage: { size: '1Gi' }, config: CONFIG };
   await apply({
@@ -157,17 +142,6 @@ async function createCluster(namespace: string, spec: object): Promise<void> {
       data: { replicas: 3, ...each },
     },
   });
-}
-
-async function applyExample(file: string, namespace: string, spec: object): Promise<void> {
-  const url = new URL(`../../../deploy/examples/backup/${file}.yaml`, import.meta.url);
-  const example = parse(await readFile(url, 'utf8'));
-  const metadata = { ...example.metadata, namespace };
-  await apply({ ...example, metadata, spec: { ...example.spec, ...spec } });
-}
-
-function locationOf({ endpoint }: Seaweed): object {
-  return { s3: { endpoint, bucket: BUCKET, prefix: PREFIX, credentialsSecret: 's3' } };
 }
 
 function listBackups({ environment }: Seaweed): Promise<string> {
@@ -189,21 +163,4 @@ function untilReason(namespace: string, reason: string): Promise<unknown> {
   return untilStatus(namespace, 'clusters/demo', ({ conditions }) =>
     conditions?.some((one) => one.type === 'Ready' && one.reason === reason),
   );
-}
-
-async function untilStatus(
-  namespace: string,
-  resource: string,
-  isReached: (status: BackupStatus & RestoreStatus) => unknown,
-): Promise<BackupStatus & RestoreStatus> {
-  const path = `/apis/matrixkv.io/v1alpha1/namespaces/${namespace}/matrixkv${resource}`;
-  let status: BackupStatus & RestoreStatus = {};
-  await untilTrue(`${path} has the expected status`, {
-    withinMs: WAIT_MS,
-    problem: async () => {
-      status = (await look<{ readonly status?: typeof status }>(path)).status ?? {};
-      return isReached(status) ? '' : JSON.stringify(status);
-    },
-  });
-  return status;
 }

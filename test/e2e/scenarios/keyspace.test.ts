@@ -20,13 +20,7 @@ import {
   type Store,
   untilWhole,
 } from '../database.ts';
-import {
-  finishLoad,
-  restartsOf,
-  startControlPlane,
-  startLoad,
-  untilScaled,
-} from '../hosted-control-plane.ts';
+import { HostedControlPlane } from '../hosted-control-plane.ts';
 import { type Condition, kubectl, look } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
 import { killProgram } from '../machines.ts';
@@ -48,9 +42,9 @@ test('Kubernetes runs on a keyspace whose leader loses its pod and volume', asyn
     const tls = address === undefined ? {} : await outsideTls(address);
     await createDatabase({ prophetPods: 1, dataPods: 3, tls });
     context.diagnostic(`the keyspace is ready after ${seconds(await createKeyspace())}`);
-    await startControlPlane();
-    await startLoad();
-    await untilScaled();
+    const hosted = await HostedControlPlane.start('tenant');
+    await hosted.startLoad({ paceMs: 50 });
+    await hosted.untilScaled();
     await using outside = address === undefined ? undefined : await connectFromOutside(address);
 
     const { leader } = await readPlacement();
@@ -62,18 +56,10 @@ test('Kubernetes runs on a keyspace whose leader loses its pod and volume', asyn
     });
     context.diagnostic(`the keyspace has three replicas again after ${seconds(tookMs)}`);
     await untilWhole(WAIT.withinMs);
-    await untilScaled();
+    await hosted.untilScaled();
     if (outside !== undefined) await useLibrary(outside);
 
-    const report = await finishLoad();
-    const { acknowledged, events, failures, lastFailure, longestOutageMs } = report;
-    context.diagnostic(`longest outage: ${seconds(longestOutageMs)}`);
-    context.diagnostic(`checked: ${acknowledged} writes, ${events} events`);
-    context.diagnostic(`failed requests: ${failures} ${lastFailure}`);
-    assert.deepEqual(report.violations, []);
-    assert.ok(acknowledged > 0, lastFailure);
-    assert.equal(await restartsOf('kube-apiserver'), 0);
-
+    await hosted.finishLoad(context);
     await deleteKeyspace();
     await deleteDatabase();
   });

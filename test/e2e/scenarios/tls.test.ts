@@ -23,7 +23,8 @@ import { getFrom } from '../port-forward.ts';
 import { incarnationsOf, rollOut } from '../rollout.ts';
 import { readSession } from '../session.ts';
 import {
-  AUDIENCE,
+  ACCESS,
+  authorizeLoad,
   checkRejections,
   checkScrapes,
   definePodMonitors,
@@ -33,7 +34,6 @@ import {
   runChartTest,
 } from '../tls-checks.ts';
 
-const ACCESS = { serviceAccount: 'load', audience: AUDIENCE, trust: `${NAME}-trust` };
 const NETWORK_POLICY = `/apis/networking.k8s.io/v1/namespaces/${NAMESPACE}/networkpolicies/${NAME}-nodes`;
 const WAIT_MS = 300_000;
 const REFRESH_MS = 3_000;
@@ -53,9 +53,7 @@ test('TLS is turned on, rotated and turned off', async (context) => {
     const before = await startLoad('http');
     await changeTls(context, { mode: 'Prefer', trustOverlap: '10s' });
 
-    await kubectl('create', 'serviceaccount', ACCESS.serviceAccount, '-n', NAMESPACE);
-    const prefixes = ['marker/', 'mkv-verify/'].flatMap((key) => ['--read', key, '--write', key]);
-    await mkv('user', 'add', '--service-account', `${NAMESPACE}/load`, '--monitor', ...prefixes);
+    await authorizeLoad();
     const secure = await startLoad('https');
     await finish(before);
     await changeTls(context, { mode: 'Require', networkPolicy: { clients: [] } });

@@ -1,0 +1,69 @@
+// The examples of docs/operate/kubernetes-backup.md, and their S3 server. It runs on this machine,
+// outside Kubernetes, so it outlives a namespace.
+
+import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { isIPv4 } from 'node:net';
+import { parse } from 'yaml';
+import { must } from '../../src/lib/kernel/assert.ts';
+import type { BackupStatus, RestoreStatus } from '../../src/operator/backup/resources.ts';
+import { BUCKET, Seaweed, SKIP_WITHOUT_SEAWEED, WRITER } from '../cli/backup/seaweed.ts';
+import { run } from './command.ts';
+import { untilTrue } from './database.ts';
+import { apply, look } from './kubernetes.ts';
+import { readSession } from './session.ts';
+
+const WAIT_MS = 300_000;
+/** The kubelet must not expand the variable. */
+export const PREFIX = 'demo/$(AWS_REGION)';
+const KEY = randomBytes(32).toString('base64');
+
+export const SKIP_WITHOUT_S3 = readSession().ownsMachines
+  ? SKIP_WITHOUT_SEAWEED
+  : 'An external cluster cannot reach the S3 server on this machine';
+
+/** It listens on this machine's address on the network of the kind Nodes. */
+export async function startS3(): Promise<Seaweed> {
+  const format = '{{range .IPAM.Config}}{{.Gateway}} {{end}}';
+  const gateways = await run(['docker', 'network', 'inspect', 'kind', '--format', format]);
+  const host = must(gateways.split(/\s+/).find(isIPv4), 'The network has an IPv4 gateway');
+  return await Seaweed.start({ host });
+}
+
+export async function createSecrets(namespace: string): Promise<void> {
+  const secrets = {
+    s3: { AWS_ACCESS_KEY_ID: WRITER.accessKeyId, AWS_SECRET_ACCESS_KEY: WRITER.secretAccessKey },
+    'backup-key': { key: `${KEY}\n` },
+  };
+  for (const [name, stringData] of Object.entries(secrets)) {
+    await apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData });
+  }
+}
+
+export async function applyExample(file: string, namespace: string, spec: object): Promise<void> {
+  const url = new URL(`../../deploy/examples/backup/${file}.yaml`, import.meta.url);
+  const example = parse(await readFile(url, 'utf8'));
+  const metadata = { ...example.metadata, namespace };
+  await apply({ ...example, metadata, spec: { ...example.spec, ...spec } });
+}
+
+export function locationOf({ endpoint }: Seaweed): object {
+  return { s3: { endpoint, bucket: BUCKET, prefix: PREFIX, credentialsSecret: 's3' } };
+}
+
+export async function untilStatus(
+  namespace: string,
+  resource: string,
+  isReached: (status: BackupStatus & RestoreStatus) => unknown,
+): Promise<BackupStatus & RestoreStatus> {
+  const path = `/apis/matrixkv.io/v1alpha1/namespaces/${namespace}/matrixkv${resource}`;
+  let status: BackupStatus & RestoreStatus = {};
+  await untilTrue(`${path} has the expected status`, {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      status = (await look<{ readonly status?: typeof status }>(path)).status ?? {};
+      return isReached(status) ? '' : JSON.stringify(status);
+    },
+  });
+  return status;
+}

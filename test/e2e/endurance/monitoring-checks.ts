@@ -1,0 +1,56 @@
+// Checks the chart's alerts and dashboards against what Prometheus recorded during a run.
+
+import { substitute } from '../../deploy/monitoring/dashboard-view.ts';
+import { PANELS } from '../../deploy/monitoring/shipped-files.ts';
+import { NAME, NAMESPACE } from '../database.ts';
+import type { InjectedFault } from './faults.ts';
+import { queryRange, STEP_SECONDS } from './prometheus.ts';
+
+/** A scrape, an evaluation and a step of the query can each delay an alert. */
+const DELAY_SECONDS = 3 * STEP_SECONDS;
+const VARIABLES = {
+  namespace: NAMESPACE,
+  cluster: NAME,
+  node: '.*',
+  __range: '1h',
+  __rate_interval: '2m',
+};
+
+export interface Firing {
+  readonly alert: string;
+  /** The fault that explains it, if any. */
+  readonly cause: string | undefined;
+}
+
+/** Returns each time that an alert began to fire. */
+export async function readFirings(
+  since: number,
+  faults: readonly InjectedFault[],
+): Promise<readonly Firing[]> {
+  const firing = 'ALERTS{alertstate="firing"}';
+  const series = await queryRange(`${firing} unless ${firing} offset ${STEP_SECONDS}s`, since);
+  return series.flatMap(({ metric: { alertname = '', instance = NAME }, values }) =>
+    values.map(([time]) => ({
+      alert: `${alertname} for ${instance} at ${new Date(time * 1_000).toISOString()}`,
+      cause: faults.find(
+        ({ alerts, start, end }) =>
+          alerts.includes(alertname) && start <= time && time <= end + DELAY_SECONDS,
+      )?.name,
+    })),
+  );
+}
+
+/** Returns the queries of all panels that have never returned a number. */
+export async function findEmptyQueries(since: number): Promise<readonly string[]> {
+  const empty: string[] = [];
+  for (const { title, targets } of PANELS) {
+    for (const { expr } of targets) {
+      const samples = (await queryRange(substitute(expr, VARIABLES), since)).flatMap(
+        ({ values }) => values,
+      );
+      if (!samples.some(([, value]) => Number.isFinite(Number(value))))
+        empty.push(`${title}: ${expr}`);
+    }
+  }
+  return empty;
+}

@@ -1,0 +1,207 @@
+// One cluster with TLS and scheduled backups serves native clients and two hosted control planes
+// for hours of random faults. docs/internals/endurance.md describes the run and its plots.
+
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { SHARD_BORDERS } from '../../../src/cli/verify/run-id.ts';
+import { WORKLOAD_NAMES } from '../../../src/lib/verify/invariants/workload-names.ts';
+import type { Seaweed } from '../../cli/backup/seaweed.ts';
+import { findProgram } from '../../harness/programs.ts';
+import { pause } from '../../harness/until.ts';
+import {
+  applyExample,
+  createSecrets,
+  locationOf,
+  SKIP_WITHOUT_S3,
+  startS3,
+  untilStatus,
+} from '../backups.ts';
+import {
+  allPods,
+  applyDatabase,
+  createDatabase,
+  deleteDatabase,
+  mkv,
+  NAME,
+  NAMESPACE,
+  untilWhole,
+} from '../database.ts';
+import {
+  CERTIFICATE_SECONDS,
+  type InjectedFault,
+  injectAndRecover,
+  planRound,
+} from '../endurance/faults.ts';
+import { findEmptyQueries, readFirings } from '../endurance/monitoring-checks.ts';
+import { Plots } from '../endurance/plots.ts';
+import { startPrometheusPod } from '../endurance/prometheus.ts';
+import { HostedControlPlane } from '../hosted-control-plane.ts';
+import { apply, kubectl } from '../kubernetes.ts';
+import { finishLoad, withEvidence } from '../load.ts';
+import { LoadPod } from '../load-pod.ts';
+import { operatorPods } from '../operator-pods.ts';
+import { say, step } from '../progress.ts';
+import { readSession } from '../session.ts';
+import { ACCESS, authorizeLoad, definePodMonitors } from '../tls-checks.ts';
+
+const KEYSPACES = ['red', 'blue'];
+/** Shards split and merge several times in each round. */
+const CONFIG = { 'shard-capacity': '4MiB', 'merge-after': '1m' };
+/** Restarts hide leaks, so this last part of a run has no faults. */
+const CALM_SHARE = 1 / 6;
+const SAMPLE_MS = 30_000;
+const WAIT_MS = 300_000;
+/** The exit code after SIGKILL. */
+const KILLED = 137;
+
+const prometheus = findProgram('prometheus');
+const skip = SKIP_WITHOUT_S3 || prometheus.skip;
+
+test('a cluster survives hours of faults', { skip }, async (context) => {
+  await using undo = new AsyncDisposableStack();
+  const s3 = undo.adopt(await startS3(), (server) => server.close());
+  await withEvidence(context, async () => {
+    const planes = await step('Starting the cluster and its tenants', () => setUp(s3, undo));
+    const plots = new Plots();
+    say(`The plots are in ${plots.file}`);
+    const faults = await runRounds(context, plots);
+
+    const check = (name: string, act: (context: TestContext) => Promise<void>): Promise<void> =>
+      context.test(name, (inner) => withEvidence(inner, () => act(inner)));
+    for (const plane of planes) {
+      await check(`the control plane on ${plane.keyspace} has lost nothing`, (inner) =>
+        plane.finishLoad(inner),
+      );
+    }
+    await check('a fault explains every alert', async (inner) => {
+      const firings = await readFirings(plots.start, faults);
+      for (const { alert, cause } of firings) inner.diagnostic(`${alert}: ${cause}`);
+      assert.deepEqual(
+        firings.filter(({ cause }) => cause === undefined),
+        [],
+      );
+    });
+    await check('every panel has returned data', async () => {
+      assert.deepEqual(await findEmptyQueries(plots.start), []);
+    });
+    await check('the last backup restores', () => restoreLastBackup(s3));
+    await deleteDatabase();
+  });
+});
+
+async function setUp(
+  s3: Seaweed,
+  undo: AsyncDisposableStack,
+): Promise<readonly HostedControlPlane[]> {
+  await definePodMonitors(undo);
+  await createDatabase({ tls: { certificateDuration: `${CERTIFICATE_SECONDS}s` }, config: CONFIG });
+  for (const name of KEYSPACES) {
+    const metadata = { name, namespace: NAMESPACE };
+    const spec = { cluster: NAME, quota: '512Mi', retention: '0s' };
+    await apply({ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVKeyspace', metadata, spec });
+  }
+  await startPrometheusPod(prometheus, undo);
+  await authorizeLoad();
+  for (const border of SHARD_BORDERS) await mkv('shards', 'split', border);
+  await createSecrets(NAMESPACE);
+  await applyExample('schedule', NAMESPACE, {
+    destination: locationOf(s3),
+    schedule: '*/3 * * * *',
+    keep: 3,
+  });
+  await kubectl(
+    'wait',
+    'mkvkeyspace',
+    '--all',
+    '-n',
+    NAMESPACE,
+    '--for=condition=Ready',
+    `--timeout=${WAIT_MS}ms`,
+  );
+  const planes = await Promise.all(KEYSPACES.map(HostedControlPlane.start));
+  for (const plane of planes) await plane.startLoad({ paceMs: 1_000 });
+  return planes;
+}
+
+async function runRounds(context: TestContext, plots: Plots): Promise<readonly InjectedFault[]> {
+  const { enduranceMs } = readSession();
+  const faults: InjectedFault[] = [];
+  const observe = async (): Promise<void> => {
+    await plots.update(faults);
+    await assertNoCrash();
+  };
+  const calmAt = Date.now() + enduranceMs * (1 - CALM_SHARE);
+  while (Date.now() < calmAt) {
+    await underNativeLoad(context, async () => {
+      for (const fault of await planRound()) {
+        faults.push(await injectAndRecover(fault));
+        await observe();
+        if (Date.now() >= calmAt) return;
+      }
+    });
+  }
+  say(`Injected ${faults.length} faults. The load continues without faults`);
+  const endAt = Date.now() + enduranceMs * CALM_SHARE;
+  await underNativeLoad(context, async () => {
+    do await pause(SAMPLE_MS).then(observe);
+    while (Date.now() < endAt);
+  });
+  return faults;
+}
+
+/** Deletes the checked keys of the previous round first, so that the native data does not grow. */
+async function underNativeLoad(context: TestContext, act: () => Promise<void>): Promise<void> {
+  await mkv('delete', '--prefix=marker/', '--timeout=60s');
+  const load = await LoadPod.start({
+    namespace: NAMESPACE,
+    service: `https://${NAME}:8080`,
+    image: readSession().image,
+    access: ACCESS,
+    verifyOptions: ['--clients=2', ...WORKLOAD_NAMES.map((name) => `--workload=${name}`)],
+  });
+  await act();
+  await step('Checking the native load', () => finishLoad(load, { context }));
+}
+
+/** The kubelet restarts a crashed process, so no other check would notice it. */
+async function assertNoCrash(): Promise<void> {
+  for (const { metadata, status } of [...(await allPods()), ...(await operatorPods())]) {
+    const exitCode = status.containerStatuses?.[0]?.lastState?.terminated?.exitCode ?? KILLED;
+    assert.equal(exitCode, KILLED, `${metadata.name} has exited with ${exitCode}`);
+  }
+}
+
+/** The load has ended, so the next scheduled backup must contain everything that it wrote. */
+async function restoreLastBackup(s3: Seaweed): Promise<void> {
+  const since = Date.now();
+  const before = await readDigests();
+  await untilStatus(
+    NAMESPACE,
+    'backups/nightly',
+    ({ lastBackup }) => Date.parse(lastBackup?.takenAt ?? '') > since,
+  );
+  await deleteDatabase();
+  await applyDatabase({ prophetPods: 1, dataPods: 3, tls: {}, config: CONFIG, awaitRestore: true });
+  await createSecrets(NAMESPACE);
+  await applyExample('restore', NAMESPACE, { source: locationOf(s3) });
+  await untilStatus(NAMESPACE, `restores/${NAME}`, ({ restored }) => restored);
+  await untilWhole(WAIT_MS);
+  assert.deepEqual(await readDigests(), before);
+}
+
+/** Hashes in the pod, because `kubectl exec` may truncate a long output. Fails without a key. */
+async function readDigests(): Promise<readonly string[]> {
+  const objects = KEYSPACES.flatMap((name) =>
+    ['configmaps', 'secrets'].map(
+      (plural) => `--keyspace=${name} --prefix=/registry/${plural}/default/`,
+    ),
+  );
+  const digests: string[] = [];
+  for (const selection of ['--prefix=marker/', ...objects]) {
+    const script = `set -o pipefail; mkv export --timeout=60s ${selection} | grep '^{"key"' | sha256sum`;
+    digests.push(
+      await kubectl('exec', '-n', NAMESPACE, `${NAME}-prophet-0`, '--', 'sh', '-c', script),
+    );
+  }
+  return digests;
+}
