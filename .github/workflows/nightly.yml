@@ -23,3 +23,6 @@ jobs:
           path: /var/tmp/kind-node/bin
           key: kubernetes-${{ hashFiles('test/e2e/node-image/**', 'test/deploy/operator/kstatus/**') }}
       - run: .ci/in-debian .ci/nightly --part ${{ matrix.part }}
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with: {name: endurance-plots, path: /var/tmp/kind-node/endurance-*.html, if-no-files-found: ignore}

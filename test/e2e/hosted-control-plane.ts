@@ -180,11 +180,15 @@ async function startPod(
 ): Promise<void> {
   const name = `${keyspace}-${container.name}`;
   const mounts = [container['volumeMounts'] ?? [], { name: keyspace, mountPath: FILES }].flat();
+  // Without a request, the database's pods starve it.
+  const resources = { requests: { cpu: '50m' } };
   const spec = {
     ...rest,
     automountServiceAccountToken: false,
     terminationGracePeriodSeconds: 1,
-    containers: [{ ...container, imagePullPolicy: 'IfNotPresent', volumeMounts: mounts }],
+    containers: [
+      { ...container, resources, imagePullPolicy: 'IfNotPresent', volumeMounts: mounts },
+    ],
     volumes: [...volumes, { name: keyspace, secret: { secretName: keyspace } }],
   };
   const metadata = { name, namespace: NAMESPACE, labels: { app: name } };

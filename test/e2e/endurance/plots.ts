@@ -1,9 +1,9 @@
 // Plots the resources that a run uses over time, as one HTML page. A person judges their growth.
 
 import { readFile, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from '../command.ts';
+import { WORK } from '../kind-cluster.ts';
 import { kubectl } from '../kubernetes.ts';
 import type { InjectedFault } from './faults.ts';
 import { OPERATOR_REQUESTS, queryRange, type RangeSeries } from './prometheus.ts';
@@ -32,7 +32,7 @@ const DRAW = `for (const [title, all] of Object.entries(plots)) {
 export class Plots {
   /** Unix seconds. */
   readonly start = Math.floor(Date.now() / 1_000);
-  readonly file = join(tmpdir(), `matrixkv-endurance-${this.start}.html`);
+  readonly file = join(WORK, `endurance-${this.start}.html`);
   readonly #disks = new Map<string, RangeSeries['values']>();
 
   /** Measures the disks, and rewrites the page. */
