@@ -22,7 +22,10 @@ export function describeRestore({ cluster, spec, restore }: World): Finding | un
     return no('Restoring', 'a restore has begun: clients are rejected until it completes');
   }
   if (restore.state !== 'empty' || restore.awaited !== true) return undefined;
-  return no('AwaitingRestore', 'clients are rejected until a backup is restored');
+  return no(
+    'AwaitingRestore',
+    'clients are rejected until a backup is restored; a completed MatrixKVRestore does not run again',
+  );
 }
 
 /** The Restored condition. A cluster that was written to without a restore has none. */
