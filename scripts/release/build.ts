@@ -1,6 +1,6 @@
 // Builds each artifact of a release.
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../build-image-base.ts';
 import { ARTIFACTS, CHECKSUMS, VERSION } from './artifacts.ts';
@@ -19,10 +19,11 @@ const DEFAULT_REPOSITORY = 'matrixkv/matrixkv';
 const FILES_WITH_REPOSITORY = [
   `${CHART}/values.yaml`,
   'deploy/compose/docker-compose.yml',
+  'deploy/examples/backup/verify.yaml',
   'docs/operate/kubernetes-security.md',
 ];
 /** The manual, and the files that its commands use. */
-const MANUAL = ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'deploy', 'examples', 'proto'];
+const MANUAL = ['*.md', 'LICENSE', 'docs', 'deploy', 'examples', 'proto'];
 
 export function buildArtifacts(build: Build): void {
   setImageRepository(build);
@@ -59,9 +60,13 @@ function writeManifest({ output, programs }: Build): void {
 }
 
 function packManual({ source, output }: Build): void {
+  // In a clone, the examples belong to the root package, which is not in the archive.
+  writeFileSync(join(source, 'examples/package.json'), '{ "type": "module" }\n');
   const options = ['--create', '--gzip', '--owner=0', '--group=0', '--mode=go-w'];
   const file = join(output, ARTIFACTS.manual);
-  run('tar', [...options, '--file', file, ...MANUAL], { directory: source });
+  run('tar', [...options, '--file', file, ...globSync(MANUAL, { cwd: source })], {
+    directory: source,
+  });
 }
 
 function packPackage({ source, output }: Build): void {

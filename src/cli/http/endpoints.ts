@@ -59,7 +59,7 @@ export function unreachableError(
 /** The advice that follows "No node is reachable". A TLS failure already includes its own. */
 export function unreachableRemedy(text: string): string {
   if (!text.includes('No node is reachable') || /\b(?:TLS|[Cc]ertificate)\b/.test(text)) return '';
-  return ': start a local cluster with `npm start`, or specify a node with --endpoint';
+  return ': start a local cluster with `mkv local` or `npm start`, or specify a node with --endpoint';
 }
 
 function parseEndpoint(text: string, scheme: 'http' | 'https'): string {
