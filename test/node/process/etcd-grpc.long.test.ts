@@ -227,6 +227,27 @@ test('a tenant can use only its own keyspace, with a token in either header', as
   }
 });
 
+test("etcd's HTTP routes make a client with an expired certificate connect again", async () => {
+  const expired = await authority.issue('matrixkv://process-test/admin', {
+    notAfter: Date.now() - 1_000,
+  });
+  for (const [files, expected] of [
+    [admin, '200 keep-alive'],
+    [expired, '401 close'],
+  ] as const) {
+    const target = { host: '127.0.0.1', port: clientPort, path: '/metrics' };
+    const sent = request({
+      ...files,
+      ...target,
+      agent: false,
+      headers: { connection: 'keep-alive' },
+    });
+    const [response] = await once(sent.end(), 'response');
+    await text(response);
+    assert.equal(`${response.statusCode} ${response.headers.connection}`, expected);
+  }
+});
+
 test('mkv reads only a keyspace that the token permits and that the port serves', async () => {
   const get = (name: string, { token = bob.token, port = clientPort }) => {
     const args = ['get', 'who', '--keyspace', name, '-e', `127.0.0.1:${port}`, '--timeout=60s'];

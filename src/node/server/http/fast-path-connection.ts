@@ -174,9 +174,7 @@ export class FastPathConnection {
     if (request === undefined) return undefined;
     const route = this.#service.routeOf(request);
     if (route === undefined || request.bodyBytes > route.bodyBytesMax) return undefined;
-    const credential =
-      route.credentialOf?.(this.#socket, request.headers) ??
-      this.#service.runner.credentialOf(this.#socket, request.headers);
+    const credential = this.#service.runner.credentialOf(route, this.#socket, request.headers);
     if (credential.verification !== undefined) return credential.verification;
     if (!credential.allows(route.permission)) return undefined;
     if (this.#service.runner.mustReconnect(this.#socket, request.headers)) return undefined;

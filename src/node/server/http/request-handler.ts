@@ -74,9 +74,7 @@ export class RequestHandler {
       return;
     }
     const { socket, headers } = exchange.request;
-    const credential =
-      match.route.credentialOf?.(socket, headers) ??
-      this.#options.runner.credentialOf(socket, headers);
+    const credential = this.#options.runner.credentialOf(match.route, socket, headers);
     const routed = { ...match, rawUrl, credential };
     if (credential.verification === undefined) this.#handleRoute(exchange, routed);
     else {

@@ -77,13 +77,17 @@ export class RouteRunner {
     this.#options = options;
   }
 
-  credentialOf(socket: ClientSocket, headers: Headers): Credential {
+  credentialOf(route: Route, socket: ClientSocket, headers: Headers): Credential {
+    // `mustReconnect` needs the connection, even if the route has its own credentials.
     let connection = this.#connections.get(socket);
     if (connection === undefined) {
       connection = this.#options.access.connect(socket);
       this.#connections.set(socket, connection);
     }
-    return connection.credentialOf(headerOf(headers, 'authorization'));
+    return (
+      route.credentialOf?.(socket, headers) ??
+      connection.credentialOf(headerOf(headers, 'authorization'))
+    );
   }
 
   /** Only a new connection can present the certificate that the client may have renewed. */

@@ -42,7 +42,6 @@ const PUBLIC_BODY_BYTES_MAX = 64 * 1024;
 /** etcd still serves the prefix of release 3.3. */
 const PREFIXES = ['/v3/', '/v3beta/'];
 const JSON_HEADERS = { 'content-type': 'application/json' };
-const CLOSING_HEADERS = { ...JSON_HEADERS, connection: 'close' };
 
 export function gatewayRoutes(options: GatewayOptions): Route[] {
   let transcoder: Promise<JsonTranscoder> | undefined;
@@ -107,9 +106,7 @@ async function serve(
   if (response instanceof LargeResponse)
     return streamResponse((sent) => streamOf(sent).respond(response), JSON_HEADERS);
   const [first = '', ...moreChunks] = await transcoder.encode(response, { method, clock, signal });
-  // A new connection presents the certificate that the client may have renewed.
-  const isCurrent = opener.certificateStateOf(socket, headers) === 'current';
-  return { ...rawResponse(first, isCurrent ? JSON_HEADERS : CLOSING_HEADERS), moreChunks };
+  return { ...rawResponse(first, JSON_HEADERS), moreChunks };
 }
 
 /** Like etcd, it accepts an empty body and ignores what follows the first object. */
