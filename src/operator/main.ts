@@ -16,7 +16,7 @@ import { httpFetch } from './database/http-fetch.ts';
 import { KeyspaceOperator } from './keyspace/keyspace-operator.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
-import { formatKey, parseKey } from './kube/object-key.ts';
+import { formatKey, keyOf, parseKey } from './kube/object-key.ts';
 import { DROPPED_LOG_LINES, LOOP_DELAY, OPERATOR_METRICS } from './metrics.ts';
 import { Watches } from './observe/watches.ts';
 import { EventRecorder } from './runtime/event-recorder.ts';
@@ -66,9 +66,9 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     onChange: (key) => {
       if (lease.isLeader) queue.add(formatKey(key));
     },
-    onClusterChange: (key) => {
-      transfers.clusterChanged(key);
-      keyspaces.clusterChanged(key);
+    onClusterChange: (cluster, change) => {
+      transfers.clusterChanged(keyOf(cluster));
+      keyspaces.clusterChanged(cluster, change);
     },
   });
   const events = new EventRecorder({ ...common, api, identity: config.lease.identity });

@@ -7,7 +7,7 @@ import type { Random } from '../../lib/kernel/random.ts';
 import { LABELS } from '../cluster/names.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { KINDS, type Kind, KubeError, type ObjectKey } from '../kube/kube-client.ts';
-import { ObjectCache } from '../kube/object-cache.ts';
+import { type Listener, ObjectCache } from '../kube/object-cache.ts';
 import { keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { ALL_CLUSTERS, type ObjectSource, OWNED_KINDS, pruneNode } from './cluster-objects.ts';
@@ -23,7 +23,7 @@ export interface WatchesOptions {
   /** Called when an object of this cluster changes. */
   readonly onChange: (key: ObjectKey) => void;
   /** Also called when the MatrixKVCluster itself changes. */
-  readonly onClusterChange?: (key: ObjectKey) => void;
+  readonly onClusterChange?: Listener<KubeObject>;
 }
 
 export class Watches implements ObjectSource {
@@ -39,7 +39,7 @@ export class Watches implements ObjectSource {
     for (const namespace of scopes) {
       const clusters = new ObjectCache({ ...base, kind: KINDS.cluster, namespace });
       clusters.onChange((cluster) => onChange(keyOf(cluster)));
-      clusters.onChange((cluster) => options.onClusterChange?.(keyOf(cluster)));
+      clusters.onChange((cluster, change) => options.onClusterChange?.(cluster, change));
       this.#register(clusters, namespace);
       for (const kind of [KINDS.pod, KINDS.volumeClaim, ...OWNED_KINDS]) {
         const cache = new ObjectCache({ ...base, kind, namespace, labelSelector: ALL_CLUSTERS });

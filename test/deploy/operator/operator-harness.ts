@@ -21,7 +21,7 @@ import { httpFetch } from '../../../src/operator/database/http-fetch.ts';
 import { KeyspaceOperator } from '../../../src/operator/keyspace/keyspace-operator.ts';
 import { connectApiServer } from '../../../src/operator/kube/api-server.ts';
 import { KINDS, type Kind, type ObjectKey } from '../../../src/operator/kube/kube-client.ts';
-import { formatKey, parseKey } from '../../../src/operator/kube/object-key.ts';
+import { formatKey, keyOf, parseKey } from '../../../src/operator/kube/object-key.ts';
 import type { ConfigMap, KubeObject, Pod, Secret } from '../../../src/operator/kube/objects.ts';
 import { keyPairIn } from '../../../src/operator/observe/certificates.ts';
 import { ALL_CLUSTERS } from '../../../src/operator/observe/cluster-objects.ts';
@@ -166,9 +166,9 @@ export class Scenario {
       namespaces: [this.namespace],
       mayReadNodes: true,
       onChange: (key) => isListed && queue.add(formatKey(key)),
-      onClusterChange: (key) => {
-        transfers.clusterChanged(key);
-        keyspaces.clusterChanged(key);
+      onClusterChange: (cluster, change) => {
+        transfers.clusterChanged(keyOf(cluster));
+        keyspaces.clusterChanged(cluster, change);
       },
     });
     const controller = new Controller({
