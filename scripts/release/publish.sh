@@ -23,15 +23,16 @@ image=$(tar -xOf "$archive" index.json | jq -er '.manifests[0].annotations["org.
 registry=${image%%/*}
 if [[ $version == *-* ]]; then prerelease=true npm_tag=next; else prerelease=false npm_tag=latest; fi
 
-# skopeo and Helm share one login, which ends with this script.
+# The logins end with this script.
 login=$(mktemp -d)
 trap 'rm -r "$login"' EXIT
-export REGISTRY_AUTH_FILE=$login/auth.json HELM_REGISTRY_CONFIG=$login/auth.json
+export REGISTRY_AUTH_FILE=$login/auth.json HELM_REGISTRY_CONFIG=$login/helm.json
 skopeo login --username "$REGISTRY_USERNAME" --password-stdin "$registry" <<<"$REGISTRY_PASSWORD"
 
 # These steps can be repeated, so a failed run can be retried.
 skopeo --insecure-policy copy --preserve-digests "oci-archive:$archive" "docker://$image"
 if [ -n "${CHART_PATH:-}" ]; then
+  helm registry login --username "$REGISTRY_USERNAME" --password-stdin "$registry" <<<"$REGISTRY_PASSWORD"
   helm push "matrixkv-operator-$version.tgz" "oci://$registry/$CHART_PATH"
 fi
 gh release view "$tag" >/dev/null 2>&1 ||
