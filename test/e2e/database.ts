@@ -25,7 +25,7 @@ export const DATA_PODS = 4;
 export const DOWN_AFTER_MS = 20_000;
 const REPLICATION = 3;
 const CLUSTERS = `/apis/matrixkv.io/v1alpha1/namespaces/${NAMESPACE}/matrixkvclusters`;
-const SELECTOR = `app.kubernetes.io/instance=${NAME}`;
+const SELECTOR = `app.kubernetes.io/name=matrixkv,app.kubernetes.io/instance=${NAME}`;
 const POLL_MS = 500;
 /** The timeout for an existing cluster, which should already be healthy. */
 const LOOK_MS = 180_000;

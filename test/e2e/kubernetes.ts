@@ -36,7 +36,9 @@ export interface Pod {
       readonly restartCount: number;
       readonly containerID?: string;
       readonly state: { readonly terminated?: { readonly exitCode: number } };
-      readonly lastState?: { readonly terminated?: { readonly exitCode: number } };
+      readonly lastState?: {
+        readonly terminated?: { readonly containerID: string; readonly exitCode: number };
+      };
     }[];
   };
 }

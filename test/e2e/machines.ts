@@ -25,8 +25,12 @@ export async function reconnect(name: string): Promise<void> {
   await run(['docker', 'exec', name, 'nft', 'delete', 'table', 'inet', 'cut']);
 }
 
+/** The containers that `killProgram` has killed. */
+export const killedContainers = new Set<string>();
+
 /** Sends SIGKILL to a container's process, like the OOM killer. */
 export async function killProgram(machine: string, containerId: string): Promise<void> {
+  killedContainers.add(containerId);
   const kill = ['ctr', '--namespace', 'k8s.io', 'task', 'kill', '--signal', 'SIGKILL'];
   await run(['docker', 'exec', machine, ...kill, containerId.replace('containerd://', '')]);
 }

@@ -124,9 +124,12 @@ export async function definePodMonitors(undo: AsyncDisposableStack): Promise<voi
 
 /** Translates the PodMonitors of the operator and of the chart. See `jobsOf` for `mounts`. */
 export async function readScrapeJobs(mounts: string): Promise<readonly PodJob[]> {
-  const monitor = await look<PodMonitor>(
-    `/apis/monitoring.coreos.com/v1/namespaces/${NAMESPACE}/podmonitors/${NAME}-nodes`,
-  );
+  const path = `/apis/monitoring.coreos.com/v1/namespaces/${NAMESPACE}/podmonitors/${NAME}-nodes`;
+  await untilTrue('the operator has discovered the kind, and created its PodMonitor', {
+    withinMs: 2 * WAIT_MS,
+    problem: async () => ((await exists(path)) ? '' : path),
+  });
+  const monitor = await look<PodMonitor>(path);
   return [...jobsOf(monitor, mounts), ...(await podMonitorJobs())];
 }
 

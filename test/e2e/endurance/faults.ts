@@ -29,12 +29,20 @@ const NOTICE_MS = 15_000;
 const MAINTENANCE_MS = 20_000;
 
 const RESTART_ALERTS = ['MatrixKVNodeRestarting'];
-const LOSS_ALERTS = [...RESTART_ALERTS, 'MatrixKVStoreDown', 'MatrixKVShardUnderReplicated'];
+const LOSS_ALERTS = [
+  ...RESTART_ALERTS,
+  'MatrixKVStoreDown',
+  'MatrixKVShardUnderReplicated',
+  'MatrixKVProphetMemberDown',
+  'MatrixKVTargetAbsent',
+];
 
 interface Fault {
   readonly name: string;
   /** The alerts that it may fire. */
   readonly alerts: readonly string[];
+  /** The pod whose volume it deletes. */
+  readonly wiped?: string;
   readonly inject: () => Promise<unknown>;
 }
 
@@ -62,6 +70,7 @@ export async function planRound(): Promise<readonly Fault[]> {
     { name: `kill ${killed}`, alerts: RESTART_ALERTS, inject: () => kill(killed) },
     {
       name: `delete ${wiped} and its volume`,
+      wiped,
       alerts: LOSS_ALERTS,
       inject: () => deleteWithVolume(wiped),
     },
@@ -85,20 +94,20 @@ export async function planRound(): Promise<readonly Fault[]> {
 }
 
 /** Resolves when the cluster is healthy again. */
-export async function injectAndRecover({ name, alerts, inject }: Fault): Promise<InjectedFault> {
+export async function injectAndRecover({ inject, ...fault }: Fault): Promise<InjectedFault> {
   const start = Date.now() / 1_000;
-  await step(name, async () => {
+  await step(fault.name, async () => {
     await inject();
     await pause(NOTICE_MS);
     await untilWhole(HEAL_MS);
   });
-  return { name, alerts, start, end: Date.now() / 1_000 };
+  return { ...fault, start, end: Date.now() / 1_000 };
 }
 
-function withOperatorKill({ name, alerts, inject }: Fault): Fault {
+function withOperatorKill({ name, inject, ...rest }: Fault): Fault {
   return {
     name: `${name}, and kill the operator`,
-    alerts,
+    ...rest,
     inject: async () => {
       await inject();
       await pause(randomInt(NOTICE_MS));

@@ -4,6 +4,7 @@ import { substitute } from '../../deploy/monitoring/dashboard-view.ts';
 import { PANELS } from '../../deploy/monitoring/shipped-files.ts';
 import { NAME, NAMESPACE } from '../database.ts';
 import type { InjectedFault } from './faults.ts';
+import { PLOTS } from './plots.ts';
 import { queryRange, STEP_SECONDS } from './prometheus.ts';
 
 /** A scrape, an evaluation and a step of the query can each delay an alert. */
@@ -40,17 +41,15 @@ export async function readFirings(
   );
 }
 
-/** Returns the queries of all panels that have never returned a number. */
+/** Returns the queries of all panels and plots that have never returned a number. */
 export async function findEmptyQueries(since: number): Promise<readonly string[]> {
+  const ofPanels = PANELS.flatMap(({ targets }) =>
+    targets.map(({ expr }) => substitute(expr, VARIABLES)),
+  );
   const empty: string[] = [];
-  for (const { title, targets } of PANELS) {
-    for (const { expr } of targets) {
-      const samples = (await queryRange(substitute(expr, VARIABLES), since)).flatMap(
-        ({ values }) => values,
-      );
-      if (!samples.some(([, value]) => Number.isFinite(Number(value))))
-        empty.push(`${title}: ${expr}`);
-    }
+  for (const query of [...ofPanels, ...Object.values(PLOTS)]) {
+    const samples = (await queryRange(query, since)).flatMap(({ values }) => values);
+    if (!samples.some(([, value]) => Number.isFinite(Number(value)))) empty.push(query);
   }
   return empty;
 }

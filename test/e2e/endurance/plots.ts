@@ -8,10 +8,12 @@ import { kubectl } from '../kubernetes.ts';
 import type { InjectedFault } from './faults.ts';
 import { OPERATOR_REQUESTS, queryRange, type RangeSeries } from './prometheus.ts';
 
-const QUERIES = {
+export const PLOTS = {
   'Resident memory (MiB)': 'process_resident_memory_bytes / 2^20',
   'JavaScript heap, minimum of 3 minutes (MiB)':
     'min_over_time(nodejs_heap_size_used_bytes[3m]) / 2^20',
+  'Buffers, minimum of 3 minutes (MiB)': 'min_over_time(nodejs_external_memory_bytes[3m]) / 2^20',
+  'Raft logs in memory (MiB)': 'matrixkv_raft_log_bytes / 2^20',
   'Open files': 'process_open_fds',
   'CPU (cores)': 'rate(process_cpu_seconds_total[2m])',
   Shards: 'max(matrixkv_prophet_shards > 0)',
@@ -21,7 +23,8 @@ const QUERIES = {
 const VOLUMES = '/var/local-path-provisioner';
 
 const DRAW = `for (const [title, all] of Object.entries(plots)) {
-  const data = uPlot.join(all.map(({ values }) => [0, 1].map((at) => values.map((one) => +one[at]))));
+  const data = uPlot.join(all.map(({ values }) => [0, 1].map((at) => values.map((one) => +one[at]))))
+    .map((column) => Array.from(column, (value) => value ?? null)); // A missing sample is a gap.
   const series = all.map(({ metric }, at) => (
     { label: metric.instance ?? 'total', stroke: 'hsl(' + (360 * at) / all.length + ' 70% 40%)' }));
   const scales = { y: { range: (_, low, high) => [0, 1.05 * high] } };
@@ -39,7 +42,7 @@ export class Plots {
   async update(faults: readonly InjectedFault[]): Promise<void> {
     await this.#measureDisks();
     const plots: Record<string, readonly RangeSeries[]> = {};
-    for (const [title, query] of Object.entries(QUERIES))
+    for (const [title, query] of Object.entries(PLOTS))
       plots[title] = await queryRange(query, this.start);
     plots['Disk usage of the volumes on each Node (MiB)'] = [...this.#disks].map(
       ([instance, values]) => ({ metric: { instance }, values }),

@@ -39,6 +39,7 @@ import { HostedControlPlane } from '../hosted-control-plane.ts';
 import { apply, kubectl } from '../kubernetes.ts';
 import { finishLoad, withEvidence } from '../load.ts';
 import { LoadPod } from '../load-pod.ts';
+import { killedContainers } from '../machines.ts';
 import { operatorPods } from '../operator-pods.ts';
 import { say, step } from '../progress.ts';
 import { readSession } from '../session.ts';
@@ -51,8 +52,10 @@ const CONFIG = { 'shard-capacity': '4MiB', 'merge-after': '1m' };
 const CALM_SHARE = 1 / 6;
 const SAMPLE_MS = 30_000;
 const WAIT_MS = 300_000;
-/** The exit code after SIGKILL. */
-const KILLED = 137;
+/** A Prophet member that has lost its volume exits with this code until it is replaced. */
+const FORGOTTEN_MEMBER = 6;
+/** A fault may fail a backup, but not several in a row. */
+const BACKUP_AGE_MS_MAX = 900_000;
 
 const prometheus = findProgram('prometheus');
 const skip = SKIP_WITHOUT_S3 || prometheus.skip;
@@ -81,7 +84,7 @@ test('a cluster survives hours of faults', { skip }, async (context) => {
         [],
       );
     });
-    await check('every panel has returned data', async () => {
+    await check('every panel and plot has returned data', async () => {
       assert.deepEqual(await findEmptyQueries(plots.start), []);
     });
     await check('the last backup restores', () => restoreLastBackup(s3));
@@ -102,7 +105,6 @@ async function setUp(
   }
   await startPrometheusPod(prometheus, undo);
   await authorizeLoad();
-  for (const border of SHARD_BORDERS) await mkv('shards', 'split', border);
   await createSecrets(NAMESPACE);
   await applyExample('schedule', NAMESPACE, {
     destination: locationOf(s3),
@@ -128,7 +130,11 @@ async function runRounds(context: TestContext, plots: Plots): Promise<readonly I
   const faults: InjectedFault[] = [];
   const observe = async (): Promise<void> => {
     await plots.update(faults);
-    await assertNoCrash();
+    await assertNoCrash(faults);
+    const { lastBackup } = await untilStatus(NAMESPACE, 'backups/nightly', () => true);
+    const backedUpAt =
+      lastBackup === undefined ? plots.start * 1_000 : Date.parse(lastBackup.completedAt);
+    assert.ok(Date.now() - backedUpAt < BACKUP_AGE_MS_MAX, 'The scheduled backups keep failing');
   };
   const calmAt = Date.now() + enduranceMs * (1 - CALM_SHARE);
   while (Date.now() < calmAt) {
@@ -152,6 +158,9 @@ async function runRounds(context: TestContext, plots: Plots): Promise<readonly I
 /** Deletes the checked keys of the previous round first, so that the native data does not grow. */
 async function underNativeLoad(context: TestContext, act: () => Promise<void>): Promise<void> {
   await mkv('delete', '--prefix=marker/', '--timeout=60s');
+  // A watched shard merges only after an hour, so the first border separates the markers.
+  for (const border of ['mkv-verify/', ...SHARD_BORDERS])
+    await mkv('shards', 'split', border, '--timeout=60s');
   const load = await LoadPod.start({
     namespace: NAMESPACE,
     service: `https://${NAME}:8080`,
@@ -164,10 +173,15 @@ async function underNativeLoad(context: TestContext, act: () => Promise<void>): 
 }
 
 /** The kubelet restarts a crashed process, so no other check would notice it. */
-async function assertNoCrash(): Promise<void> {
+async function assertNoCrash(faults: readonly InjectedFault[]): Promise<void> {
   for (const { metadata, status } of [...(await allPods()), ...(await operatorPods())]) {
-    const exitCode = status.containerStatuses?.[0]?.lastState?.terminated?.exitCode ?? KILLED;
-    assert.equal(exitCode, KILLED, `${metadata.name} has exited with ${exitCode}`);
+    const exit = status.containerStatuses?.[0]?.lastState?.terminated;
+    if (exit === undefined || killedContainers.has(exit.containerID)) continue;
+    const isWiped = faults.some(({ wiped }) => wiped === metadata.name);
+    assert.ok(
+      isWiped && exit.exitCode === FORGOTTEN_MEMBER,
+      `${metadata.name} has exited with ${exit.exitCode}`,
+    );
   }
 }
 
