@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { SHARD_BORDERS } from '../../../src/cli/verify/run-id.ts';
+import { NODE_EXIT_CODES } from '../../../src/lib/kernel/cluster/node-exit-codes.ts';
 import { WORKLOAD_NAMES } from '../../../src/lib/verify/invariants/workload-names.ts';
 import type { Seaweed } from '../../cli/backup/seaweed.ts';
 import { findProgram } from '../../harness/programs.ts';
@@ -52,8 +53,6 @@ const CONFIG = { 'shard-capacity': '4MiB', 'merge-after': '1m' };
 const CALM_SHARE = 1 / 6;
 const SAMPLE_MS = 30_000;
 const WAIT_MS = 300_000;
-/** A Prophet member that has lost its volume exits with this code until it is replaced. */
-const FORGOTTEN_MEMBER = 6;
 /** A fault may fail a backup, but not several in a row. */
 const BACKUP_AGE_MS_MAX = 900_000;
 
@@ -177,9 +176,10 @@ async function assertNoCrash(faults: readonly InjectedFault[]): Promise<void> {
   for (const { metadata, status } of [...(await allPods()), ...(await operatorPods())]) {
     const exit = status.containerStatuses?.[0]?.lastState?.terminated;
     if (exit === undefined || killedContainers.has(exit.containerID)) continue;
+    // A Prophet member that has lost its volume exits until it is replaced.
     const isWiped = faults.some(({ wiped }) => wiped === metadata.name);
     assert.ok(
-      isWiped && exit.exitCode === FORGOTTEN_MEMBER,
+      isWiped && exit.exitCode === NODE_EXIT_CODES.forgottenMember,
       `${metadata.name} has exited with ${exit.exitCode}`,
     );
   }
