@@ -26,7 +26,8 @@ export interface AccessControlOptions {
 export interface ClientConnection {
   /** For a request with this `authorization` header. Repeating the previous one costs nothing. */
   credentialOf(authorization: string | undefined): Credential;
-  certificateState(): CertificateState;
+  /** Unless it is `current`, the client must reconnect. It always is for a request with a token. */
+  certificateState(authorization?: string): CertificateState;
   /** The wall time from which the certificate is outdated at the latest, if it was accepted. */
   readonly outdatedAt?: number;
 }
@@ -67,6 +68,7 @@ const EXPOSED = denial(
 export class AccessControl {
   readonly #options: AccessControlOptions;
   readonly #audit: AuditLog;
+  readonly #connections = new WeakMap<ClientSocket, ClientConnection>();
   #index: PolicyIndex | undefined;
 
   constructor(options: AccessControlOptions) {
@@ -77,6 +79,16 @@ export class AccessControl {
 
   get isEnabled(): boolean {
     return this.#options.policy !== undefined;
+  }
+
+  /** Connects once per socket, for all of its requests. */
+  connectionOf(socket: ClientSocket): ClientConnection {
+    let connection = this.#connections.get(socket);
+    if (connection === undefined) {
+      connection = this.connect(socket);
+      this.#connections.set(socket, connection);
+    }
+    return connection;
   }
 
   /** Reads the socket at once, and does not keep it. */
@@ -91,9 +103,12 @@ export class AccessControl {
     };
     const ownClaim = this.isEnabled ? (verifiers?.certificate?.(socket) ?? MISSING) : UNCHECKED;
     const withoutToken = new Credential(ownClaim, host);
+    const tracked = trackCertificate(ownClaim, clock);
     let last: CachedCredential | undefined;
     return {
-      ...trackCertificate(ownClaim, clock),
+      ...tracked,
+      certificateState: (authorization) =>
+        authorization === undefined ? tracked.certificateState() : 'current',
       credentialOf: (authorization) => {
         if (authorization === undefined) return withoutToken;
         if (authorization.length > AUTHORIZATION_LENGTH_MAX) {

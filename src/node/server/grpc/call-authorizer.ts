@@ -1,8 +1,7 @@
 // Authorizes a gRPC call from its headers and its connection, before any message is read.
 
-import type { Http2Session } from 'node:http2';
 import type { ServerListener } from '@grpc/grpc-js';
-import type { AccessControl, ClientConnection } from '../../../lib/auth/access-control.ts';
+import type { AccessControl } from '../../../lib/auth/access-control.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
 import type { Requirement } from '../../../lib/auth/policy.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
@@ -22,7 +21,6 @@ const NEVER_STARTS: ServerListener = { onReceiveMetadata: () => {} };
 
 export class CallAuthorizer {
   readonly #access: AccessControl;
-  readonly #connections = new WeakMap<Http2Session, ClientConnection>();
 
   constructor(access: AccessControl) {
     this.#access = access;
@@ -30,31 +28,19 @@ export class CallAuthorizer {
 
   guard(call: NewCall, rule: CallRule): ServerListener | undefined {
     const { stream, headers } = call;
-    const connection = this.#connectionOf(stream.session);
-    if (connection === undefined) return NEVER_STARTS;
+    const { session } = stream;
+    // A destroyed stream has no session, and a destroyed session has no socket.
+    if (session === undefined || session.destroyed) return NEVER_STARTS;
+    const connection = this.#access.connectionOf(session.socket);
     const credential = connection.credentialOf(headers.authorization);
     const decide = (): ServerListener | undefined => {
       const error = denialOf(call, { credential, requirement: rule.requirement });
       if (error === undefined) return rule.admit(credential);
       rule.onDenied?.(error);
-      // Only a new connection can present the certificate that the client may have renewed.
-      if (headers.authorization === undefined && connection.certificateState() !== 'current') {
-        stream.session?.close();
-      }
+      if (connection.certificateState(headers.authorization) !== 'current') stream.session?.close();
       return discardRequest(call);
     };
     return whenVerified(call, { credential, decide });
-  }
-
-  /** A destroyed stream has no session, and a destroyed session has no socket. */
-  #connectionOf(session: Http2Session | undefined): ClientConnection | undefined {
-    if (session === undefined || session.destroyed) return undefined;
-    let connection = this.#connections.get(session);
-    if (connection === undefined) {
-      connection = this.#access.connect(session.socket);
-      this.#connections.set(session, connection);
-    }
-    return connection;
   }
 }
 

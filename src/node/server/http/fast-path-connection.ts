@@ -10,7 +10,7 @@ import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../lib/kernel/clock.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
-import type { Route, RouteResponse } from '../routes/route.ts';
+import { headerOf, type Route, type RouteResponse } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
 import { encodeChunk, encodeResponse, LAST_CHUNK, lengthOf } from './encode-response.ts';
 import { type FastPathRequest, LastHeaders, readFastPathRequest } from './fast-path-request.ts';
@@ -174,11 +174,13 @@ export class FastPathConnection {
     if (request === undefined) return undefined;
     const route = this.#service.routeOf(request);
     if (route === undefined || request.bodyBytes > route.bodyBytesMax) return undefined;
-    const credential = this.#service.runner.credentialOf(route, this.#socket, request.headers);
+    const [own, socket, { headers }] = [this.#account, this.#socket, request];
+    const client = this.#service.runner.connectionOf(socket);
+    const authorization = headerOf(headers, 'authorization');
+    const credential = route.credentialOf?.(socket, headers) ?? client.credentialOf(authorization);
     if (credential.verification !== undefined) return credential.verification;
     if (!credential.allows(route.permission)) return undefined;
-    if (this.#service.runner.mustReconnect(this.#socket, request.headers)) return undefined;
-    const [own, socket, { headers }] = [this.#account, this.#socket, request];
+    if (client.certificateState(authorization) !== 'current') return undefined;
     // A caller who is allowed a key-value operation has permissions.
     const isKnown = route.operation !== undefined;
     this.#payer = isKnown ? own : payerOf(own, { route, credential, socket, headers });

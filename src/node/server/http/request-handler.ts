@@ -74,7 +74,9 @@ export class RequestHandler {
       return;
     }
     const { socket, headers } = exchange.request;
-    const credential = this.#options.runner.credentialOf(match.route, socket, headers);
+    const credential =
+      match.route.credentialOf?.(socket, headers) ??
+      this.#options.runner.connectionOf(socket).credentialOf(headers.authorization);
     const routed = { ...match, rawUrl, credential };
     if (credential.verification === undefined) this.#handleRoute(exchange, routed);
     else {
@@ -198,7 +200,8 @@ export class RequestHandler {
     const { status, headers, body, moreChunks = [] } = result;
     // An idle connection would delay the shutdown until the grace period ends.
     if (this.#options.isClosing()) closeAfter(response);
-    if (this.#options.runner.mustReconnect(request.socket, request.headers)) closeAfter(response);
+    const client = this.#options.runner.connectionOf(request.socket);
+    if (client.certificateState(request.headers.authorization) !== 'current') closeAfter(response);
     const hasLength = body !== undefined || request.method === 'HEAD';
     const length = hasLength ? { 'content-length': contentLength(result) } : {};
     response.writeHead(status, { ...headers, ...length });

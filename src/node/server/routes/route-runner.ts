@@ -71,29 +71,13 @@ interface RouteMeters {
 export class RouteRunner {
   readonly #options: RunnerOptions;
   readonly #meters = new Map<Route, RouteMeters>();
-  readonly #connections = new WeakMap<ClientSocket, ClientConnection>();
 
   constructor(options: RunnerOptions) {
     this.#options = options;
   }
 
-  credentialOf(route: Route, socket: ClientSocket, headers: Headers): Credential {
-    // `mustReconnect` needs the connection, even if the route has its own credentials.
-    let connection = this.#connections.get(socket);
-    if (connection === undefined) {
-      connection = this.#options.access.connect(socket);
-      this.#connections.set(socket, connection);
-    }
-    return (
-      route.credentialOf?.(socket, headers) ??
-      connection.credentialOf(headerOf(headers, 'authorization'))
-    );
-  }
-
-  /** Only a new connection can present the certificate that the client may have renewed. */
-  mustReconnect(socket: ClientSocket, headers: Headers): boolean {
-    const state = this.#connections.get(socket)?.certificateState() ?? 'current';
-    return state !== 'current' && headerOf(headers, 'authorization') === undefined;
+  connectionOf(socket: ClientSocket): ClientConnection {
+    return this.#options.access.connectionOf(socket);
   }
 
   /** Throws unless the caller may use the route. Call it before the body is read. */

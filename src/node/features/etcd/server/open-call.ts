@@ -65,10 +65,8 @@ export class CallOpener {
     return this.#connectionOf(socket).client.credentialOf(authorizationOf(headers));
   }
 
-  /** A request with a token does not depend on the certificate. */
   certificateStateOf(socket: EtcdSocket, headers: Headers): CertificateState {
-    if (authorizationOf(headers) !== undefined) return 'current';
-    return this.#connectionOf(socket).client.certificateState();
+    return this.#connectionOf(socket).client.certificateState(authorizationOf(headers));
   }
 
   /** Undefined without an accepted certificate. */
@@ -125,7 +123,7 @@ export class CallOpener {
     if (connection === undefined) {
       const { access, boundKeyspaces } = this.#options;
       const { localAddress = '', localPort = 0 } = socket;
-      const client = access.connect(socket);
+      const client = access.connectionOf(socket);
       connection = {
         client,
         scheme: socket.encrypted === true ? 'https' : 'http',
