@@ -66,9 +66,9 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     onChange: (key) => {
       if (lease.isLeader) queue.add(formatKey(key));
     },
-    onClusterChange: (cluster, change) => {
+    onClusterChange: (cluster, _change, previous) => {
       transfers.clusterChanged(keyOf(cluster));
-      keyspaces.clusterChanged(cluster, change);
+      keyspaces.clusterChanged({ cluster, previous });
     },
   });
   const events = new EventRecorder({ ...common, api, identity: config.lease.identity });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { ClusterChanges } from './cluster-changes.ts';
+import { concernsKeyspaces } from './cluster-changes.ts';
 
 function clusterWith(status: object, generation = 1): MatrixKVCluster {
   const metadata = { name: 'demo', namespace: 'kv', generation };
@@ -9,13 +9,12 @@ function clusterWith(status: object, generation = 1): MatrixKVCluster {
 }
 
 function isRelevant(before: MatrixKVCluster, after: MatrixKVCluster): boolean {
-  const changes = new ClusterChanges();
-  assert.ok(changes.isRelevant(before, 'set'));
-  const result = changes.isRelevant(after, 'set');
-  assert.ok(changes.isRelevant(after, 'gone'));
-  assert.ok(changes.isRelevant(after, 'set'));
-  return result;
+  return concernsKeyspaces({ cluster: after, previous: before });
 }
+
+test('a new or deleted cluster concerns keyspaces', () => {
+  assert.ok(concernsKeyspaces({ cluster: clusterWith({}), previous: undefined }));
+});
 
 test('the progress of a rollout concerns keyspaces only while TLS changes', () => {
   const progress = { data: { readyReplicas: 3 }, conditions: [{ type: 'Ready', status: 'False' }] };

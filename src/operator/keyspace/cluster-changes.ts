@@ -2,21 +2,18 @@
 // few seconds, and each reconcile of a keyspace costs a dozen API requests and wakes its shard.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { formatKey, keyOf } from '../kube/object-key.ts';
 import { conditionOf } from '../model/world.ts';
 import { hashOf } from '../objects/hash.ts';
 
-export class ClusterChanges {
-  readonly #hashes = new Map<string, string>();
+export function concernsKeyspaces({ cluster, previous }: ClusterChange): boolean {
+  if (previous === undefined) return true;
+  return hashOf(relevantPartOf(cluster)) !== hashOf(relevantPartOf(previous));
+}
 
-  /** Compares the cluster with its previous version. */
-  isRelevant(cluster: MatrixKVCluster, change: 'set' | 'gone'): boolean {
-    const key = formatKey(keyOf(cluster));
-    const previous = this.#hashes.get(key);
-    if (change === 'gone') this.#hashes.delete(key);
-    else this.#hashes.set(key, hashOf(relevantPartOf(cluster)));
-    return this.#hashes.get(key) !== previous;
-  }
+export interface ClusterChange {
+  readonly cluster: MatrixKVCluster;
+  /** Undefined if the cluster is new or deleted. */
+  readonly previous: MatrixKVCluster | undefined;
 }
 
 function relevantPartOf(cluster: MatrixKVCluster): object {

@@ -2,13 +2,12 @@
 // that no trouble here delays the repair of a cluster.
 
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
-import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
-import { ClusterChanges } from './cluster-changes.ts';
+import { type ClusterChange, concernsKeyspaces } from './cluster-changes.ts';
 import { type KeyspaceControllerOptions, reconcileKeyspace } from './keyspace-controller.ts';
 import { ALL_KEYSPACES } from './resource.ts';
 
@@ -16,7 +15,6 @@ export type KeyspaceOperatorOptions = Omit<KeyspaceControllerOptions, 'kube'> &
   OptionalWatchesOptions;
 
 export class KeyspaceOperator {
-  readonly #changes = new ClusterChanges();
   readonly #queue: WorkQueue;
   readonly #watches: OptionalWatches;
 
@@ -44,9 +42,9 @@ export class KeyspaceOperator {
     });
   }
 
-  clusterChanged(cluster: MatrixKVCluster, change: 'set' | 'gone'): void {
-    if (!this.#changes.isRelevant(cluster, change)) return;
-    for (const key of this.#watches.keysOf(KINDS.keyspace, keyOf(cluster))) this.#add(key);
+  clusterChanged(change: ClusterChange): void {
+    if (!concernsKeyspaces(change)) return;
+    for (const key of this.#watches.keysOf(KINDS.keyspace, keyOf(change.cluster))) this.#add(key);
   }
 
   async close(): Promise<void> {

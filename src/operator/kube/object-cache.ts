@@ -32,7 +32,8 @@ export interface ObjectCacheOptions extends ListOptions {
   readonly observer: Observer;
 }
 
-export type Listener<T> = (object: T, change: 'set' | 'gone') => void;
+/** `previous` is the version that an update replaces. A new or deleted object has none. */
+export type Listener<T> = (object: T, change: 'set' | 'gone', previous?: T) => void;
 
 /** A healthy server ends the watch well before this timeout. */
 export const IDLE_TIMEOUT_MS = (WATCH_SECONDS + 30) * 1_000;
@@ -225,8 +226,9 @@ export class ObjectCache<T extends KubeObject> {
     else if (known?.metadata.resourceVersion === object.metadata.resourceVersion && known) return;
     // T matches the requested kind and adds only optional fields.
     const typed = object as T;
+    const previous = this.#objects.get(key);
     this.#objects.set(key, typed);
-    this.#notify(typed, 'set');
+    this.#notify(typed, 'set', previous);
   }
 
   #remove(object: KubeObject): void {
@@ -236,10 +238,10 @@ export class ObjectCache<T extends KubeObject> {
     this.#notify(known, 'gone');
   }
 
-  #notify(object: T, change: 'set' | 'gone'): void {
+  #notify(object: T, change: 'set' | 'gone', previous?: T): void {
     for (const listener of this.#listeners) {
       try {
-        listener(object, change);
+        listener(object, change, previous);
       } catch (error) {
         this.#options.observer.log.error(
           { err: error, change },

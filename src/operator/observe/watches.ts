@@ -39,7 +39,7 @@ export class Watches implements ObjectSource {
     for (const namespace of scopes) {
       const clusters = new ObjectCache({ ...base, kind: KINDS.cluster, namespace });
       clusters.onChange((cluster) => onChange(keyOf(cluster)));
-      clusters.onChange((cluster, change) => options.onClusterChange?.(cluster, change));
+      if (options.onClusterChange !== undefined) clusters.onChange(options.onClusterChange);
       this.#register(clusters, namespace);
       for (const kind of [KINDS.pod, KINDS.volumeClaim, ...OWNED_KINDS]) {
         const cache = new ObjectCache({ ...base, kind, namespace, labelSelector: ALL_CLUSTERS });

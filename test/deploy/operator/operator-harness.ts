@@ -166,9 +166,9 @@ export class Scenario {
       namespaces: [this.namespace],
       mayReadNodes: true,
       onChange: (key) => isListed && queue.add(formatKey(key)),
-      onClusterChange: (cluster, change) => {
+      onClusterChange: (cluster, _change, previous) => {
         transfers.clusterChanged(keyOf(cluster));
-        keyspaces.clusterChanged(cluster, change);
+        keyspaces.clusterChanged({ cluster, previous });
       },
     });
     const controller = new Controller({
