@@ -7,6 +7,8 @@ import { nextBackoffMs } from '../../lib/retry/backoff.ts';
 
 const BACKOFF_FIRST_MS = 2_000;
 const BACKOFF_MS_MAX = 300_000;
+/** An action whose retry is this late is no longer planned. The next failure drops its entry. */
+const ABANDONED_MS = 3_600_000;
 
 interface Failure {
   readonly text: string;
@@ -31,6 +33,8 @@ export class Attempts {
   }
 
   failed(key: string, text: string, maxMs = BACKOFF_MS_MAX): void {
+    const cutoff = this.#clock.now() - ABANDONED_MS;
+    for (const [id, { retryAt }] of this.#failures) if (retryAt < cutoff) this.#failures.delete(id);
     const round = (this.#failures.get(key)?.round ?? -1) + 1;
     const backoff = { firstMs: BACKOFF_FIRST_MS, maxMs, round };
     const retryAt = this.#clock.now() + nextBackoffMs(this.#random, backoff);
