@@ -22,3 +22,9 @@ jobs:
           path: /var/tmp/kind-node/bin
           key: kubernetes-${{ hashFiles('test/e2e/node-image/**', 'test/deploy/operator/kstatus/**') }}
       - run: .ci/in-debian .ci/run
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: e2e-diagnostics
+          path: /var/tmp/e2e-diagnostics.tar.gz
+          if-no-files-found: ignore

@@ -26,3 +26,9 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: always()
         with: {name: endurance-plots, path: /var/tmp/kind-node/endurance-*.html, if-no-files-found: ignore}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: e2e-diagnostics-${{ strategy.job-index }}
+          path: /var/tmp/e2e-diagnostics.tar.gz
+          if-no-files-found: ignore

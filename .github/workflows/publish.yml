@@ -18,6 +18,12 @@ jobs:
           IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
       - uses: actions/upload-artifact@v4
         with: {name: release, path: release}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: e2e-diagnostics
+          path: /var/tmp/e2e-diagnostics.tar.gz
+          if-no-files-found: ignore
 
   # A separate job, so that no dependency runs where the secrets are.
   publish:
