@@ -89,8 +89,11 @@ function buildImage({ source, output, imageRepository, programs }: Build): void 
 function writeSbom({ output, imageRepository, programs }: Build): void {
   const scan = ['scan', `oci-archive:${ARTIFACTS.image}`, `--output=spdx-json=${ARTIFACTS.sbom}`];
   const subject = ['--source-name', imageRepository, '--source-version', VERSION];
+  // Syft would list the test manifests of dependencies, and BusyBox's gzip, as packages.
+  const ignored = ['benchmarks/**', 'test/fixtures/**', 'bin/gzip'];
+  const excludes = ignored.map((path) => `--exclude=**/${path}`);
   const syft = ['SYFT_CHECK_FOR_APP_UPDATE=false', programs.syft];
-  run('env', [...syft, ...scan, ...subject], { directory: output });
+  run('env', [...syft, ...scan, ...subject, ...excludes], { directory: output });
 }
 
 function writeChecksums({ output }: Build): void {

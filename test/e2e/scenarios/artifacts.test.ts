@@ -53,7 +53,8 @@ describe('A release', needsMachines(), () => {
     const bundled = ['@kubernetes/client-node', 'croner', 'preact', 'uplot'];
     for (const name of [...Object.keys(manifest.dependencies), ...bundled, 'node', 'libc6'])
       assert.ok(names.has(name), `${name} is missing`);
-    assert.ok(!names.has('typescript'));
+    for (const name of ['typescript', 'benchmarks', 'transport', 'gzip'])
+      assert.ok(!names.has(name), `${name} is listed`);
   });
 
   test('has a package whose `mkv local` serves the client library', async () => {
