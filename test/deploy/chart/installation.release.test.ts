@@ -52,7 +52,7 @@ suite('The chart on an API server', { skip: kube.skip || helmProgram.skip }, () 
     );
     const takeOver = ['--take-ownership', '--force-conflicts'];
     const notes = await helm('upgrade', CHART, '--install', '--create-namespace', ...takeOver);
-    assert.match(notes, /kubectl apply/);
+    assert.match(notes, /kubectl apply -n default /);
     assert.match(notes, /\/console\/.*kubectl port-forward/s);
     assert.match(notes, /--set monitoring\.podMonitorLabels\.release=/);
   });
