@@ -57,9 +57,13 @@ async function runBundle(
   const archive = gzipSync(createTar(files));
   if (file === '-') terminal.out(archive);
   else {
-    await writeFile(file, archive, { flag: 'wx', mode: 0o600 }).catch((error: unknown) => {
-      throw new CliError('failed', `Cannot create ${file}: ${messageOf(error)}`);
-    });
+    await writeFile(file, archive, { flag: 'wx', mode: 0o600 }).catch(
+      (error: NodeJS.ErrnoException) => {
+        if (error.code === 'EEXIST')
+          throw new CliError('failed', `${file} already exists: remove it, or name another file`);
+        throw new CliError('failed', `Cannot create ${file}: ${messageOf(error)}`);
+      },
+    );
     if (options.output === 'json') printJson(terminal, { file, failures: failures.length });
     else terminal.out(`Saved ${file}\n`);
   }

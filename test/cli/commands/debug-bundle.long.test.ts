@@ -36,7 +36,8 @@ test('mkv debug bundle', async (t) => {
   });
 
   await t.test('overwrites no file', async () => {
-    assert.match((await mkv(...bundle, file)).output, /already exists/);
+    const { output } = await mkv(...bundle, file);
+    assert.match(output, /bundle\.tar\.gz already exists: remove it, or name another file/);
   });
 
   await t.test('has what a node without a quorum knows', async () => {
