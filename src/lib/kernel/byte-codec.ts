@@ -42,8 +42,9 @@ export class ByteWriter {
   #buffer: Buffer;
   #length = 0;
 
-  constructor(capacity: number = FIRST_CAPACITY) {
-    this.#buffer = Buffer.allocUnsafe(capacity);
+  /** Takes the initial capacity, or the buffer to start with. */
+  constructor(memory: number | Buffer = FIRST_CAPACITY) {
+    this.#buffer = typeof memory === 'number' ? Buffer.allocUnsafe(memory) : memory;
   }
 
   u8(value: number): this {

@@ -9,6 +9,9 @@ export const EMPTY: Uint8Array = new Uint8Array(0);
  */
 const LOOPED_BYTES = 32;
 
+/** A view may retain this much beyond its own bytes, such as the header of its record. */
+const SLACK_BYTES = 256;
+
 /** Unsigned lexicographic order: negative, zero or positive. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
@@ -129,4 +132,16 @@ export function view(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes
     : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/**
+ * Copies bytes that are a view of a larger buffer. Call it for bytes that outlive a request: a view
+ * retains its whole buffer, and every small Buffer is a view of a 64 KiB pool.
+ */
+export function unshared(bytes: Uint8Array): Uint8Array {
+  return bytes.buffer.byteLength > bytes.length + SLACK_BYTES ? new Uint8Array(bytes) : bytes;
+}
+
+export function unsharedRange({ start, end }: KeyRange): KeyRange {
+  return { start: unshared(start), end: unshared(end) };
 }

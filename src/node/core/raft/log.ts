@@ -7,7 +7,8 @@ import type { Entry } from './messages.ts';
 
 /**
  * Memory charged per entry in addition to its data, so that byte limits also bound many small
- * entries. The objects of an entry take 170 to 270 bytes of heap.
+ * entries. The objects of an entry take 170 to 270 bytes of heap, and as much again while the
+ * WAL has it.
  */
 const ENTRY_OVERHEAD_BYTES = 256;
 

@@ -209,3 +209,14 @@ test('an entry of an unknown kind is rejected', async () => {
   await rig.state({ commit: 1 });
   assert.match(await rig.refusal(), /unknown kind/);
 });
+
+test('stored entries and their keys do not retain the buffer pool', async () => {
+  await new LogRig().write((batch) => {
+    const entries = entriesOf(1, 1, 3);
+    putEntries(batch, SHARD, { entries, lastOnDisk: 0 });
+    const keys = batch.operations().map(({ key }) => key);
+    for (const { buffer } of [...keys, ...entries.map(({ data }) => data)]) {
+      assert.ok(buffer.byteLength < 1_024);
+    }
+  });
+});

@@ -2,6 +2,7 @@
 // entry must match its checksum, the log must have no gap, and the commit and applied indexes must
 // be within it.
 
+import { ByteArena } from '../../../lib/kernel/byte-arena.ts';
 import { ByteWriter, DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { CorruptionError } from '../../../lib/kernel/corruption.ts';
 import { type EntryId, type LogIndex, NO_ID, type ShardId } from '../../../lib/kernel/ids.ts';
@@ -40,11 +41,16 @@ const NOTHING: EntryId = { term: 0, index: 0 };
 export function putEntries(
   batch: ApplyBatch,
   shardId: ShardId,
-  log: { readonly entries: readonly Entry[]; readonly lastOnDisk: LogIndex },
+  log: {
+    readonly entries: readonly Entry[];
+    readonly lastOnDisk: LogIndex;
+    readonly arena?: ByteArena;
+  },
 ): void {
+  const { arena = new ByteArena() } = log;
   for (const entry of log.entries) {
-    const key = logKey(shardId, entry.index);
-    const writer = recordWriter(RECORD_VERSION, 9 + entry.data.length).u64(entry.term);
+    const key = arena.copy(logKey(shardId, entry.index));
+    const writer = recordWriter(RECORD_VERSION, 9 + entry.data.length, arena).u64(entry.term);
     const record = finishRecord(key, writer.u8(KINDS.indexOf(entry.kind)).raw(entry.data));
     batch.put(key, record, true);
     // Share the record's buffer, so that the log does not pin the frame that carried the entry.

@@ -1,6 +1,7 @@
 // Adds the durable part of a Ready to the turn's batch, so that the term, vote, commit index and
 // entries are written atomically (lesson 1).
 
+import { ByteArena } from '../../../lib/kernel/byte-arena.ts';
 import { type LogIndex, NO_ID, type ShardId } from '../../../lib/kernel/ids.ts';
 import type { HardState, Ready, SentMessage } from '../raft/messages.ts';
 import { putEntries } from './log-store.ts';
@@ -9,6 +10,7 @@ import { putHardState } from './shard-records.ts';
 
 export class ReadyWriter {
   readonly #shardId: ShardId;
+  readonly #arena = new ByteArena();
   /** The last index on disk. A conflicting append deletes the old tail up to here. */
   #lastOnDisk: LogIndex;
   /**
@@ -36,7 +38,7 @@ export class ReadyWriter {
       this.#hardStateDue = undefined;
     }
     if (entries.length === 0) return;
-    putEntries(batch, this.#shardId, { entries, lastOnDisk: this.#lastOnDisk });
+    putEntries(batch, this.#shardId, { entries, lastOnDisk: this.#lastOnDisk, arena: this.#arena });
     this.#lastOnDisk = entries.at(-1)?.index ?? this.#lastOnDisk;
   }
 }

@@ -5,6 +5,7 @@
 // Record: checksum (u32, CRC-32 of key, version and payload) | version (u8) | payload.
 
 import { crc32 } from 'node:zlib';
+import type { ByteArena } from '../../../lib/kernel/byte-arena.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { toHex, view } from '../../../lib/kernel/bytes.ts';
 import { CorruptionError } from '../../../lib/kernel/corruption.ts';
@@ -45,8 +46,9 @@ export function checksummedRecord(
 }
 
 /** A writer that builds the payload in place, which saves a copy on hot paths. */
-export function recordWriter(version: number, payloadBytes: number): ByteWriter {
-  return new ByteWriter(PAYLOAD_AT + payloadBytes).u32(0).u8(version);
+export function recordWriter(version: number, payloadBytes: number, arena?: ByteArena): ByteWriter {
+  const bytes = PAYLOAD_AT + payloadBytes;
+  return new ByteWriter(arena?.allocate(bytes) ?? bytes).u32(0).u8(version);
 }
 
 /** Adds the checksum to a record that was built with `recordWriter`. */

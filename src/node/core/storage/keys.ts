@@ -142,13 +142,14 @@ export function logRange(shardId: ShardId, from: LogIndex, toExclusive: LogIndex
   return { start: logKey(shardId, from), end: logKey(shardId, toExclusive) };
 }
 
+export function isLogKey(key: Uint8Array): boolean {
+  return key.length === LOG_KEY_BYTES && key[0] === SHARD && key[NUMBERED_BYTES] === LOG;
+}
+
 /** Extracts the index from a key in `logRange`. */
 export function indexOfLogKey(key: Uint8Array): LogIndex {
-  const bytes = view(key);
-  if (bytes.length !== LOG_KEY_BYTES || bytes[0] !== SHARD || bytes[NUMBERED_BYTES] !== LOG) {
-    throw new DecodeError(`Key ${toHex(key)} is not the key of a log entry`);
-  }
-  return readNumber(bytes, PART_BYTES);
+  if (!isLogKey(key)) throw new DecodeError(`Key ${toHex(key)} is not the key of a log entry`);
+  return readNumber(view(key), PART_BYTES);
 }
 
 export function hardStateKey(shardId: ShardId): Uint8Array {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logKey } from '../keys.ts';
+import { EMPTY, utf8 } from '../../../../lib/kernel/bytes.ts';
+import { hardStateKey, logKey } from '../keys.ts';
 import { RaftLayers } from './raft-layers.ts';
 
 const SEGMENT_BYTES = 8_000;
@@ -44,4 +45,19 @@ test('segments in use stay when the volume has no space for a copy of their entr
 test('all unused segments are deleted when space is low', () => {
   assert.equal(going([0, 0, 0], { freeBytes: 4 * SEGMENT_BYTES }), 0);
   assert.equal(going([0, 0, 0], { freeBytes: SEGMENT_BYTES }), 2);
+});
+
+test('a layer does not retain the buffer pool, and shares the memory of log entries', () => {
+  const layers = new RaftLayers();
+  const entry = new Uint8Array(50);
+  const operations = [
+    { type: 'put', key: hardStateKey(1), value: utf8('pooled') },
+    { type: 'put', key: Uint8Array.from(logKey(1, 1)), value: entry },
+    { type: 'delete', key: logKey(1, 2), value: EMPTY },
+  ] as const;
+  layers.apply({ number: 0, inDatabase: 0, operations }, { segment: 0, isInState: true });
+  const retained = [...layers.flat().from(EMPTY)].flatMap(({ key, value }) => [key, value]);
+  assert.equal(retained.length, 6);
+  for (const bytes of retained) assert.equal(bytes.buffer.byteLength, bytes.length);
+  assert.equal(layers.get(logKey(1, 1)), entry);
 });

@@ -2,7 +2,8 @@
 // only when its segment is about to be reused. By then Raft log truncation has usually removed most
 // of its entries.
 
-import { EMPTY } from '../../../../lib/kernel/bytes.ts';
+import { EMPTY, unshared } from '../../../../lib/kernel/bytes.ts';
+import { isLogKey } from '../keys.ts';
 import { DELETED } from '../merged-scan.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
 import { SortedMap } from '../sorted-map.ts';
@@ -63,8 +64,10 @@ export class RaftLayers {
   ): void {
     const records = this.#layerOf(segment);
     for (const { type, key, value } of operations) {
-      if (type === 'put') records.set(key, value);
-      else if (type === 'delete') records.set(key, DELETED);
+      // An entry shares its memory with the Raft log.
+      if (type === 'put' && isLogKey(key)) records.set(key, value);
+      else if (type === 'put') records.set(unshared(key), unshared(value));
+      else if (type === 'delete') records.set(unshared(key), DELETED);
       else if (isInState) for (const layer of this.#layers) layer.records.delete(key);
     }
   }
