@@ -3,10 +3,11 @@
 
 import { search } from '../../../../lib/collections/binary-search.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
+import { ByteArena } from '../../../../lib/kernel/byte-arena.ts';
 import { toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
-import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
+import type { Event, KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { ResponseHeader } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
@@ -33,6 +34,8 @@ export interface FeedEvent {
 /** A poll that takes this much longer than its wait means that the keyspace has no leader. */
 const LEADERLESS_MS = 3000;
 const RETRY_MS = 100;
+/** The heap memory of an event's objects. */
+const EVENT_OVERHEAD_BYTES = 512;
 
 /** Invariant: `#events` has all events from `firstRevision` up to the revision of `header`. */
 export class Feed {
@@ -45,6 +48,7 @@ export class Feed {
   readonly listeners = new Set<() => void>();
   readonly #options: FeedOptions;
   readonly #closed = new AbortController();
+  readonly #arena = new ByteArena();
   #events: FeedEvent[] = [];
   #bytes = 0;
   /** The sorted keys of the last poll, which are those of all events from its revision on. */
@@ -112,18 +116,29 @@ export class Feed {
       return;
     }
     if (events.length === 0) this.#dropBefore(this.header.revision + 1);
-    const excess = this.#bytes - this.#options.bytesMax();
+    const excess =
+      this.#bytes + this.#events.length * EVENT_OVERHEAD_BYTES - this.#options.bytesMax();
     if (excess > 0) this.#dropBefore(this.#eventAt(this.#events.length >> 1).revision + 1);
     const keys: string[] = [];
     for (const event of events) {
       if (event.kv === undefined) throw new MatrixError('INTERNAL', 'An event has no key');
       const key = toMapKey(event.kv.key);
-      this.#events.push({ key, revision: event.kv.modRevision, event });
+      const own = {
+        ...event,
+        kv: this.#own(event.kv),
+        prevKv: event.prevKv && this.#own(event.prevKv),
+      };
+      this.#events.push({ key, revision: event.kv.modRevision, event: own });
       this.#bytes += sizeOfEvent(event);
       keys.push(key);
     }
     this.#newest = { revision: this.header.revision + 1, keys: keys.sort() };
     this.header = { ...header, revision: Math.max(this.header.revision, next.revision - 1) };
+  }
+
+  /** A view would retain the frame or the buffer pool that it came from. */
+  #own(kv: KeyValue): KeyValue {
+    return { ...kv, key: this.#arena.copy(kv.key), value: this.#arena.copy(kv.value) };
   }
 
   #eventAt(at: number): FeedEvent {
