@@ -2,7 +2,7 @@
 // Prophet, with one lookup in flight at a time. Once a route is cached, the data path does not need
 // Prophet (lesson 21), because the hints in rejections keep the route current (lesson 10).
 
-import { EMPTY, rangeContains } from '../../../lib/kernel/bytes.ts';
+import { EMPTY, rangeContains, unsharedRange } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError, type RouteHint } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../lib/kernel/ids.ts';
@@ -142,5 +142,5 @@ export class RouteFinder {
 
 /** Copies the keys, because a hint points into its frame's buffer and routes are long-lived. */
 function copyOf(shard: ShardMeta): ShardMeta {
-  return { ...shard, start: shard.start.slice(), end: shard.end.slice() };
+  return { ...shard, ...unsharedRange(shard) };
 }

@@ -41,7 +41,7 @@ export class BeforeImages {
     if (this.#hasSpilled && this.#database.get(this.#storedKey(key)) !== undefined) return;
     const value = this.#database.get(key) ?? DELETED;
     // Copied, because the key may be a view of a large buffer.
-    this.#inMemory.set(Buffer.from(key), value);
+    this.#inMemory.set(new Uint8Array(key), value);
     this.#memoryBytes += key.length + value.length + ENTRY_OVERHEAD_BYTES;
   }
 

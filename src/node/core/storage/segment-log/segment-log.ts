@@ -258,6 +258,8 @@ export class SegmentLog {
     await files.write(newest.number, 0, [encodeHeader(newest)]);
     if (this.#newestRecord === undefined) return;
     const { at, bytes } = this.#newestRecord;
+    // It is a view of the whole segment.
+    this.#newestRecord = undefined;
     await files.write(newest.number, at, [bytes]);
   }
 

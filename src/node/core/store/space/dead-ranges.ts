@@ -2,7 +2,12 @@
 // small emptied shards counts as one range.
 
 import { RangeList } from '../../../../lib/collections/range-list.ts';
-import { compareBytes, type KeyRange, keyAfter } from '../../../../lib/kernel/bytes.ts';
+import {
+  compareBytes,
+  type KeyRange,
+  keyAfter,
+  unsharedRange,
+} from '../../../../lib/kernel/bytes.ts';
 
 interface DeadRange extends KeyRange {
   readonly bytes: number;
@@ -36,7 +41,7 @@ export class DeadRanges {
       if (compareBytes(end, joined.end) > 0) joined.end = end;
       joined.bytes += bytes;
     }
-    this.#ranges.replace(joined, [joined]);
+    this.#ranges.replace(joined, [{ ...joined, ...unsharedRange(joined) }]);
   }
 
   /** Removes the range with the most deleted bytes, if it has enough. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, type KeyRange } from '../../../../lib/kernel/bytes.ts';
+import { EMPTY, type KeyRange, unsharedRange } from '../../../../lib/kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../../lib/kernel/observer.ts';
 import { logRange } from '../../storage/keys.ts';
 import { DEAD_BYTES_MIN, SpaceReclaimer } from './space-reclaimer.ts';
@@ -26,7 +26,8 @@ class SlowCompaction {
 }
 
 const PORTS = { observer: NOOP_OBSERVER, clock: { now: () => 0 }, host: { liveBytesIn: () => 0 } };
-const rangeOf = (shardId: number): KeyRange => logRange(shardId, 0, Number.MAX_SAFE_INTEGER);
+const rangeOf = (shardId: number): KeyRange =>
+  unsharedRange(logRange(shardId, 0, Number.MAX_SAFE_INTEGER));
 
 test('a range is compacted once enough of it was deleted, one range at a time', async () => {
   const engine = new SlowCompaction();

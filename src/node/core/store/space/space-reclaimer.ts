@@ -4,7 +4,7 @@
 // once 64 MiB or half of a range is deleted. It runs one at a time, because each flushes LevelDB's
 // memtable and occupies one of the few pool threads.
 
-import { EMPTY, type KeyRange, toHex } from '../../../../lib/kernel/bytes.ts';
+import { EMPTY, type KeyRange, toHex, unsharedRange } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { SpaceAccount } from '../../../../lib/kernel/cluster/disk-level.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
@@ -66,7 +66,8 @@ export class SpaceReclaimer {
     if (this.#deleted.size >= RANGES_MAX && !this.#deleted.has(name)) this.#deleted.clear();
     const total = (this.#deleted.get(name)?.bytes ?? 0) + bytes;
     if (total >= this.#worthBytes) this.#compactSoon(name, range);
-    else if (total < liveBytes) this.#deleted.set(name, { range, bytes: total });
+    else if (total < liveBytes)
+      this.#deleted.set(name, { range: unsharedRange(range), bytes: total });
     else {
       this.#deleted.delete(name);
       this.#dead.add(range, total);

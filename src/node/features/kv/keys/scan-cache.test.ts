@@ -82,3 +82,14 @@ test('empty ranges count towards the capacity', () => {
   );
   assert.ok(known.length < 1000, `${known.length} of 2000 are kept in 10,000 bytes`);
 });
+
+test('a cached item does not retain the buffer pool', () => {
+  const cache = new ScanCache();
+  keep(cache, item('a'));
+  const page = cache.read({ start: utf8('a'), end: keyAfter(utf8('a')), ...LIMITS });
+  const sizes = page?.entries.flatMap(({ key, value }) => [
+    key.buffer.byteLength,
+    value.buffer.byteLength,
+  ]);
+  assert.deepEqual(sizes, [1, 5]);
+});

@@ -13,6 +13,7 @@ import {
   isEmptyRange,
   type KeyRange,
   rangeContains,
+  unshared,
 } from '../../../../lib/kernel/bytes.ts';
 import { CorruptRecordError } from '../../../core/storage/checksum.ts';
 import type { ScanOptions, ScanPage, WriteOperation } from '../../../core/storage/engine.ts';
@@ -163,7 +164,7 @@ export class ScanCache {
 
   #add(gap: KeyRange, known: readonly StoredItem[]): void {
     const last = gap.end.length === 0 ? known.length : lowerBound(known, gap.end);
-    const items = known.slice(lowerBound(known, gap.start), last).map(withOwnValue);
+    const items = known.slice(lowerBound(known, gap.start), last).map(withOwnBytes);
     const bytes = SPAN_BYTES + gap.start.length + gap.end.length + bytesOf(items);
     // Copy the bounds, which may be views of a large message.
     const range = { start: copyOf(gap.start), end: copyOf(gap.end) };
@@ -192,13 +193,11 @@ function itemOf(key: Uint8Array, record: Uint8Array): StoredItem {
   return storedItem(copyOf(userKeyOf(key)), stored, copyOf(stored.value));
 }
 
-/**
- * Copies a value that shares its buffer with the rest of the page, which it would otherwise pin.
- */
-function withOwnValue(item: StoredItem): StoredItem {
-  const { key, value } = item;
-  const isShared = value.buffer.byteLength > value.length + ITEM_BYTES;
-  return isShared ? storedItem(key, item, copyOf(value)) : item;
+/** A view would retain the rest of the page, or the buffer pool. */
+function withOwnBytes(item: StoredItem): StoredItem {
+  const key = unshared(item.key);
+  const value = unshared(item.value);
+  return key === item.key && value === item.value ? item : storedItem(key, item, value);
 }
 
 function copyOf(bytes: Uint8Array): Uint8Array {
