@@ -1,5 +1,6 @@
-// Checks the chart's alerts and dashboards against what Prometheus recorded during a run.
+// Checks alerts, dashboards and memory against what Prometheus recorded during a run.
 
+import assert from 'node:assert/strict';
 import { substitute } from '../../deploy/monitoring/dashboard-view.ts';
 import { PANELS } from '../../deploy/monitoring/shipped-files.ts';
 import { NAME, NAMESPACE } from '../database.ts';
@@ -9,6 +10,8 @@ import { queryRange, STEP_SECONDS } from './prometheus.ts';
 
 /** A scrape, an evaluation and a step of the query can each delay an alert. */
 const DELAY_SECONDS = 3 * STEP_SECONDS;
+/** The caches and the watch feeds together. */
+const OTHER_BUFFERS_MIB_MAX = 80;
 const VARIABLES = {
   namespace: NAMESPACE,
   cluster: NAME,
@@ -52,4 +55,16 @@ export async function findEmptyQueries(since: number): Promise<readonly string[]
     if (!samples.some(([, value]) => Number.isFinite(Number(value)))) empty.push(query);
   }
   return empty;
+}
+
+/** Returns the nodes whose buffers have exceeded their Raft logs and caches for minutes. */
+export async function findRetainedBuffers(since: number): Promise<readonly string[]> {
+  const excess = `(min_over_time(nodejs_external_memory_bytes[5m])
+    - max_over_time(matrixkv_raft_log_bytes[5m])) / 2^20`;
+  const series = await queryRange(excess, since);
+  assert.notEqual(series.length, 0, 'No node reports its buffers');
+  return series.flatMap(({ metric: { instance }, values }) => {
+    const peak = Math.max(...values.map(([, value]) => Number(value)));
+    return peak > OTHER_BUFFERS_MIB_MAX ? [`${instance}: ${Math.round(peak)} MiB`] : [];
+  });
 }

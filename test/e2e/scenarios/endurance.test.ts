@@ -33,7 +33,11 @@ import {
   injectAndRecover,
   planRound,
 } from '../endurance/faults.ts';
-import { findEmptyQueries, readFirings } from '../endurance/monitoring-checks.ts';
+import {
+  findEmptyQueries,
+  findRetainedBuffers,
+  readFirings,
+} from '../endurance/monitoring-checks.ts';
 import { Plots } from '../endurance/plots.ts';
 import { startPrometheusPod } from '../endurance/prometheus.ts';
 import { HostedControlPlane } from '../hosted-control-plane.ts';
@@ -85,6 +89,9 @@ test('a cluster survives hours of faults', { skip }, async (context) => {
     });
     await check('every panel and plot has returned data', async () => {
       assert.deepEqual(await findEmptyQueries(plots.start), []);
+    });
+    await check('no node retains buffers without a reason', async () => {
+      assert.deepEqual(await findRetainedBuffers(plots.start), []);
     });
     await check('the last backup restores', () => restoreLastBackup(s3));
     await deleteDatabase();
