@@ -1,5 +1,6 @@
 // The worker process for one mutant. It plants the bug before it loads the node.
 
+import { flushCompileCache } from 'node:module';
 import { answerSeeds } from '../command-line/seed-process.ts';
 import { mutantNamed } from './mutants.ts';
 import { plant } from './planting.ts';
@@ -10,5 +11,7 @@ const { requirePlanted } = plant(mutant.edits);
 const { outcomeOf } = await import('../command-line/seed-outcome.ts');
 const { runTargetedScenario } = await import('./targeted-scenarios.ts');
 requirePlanted();
+// Node writes the cache on exit, but this process is killed. Entries are checked against the source.
+flushCompileCache();
 answerSeeds((seed) => outcomeOf(seed, () => runTargetedScenario(mutant.scenario, seed)));
 process.send?.('planted');
