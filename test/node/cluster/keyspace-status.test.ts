@@ -156,8 +156,12 @@ test('a call that requires a leader waits out a failover', async () => {
 });
 
 test('a leader that applies a long command still counts as a leader', async (t) => {
-  const { cluster, create, begin, call } = await startKeyspaces();
+  const { cluster, create, begin, call, watch } = await startKeyspaces();
   await create('k');
+  const watches = [
+    await watch(ALL, { node: 'n2', requiresLeader: true }),
+    await watch(ALL, { node: 'n4', requiresLeader: true }),
+  ];
   await cluster.run(500);
   const { clock } = cluster.member('n1');
   // Each slice of the command takes simulated time.
@@ -174,8 +178,13 @@ test('a leader that applies a long command still counts as a leader', async (t) 
   await cluster.run(200);
   assert.deepEqual((await call(status, {})).errors, []);
   assert.match(await probe(cluster, 'n4', '/health'), /^200/);
+  watches[0]?.send({ requestUnion: { case: 'progressRequest', value: {} } });
+  await cluster.run(15_000);
   isBusy = false;
   await cluster.settle(written);
+  await cluster.run(1000);
+  assert.equal(await Promise.race([...watches.map(({ ended }) => ended), 'open']), 'open');
+  for (const { events } of watches) assert.equal(events().length, 1);
 });
 
 test('a full keyspace has the alarm NOSPACE until it has space again', async () => {

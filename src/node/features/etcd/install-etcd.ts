@@ -72,7 +72,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const leaders = new LeaderMonitor({ clock, router, store, kind, memberId, addresses });
   const ports = new EtcdPorts(options);
   const keyspaces = new KeyspaceAdmin({ ...options, router });
-  const feeds = new Feeds({ clock, router, usage });
+  const feeds = new Feeds({ clock, router, leaders, usage });
   const plain = etcdMethods({ ...options, router, feeds, thread, leaders, ports });
   const parts = { clock, keyspaces, leaders };
   const methods = options.createsDefault ? creatingDefault(plain, parts) : plain;

@@ -33,6 +33,7 @@ import {
   type WatchResponseInit,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
+import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import { RangeCursor, rangeRequest } from '../client/ranges.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError } from '../etcd-error.ts';
@@ -46,6 +47,7 @@ import type { LeaseCalls } from './lease-calls.ts';
 export interface QueueCallsOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
+  readonly leaders: LeaderMonitor;
   readonly feeds: Feeds;
   readonly thread: ThreadShare;
   readonly kv: KvCalls;

@@ -11,6 +11,7 @@ import type { Event, KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { ResponseHeader } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
+import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import { sizeOfEvent } from '../events.ts';
 import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
 import { after, type IndexRange } from '../state/positions.ts';
@@ -18,6 +19,7 @@ import { after, type IndexRange } from '../state/positions.ts';
 export interface FeedOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
+  readonly leaders: LeaderMonitor;
   readonly keyspace: string;
   /** The feed starts after its revision. */
   readonly header: ResponseHeader;
@@ -31,8 +33,8 @@ export interface FeedEvent {
   readonly event: Event;
 }
 
-/** A poll that takes this much longer than its wait means that the keyspace has no leader. */
-const LEADERLESS_MS = 3000;
+/** A poll fails if it takes this much longer than its wait. */
+const OVERDUE_MS = 3000;
 const RETRY_MS = 100;
 /** The heap memory of an event's objects. */
 const EVENT_OVERHEAD_BYTES = 512;
@@ -85,10 +87,10 @@ export class Feed {
   }
 
   async #follow(): Promise<void> {
-    const { clock, router, keyspace } = this.#options;
+    const { clock, router, leaders, keyspace } = this.#options;
     const { signal } = this.#closed;
     while (!signal.aborted) {
-      const deadline = clock.now() + HISTORY_WAIT_MS + LEADERLESS_MS;
+      const deadline = clock.now() + HISTORY_WAIT_MS + OVERDUE_MS;
       const value = {
         from: after(this.header.revision),
         lastRevision: 0,
@@ -101,7 +103,9 @@ export class Feed {
         this.isLeaderless = false;
       } catch (error) {
         if (!(error instanceof MatrixError)) throw error;
-        this.isLeaderless = error.code !== 'OVERLOADED';
+        if (signal.aborted) return;
+        // A slow leader must not end the watches, or their clients add load by listing again.
+        this.isLeaderless = error.code !== 'OVERLOADED' && !(await leaders.hasLeader(keyspace));
         await sleep(clock, RETRY_MS, signal);
       }
       this.#notify();

@@ -7,6 +7,7 @@ import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { ResponseHeader, WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { FairQueue } from '../client/fair-queue.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
+import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import { etcdError } from '../etcd-error.ts';
 import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import { sizeOfEvent } from '../events.ts';
@@ -18,6 +19,7 @@ import { Feed } from './feed.ts';
 export interface FeedsOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
+  readonly leaders: LeaderMonitor;
   readonly usage: UsageMeter;
 }
 

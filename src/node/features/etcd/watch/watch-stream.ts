@@ -15,6 +15,7 @@ import type {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceDescription } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
+import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import { type EtcdCall, type ResponseSink, readPages, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
@@ -27,6 +28,7 @@ import type { Batch, Feeds } from './feeds.ts';
 export interface WatchStreamOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
+  readonly leaders: LeaderMonitor;
   readonly feeds: Feeds;
   readonly thread: ThreadShare;
   readonly call: EtcdCall;
@@ -129,13 +131,14 @@ export class WatchStream {
 
   /** It keeps trying, because an error makes etcd's Go client close all watches of the stream. */
   async #status(): Promise<Reply<KeyspaceDescription>> {
-    const { clock, router, call } = this.#options;
+    const { clock, router, leaders, call } = this.#options;
     for (;;) {
       try {
         return await router.status({ ...stepOf(call, clock), whenStalled: 'wait' });
       } catch (error) {
         if (!(error instanceof MatrixError) || error.retry === 'no' || this.#isOver) throw error;
-        if (call.requiresLeader && error.code !== 'OVERLOADED') throw etcdError('noLeader');
+        const mayEnd = call.requiresLeader && error.code !== 'OVERLOADED';
+        if (mayEnd && !(await leaders.hasLeader(call.keyspace))) throw etcdError('noLeader');
         await sleep(clock, RETRY_MS, call.signal);
       }
     }
