@@ -15,7 +15,7 @@ export interface ObjectLoadReport {
   /** The longest time for which one writer had no success. */
   readonly longestOutageMs: number;
   readonly events: number;
-  /** The most recent of the violations. */
+  /** The first of the violations. */
   readonly violations: readonly string[];
 }
 
@@ -66,7 +66,7 @@ const [ofConfigMaps, ofSecrets] = await Promise.all([
 await check('configmaps', { view: configMaps, acknowledged: ofConfigMaps });
 await check('secrets', { view: secrets, acknowledged: ofSecrets });
 await check('pods', { view: pods, acknowledged: [] });
-const result: ObjectLoadReport = { ...report, violations: violations.slice(-LISTED_MAX) };
+const result: ObjectLoadReport = { ...report, violations: violations.slice(0, LISTED_MAX) };
 process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit(0));
 
 /** Returns the acknowledged changes. No request is retried. */
@@ -130,6 +130,8 @@ async function watch(plural: string): Promise<View> {
     const { body } = await fetch(url, { headers: { authorization } });
     for await (const line of createInterface({ input: Readable.from(body ?? []) })) {
       const { type, object } = JSON.parse(line);
+      // The API server has lost its own watch of the keyspace, and with it its history.
+      if (object?.reason === 'Expired') violations.push(`The watch of ${plural} has expired`);
       if (type === undefined || type === 'ERROR') throw new Error(`Watch of ${plural}: ${line}`);
       const { name, resourceVersion } = object.metadata;
       if (Number(resourceVersion) <= Number(view.version)) violations.push(`Out of order: ${line}`);
