@@ -89,9 +89,12 @@ export interface Variant {
   readonly tls?: object;
   readonly awaitRestore?: boolean;
   readonly replication?: number;
+  readonly failover?: object;
   readonly storageClassName?: string;
   /** For both components. */
   readonly template?: object;
+  /** The CPU request of each pod. */
+  readonly cpu?: string;
   readonly config?: Readonly<Record<string, string>>;
 }
 
@@ -99,7 +102,7 @@ function manifest(variant: Variant = {}): object {
   const { image = readSession().image, prophetPods = PROPHET_PODS } = variant;
   const { dataPods: replicas = DATA_PODS, whenDeleted = 'Retain' } = variant;
   const { repository, version } = image;
-  const resources = { requests: { cpu: '50m', memory: '128Mi' } };
+  const resources = { requests: { cpu: variant.cpu ?? '50m', memory: '128Mi' } };
   const storage = { size: '1Gi', storageClassName: variant.storageClassName };
   const config = { ...CONFIG, ...variant.config };
   const each = { storage, resources, config, template: variant.template };
@@ -113,7 +116,7 @@ function manifest(variant: Variant = {}): object {
       replication: variant.replication,
       prophet: { replicas: prophetPods, ...each },
       data: { replicas, ...each },
-      failover: { downAfter: `${DOWN_AFTER_MS / 1_000}s`, replaceAfter: '60s' },
+      failover: variant.failover ?? { downAfter: `${DOWN_AFTER_MS / 1_000}s`, replaceAfter: '60s' },
       persistentVolumeClaimRetentionPolicy: { whenDeleted },
       tls: variant.tls,
       awaitRestore: variant.awaitRestore,

@@ -53,6 +53,10 @@ import { ACCESS, authorizeLoad, definePodMonitors } from '../tls-checks.ts';
 const KEYSPACES = ['red', 'blue'];
 /** Shards split and merge several times in each round. */
 const CONFIG = { 'shard-capacity': '4MiB', 'merge-after': '1m' };
+/** On two cores, a backup or an API server with an equal request stalls a node for seconds. */
+const CPU = '400m';
+/** Longer than a restart, as in production. Otherwise a rollout moves all replicas of each pod. */
+const FAILOVER = { downAfter: '60s', replaceAfter: '120s' };
 /** Restarts hide leaks, so this last part of a run has no faults. */
 const CALM_SHARE = 1 / 6;
 const SAMPLE_MS = 30_000;
@@ -103,7 +107,12 @@ async function setUp(
   undo: AsyncDisposableStack,
 ): Promise<readonly HostedControlPlane[]> {
   await definePodMonitors(undo);
-  await createDatabase({ tls: { certificateDuration: `${CERTIFICATE_SECONDS}s` }, config: CONFIG });
+  await createDatabase({
+    tls: { certificateDuration: `${CERTIFICATE_SECONDS}s` },
+    config: CONFIG,
+    cpu: CPU,
+    failover: FAILOVER,
+  });
   for (const name of KEYSPACES) {
     const metadata = { name, namespace: NAMESPACE };
     const spec = { cluster: NAME, quota: '512Mi', retention: '0s' };
