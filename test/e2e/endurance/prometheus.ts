@@ -47,7 +47,7 @@ export async function startPrometheusPod(
     must(program.path, 'The program was found'),
     `${machine}:${PROGRAM}`,
   ]);
-  undo.defer(async () => {
+  const deleteObjects = async (): Promise<void> => {
     await kubectl(
       'delete',
       '--ignore-not-found',
@@ -55,7 +55,9 @@ export async function startPrometheusPod(
       `clusterrolebinding/${POD}`,
       `clusterrole/${POD}`,
     );
-  });
+  };
+  await deleteObjects(); // An interrupted run leaves them in a cluster that is reused.
+  undo.defer(deleteObjects);
   await apply(flowSchema());
   await kubectl('create', 'serviceaccount', POD, '-n', NAMESPACE);
   await kubectl(
