@@ -11,7 +11,7 @@ const { requirePlanted } = plant(mutant.edits);
 const { outcomeOf } = await import('../command-line/seed-outcome.ts');
 const { runTargetedScenario } = await import('./targeted-scenarios.ts');
 requirePlanted();
-// Node writes the cache on exit, but this process is killed. Entries are checked against the source.
+// Node writes the cache on exit, but this process is killed. An edited source misses the cache.
 flushCompileCache();
 answerSeeds((seed) => outcomeOf(seed, () => runTargetedScenario(mutant.scenario, seed)));
 process.send?.('planted');
