@@ -15,7 +15,7 @@ export interface ObjectLoadReport {
   /** The longest time for which one writer had no success. */
   readonly longestOutageMs: number;
   readonly events: number;
-  /** The first of the violations. */
+  /** The first of the violations. Lost writes precede all others. */
   readonly violations: readonly string[];
 }
 
@@ -45,7 +45,8 @@ const [server = '', tokenFile = '', pace] = process.argv.slice(2);
 const paceMs = Number(pace);
 const authorization = `Bearer ${readFileSync(tokenFile, 'utf8')}`;
 const report = { acknowledged: 0, failures: 0, lastFailure: '', longestOutageMs: 0, events: 0 };
-const violations: string[] = [];
+const losses: string[] = [];
+const violations = new Set<string>();
 let isStopped = false;
 process.on('SIGTERM', () => {
   isStopped = true;
@@ -66,7 +67,8 @@ const [ofConfigMaps, ofSecrets] = await Promise.all([
 await check('configmaps', { view: configMaps, acknowledged: ofConfigMaps });
 await check('secrets', { view: secrets, acknowledged: ofSecrets });
 await check('pods', { view: pods, acknowledged: [] });
-const result: ObjectLoadReport = { ...report, violations: violations.slice(0, LISTED_MAX) };
+const listed = [...losses, ...violations].slice(0, LISTED_MAX);
+const result: ObjectLoadReport = { ...report, violations: listed };
 process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit(0));
 
 /** Returns the acknowledged changes. No request is retried. */
@@ -115,7 +117,7 @@ async function scale(): Promise<void> {
       return status?.replicas === replicas && pods.objects.size === replicas;
     });
     if (isReached) console.log(`Scaled ${step} times`);
-    else violations.push(`The Deployment did not reach ${replicas} pods`);
+    else violations.add(`The Deployment did not reach ${replicas} pods`);
     await pause(20 * paceMs);
   }
 }
@@ -131,10 +133,10 @@ async function watch(plural: string): Promise<View> {
     for await (const line of createInterface({ input: Readable.from(body ?? []) })) {
       const { type, object } = JSON.parse(line);
       // The API server has lost its own watch of the keyspace, and with it its history.
-      if (object?.reason === 'Expired') violations.push(`The watch of ${plural} has expired`);
+      if (object?.reason === 'Expired') violations.add(`The watch of ${plural} has expired`);
       if (type === undefined || type === 'ERROR') throw new Error(`Watch of ${plural}: ${line}`);
       const { name, resourceVersion } = object.metadata;
-      if (Number(resourceVersion) <= Number(view.version)) violations.push(`Out of order: ${line}`);
+      if (Number(resourceVersion) <= Number(view.version)) violations.add(`Out of order: ${line}`);
       if (type === 'DELETED') view.objects.delete(name);
       else view.objects.set(name, resourceVersion);
       view.changes.add(`${name} ${type === 'DELETED' ? 'deleted' : resourceVersion}`);
@@ -161,15 +163,15 @@ async function check(
     const hasLast = acknowledged.slice(-1).every((change) => view.changes.has(change));
     return hasLast && isDeepStrictEqual(stored, view.objects);
   });
-  if (!isEqual) violations.push(`The watcher of ${plural} has not reached the stored objects`);
+  if (!isEqual) violations.add(`The watcher of ${plural} has not reached the stored objects`);
   for (const change of acknowledged) {
     const [name = '', version] = change.split(' ');
-    if (!view.changes.has(change)) violations.push(`Missed in ${plural}: ${change}`);
+    if (!view.changes.has(change)) violations.add(`Missed in ${plural}: ${change}`);
     const isKept =
       version === 'deleted'
         ? !stored.has(name)
         : isDeleted(name) || Number(stored.get(name)) >= Number(version);
-    if (!isKept) violations.push(`Lost in ${plural}: ${change}`);
+    if (!isKept) losses.push(`Lost in ${plural}: ${change}`);
   }
 }
 
