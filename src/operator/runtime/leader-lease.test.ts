@@ -116,6 +116,18 @@ test('a lost renewal is covered by the next one', async (t) => {
   assert.deepEqual(world.leaders(), ['first']);
 });
 
+test('a leader survives a pause of 7 s, whenever it begins', async (t) => {
+  const world = await World.open(t);
+  const first = world.add('first');
+  for (let runsMs = 1_000; runsMs <= 6_000; runsMs += 500) {
+    await world.pass(runsMs);
+    world.clock.jump(7_000);
+    assert.ok(first.lease.isLeader, `after ${runsMs} ms`);
+  }
+  await world.pass(20_000);
+  assert.deepEqual(first.losses, []);
+});
+
 test('a process that was paused does not lead, even before it notices the pause', async (t) => {
   const world = await World.open(t);
   const first = world.add('first');

@@ -43,7 +43,8 @@ interface Lease extends KubeObject {
 
 const LEASE_SECONDS = 15;
 const RENEW_DEADLINE_MS = 10_000;
-const RENEW_MS = 5_000;
+/** As in client-go. The rest of the deadline is the longest stall that a leader always survives. */
+const RENEW_MS = 2_000;
 const RETRY_MS = 1_000;
 /** The timeout of one call. It is short, so that a lost packet leaves time for a retry. */
 const CALL_MS = 3_000;
@@ -162,7 +163,7 @@ export class LeaderLease {
       const beganAt = clock.now();
       const isRenewed = await this.#succeeds(() => this.#write(renewed, 'replace'));
       if (!isRenewed) await this.#succeeds(() => this.#check());
-      pauseMs = isRenewed ? Math.max(0, beganAt + RENEW_MS - clock.now()) : RETRY_MS;
+      pauseMs = Math.max(0, beganAt + (isRenewed ? RENEW_MS : RETRY_MS) - clock.now());
     }
   }
 
