@@ -16,15 +16,22 @@ export interface Image {
   readonly version: string;
 }
 
+interface InstallOptions {
+  readonly chart?: string;
+  /** Values as `NAME=VALUE`. */
+  readonly set?: readonly string[];
+  readonly signal?: AbortSignal;
+}
+
 export function nameOf({ repository, version }: Image): string {
   return `${repository}:${version}`;
 }
 
 export async function installChart(
   { repository, version }: Image,
-  { chart = CHART, signal }: { readonly chart?: string; readonly signal?: AbortSignal } = {},
+  { chart = CHART, set = [], signal }: InstallOptions = {},
 ): Promise<void> {
-  const values = [`image.repository=${repository}`, `image.tag=${version}`];
+  const values = [`image.repository=${repository}`, `image.tag=${version}`, ...set];
   const where = ['--namespace', OPERATOR_NAMESPACE, '--create-namespace'];
   const wait = ['--wait', '--timeout', TIMEOUT, '--set', values.join(',')];
   await run(['helm', 'upgrade', '--install', RELEASE, chart, ...where, ...wait], { signal });

@@ -181,7 +181,7 @@ async function startPod(
   const name = `${keyspace}-${container.name}`;
   const mounts = [container['volumeMounts'] ?? [], { name: keyspace, mountPath: FILES }].flat();
   // Without a request, the database's pods starve it.
-  const resources = { requests: { cpu: '50m' } };
+  const resources = { requests: { cpu: '150m' } };
   const spec = {
     ...rest,
     automountServiceAccountToken: false,

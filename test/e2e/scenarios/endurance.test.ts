@@ -17,6 +17,7 @@ import {
   startS3,
   untilStatus,
 } from '../backups.ts';
+import { installChart } from '../chart.ts';
 import {
   allPods,
   applyDatabase,
@@ -55,6 +56,8 @@ const KEYSPACES = ['red', 'blue'];
 const CONFIG = { 'shard-capacity': '4MiB', 'merge-after': '1m' };
 /** On two cores, a backup or an API server with an equal request stalls a node for seconds. */
 const CPU = '400m';
+/** With its default request, starting nodes can starve the operator until it loses its Lease. */
+const OPERATOR_CPU = '200m';
 /** Longer than a restart, as in production. Otherwise a rollout moves all replicas of each pod. */
 const FAILOVER = { downAfter: '60s', replaceAfter: '120s' };
 /** Restarts hide leaks, so this last part of a run has no faults. */
@@ -106,6 +109,7 @@ async function setUp(
   s3: Seaweed,
   undo: AsyncDisposableStack,
 ): Promise<readonly HostedControlPlane[]> {
+  await installChart(readSession().image, { set: [`resources.requests.cpu=${OPERATOR_CPU}`] });
   await definePodMonitors(undo);
   await createDatabase({
     tls: { certificateDuration: `${CERTIFICATE_SECONDS}s` },
