@@ -28,7 +28,7 @@ const PACE_MS = 50;
 const VALUE = 'x'.repeat(8_192);
 const CALL_MS = 2_000;
 const PAGE_KEYS = 1_000;
-/** The timeout for reading the keys back. The cluster may still be recovering. */
+/** The timeout for reading one page of keys back. The cluster may still be recovering. */
 const READ_MS = 60_000;
 const LISTED_MAX = 10;
 
@@ -113,18 +113,19 @@ async function readClusterId(): Promise<string> {
 }
 
 async function readBack(): Promise<ReadonlySet<string>> {
-  const deadline = performance.now() + READ_MS;
+  let signal = AbortSignal.timeout(READ_MS);
   const keys = new Set<string>();
   let next: string | undefined = '';
   while (next !== undefined) {
     const after: string = next === '' ? '' : `&continue=${encodeURIComponent(next)}`;
     try {
       const path = `/v1/kv?prefix=${encodeURIComponent(prefix)}&limit=${PAGE_KEYS}&keysOnly=true`;
-      const page = JSON.parse(await call(`${path}${after}`)) as Page;
+      const page = JSON.parse(await call(`${path}${after}`, { signal })) as Page;
       for (const { key } of page.items) keys.add(key);
       next = page.next;
+      signal = AbortSignal.timeout(READ_MS);
     } catch (error) {
-      if (performance.now() > deadline) throw error;
+      if (signal.aborted) throw error;
       await pause(CALL_MS / 4);
     }
   }
@@ -138,7 +139,7 @@ interface Page {
 
 async function call(path: string, init: RequestInit = {}): Promise<string> {
   const signal = AbortSignal.timeout(CALL_MS);
-  const response = await fetch(`${service}${path}`, { ...init, headers: authorize(), signal });
+  const response = await fetch(`${service}${path}`, { signal, ...init, headers: authorize() });
   const body = await response.text();
   if (!response.ok) throw new Error(`${response.status} ${body}`);
   return body;
