@@ -208,8 +208,6 @@ export interface Job extends KubeObject {
 }
 
 export interface ClusterNode extends KubeObject {
-  readonly spec?: {
-    readonly taints?: readonly { readonly key: string; readonly effect: string }[];
-  };
+  readonly spec?: { readonly unschedulable?: boolean };
   readonly status?: { readonly conditions?: readonly Condition[] };
 }

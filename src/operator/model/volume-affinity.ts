@@ -29,6 +29,12 @@ export function lostHostsOf(
   return lost.every((hosts) => hosts.length > 0) ? [...new Set(lost.flat())] : [];
 }
 
+/** Whether the volume is pinned to hosts, and the Node is one of them. */
+export function isLocalTo(volume: PersistentVolume, node: ClusterNode): boolean {
+  const isPinned = lostHostsOf(volume, new Map()).length > 0;
+  return isPinned && lostHostsOf(volume, new Map([[node.metadata.name, node]])).length === 0;
+}
+
 function lostHostsIn(
   { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
   nodes: ReadonlyMap<string, ClusterNode>,

@@ -38,13 +38,14 @@ export function liveSource(kube: KubeClient): ObjectSource {
 }
 
 /** Keeps what the operator reads. Most of a Node is its image list, and there may be thousands. */
-export function pruneNode({ apiVersion, kind, metadata, status }: ClusterNode): ClusterNode {
+export function pruneNode({ apiVersion, kind, metadata, spec, status }: ClusterNode): ClusterNode {
   const { name, uid = '', resourceVersion = '', labels = {} } = metadata;
   const conditions = status?.conditions?.filter(({ type }) => type === 'Ready') ?? [];
   return {
     apiVersion,
     kind,
     metadata: { name, uid, resourceVersion, labels },
+    spec: { unschedulable: spec?.unschedulable === true },
     status: { conditions },
   };
 }

@@ -27,6 +27,7 @@ import { retainClaims } from '../policies/retain-claims.ts';
 import { rollOutData, rollOutProphet } from '../policies/rollout.ts';
 import { scaleIn } from '../policies/scale-in.ts';
 import { scaleMembers } from '../policies/scale-members.ts';
+import { unblockDrain } from '../policies/unblock-drain.ts';
 import { statusOf } from '../status/status.ts';
 import { objectChanges } from './object-changes.ts';
 import { tlsActions } from './tls-changes.ts';
@@ -75,6 +76,7 @@ export function plan(observed: World): Plan {
       ? [...deleteClaims(world), ...recreateClaims(world), ...recreateStuckPods(world)]
       : []),
     ...(move?.actions ?? []),
+    ...(isRunning ? unblockDrain(world) : []),
   ];
   const tls = tlsActions(world);
   const planned = { clusterId, move, isApplied, hasTlsActions: tls.length > 0 };

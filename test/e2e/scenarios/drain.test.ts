@@ -1,8 +1,10 @@
 // A managed upgrade drains one Node after another and discards its local volumes. It asks only the
-// PodDisruptionBudget, which must work while no operator runs.
+// PodDisruptionBudget, which must work while no operator runs. Only a Node with several data pods
+// needs the operator.
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { must } from '../../../src/lib/kernel/assert.ts';
 import { OPERATOR_NAMESPACE, RELEASE } from '../chart.ts';
 import {
   createDatabase,
@@ -21,6 +23,7 @@ import { needsMachines } from '../session.ts';
 
 /** With no spare store, every shard needs every pod. */
 const PODS = [0, 1, 2].map((ordinal) => `${NAME}-data-${ordinal}`);
+const WORKERS = 4;
 const REPAIR_MS = 240_000;
 
 test(
@@ -56,6 +59,20 @@ test(
     });
   },
 );
+
+test('a Node with two data pods is drained', needsMachines(), async (context) => {
+  const setUp = async (): Promise<void> => {
+    await createDatabase({ dataPods: WORKERS + 1 });
+    await fill(8);
+  };
+  await underLoad({ context, setUp, noFailuresAt: ['library'] }, async () => {
+    const machines = (await dataPods()).map(({ spec }) => spec.nodeName);
+    const shared = machines.find((one, at) => machines.indexOf(one) !== at);
+    const machine = must(shared, 'Two pods share a Node');
+    await drain(context, machine);
+    await kubectl('uncordon', machine);
+  });
+});
 
 /** The load has no controller, so it must stay. */
 async function drain(context: TestContext, machine: string): Promise<void> {
