@@ -7,7 +7,7 @@ export const SCENARIOS = {
   install: 'the chart installs, and a new cluster with TLS becomes ready',
   'off-volume': 'a cluster that runs outside its volumes is reported and moved onto them',
   'storage-class': 'a mistyped StorageClass is corrected, and data moves to other volumes',
-  drain: 'drains of one Node after another cost no quorum, even without the operator',
+  drain: 'drains cost no quorum even without the operator, and end on a Node with two data pods',
   'from-first-release': 'operator and nodes are upgraded from the first release',
   'from-release':
     'operator and nodes are upgraded from the last release without a failed operation',

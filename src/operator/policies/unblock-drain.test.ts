@@ -44,6 +44,11 @@ test('the next pod of a drained Node is deleted once the shards are re-replicate
   assert.deepEqual(actionsIn(draining()), ['restart-pod demo-data-0']);
 });
 
+test('an administrator can skip the wait by draining the evicted store', () => {
+  const world = draining({ database: databaseOf('Removed') });
+  assert.deepEqual(actionsIn(world), ['restart-pod demo-data-0']);
+});
+
 test('the pods of a drained Node are deleted one at a time', () => {
   const world = draining({ pods: { 'demo-data-1': { node: 'worker-3' } } });
   assert.deepEqual(actionsIn(world), ['restart-pod demo-data-0']);

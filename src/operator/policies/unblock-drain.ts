@@ -39,10 +39,11 @@ export function unblockDrain(world: World): readonly Action[] {
 /** Prophet counts the replicas of a store that has only just stopped as live. */
 function isReplicatedWithout(world: World, pods: readonly Pod[]): boolean {
   const database = trustedDatabaseOf(world);
+  const states = pods.map(({ metadata }) => storeOn(world, metadata.name)?.state);
   return (
     database?.shardsUnderReplicated === 0 &&
     database.shardsWithoutLeader === 0 &&
-    pods.every(({ metadata }) => storeOn(world, metadata.name)?.state === 'Down')
+    states.every((state) => state === 'Down' || state === 'Removed')
   );
 }
 
