@@ -13,7 +13,8 @@ import { untilTrue } from './database.ts';
 import { apply, look } from './kubernetes.ts';
 import { readSession } from './session.ts';
 
-const WAIT_MS = 300_000;
+/** An endurance run waits for a running backup, for the schedule, and then for the next backup. */
+const WAIT_MS = 600_000;
 /** The kubelet must not expand the variable. */
 export const PREFIX = 'demo/$(AWS_REGION)';
 const KEY = randomBytes(32).toString('base64');

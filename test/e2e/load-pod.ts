@@ -15,7 +15,8 @@ const LIBRARY = '/app/dist/client/connect.js';
 /** Where a pod with `access` has the files `ca.crt` and `token`. */
 const CREDENTIALS = '/var/run/matrixkv';
 const START_MS = 60_000;
-const JUDGE_MS = 120_000;
+/** The last load of an endurance run has 20 minutes of operations to check. */
+const JUDGE_MS = 300_000;
 const POLL_MS = 250;
 const LOG_TAIL = 500;
 

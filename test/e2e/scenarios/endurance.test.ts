@@ -215,7 +215,15 @@ async function restoreLastBackup(s3: Seaweed): Promise<void> {
     ({ lastBackup }) => Date.parse(lastBackup?.takenAt ?? '') > since,
   );
   await deleteDatabase();
-  await applyDatabase({ prophetPods: 1, dataPods: 3, tls: {}, config: CONFIG, awaitRestore: true });
+  await applyDatabase({
+    prophetPods: 1,
+    dataPods: 3,
+    tls: {},
+    config: CONFIG,
+    cpu: CPU,
+    failover: FAILOVER,
+    awaitRestore: true,
+  });
   await createSecrets(NAMESPACE);
   await applyExample('restore', NAMESPACE, { source: locationOf(s3) });
   await untilStatus(NAMESPACE, `restores/${NAME}`, ({ restored }) => restored);
