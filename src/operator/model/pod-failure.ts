@@ -14,6 +14,7 @@ import {
   isClassMissing,
   isNodeLost,
   isReady,
+  volumeOf,
   type World,
 } from './world.ts';
 
@@ -92,7 +93,7 @@ function schedulingFailure(world: World, pod: Pod): PodFailure | undefined {
   }
   if (heldMs(scheduled, world.now) < SCHEDULING_MS) return undefined;
   // The scheduler's message is the same for a Node that is full, cordoned or deleted.
-  const volume = world.volumes?.get(claimOf(world, pod)?.spec?.volumeName ?? '');
+  const volume = volumeOf(world, pod);
   const hosts = volume && world.nodes ? lostHostsOf(volume, world.nodes) : [];
   if (hosts.length === 0) {
     const text = [unbound, scheduled.message].filter(Boolean).join(': ');

@@ -112,6 +112,16 @@ export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | u
   return world.claims.find((claim) => claim.metadata.name === name);
 }
 
+/** Only the pod keeps such a PVC, and with it the volume. */
+export function isClaimTerminating(world: World, pod: Pod): boolean {
+  return claimOf(world, pod)?.metadata.deletionTimestamp !== undefined;
+}
+
+/** The operator reads only the volumes of unschedulable pods. */
+export function volumeOf(world: World, pod: Pod): PersistentVolume | undefined {
+  return world.volumes?.get(claimOf(world, pod)?.spec?.volumeName ?? '');
+}
+
 /** Excludes PVCs that are being deleted. */
 export function claimsOf(
   { claims }: Pick<World, 'claims'>,

@@ -11,7 +11,15 @@ import type { Action } from '../model/actions.ts';
 import { hasServed } from '../model/history.ts';
 import { failureOf, type PodFailure } from '../model/pod-failure.ts';
 import { isOverdue, isUpForProphet, nodeContainerOf } from '../model/pod-state.ts';
-import { claimOf, conditionOf, isOutdated, podsOf, setOf, type World } from '../model/world.ts';
+import {
+  claimOf,
+  conditionOf,
+  isClaimTerminating,
+  isOutdated,
+  podsOf,
+  setOf,
+  type World,
+} from '../model/world.ts';
 
 /** No template can fix these. */
 const UNFIXABLE: ReadonlySet<PodFailure['kind']> = new Set(['NodeLost', 'VolumeUnreachable']);
@@ -38,8 +46,7 @@ function describeStuck(world: World, pod: Pod, isMember: boolean): string | unde
   const failure = failureOf(world, pod);
   if (failure !== undefined && UNFIXABLE.has(failure.kind)) return undefined;
   if (pod.spec?.nodeName === undefined) return failure?.text;
-  // Only the pod keeps a deleted PVC, and with it the volume.
-  if (claimOf(world, pod)?.metadata.deletionTimestamp !== undefined) return undefined;
+  if (isClaimTerminating(world, pod)) return undefined;
   const node = nodeContainerOf(pod);
   if (node?.state?.running !== undefined) {
     const isUnready = node.started === true && !node.ready && isOverdue(world, pod);

@@ -13,7 +13,14 @@ import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
 import { failureOf, type PodFailure } from '../model/pod-failure.ts';
 import { isNodeReady } from '../model/pod-state.ts';
-import { claimOf, podsOf, storeOn, unschedulableSince, type World } from '../model/world.ts';
+import {
+  claimOf,
+  isClaimTerminating,
+  podsOf,
+  storeOn,
+  unschedulableSince,
+  type World,
+} from '../model/world.ts';
 import { isOffVolume } from '../objects/data-location.ts';
 import { firstActive, type Move, type Step } from './policy.ts';
 
@@ -42,7 +49,7 @@ function restartHung(world: World, pod: Pod, store: StoreView): Move | undefined
   if (since === undefined || createdAt > since) return undefined;
   if (world.now - since < world.spec.failover.replaceAfterMs) return undefined;
   // Deleting the pod would delete its data too.
-  if (claimOf(world, pod)?.metadata.deletionTimestamp || isOffVolume(pod)) return undefined;
+  if (isClaimTerminating(world, pod) || isOffVolume(pod)) return undefined;
   const reason = `store ${store.id} is down although its pod is ready`;
   return moveOf(pod, 'Restarting', [{ type: 'restart-pod', pod, reason }]);
 }

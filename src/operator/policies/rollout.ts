@@ -22,10 +22,10 @@ import { hasServed } from '../model/history.ts';
 import { isLostUntilUpgrade } from '../model/member-loss.ts';
 import { isNodeReady, isOverdue, isUpForProphet, nodeContainerOf } from '../model/pod-state.ts';
 import {
-  claimOf,
   conditionOf,
   databaseOf,
   heldMs,
+  isClaimTerminating,
   isOutdated,
   isReady,
   newestRevision,
@@ -114,7 +114,7 @@ function describeBlocker(world: World, component: Component, next: Pod): string 
     });
     if (blocker !== undefined) return `pod ${blocker.metadata.name} is not ready yet`;
   }
-  if (claimOf(world, next)?.metadata.deletionTimestamp !== undefined) {
+  if (isClaimTerminating(world, next)) {
     return `the PVC of pod ${next.metadata.name} is being deleted, so a restart would delete its volume`;
   }
   const { name } = next.metadata;

@@ -7,13 +7,14 @@ import type { ClusterNode, Pod } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { isLocalTo } from '../model/volume-affinity.ts';
 import {
-  claimOf,
+  isClaimTerminating,
   isReady,
   podsOf,
   setOf,
   storeOn,
   trustedDatabaseOf,
   unschedulableSince,
+  volumeOf,
   type World,
 } from '../model/world.ts';
 import { isOffVolume } from '../objects/data-location.ts';
@@ -48,10 +49,10 @@ function isReplicatedWithout(world: World, pods: readonly Pod[]): boolean {
 }
 
 function wouldLoseData(world: World, pod: Pod): boolean {
-  return isOffVolume(pod) || claimOf(world, pod)?.metadata.deletionTimestamp !== undefined;
+  return isOffVolume(pod) || isClaimTerminating(world, pod);
 }
 
 function waitsFor(world: World, pod: Pod, node: ClusterNode): boolean {
-  const volume = world.volumes?.get(claimOf(world, pod)?.spec?.volumeName ?? '');
+  const volume = volumeOf(world, pod);
   return volume !== undefined && isLocalTo(volume, node);
 }

@@ -13,9 +13,9 @@ import { describeOffVolume } from '../model/misplaced-data.ts';
 import { failureOf, type PodFailure, recentCrashOf } from '../model/pod-failure.ts';
 import { isOverdue } from '../model/pod-state.ts';
 import {
-  claimOf,
   conditionOf,
   databaseOf,
+  isClaimTerminating,
   isReady,
   podsOf,
   setOf,
@@ -94,7 +94,7 @@ export function outagesOf(world: World): readonly Problem[] {
 function podProblems(world: World, pod: Pod, component: Component): readonly Problem[] {
   const { name } = pod.metadata;
   const problems = isReady(pod) ? [] : [describeUnready(world, pod, component)];
-  if (claimOf(world, pod)?.metadata.deletionTimestamp === undefined) return problems;
+  if (!isClaimTerminating(world, pod)) return problems;
   const { operation } = world.cluster.status ?? {};
   if (operation?.type === 'MoveVolume' && pod.metadata.deletionTimestamp) return problems;
   const text = `the PVC of pod ${name} is being deleted: its volume will be lost when the pod stops`;
