@@ -43,7 +43,7 @@ interface Lease extends KubeObject {
 
 const LEASE_SECONDS = 15;
 const RENEW_DEADLINE_MS = 10_000;
-/** As in client-go. The rest of the deadline is the longest stall that a leader always survives. */
+/** As in client-go. The rest of the deadline is the longest pause that a leader survives. */
 const RENEW_MS = 2_000;
 const RETRY_MS = 1_000;
 /** The timeout of one call. It is short, so that a lost packet leaves time for a retry. */
