@@ -28,7 +28,8 @@ const PACE_MS = 50;
 const VALUE = 'x'.repeat(8_192);
 const CALL_MS = 2_000;
 const PAGE_KEYS = 1_000;
-/** The timeout for reading one page of keys back. The cluster may still be recovering. */
+const PAGE_CALL_MS = 15_000;
+/** How long the read of a page is retried. The cluster may still be recovering. */
 const READ_MS = 60_000;
 const LISTED_MAX = 10;
 
@@ -113,19 +114,20 @@ async function readClusterId(): Promise<string> {
 }
 
 async function readBack(): Promise<ReadonlySet<string>> {
-  let signal = AbortSignal.timeout(READ_MS);
+  let deadline = Date.now() + READ_MS;
   const keys = new Set<string>();
   let next: string | undefined = '';
   while (next !== undefined) {
     const after: string = next === '' ? '' : `&continue=${encodeURIComponent(next)}`;
     try {
       const path = `/v1/kv?prefix=${encodeURIComponent(prefix)}&limit=${PAGE_KEYS}&keysOnly=true`;
+      const signal = AbortSignal.timeout(PAGE_CALL_MS);
       const page = JSON.parse(await call(`${path}${after}`, { signal })) as Page;
       for (const { key } of page.items) keys.add(key);
       next = page.next;
-      signal = AbortSignal.timeout(READ_MS);
+      deadline = Date.now() + READ_MS;
     } catch (error) {
-      if (signal.aborted) throw error;
+      if (Date.now() > deadline) throw error;
       await pause(CALL_MS / 4);
     }
   }
