@@ -13,8 +13,7 @@ import { untilTrue } from './database.ts';
 import { apply, look } from './kubernetes.ts';
 import { readSession } from './session.ts';
 
-/** An endurance run waits for a running backup, for the schedule, and then for the next backup. */
-const WAIT_MS = 600_000;
+const WAIT_MS = 300_000;
 /** The kubelet must not expand the variable. */
 export const PREFIX = 'demo/$(AWS_REGION)';
 const KEY = randomBytes(32).toString('base64');
@@ -56,11 +55,12 @@ export async function untilStatus(
   namespace: string,
   resource: string,
   isReached: (status: BackupStatus & RestoreStatus) => unknown,
+  withinMs = WAIT_MS,
 ): Promise<BackupStatus & RestoreStatus> {
   const path = `/apis/matrixkv.io/v1alpha1/namespaces/${namespace}/matrixkv${resource}`;
   let status: BackupStatus & RestoreStatus = {};
   await untilTrue(`${path} has the expected status`, {
-    withinMs: WAIT_MS,
+    withinMs,
     problem: async () => {
       status = (await look<{ readonly status?: typeof status }>(path)).status ?? {};
       return isReached(status) ? '' : JSON.stringify(status);

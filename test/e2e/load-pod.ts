@@ -15,8 +15,9 @@ const LIBRARY = '/app/dist/client/connect.js';
 /** Where a pod with `access` has the files `ca.crt` and `token`. */
 const CREDENTIALS = '/var/run/matrixkv';
 const START_MS = 60_000;
-/** The last load of an endurance run has 20 minutes of operations to check. */
-const JUDGE_MS = 300_000;
+const JUDGE_MS = 120_000;
+/** The check of a long load may take this share of its duration. */
+const JUDGE_SHARE = 1 / 4;
 const POLL_MS = 250;
 const LOG_TAIL = 500;
 
@@ -48,6 +49,7 @@ interface PodKey {
 
 export class LoadPod {
   readonly #key: PodKey;
+  readonly #startedAt = Date.now();
   /** The Node that runs the pod. Scenarios must not stop it. */
   readonly machine: string;
 
@@ -79,8 +81,9 @@ export class LoadPod {
     const stop = ['node', '--eval', 'process.kill(1, "SIGTERM")'];
     const name = [this.#key.name, '-n', this.#key.namespace, '-c', container];
     await kubectl('exec', ...name, '--', ...stop);
+    const withinMs = Math.max(JUDGE_MS, (Date.now() - this.#startedAt) * JUDGE_SHARE);
     let report = '';
-    await until({ what: `${container} ends`, withinMs: JUDGE_MS, pollMs: POLL_MS }, async () => {
+    await until({ what: `${container} ends`, withinMs, pollMs: POLL_MS }, async () => {
       const log = await readText(`${pathOf(this.#key)}/log?container=${container}`);
       // Progress lines precede the report, but none of them starts with a brace.
       report = /^\{[\s\S]*\}$/m.exec(log)?.[0] ?? '';

@@ -64,6 +64,8 @@ const FAILOVER = { downAfter: '60s', replaceAfter: '120s' };
 const CALM_SHARE = 1 / 6;
 const SAMPLE_MS = 30_000;
 const WAIT_MS = 300_000;
+/** Covers a running backup, the schedule's interval, and the next backup. */
+const NEXT_BACKUP_MS = 600_000;
 /** A fault may fail a backup, but not several in a row. */
 const BACKUP_AGE_MS_MAX = 900_000;
 
@@ -213,6 +215,7 @@ async function restoreLastBackup(s3: Seaweed): Promise<void> {
     NAMESPACE,
     'backups/nightly',
     ({ lastBackup }) => Date.parse(lastBackup?.takenAt ?? '') > since,
+    NEXT_BACKUP_MS,
   );
   await deleteDatabase();
   await applyDatabase({
