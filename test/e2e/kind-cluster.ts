@@ -6,7 +6,8 @@ import { run, succeeds } from './command.ts';
 import { reconnect, startMachine } from './machines.ts';
 import { step } from './progress.ts';
 
-const NODE_IMAGE = 'localhost/kind-node:v1.34.4';
+/** Raise the revision after a change of the image, so that machines rebuild theirs. */
+const NODE_IMAGE = 'localhost/kind-node:v1.34.4-2';
 const BUILD = fileURLToPath(new URL('node-image/node-image.sh', import.meta.url));
 const CONFIG = fileURLToPath(new URL('cluster.yaml', import.meta.url));
 const FIRST_NAME = 'matrixkv-e2e';
@@ -22,7 +23,7 @@ export interface KindCluster {
 
 /** Builds the missing parts. `signal` cancels the build, and the next call resumes it. */
 export async function buildNodeImage(signal: AbortSignal): Promise<void> {
-  const build = { isShown: true, signal, environment: { WORK } };
+  const build = { isShown: true, signal, environment: { WORK, IMAGE: NODE_IMAGE } };
   if (await succeeds(['docker', 'image', 'inspect', NODE_IMAGE])) {
     await run([BUILD, 'programs'], build);
     return;

@@ -30,7 +30,7 @@ if [ "${1:-}" = programs ]; then exit; fi
 if [ ! -d "$WORK/rootfs" ]; then
   step 'gathering Debian packages for the node'
   rm -rf "$WORK/rootfs.new"
-  debootstrap --variant=minbase --include=systemd,conntrack,iptables,nftables,iproute2,ethtool,kmod,procps,jq,ca-certificates,containerd,runc,containernetworking-plugins,busybox-static,socat bookworm "$WORK/rootfs.new" ${MIRROR:-} >/dev/null
+  debootstrap --variant=minbase --include=systemd,conntrack,iptables,nftables,iproute2,ethtool,kmod,procps,jq,ca-certificates,containerd,runc,containernetworking-plugins,busybox-static,socat,netbase bookworm "$WORK/rootfs.new" ${MIRROR:-} >/dev/null
   (cd "$WORK/rootfs.new" && rm -rf var/cache/apt/archives/*.deb var/lib/apt/lists/*_* usr/share/{doc,man,locale}/* var/log/*.log)
   mv "$WORK/rootfs.new" "$WORK/rootfs"
 fi
