@@ -59,18 +59,18 @@ export async function apply(manifest: object): Promise<void> {
 }
 
 /** Reads a path from the API server as JSON. Throws if it does not exist. */
-export async function look<Answer>(path: string): Promise<Answer> {
-  return JSON.parse(await readText(path)) as Answer;
+export async function look<Answer>(path: string, timeoutMs = CALL_MS): Promise<Answer> {
+  return JSON.parse(await readText(path, timeoutMs)) as Answer;
 }
 
-export async function readText(path: string): Promise<string> {
-  const { status, body } = await get(path);
+export async function readText(path: string, timeoutMs = CALL_MS): Promise<string> {
+  const { status, body } = await get(path, timeoutMs);
   if (status === 200) return body;
   throw new Error(`${path} returned ${status}: ${body.slice(0, 300)}`);
 }
 
 export async function exists(path: string): Promise<boolean> {
-  const { status, body } = await get(path);
+  const { status, body } = await get(path, CALL_MS);
   if (status === 200 || status === 404) return status === 200;
   throw new Error(`${path} returned ${status}: ${body.slice(0, 300)}`);
 }
@@ -80,9 +80,12 @@ export async function podsOf(namespace: string, selector: string): Promise<reado
   return (await look<{ readonly items: readonly Pod[] }>(path)).items;
 }
 
-function get(path: string): Promise<{ readonly status: number; readonly body: string }> {
+function get(
+  path: string,
+  timeoutMs: number,
+): Promise<{ readonly status: number; readonly body: string }> {
   return new Promise((resolve, reject) => {
-    const options = { socketPath: readSession().api, path, timeout: CALL_MS, agent: false };
+    const options = { socketPath: readSession().api, path, timeout: timeoutMs, agent: false };
     const outgoing = request(options, (incoming) => {
       const chunks: Buffer[] = [];
       incoming.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -93,7 +96,7 @@ function get(path: string): Promise<{ readonly status: number; readonly body: st
       });
     });
     outgoing.on('timeout', () =>
-      outgoing.destroy(new Error(`${path}: no response for ${CALL_MS} ms`)),
+      outgoing.destroy(new Error(`${path}: no response for ${timeoutMs} ms`)),
     );
     outgoing.on('error', reject);
     outgoing.end();

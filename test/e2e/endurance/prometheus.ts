@@ -21,6 +21,8 @@ const MOUNTS = '/mnt';
 const PROGRAM = '/opt/prometheus';
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 const READY_MS = 120_000;
+/** Prometheus's own limit. Beside the load, a query over all pods of a run takes many seconds. */
+const QUERY_MS = 120_000;
 
 export interface RangeSeries {
   readonly metric: Readonly<Record<string, string>>;
@@ -31,7 +33,7 @@ export interface RangeSeries {
 export async function queryRange(query: string, start: number): Promise<readonly RangeSeries[]> {
   const range = { start: `${start}`, end: `${Date.now() / 1_000}`, step: `${STEP_SECONDS}` };
   const path = `${PROXY}/api/v1/query_range?${new URLSearchParams({ query, ...range })}`;
-  return (await look<{ data: { result: RangeSeries[] } }>(path)).data.result;
+  return (await look<{ data: { result: RangeSeries[] } }>(path, QUERY_MS)).data.result;
 }
 
 /** `undo` deletes the objects that outlive the namespace. */
