@@ -146,6 +146,10 @@ export function isLogKey(key: Uint8Array): boolean {
   return key.length === LOG_KEY_BYTES && key[0] === SHARD && key[NUMBERED_BYTES] === LOG;
 }
 
+export function shardIdOfLogKey(key: Uint8Array): ShardId {
+  return numberOf(SHARD, key.subarray(0, NUMBERED_BYTES));
+}
+
 /** Extracts the index from a key in `logRange`. */
 export function indexOfLogKey(key: Uint8Array): LogIndex {
   if (!isLogKey(key)) throw new DecodeError(`Key ${toHex(key)} is not the key of a log entry`);

@@ -1,15 +1,18 @@
 // Replays the WAL at startup and checks that it is consistent with the database.
 
+import { ByteArena } from '../../../../lib/kernel/byte-arena.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
+import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import type { Random } from '../../../../lib/kernel/random.ts';
 import type { Engine, WriteOperation } from '../engine.ts';
+import { isLogKey, shardIdOfLogKey } from '../keys.ts';
 import { DELETED } from '../merged-scan.ts';
 import type { LogFiles } from '../segment-log/log-files.ts';
 import { type RecordPlace, SegmentLog } from '../segment-log/segment-log.ts';
 import type { SortedMap } from '../sorted-map.ts';
 import { hasState, type LogPosition, putPosition, readPosition } from './log-position.ts';
 import { RaftLayers } from './raft-layers.ts';
-import { decodeWrite } from './write-codec.ts';
+import { decodeWrite, type LoggedWrite } from './write-codec.ts';
 
 /** An independent count of writes. The WAL alone cannot detect that its tail is missing. */
 export interface WriteCounter {
@@ -46,6 +49,7 @@ export async function recover(options: RecoveryOptions): Promise<Recovered> {
   const { database, onLoss, writeCounter } = options;
   const position = readPosition(database);
   const raft = new RaftLayers();
+  const arenas = new Map<ShardId, ByteArena>();
   let number = position.writes;
   let inDatabase = 0;
   let loss: string | undefined;
@@ -55,7 +59,7 @@ export async function recover(options: RecoveryOptions): Promise<Recovered> {
   };
   const log = await openLog(options, position.from, {
     onRecord: (content, { sequence, segment }) => {
-      const write = decodeWrite(Buffer.from(content));
+      const write = copyEntries(decodeWrite(content), arenas);
       number = Math.max(number, write.number);
       inDatabase = Math.max(inDatabase, write.inDatabase);
       raft.apply(write, { segment, isInState: hasState(position, sequence) });
@@ -76,6 +80,22 @@ export async function recover(options: RecoveryOptions): Promise<Recovered> {
     return resetLog(options, { log, raft, position, number });
   }
   return { log, raft, position: known, number };
+}
+
+/**
+ * Copies the entries of each shard into its own arena, as `putEntries` does. In shared buffers, the
+ * log of one quiet shard would retain the whole WAL. `RaftLayers` copies all other records.
+ */
+function copyEntries(write: LoggedWrite, arenas: Map<ShardId, ByteArena>): LoggedWrite {
+  const operations = write.operations.map((operation) => {
+    const { type, key, value } = operation;
+    if (type !== 'put' || !isLogKey(key)) return operation;
+    const shardId = shardIdOfLogKey(key);
+    const arena = arenas.get(shardId) ?? new ByteArena();
+    arenas.set(shardId, arena);
+    return { type, key: arena.copy(key), value: arena.copy(value) };
+  });
+  return { ...write, operations };
 }
 
 /** Marks the state after the last checkpoint as lost. Replicas recreate it in later writes. */
