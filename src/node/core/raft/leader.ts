@@ -137,6 +137,12 @@ export class Leader {
     return true;
   }
 
+  /** A transfer to a stopped replica would block proposals for a whole election timeout. */
+  reportUnreachable(id: ReplicaId): void {
+    this.replication.follower(id)?.unreachable();
+    if (id === this.#transferee) this.#transferee = NO_ID;
+  }
+
   step(message: Message): Transition | undefined {
     switch (message.type) {
       case 'append-response':

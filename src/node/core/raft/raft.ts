@@ -241,7 +241,7 @@ export class Raft {
   }
 
   reportUnreachable(id: ReplicaId): void {
-    if (this.#role.role === 'leader') this.#role.replication.follower(id)?.unreachable();
+    if (this.#role.role === 'leader') this.#role.reportUnreachable(id);
   }
 
   /** Reports the outcome of a snapshot requested for `id`. `index` is the snapshot's last index. */
