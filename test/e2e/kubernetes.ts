@@ -27,7 +27,12 @@ export interface Condition {
 
 export interface Pod {
   readonly metadata: Meta;
-  readonly spec: { readonly nodeName?: string };
+  readonly spec: {
+    readonly nodeName?: string;
+    readonly containers: readonly {
+      readonly resources?: { readonly requests?: { readonly cpu?: string } };
+    }[];
+  };
   readonly status: {
     readonly phase: string;
     readonly conditions?: readonly Condition[];

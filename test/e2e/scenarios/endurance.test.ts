@@ -28,6 +28,7 @@ import {
   NAMESPACE,
   untilWhole,
 } from '../database.ts';
+import { shareCpuByRequests } from '../endurance/cpu-shares.ts';
 import {
   CERTIFICATE_SECONDS,
   type InjectedFault,
@@ -161,6 +162,7 @@ async function runRounds(context: TestContext, plots: Plots): Promise<readonly I
   while (Date.now() < calmAt) {
     await underNativeLoad(context, async () => {
       for (const fault of await planRound()) {
+        await shareCpuByRequests();
         faults.push(await injectAndRecover(fault));
         await observe();
         if (Date.now() >= calmAt) return;
@@ -168,6 +170,7 @@ async function runRounds(context: TestContext, plots: Plots): Promise<readonly I
     });
   }
   say(`Injected ${faults.length} faults. The load continues without faults`);
+  await shareCpuByRequests();
   const endAt = Date.now() + enduranceMs * CALM_SHARE;
   await underNativeLoad(context, async () => {
     do await pause(SAMPLE_MS).then(observe);
