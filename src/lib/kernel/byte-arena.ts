@@ -3,20 +3,24 @@
 // A buffer for each would double their cost in time and memory.
 
 const SLAB_BYTES_MAX = 4096;
-/** A larger string gets its own buffer, so that little of a slab stays unused. */
-const SHARED_BYTES_MAX = SLAB_BYTES_MAX / 4;
 const NO_SLAB = Buffer.alloc(0);
 
 export class ByteArena {
+  readonly #slabBytesMax: number;
   #slab = NO_SLAB;
   #used = 0;
 
+  constructor(slabBytesMax: number = SLAB_BYTES_MAX) {
+    this.#slabBytesMax = slabBytesMax;
+  }
+
   /** The memory is not initialised. */
   allocate(length: number): Buffer {
-    if (length > SHARED_BYTES_MAX) return Buffer.allocUnsafeSlow(length);
+    // A large string gets its own buffer, so that little of a slab stays unused.
+    if (length > this.#slabBytesMax / 4) return Buffer.allocUnsafeSlow(length);
     if (this.#used + length > this.#slab.length) {
       // Slabs start small, because a node has thousands of idle queues.
-      this.#slab = Buffer.allocUnsafeSlow(Math.min(2 * (this.#used + length), SLAB_BYTES_MAX));
+      this.#slab = Buffer.allocUnsafeSlow(Math.min(2 * (this.#used + length), this.#slabBytesMax));
       this.#used = 0;
     }
     this.#used += length;

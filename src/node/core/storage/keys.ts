@@ -147,7 +147,8 @@ export function isLogKey(key: Uint8Array): boolean {
 }
 
 export function shardIdOfLogKey(key: Uint8Array): ShardId {
-  return numberOf(SHARD, key.subarray(0, NUMBERED_BYTES));
+  if (!isLogKey(key)) throw new DecodeError(`Key ${toHex(key)} is not the key of a log entry`);
+  return readNumber(view(key), 1);
 }
 
 /** Extracts the index from a key in `logRange`. */

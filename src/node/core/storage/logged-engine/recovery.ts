@@ -44,6 +44,8 @@ export interface Recovered {
 
 /** Each crash can add one range, so a crash loop needs a limit. */
 const LOST_RANGES_MAX = 32;
+/** As large as Node's buffer pool. With small slabs, allocations dominate the replay. */
+const SLAB_BYTES_MAX = 64 * 1024;
 
 export async function recover(options: RecoveryOptions): Promise<Recovered> {
   const { database, onLoss, writeCounter } = options;
@@ -91,7 +93,7 @@ function copyEntries(write: LoggedWrite, arenas: Map<ShardId, ByteArena>): Logge
     const { type, key, value } = operation;
     if (type !== 'put' || !isLogKey(key)) return operation;
     const shardId = shardIdOfLogKey(key);
-    const arena = arenas.get(shardId) ?? new ByteArena();
+    const arena = arenas.get(shardId) ?? new ByteArena(SLAB_BYTES_MAX);
     arenas.set(shardId, arena);
     return { type, key: arena.copy(key), value: arena.copy(value) };
   });
