@@ -65,12 +65,14 @@ export class SortedMap {
   }
 
   delete(key: Uint8Array): void {
-    if (this.get(key) === undefined) return;
+    if (this.#chunks.length === 0) return;
     const at = this.#chunkFor(key);
+    const place = lowerBound(this.#chunk(at).entries, key);
+    const found = this.#chunk(at).entries[place];
+    if (found === undefined || !equalBytes(found.key, key)) return;
     const { entries } = this.#writable(at);
-    const [removed] = entries.splice(lowerBound(entries, key), 1);
-    const { value } = must(removed, 'The key must be present');
-    this.#bytes -= key.length + value.length;
+    entries.splice(place, 1);
+    this.#bytes -= key.length + found.value.length;
     if (entries.length === 0) this.#chunks.splice(at, 1);
   }
 
