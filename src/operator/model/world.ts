@@ -18,6 +18,7 @@ import type {
   StorageClass,
   VolumeClaim,
 } from '../kube/objects.ts';
+import { isOffVolume } from '../objects/data-location.ts';
 import type { TlsState } from './tls-state.ts';
 
 export interface ClusterObjects {
@@ -115,6 +116,11 @@ export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | u
 /** Only the pod keeps such a PVC, and with it the volume. */
 export function isClaimTerminating(world: World, pod: Pod): boolean {
   return claimOf(world, pod)?.metadata.deletionTimestamp !== undefined;
+}
+
+/** True if deleting the pod would delete its data too. */
+export function wouldLoseData(world: World, pod: Pod): boolean {
+  return isOffVolume(pod) || isClaimTerminating(world, pod);
 }
 
 /** The operator reads only the volumes of unschedulable pods. */

@@ -15,11 +15,11 @@ import { failureOf, type PodFailure } from '../model/pod-failure.ts';
 import { isNodeReady } from '../model/pod-state.ts';
 import {
   claimOf,
-  isClaimTerminating,
   podsOf,
   storeOn,
   unschedulableSince,
   type World,
+  wouldLoseData,
 } from '../model/world.ts';
 import { isOffVolume } from '../objects/data-location.ts';
 import { firstActive, type Move, type Step } from './policy.ts';
@@ -48,8 +48,7 @@ function restartHung(world: World, pod: Pod, store: StoreView): Move | undefined
   // Restart only once per outage, because a second restart would not help.
   if (since === undefined || createdAt > since) return undefined;
   if (world.now - since < world.spec.failover.replaceAfterMs) return undefined;
-  // Deleting the pod would delete its data too.
-  if (isClaimTerminating(world, pod) || isOffVolume(pod)) return undefined;
+  if (wouldLoseData(world, pod)) return undefined;
   const reason = `store ${store.id} is down although its pod is ready`;
   return moveOf(pod, 'Restarting', [{ type: 'restart-pod', pod, reason }]);
 }

@@ -7,7 +7,6 @@ import type { ClusterNode, Pod } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { isLocalTo } from '../model/volume-affinity.ts';
 import {
-  isClaimTerminating,
   isReady,
   podsOf,
   setOf,
@@ -16,8 +15,8 @@ import {
   unschedulableSince,
   volumeOf,
   type World,
+  wouldLoseData,
 } from '../model/world.ts';
-import { isOffVolume } from '../objects/data-location.ts';
 
 export function unblockDrain(world: World): readonly Action[] {
   const pods = podsOf(world, 'data');
@@ -46,10 +45,6 @@ function isReplicatedWithout(world: World, pods: readonly Pod[]): boolean {
     database.shardsWithoutLeader === 0 &&
     states.every((state) => state === 'Down' || state === 'Removed')
   );
-}
-
-function wouldLoseData(world: World, pod: Pod): boolean {
-  return isOffVolume(pod) || isClaimTerminating(world, pod);
 }
 
 function waitsFor(world: World, pod: Pod, node: ClusterNode): boolean {
