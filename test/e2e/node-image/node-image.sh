@@ -4,7 +4,7 @@
 # What is built lies in $WORK and is built again only where it is missing. $MIRROR: another Debian mirror than debootstrap's.
 set -euo pipefail
 HERE=$(cd "$(dirname "$0")" && pwd) V=v1.34.4 KIND_V=v0.33.0 HELM_V=v4.3.2
-IMAGE=${IMAGE:-localhost/kind-node:$V} WORK=${WORK:-/var/tmp/kind-node}
+WORK=${WORK:-/var/tmp/kind-node}
 mkdir -p "$WORK/bin"
 # The same for each program: what they share is then compiled once.
 export CGO_ENABLED=0 GOBIN=$WORK/bin GOFLAGS='-trimpath -buildvcs=false'
@@ -26,6 +26,7 @@ install_program github.com/rancher/local-path-provisioner@v0.0.30
 install_program "sigs.k8s.io/kind@$KIND_V"
 install_program "helm.sh/helm/v4/cmd/helm@$HELM_V"
 if [ "${1:-}" = programs ]; then exit; fi
+: "${IMAGE:?set it to the name of the image, or run npm run e2e -- --prepare}"
 
 if [ ! -d "$WORK/rootfs" ]; then
   step 'gathering Debian packages for the node'
