@@ -28,7 +28,7 @@ export async function startLoad(url: string): Promise<() => Promise<void>> {
   };
 }
 
-/** Adds conflicting transactions, expiring keys and a watch. `keys` must span several shards. */
+/** Adds conflicting batches and reads, expiring keys and a watch. `keys` must span shards. */
 export async function startCoordinationLoad(
   url: string,
   keys: readonly string[],
@@ -37,6 +37,8 @@ export async function startCoordinationLoad(
   const writes = keys.map((key) => ({ type: 'put', key, value: 'value' }) as const);
   const stops = [
     repeat(() => Promise.allSettled([client.batch(writes), client.batch(writes.toReversed())])),
+    // After a conflict, a read places holds, which delay the next batches.
+    repeat(() => client.getMany(keys)),
     repeat((turn) => client.put(`expiring-${turn}`, 'value', { ttlMs: 1 })),
     repeat(async () => {
       for await (const _ of client.watch({
