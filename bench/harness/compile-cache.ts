@@ -8,17 +8,27 @@ import { startProgram } from '../../test/harness/started-processes.ts';
 
 const DIRECTORY = fileURLToPath(new URL('../../node_modules/.cache/compiled', import.meta.url));
 const MAIN = fileURLToPath(new URL('../../src/node/main.ts', import.meta.url));
-const PROGRAMS = ['config/config.ts', 'observer.ts', 'program.ts'];
+/** The modules that `MAIN` imports dynamically. */
+const MODULES = [
+  'config/config.ts',
+  'config/config-source.ts',
+  'wiring/observer.ts',
+  'wiring/program.ts',
+];
 
 /** Nodes that start after this call load their modules from the cache. */
 export async function fillCompileCache(): Promise<void> {
   process.env['NODE_COMPILE_CACHE'] ??= DIRECTORY;
-  const urls = PROGRAMS.map(
-    (file) => new URL(`../../src/node/wiring/${file}`, import.meta.url).href,
-  );
+  const urls = MODULES.map((file) => new URL(`../../src/node/${file}`, import.meta.url).href);
   const code = urls.map((url) => `await import('${url}');`).join('');
-  // Node keeps a separate cache for each set of flags.
-  await startProgram([...RUNTIME_FLAGS, '--input-type=module', '--eval', code]).ended;
+  await runWithRuntimeFlags('--input-type=module', '--eval', code);
   // Importing the main module runs it, and a killed node does not save its cache, so use `--help`.
-  await startProgram([...RUNTIME_FLAGS, MAIN, '--help']).ended;
+  await runWithRuntimeFlags(MAIN, '--help');
+}
+
+/** Node keeps a separate cache for each set of flags. */
+async function runWithRuntimeFlags(...args: readonly string[]): Promise<void> {
+  const program = startProgram([...RUNTIME_FLAGS, ...args]);
+  const { code } = await program.ended;
+  if (code !== 0) throw new Error(`Filling the compile cache failed: ${program.output()}`);
 }
