@@ -38,7 +38,7 @@ const NODE_TEST = 'node --test --test-reporter=spec';
 const FRESH = '--from "$(date +%s)000" --jobs 2';
 const WORKLOADS =
   'wipes auth backups restores transactions merges load watches keyspaces counters reads';
-const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8'];
+const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8', '272e17ff'];
 /** Each group gets a new cluster. An interruption loses the work of one group. */
 const SCENARIOS_PER_STEP = 5;
 const SCENARIOS = DEFAULT.filter((name) => !CORE.includes(name));

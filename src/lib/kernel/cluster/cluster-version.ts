@@ -40,8 +40,11 @@ export const SLICED_VERSION = 12;
 /** Reads across shards see one point in time, shards lock ranges, and batches are larger. */
 export const CONSISTENT_READ_VERSION = 13;
 
+/** A keyspace has its own limits on the size and the operations of a request. */
+export const REQUEST_LIMITS_VERSION = 14;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 13;
+export const SUPPORTED_CLUSTER_VERSION = 14;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {
