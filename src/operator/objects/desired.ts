@@ -31,6 +31,9 @@ export const RETAIN_CLAIMS = { whenDeleted: 'Retain', whenScaled: 'Retain' } as 
 /** They restart no pod: a node applies them at its next start, and an older one ignores them. */
 const SAFEGUARDS = { MATRIXKV_READY_WHEN_REPLICATED: 'true', MATRIXKV_REQUIRE_VOLUME: 'true' };
 
+/** On a StatefulSet: the hash of the user's template that it was written for. */
+const TEMPLATE_HASH_ANNOTATION = 'matrixkv.io/template-hash';
+
 export interface DesiredInput {
   readonly cluster: MatrixKVCluster;
   readonly spec: ClusterSpec;
@@ -189,7 +192,11 @@ function statefulSet(input: DesiredInput, of: Component, configHash: string): Ku
     specHashOf(live) === specHashOf(set) || covers(live?.spec?.template, set.spec?.template);
   const replicas = live?.spec?.replicas ?? 0;
   const legacy = build(replicas, true);
+  // The pod template does not show an edit that the legacy merge drops.
+  const writtenFor = live?.metadata.annotations?.[TEMPLATE_HASH_ANNOTATION];
+  const isEdited = writtenFor !== undefined && writtenFor !== hashOf(input.spec[of].template);
   const isLegacy =
+    !isEdited &&
     isInUse(legacy) &&
     !isInUse(build(replicas, false)) &&
     pathOnClaim(nodeIn(legacy.spec?.template?.spec)) !== undefined;
@@ -216,9 +223,10 @@ function statefulSetWith(input: DesiredInput, set: SetInput): KubeObject {
     template: withTls(template, { cluster, ...input.tls }),
     volumeClaimTemplates: [claimTemplateFor(spec[of].storage, { set: input.sets[of], labels })],
   };
+  const annotations = { [TEMPLATE_HASH_ANNOTATION]: hashOf(spec[of].template) };
   return ownedObject(
     cluster,
-    { ...KINDS.statefulSet, name: setName(cluster, of) },
+    { ...KINDS.statefulSet, name: setName(cluster, of), annotations },
     { spec: setSpec },
   );
 }

@@ -128,6 +128,23 @@ test('a template that an earlier release merged differently stays until it chang
   assert.deepEqual(constraintsIn(after({ data })), [zone]);
   assert.deepEqual(constraintsIn(after({ data: { ...data, replicas: 5 } })), [zone]);
   assert.equal(constraintsIn(after({ data, version: '0.2.0' })).length, 2);
+
+  const shorter = { spec: { topologySpreadConstraints: [{ topologyKey: zone.topologyKey }] } };
+  const edited = worldOf({ spec: { data: { ...data, template: shorter } } });
+  const kept = after({ data }).owned;
+  assert.equal(constraintsIn(applied({ ...edited, owned: kept })).length, 2);
+});
+
+test('an edit is applied although an earlier release would have ignored it', () => {
+  const volumeMounts = [
+    { name: 'data', mountPath: '/data' },
+    { name: 'data', mountPath: '/tmp', subPath: 'tmp' },
+  ];
+  const template = { spec: { containers: [{ name: 'node', volumeMounts }] } };
+  const data = { replicas: 4, storage: { size: '1Gi' }, template };
+  const world = applied(applied(worldOf({ spec: { data } })));
+  const [node] = Object(setIn(world, 'data')).spec.template.spec.containers;
+  assert.deepEqual(node.volumeMounts, volumeMounts);
 });
 
 test('a second mount of the data volume keeps the first', () => {
