@@ -5,9 +5,11 @@
 // Prophet would move shards there, and they would end with the pod. The ConfigMap is the only input
 // of a pod that can change without stopping its node.
 
-import { isObject } from '../../lib/kernel/json-reader.ts';
+import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
+import { KINDS } from '../kube/kube-client.ts';
 import type { KubeObject, Pod } from '../kube/objects.ts';
 import { restartsEmpty } from '../objects/data-location.ts';
+import { ownedObject } from '../objects/owned-object.ts';
 import { nodeContainerOf } from './pod-state.ts';
 import { podNamed, podsOf, type World } from './world.ts';
 
@@ -19,9 +21,15 @@ export function startFenceOf(world: World): Readonly<Record<string, string>> {
   return needsFence(world) ? FENCE : {};
 }
 
-export function hasStartFence(object: KubeObject | undefined): boolean {
-  const settings = object !== undefined && 'data' in object ? object.data : undefined;
-  return isObject(settings) && settings['MATRIXKV_ROLES'] === FENCE.MATRIXKV_ROLES;
+/** The write that sets or lifts the fence, if one is due, and changes no other setting. */
+export function fenceChangeOf(
+  { cluster }: World,
+  { desired, live }: { readonly desired: KubeObject; readonly live: KubeObject | undefined },
+): readonly KubeObject[] {
+  if (hasStartFence(desired) === hasStartFence(live)) return [];
+  const { MATRIXKV_ROLES } = settingsOf(desired);
+  const data = { ...settingsOf(live ?? desired), MATRIXKV_ROLES };
+  return [ownedObject(cluster, { ...KINDS.configMap, name: desired.metadata.name }, { data })];
 }
 
 /** Why the store of this pod may not be drained yet, or '' if it may. */
@@ -30,6 +38,14 @@ export function describeMissingFence(world: World, name: string): string {
   if (pod === undefined || !isHazard(world, pod)) return '';
   if (!needsFence(world)) return 'another data pod has to start first';
   return world.owned.some(hasStartFence) ? '' : 'the ConfigMap must be updated first';
+}
+
+function hasStartFence(object: KubeObject | undefined): boolean {
+  return settingsOf(object)['MATRIXKV_ROLES'] === FENCE.MATRIXKV_ROLES;
+}
+
+function settingsOf(object: KubeObject | undefined): JsonObject {
+  return object !== undefined && 'data' in object && isObject(object.data) ? object.data : {};
 }
 
 function needsFence(world: World): boolean {

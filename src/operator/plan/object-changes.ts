@@ -8,7 +8,7 @@ import type { Component } from '../cluster/custom-resource.ts';
 import { isOwnPod } from '../cluster/ownership.ts';
 import type { KubeObject, Pod, StatefulSet } from '../kube/objects.ts';
 import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
-import { hasStartFence, startFenceOf } from '../model/start-fence.ts';
+import { fenceChangeOf, startFenceOf } from '../model/start-fence.ts';
 import { enablingBlocker, nextMode } from '../model/tls-mode.ts';
 import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
 import { changesClaimTemplate } from '../objects/claim-template.ts';
@@ -49,12 +49,12 @@ export function objectChanges(world: World): ObjectChanges {
   // The first pods of a new cluster would wait for their certificates with a growing backoff.
   const lacksCertificates = nextMode(world) !== 'Off' && enablingBlocker(world) !== undefined;
   const held = lacksCertificates ? [...prophet, ...data] : isDataFree ? [] : data;
-  const movesFence = (object: KubeObject): boolean =>
-    hasStartFence(object) !== hasStartFence(liveOf(world, object));
-  return {
-    apply: outdated.filter((object) => !held.includes(object) || movesFence(object)),
-    isApplied: outdated.every(isRepeat),
-  };
+  const apply = outdated.flatMap((desired) =>
+    held.includes(desired)
+      ? fenceChangeOf(world, { desired, live: liveOf(world, desired) })
+      : [desired],
+  );
+  return { apply, isApplied: outdated.every(isRepeat) };
 }
 
 export function desiredOf(world: World): DesiredObjects {

@@ -247,9 +247,13 @@ function withOneCopy(facts: WorldFacts = {}, mount = TMP_MOUNT): World {
   return offVolume({ spec, ...facts }, /-data-0/, mount);
 }
 
-function canDataNodesStart({ owned }: World): boolean {
+function dataSettingsOf({ owned }: World): Record<string, string> {
   const settings = owned.find((one) => one.kind === 'ConfigMap' && /data/.test(one.metadata.name));
-  return Object(settings).data.MATRIXKV_ROLES === 'data';
+  return Object(settings).data;
+}
+
+function canDataNodesStart(world: World): boolean {
+  return dataSettingsOf(world)['MATRIXKV_ROLES'] === 'data';
 }
 
 test('no new store can start in such a pod, where it would receive the only copy of a shard', () => {
@@ -286,6 +290,19 @@ test('the fence ends with that pod, and while a pod on its volume has to start',
   ]) {
     assert.equal(canDataNodesStart(applied({ ...world, owned })), true);
   }
+});
+
+test("the fence moves no other setting ahead of Prophet's rollout", () => {
+  const { owned } = worldOf();
+  const before = dataSettingsOf(worldOf());
+  const rolling = { 'demo-prophet-0': { revision: 'old' } };
+  const fenced = applied(applied({ ...withOneCopy({ pods: rolling }), owned }));
+  assert.equal(canDataNodesStart(fenced), false);
+  assert.deepEqual({ ...dataSettingsOf(fenced), MATRIXKV_ROLES: 'data' }, before);
+  const lifted = applied({ ...fenced, pods: worldOf({ pods: rolling }).pods });
+  assert.deepEqual(dataSettingsOf(lifted), before);
+  const rolledOut = applied({ ...lifted, pods: worldOf().pods });
+  assert.notDeepEqual(dataSettingsOf(rolledOut), before);
 });
 
 test('an empty store in such a pod is drained too, because Prophet may be filling it', () => {
