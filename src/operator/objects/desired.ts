@@ -117,6 +117,7 @@ function port(name: string, number: number): JsonObject {
  * Uses an integer `minAvailable`, because `maxUnavailable` is computed from the pods that remain. A
  * component with a single pod allows its eviction, or its Node could never be drained.
  * The budget protects quorums because a pod is not Ready while its replicas are being restored.
+ * Such a pod still votes in its other shards, so its own eviction needs a budget that is met.
  */
 function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
   const { cluster } = input;
@@ -125,10 +126,12 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
   const replicas = Math.max(input.replicas[of], pods.length);
   const needed = of === 'data' || replicas === 1 ? replicas - 1 : Math.floor(replicas / 2) + 1;
   const wouldLoseData = pods.some(isOffVolume);
+  const minAvailable = wouldLoseData ? replicas : needed;
   const spec = {
-    minAvailable: wouldLoseData ? replicas : needed,
+    minAvailable,
     selector: { matchLabels: selectorOf(cluster, of) },
-    unhealthyPodEvictionPolicy: wouldLoseData ? 'IfHealthyBudget' : 'AlwaysAllow',
+    // Kubernetes never counts a budget of zero as met.
+    unhealthyPodEvictionPolicy: minAvailable > 0 ? 'IfHealthyBudget' : 'AlwaysAllow',
   };
   return ownedObject(cluster, { ...KINDS.disruptionBudget, name: setName(cluster, of) }, { spec });
 }
