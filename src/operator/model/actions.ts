@@ -3,14 +3,7 @@
 
 import type { CertificateProfile } from '../cluster/tls-names.ts';
 import type { Holder } from '../cluster/tls-spec.ts';
-import type {
-  Annotations,
-  KubeObject,
-  OwnerReference,
-  Pod,
-  StatefulSet,
-  VolumeClaim,
-} from '../kube/objects.ts';
+import type { KubeObject, OwnerReference, Pod, StatefulSet, VolumeClaim } from '../kube/objects.ts';
 
 export type Action =
   /** Deletes a pod that is not serving. Its StatefulSet recreates it from the newest template. */
@@ -89,12 +82,15 @@ export type TlsAction =
   | { readonly type: 'copy-certificate'; readonly holder: Holder; readonly certificate: string }
   | { readonly type: 'delete-object'; readonly object: KubeObject };
 
+/** `null` removes an annotation. */
+export type AnnotationPatch = Readonly<Record<string, string | null>>;
+
 /** Decides which PVCs outlive the cluster, and what they record. Runs before all other changes. */
 export type RetentionAction =
   | {
       readonly type: 'annotate-claim';
       readonly claim: VolumeClaim;
-      readonly annotations: Annotations;
+      readonly annotations: AnnotationPatch;
     }
   | { readonly type: 'retain-claims'; readonly set: StatefulSet }
   /** Replaces the owner references. Only `own-claim` adds one, which points to the cluster. */

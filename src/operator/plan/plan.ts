@@ -27,7 +27,7 @@ import { retainClaims } from '../policies/retain-claims.ts';
 import { rollOutData, rollOutProphet } from '../policies/rollout.ts';
 import { scaleIn } from '../policies/scale-in.ts';
 import { scaleMembers } from '../policies/scale-members.ts';
-import { unblockDrain } from '../policies/unblock-drain.ts';
+import { recordEvictions, unblockDrain } from '../policies/unblock-drain.ts';
 import { statusOf } from '../status/status.ts';
 import { objectChanges } from './object-changes.ts';
 import { tlsActions } from './tls-changes.ts';
@@ -68,7 +68,8 @@ export function plan(observed: World): Plan {
   const isRunning = !isFrozen && !isSuspended;
   const { apply, isApplied } = isPaused ? { apply: [], isApplied: true } : objectChanges(world);
   const { actions: retained, volumesDeletedWithCluster } = retainClaims(world, { isFrozen });
-  const retention = [...retained, ...(isFrozen ? [] : annotateClaims(world))];
+  const records = isFrozen ? [] : [...annotateClaims(world), ...recordEvictions(world)];
+  const retention = [...retained, ...records];
   const move = isRunning ? firstMove(world) : undefined;
   const actions = [
     ...(isFrozen ? [] : fitClaims(world, clusterId)),

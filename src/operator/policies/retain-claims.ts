@@ -8,8 +8,8 @@ import { isObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { COMPONENTS, claimName, setName } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
-import type { Annotations, OwnerReference, StatefulSet, VolumeClaim } from '../kube/objects.ts';
-import type { RetentionAction } from '../model/actions.ts';
+import type { OwnerReference, StatefulSet, VolumeClaim } from '../kube/objects.ts';
+import type { AnnotationPatch, RetentionAction } from '../model/actions.ts';
 import { setOf, type World } from '../model/world.ts';
 import { pruneProtection } from '../objects/claim-template.ts';
 
@@ -41,10 +41,15 @@ export function retainClaims(
 }
 
 /** Returns no action if the PVC has these annotations, or is being deleted. */
-export function annotate(claim: VolumeClaim, annotations: Annotations): readonly RetentionAction[] {
+export function annotate(
+  claim: VolumeClaim,
+  annotations: AnnotationPatch,
+): readonly RetentionAction[] {
   const { annotations: current, deletionTimestamp } = claim.metadata;
-  const isMissing = Object.entries(annotations).some(([name, value]) => current?.[name] !== value);
-  return isMissing && !deletionTimestamp ? [{ type: 'annotate-claim', claim, annotations }] : [];
+  const differs = Object.entries(annotations).some(
+    ([name, value]) => (current?.[name] ?? null) !== value,
+  );
+  return differs && !deletionTimestamp ? [{ type: 'annotate-claim', claim, annotations }] : [];
 }
 
 /** Reads the raw resource, because retention also applies while the rest of the spec is invalid. */

@@ -6,7 +6,9 @@ import { formatTime } from '../../lib/kernel/clock.ts';
 import type { StoreState } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import type { World } from '../model/world.ts';
+import { overlay } from '../objects/pod-template.ts';
 import { pruneNode } from '../observe/cluster-objects.ts';
+import { plan } from '../plan/plan.ts';
 import {
   ALL_NODES,
   actionsIn,
@@ -27,13 +29,39 @@ function databaseOf(state: StoreState, more: Partial<DatabaseView> = {}): Databa
   return databaseWith({ stores, ...more });
 }
 
+const EVICTION = 'EvictionByEvictionAPI';
+
+/** demo-data-3 is terminating. Kubernetes gives a reason unless the pod was simply deleted. */
+function stopping(reason?: string): World {
+  const world = worldOf({ pods: { 'demo-data-3': { deletedAt: formatTime(NOW) } } });
+  const conditions = reason ? [{ type: 'DisruptionTarget', status: 'True', reason } as const] : [];
+  const pods = world.pods.map((pod) =>
+    pod.metadata.deletionTimestamp ? { ...pod, status: { conditions } } : pod,
+  );
+  return { ...world, pods };
+}
+
+/** The PVCs after a reconcile has patched their annotations. */
+function recorded(world: World): World['claims'] {
+  const { retention } = plan(world);
+  return world.claims.map((claim) => {
+    let { annotations = {} } = claim.metadata;
+    for (const action of retention) {
+      if (action.type === 'annotate-claim' && action.claim === claim)
+        annotations = Object(overlay(annotations, action.annotations));
+    }
+    return { ...claim, metadata: { ...claim.metadata, annotations } };
+  });
+}
+
 function draining(facts: WorldFacts = {}, cordoned = ['worker-3']): World {
   const pods = {
     'demo-data-0': { node: 'worker-3' },
     'demo-data-3': { unscheduled: '1 node(s) were unschedulable', since: formatTime(NOW - MINUTE) },
     ...facts.pods,
   };
-  const world = withNodes(worldOf({ database: databaseOf('Down'), ...facts, pods }), ALL_NODES);
+  const stated = withNodes(worldOf({ database: databaseOf('Down'), ...facts, pods }), ALL_NODES);
+  const world = { ...stated, claims: recorded({ ...stated, pods: stopping(EVICTION).pods }) };
   const nodes = new Map(world.nodes);
   for (const [name, node] of nodes)
     nodes.set(name, pruneNode({ ...node, spec: { unschedulable: cordoned.includes(name) } }));
@@ -54,9 +82,22 @@ test('the pods of a drained Node are deleted one at a time', () => {
   assert.deepEqual(actionsIn(world), ['restart-pod demo-data-0']);
 });
 
+test('the eviction stays on record while the pod waits', () => {
+  assert.deepEqual(recorded(draining()), draining().claims);
+});
+
 const VOLUME = 'pv-demo-data-3';
 const KEPT: Readonly<Record<string, World>> = {
   'the Node is not cordoned': draining({}, []),
+  'the waiting pod was deleted, as by a rollout': { ...draining(), claims: recorded(stopping()) },
+  'the waiting pod was preempted': {
+    ...draining(),
+    claims: recorded(stopping('PreemptionByScheduler')),
+  },
+  'the waiting pod has run since its eviction': {
+    ...draining(),
+    claims: recorded({ ...worldOf(), claims: draining().claims }),
+  },
   'no pod was evicted': draining({ pods: { 'demo-data-3': {} }, database: databaseOf('Up') }),
   'the evicted pod waits for another Node': draining({ pods: { 'demo-data-0': {} } }, ALL_NODES),
   'the evicted pod has a network volume': {

@@ -10,6 +10,7 @@ import { claimName, ordinalOf } from '../cluster/names.ts';
 import type { ConfigMap, KubeObject, Pod, VolumeClaim } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { podsOf, type World } from '../model/world.ts';
+import { overlay } from '../objects/pod-template.ts';
 import { plan } from '../plan/plan.ts';
 import {
   asStored,
@@ -97,7 +98,7 @@ export class MembershipModel {
       const claim = this.world.claims.find(
         ({ metadata }) => metadata.uid === action.claim.metadata.uid,
       );
-      const annotations = { ...claim?.metadata.annotations, ...action.annotations };
+      const annotations = Object(overlay(claim?.metadata.annotations ?? {}, action.annotations));
       this.#changeClaim(action.claim, { annotations });
     }
     for (const object of asStored(apply)) this.#put(object);
