@@ -22,10 +22,11 @@ export interface Release {
 export const FIRST_RELEASE = releaseAt('eb52e34b6a12456be265a3c7f473d3790b999574', [
   'from-first-release',
 ]);
-export const LAST_RELEASE = releaseAt('c3fd86d82db2f5761d99049a495b771ffd91612e', [
-  'from-release',
+/** The last release that merged a pod template as src/operator/objects/legacy-merge.ts does. */
+export const LEGACY_MERGE_RELEASE = releaseAt('c3fd86d82db2f5761d99049a495b771ffd91612e', [
   'off-volume',
 ]);
+export const LAST_RELEASE = releaseAt('272e17ff44f1cad9b1f52e33f97e4fd8efb5ac4f', ['from-release']);
 
 function releaseAt(commit: string, scenarios: readonly ScenarioName[]): Release {
   const image = { repository: 'localhost/matrixkv', version: `0.1.0-${commit.slice(0, 7)}` };
@@ -44,7 +45,7 @@ export async function buildReleaseImages(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const names: string[] = [];
-  for (const release of [FIRST_RELEASE, LAST_RELEASE]) {
+  for (const release of [FIRST_RELEASE, LEGACY_MERGE_RELEASE, LAST_RELEASE]) {
     const isNeeded = release.scenarios.some((name) => scenarios.includes(name));
     if (!isNeeded || (await needsHistory(release)).skip !== undefined) continue;
     await buildImage(release, signal);

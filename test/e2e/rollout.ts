@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { allPods, NAME, NAMESPACE, untilTrue } from './database.ts';
-import { isReady, look, type Pod } from './kubernetes.ts';
+import { isReady, look, type Meta, type Pod } from './kubernetes.ts';
 import { seconds } from './load.ts';
 
 const ROLL_MS = 360_000;
 
 interface StatefulSet {
-  readonly metadata: { readonly generation: number };
+  readonly metadata: Meta;
   readonly spec: {
     readonly persistentVolumeClaimRetentionPolicy: Record<'whenDeleted' | 'whenScaled', string>;
   };

@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { installChart } from '../chart.ts';
-import { allClaims, allPods, changeCluster, untilTrue, untilWhole } from '../database.ts';
+import { allPods, changeCluster, untilTrue, untilWhole } from '../database.ts';
 import { underLoad } from '../load.ts';
 import { installRelease, LAST_RELEASE, needsHistory } from '../previous-release.ts';
-import { incarnationsOf, readRevisions, rollOut } from '../rollout.ts';
+import { incarnationsOf, readRevisions, readSets, rollOut } from '../rollout.ts';
 import { needsMachines, readSession } from '../session.ts';
 
 const MIGRATE_MS = 120_000;
-/** As in production.yaml. The last release replaced this list, and the current one merges it. */
+/** As in production.yaml. The legacy merge would give another pod template. */
 const topologySpreadConstraints = [
   { maxSkew: 1, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'ScheduleAnyway' },
 ];
@@ -30,11 +30,12 @@ test('operator and nodes are upgraded from the last release', {
   await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
     const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
     await installChart(image);
-    await untilTrue('the PVCs are protected from pruning', {
+    // The last release did not write this annotation.
+    await untilTrue('the new operator has written the StatefulSets', {
       withinMs: MIGRATE_MS,
       problem: async () =>
-        (await allClaims())
-          .filter(({ metadata }) => !metadata.annotations?.['argocd.argoproj.io/sync-options'])
+        (await readSets())
+          .filter(({ metadata }) => !metadata.annotations?.['matrixkv.io/template-hash'])
           .map(({ metadata }) => metadata.name)
           .join(),
     });

@@ -1,4 +1,4 @@
-// The last release let a second mount of the data volume replace the first, so that the nodes
+// An earlier release let a second mount of the data volume replace the first, so that the nodes
 // wrote to the image's VOLUME. The current operator moves such a cluster onto its volumes.
 
 import assert from 'node:assert/strict';
@@ -18,14 +18,14 @@ import {
 } from '../database.ts';
 import { apply, kubectl, look, type Pod } from '../kubernetes.ts';
 import { seconds, underLoad } from '../load.ts';
-import { installRelease, LAST_RELEASE, needsHistory } from '../previous-release.ts';
+import { installRelease, LEGACY_MERGE_RELEASE, needsHistory } from '../previous-release.ts';
 import { needsMachines, readSession } from '../session.ts';
 
 const NOTICE_MS = 60_000;
 const MOVE_MS = 480_000;
 const volumeMounts = [{ name: 'data', mountPath: '/tmp', subPath: 'tmp' }];
 const template = { spec: { containers: [{ name: 'node', volumeMounts }] } };
-const options = { ...needsMachines(), ...(await needsHistory(LAST_RELEASE)) };
+const options = { ...needsMachines(), ...(await needsHistory(LEGACY_MERGE_RELEASE)) };
 
 const VARIANTS = {
   'with three copies of everything': { dataPods: 3 },
@@ -37,7 +37,7 @@ for (const [name, variant] of Object.entries(VARIANTS)) {
     const { image } = readSession();
     context.after(() => installChart(image));
     context.after(deleteDatabase);
-    const setUp = () => installRelease(LAST_RELEASE, { ...variant, template });
+    const setUp = () => installRelease(LEGACY_MERGE_RELEASE, { ...variant, template });
     await underLoad({ context, setUp }, async ({ tell }) => {
       await installChart(image);
       await untilTrue('the status names the pods', {
