@@ -6,4 +6,4 @@ metadata: {name: tenant}
 spec:
   cluster: demo
   quota: 512Mi
-  retention: 0s    # A kube-apiserver compacts by itself.
+  retention: 1h    # Not 0s: a burst of updates would block all writes until the kube-apiserver compacts.

@@ -43,6 +43,9 @@ export const CONSISTENT_READ_VERSION = 13;
 /** A keyspace has its own limits on the size and the operations of a request. */
 export const REQUEST_LIMITS_VERSION = 14;
 
+/** A full keyspace admits the write that kube-apiserver sends before a compaction. */
+export const COMPACTION_MARKER_VERSION = 14;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 14;
 

@@ -21,9 +21,9 @@ import { LeaderMonitor } from './client/leader-monitor.ts';
 import type { RevisionFloorOptions } from './client/revision-floor.ts';
 import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
 import { KeyspaceAddresses } from './keyspace-addresses.ts';
-import { IndexMemoryReview } from './leader/index-memory.ts';
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
+import { SpaceReview } from './leader/space-review.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
 import { ThreadShare } from './thread-share.ts';
 import { countRequests } from './usage/count-requests.ts';
@@ -62,7 +62,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const addresses = new KeyspaceAddresses();
   const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion, addresses });
   store.addService(leader);
-  store.addService(new IndexMemoryReview(onStore));
+  store.addService(new SpaceReview(onStore));
   store.addService(usage);
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 

@@ -105,7 +105,7 @@ export class KeyspaceRouter {
   ): Promise<Reply<KeyspaceOutcome>> {
     const write = (): Promise<KeyspaceResponse> =>
       this.#sessionOf(context.keyspace).write((session) => {
-        const command = { session, timestamp: undefined, action, isSliced: false };
+        const command = { session, timestamp: undefined, action, isSliced: false, isExempt: false };
         return this.#attempts({ case: 'command', value: command }, context);
       });
     const queue = this.#queueOf(context, action.case === 'renew');

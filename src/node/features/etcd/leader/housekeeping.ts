@@ -9,15 +9,18 @@ import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { SLICED_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
+import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts';
 import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
 import { LEASE_GRACE_MS } from '../../machine/lease-grace.ts';
 import type { Action } from '../state/commands.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Lease } from '../state/leases.ts';
-import { isShortOfMemory } from './index-memory.ts';
+import type { Usage } from '../state/revisions.ts';
+import { isShortOfMemory } from './space-review.ts';
 
 export interface HousekeepingOptions {
   readonly clock: Clock;
+  readonly disk: DiskAdmission;
   readonly memory: MemoryAdmission;
   readonly clusterVersion: () => number;
 }
@@ -150,9 +153,13 @@ export class Housekeeping {
     const share = machine.shareOf(charged);
     const { usedMin, historyMin } = EARLY_COMPACTION;
     const freesQuota = share >= usedMin && share - machine.shareOf(live) >= historyMin;
-    const hasHistory = charged.indexBytes - live.indexBytes >= historyMin * charged.indexBytes;
+    const frees = (usage: keyof Usage): boolean =>
+      charged[usage] - live[usage] >= historyMin * charged[usage];
+    const { memory, disk } = this.#options;
     const isEarly =
-      freesQuota || (hasHistory && isShortOfMemory(this.#replica, this.#options.memory));
+      freesQuota ||
+      (frees('indexBytes') && isShortOfMemory(this.#replica, memory)) ||
+      (frees('sizeBytes') && disk.isFull(this.#replica));
     const isTrimmed = state.trimmed >= state.compacted;
     const early = isEarly && isTrimmed ? revisions.middleAfter(state.compacted) : 0;
     const revision = Math.max(expired, early ?? 0);

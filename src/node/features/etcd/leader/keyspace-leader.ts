@@ -4,7 +4,10 @@
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { toMapKey } from '../../../../lib/kernel/bytes.ts';
-import { SLICED_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
+import {
+  COMPACTION_MARKER_VERSION,
+  SLICED_VERSION,
+} from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
@@ -29,8 +32,8 @@ import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { decodeTransaction } from '../state/transaction.ts';
 import type { ThreadShare } from '../thread-share.ts';
 import { estimateCost } from './command-cost.ts';
+import { isAdmittedMarker } from './compaction-marker.ts';
 import { Housekeeping } from './housekeeping.ts';
-import { needsMemory } from './index-memory.ts';
 import { KeyspaceReads, positionOf } from './keyspace-reads.ts';
 import {
   type Call,
@@ -40,6 +43,7 @@ import {
   type Result,
   respond,
 } from './leader-call.ts';
+import { needsMemory } from './space-review.ts';
 import { splitOff } from './split-off.ts';
 
 export interface KeyspaceLeaderOptions extends StoreContext {
@@ -54,7 +58,8 @@ export interface KeyspaceLeaderOptions extends StoreContext {
 /** How long a poll of the history waits for a change. */
 export const HISTORY_WAIT_MS = 2000;
 
-type Proposed = Pick<KeyspaceCommand, 'action'> & Partial<Pick<KeyspaceCommand, 'session'>>;
+type Proposed = Pick<KeyspaceCommand, 'action'> &
+  Partial<Pick<KeyspaceCommand, 'session' | 'isExempt'>>;
 
 const HOUSEKEEPING_MS = 10_000;
 /** From this size on, a retry waits for its earlier attempt instead of appending a copy. */
@@ -176,11 +181,16 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     return await splitOff(shards.leaderAt(call), { ...this.#options, ...call });
   }
 
-  async #command(command: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
-    const { action } = command;
-    if (action.case !== 'txn') return await this.#propose(command, call);
+  async #command({ session, action }: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
+    if (action.case !== 'txn') return await this.#propose({ session, action }, call);
     const leader = this.#shards.leaderAt(call);
-    const cost = estimateCost(decodeTransaction(action.value), leader.machine.revisions.index);
+    const { index } = leader.machine.revisions;
+    const transaction = decodeTransaction(action.value);
+    const isExempt =
+      isAdmittedMarker(transaction, index) &&
+      this.#options.clusterVersion() >= COMPACTION_MARKER_VERSION;
+    const command = { session, action, isExempt };
+    const cost = estimateCost(transaction, index);
     if (cost.total < COSTLY.total) return await this.#propose(command, call, cost.copiedBytes);
     const { clock } = this.#options;
     const costly = this.#costly.get(leader) ?? new Semaphore({ clock, callsMax: COSTLY.callsMax });
@@ -189,7 +199,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     return await this.#propose(command, call, cost.copiedBytes).finally(() => costly.release());
   }
 
-  async #propose(command: KeyspaceCommand, call: Call, copiedBytes = 0): Promise<KeyspaceResponse> {
+  async #propose(command: Proposed, call: Call, copiedBytes = 0): Promise<KeyspaceResponse> {
     const { disk, memory, enqueue } = this.#options;
     const { deadline } = call;
     const { session, action } = command;
@@ -197,7 +207,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       await this.#shards.whenReadable(call, { deadline, wantsEngine: true }, () => {});
     const leader = this.#shards.leaderAt(call);
     const bytes = this.#encode(leader, command);
-    const growthBytes = indexGrowthOf(action);
+    const growthBytes = command.isExempt ? 0 : indexGrowthOf(action);
     if (growthBytes > 0) {
       disk.checkNotFull(leader);
       disk.reserve(leader, bytes.length + copiedBytes);
@@ -264,10 +274,10 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     return created;
   }
 
-  #encode({ machine, term }: Leader, { session, action }: Proposed): Uint8Array {
+  #encode({ machine, term }: Leader, { session, action, isExempt }: Proposed): Uint8Array {
     const timestamp = needsTime(action) ? machine.clock.leaderTime(term) : undefined;
     const isSliced = this.#options.clusterVersion() >= SLICED_VERSION;
-    return encodeKeyspaceCommand({ session, timestamp, action, isSliced });
+    return encodeKeyspaceCommand({ session, timestamp, action, isSliced, isExempt });
   }
 }
 

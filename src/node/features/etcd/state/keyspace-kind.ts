@@ -16,7 +16,9 @@ export function keyspaceKind(clock: Pick<Clock, 'now'>): ShardKind<KeyspaceMachi
     create: (shardId) => new KeyspaceMachine(shardId, clock),
     stateRanges: ({ id }) => [machineRange(id), historyRange(id)],
     valueRange: ({ id }) => historyRange(id),
-    addsData: (bytes) =>
-      indexGrowthOf(decodeKeyspaceCommand(bytes)?.action ?? { case: undefined }) > 0,
+    addsData: (bytes) => {
+      const command = decodeKeyspaceCommand(bytes);
+      return command !== undefined && !command.isExempt && indexGrowthOf(command.action) > 0;
+    },
   };
 }

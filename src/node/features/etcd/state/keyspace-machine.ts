@@ -87,6 +87,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   #subRevision = 0;
   /** Whether the current command has `isSliced`. */
   #isSliced = false;
+  /** Whether it has `isExempt`. */
+  #isExempt = false;
   #isDirty = false;
   #hasChanged = false;
   /** What the last write needed, if the quota rejected it. Only `isFull` depends on it. */
@@ -197,6 +199,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
       return KeyspaceOutcome.encode({ failure: SESSION_FAILURES[check.type] });
     this.#isDirty = true;
     this.#isSliced = command.isSliced;
+    this.#isExempt = command.isExempt;
     if (timestamp !== undefined) this.clock.advance(timestamp);
     const { revision } = this.state;
     const outcome = yield* this.#attempt(command.action, batch);
@@ -338,7 +341,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     const transaction = decodeTransaction(request);
     const options = { keyspace: this, flushed: batch, isSliced: this.#isSliced };
     const { branches, operations, added } = yield* planTransaction(transaction, options);
-    if (added.sizeBytes > 0) this.#requireSpace(added);
+    if (added.sizeBytes > 0 && !this.#isExempt) this.#requireSpace(added);
     const changes: number[] = [];
     for (const operation of operations) {
       yield* this.#write(operation, batch);

@@ -1,5 +1,5 @@
-// The keyspaces' side of the store's `MemoryAdmission`: what happens when the memory for the
-// indexes runs short.
+// The keyspaces' side of the store's admission control: what happens when the memory for the
+// indexes runs short, or a disk is full.
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { every, type Timer } from '../../../../lib/kernel/clock.ts';
@@ -7,14 +7,16 @@ import type { StoreId } from '../../../../lib/kernel/ids.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
 import { ShardAccess } from '../../../core/store/shard-access.ts';
 import type { ShardService } from '../../../core/store/shard-service.ts';
+import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts';
 import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { Action } from '../state/commands.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Leader } from './leader-call.ts';
 
-export interface IndexMemoryOptions extends StoreContext {
+export interface SpaceReviewOptions extends StoreContext {
   readonly kind: ShardKind<KeyspaceMachine>;
+  readonly disk: DiskAdmission;
   readonly memory: MemoryAdmission;
 }
 
@@ -33,14 +35,14 @@ export function isShortOfMemory(leader: Leader, memory: MemoryAdmission): boolea
   return memory.fillOf(leader) >= SHORT_PART;
 }
 
-/** Logs the keyspaces that are full, and keeps those awake that are short of memory. */
-export class IndexMemoryReview implements ShardService<KeyspaceMachine> {
+/** Keeps the keyspaces awake that are short of space, and logs those without memory. */
+export class SpaceReview implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
-  readonly #options: IndexMemoryOptions;
+  readonly #options: SpaceReviewOptions;
   readonly #shards: ShardAccess<KeyspaceMachine>;
   readonly #loggedAt = new WeakMap<Leader, number>();
 
-  constructor(options: IndexMemoryOptions) {
+  constructor(options: SpaceReviewOptions) {
     this.kind = options.kind;
     this.#options = options;
     this.#shards = new ShardAccess(options.kind, options);
@@ -51,9 +53,10 @@ export class IndexMemoryReview implements ShardService<KeyspaceMachine> {
   }
 
   #review(): void {
-    const { memory, enqueue } = this.#options;
+    const { disk, memory, enqueue } = this.#options;
     for (const replica of this.#shards.all()) {
-      if (!replica.isLeader || !isShortOfMemory(replica, memory)) continue;
+      if (!replica.isLeader) continue;
+      if (!isShortOfMemory(replica, memory) && !disk.isFull(replica)) continue;
       // In hibernation it would neither compact nor learn that a follower has room again.
       replica.wake(0);
       enqueue(replica);
