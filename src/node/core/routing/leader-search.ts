@@ -76,6 +76,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
   /** Ends the call at its next wait. */
   #failure: MatrixError | undefined;
   #isOver = false;
+  /** True if the last store that rejected the request knew no leader. */
+  #isLeaderless = false;
 
   constructor(context: RoutingContext, call: ShardCall<Request, Result>, request: CallContext) {
     this.request = request;
@@ -135,6 +137,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { finder, suspects, limits } = this.#context;
     const { code, hint } = error;
     this.#attempts += 1;
+    this.#isLeaderless = code === 'NOT_LEADER' && hint?.leader === undefined;
     if (code === 'TIMEOUT') this.request.budget?.unreserve();
     const isUpdated = finder.learn(meta.id, hint);
     // The store is unreachable, so prefer other stores for a while.
@@ -245,8 +248,24 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
         // Skip stores whose address is not known yet.
         (storeId === local || addressBook.addressOf(storeId) !== undefined),
     );
-    const storeId = candidates.find((candidate) => !suspects.has(candidate)) ?? candidates[0];
+    const reachable = candidates.filter((storeId) => !this.#isLost(storeId));
+    const storeId =
+      reachable.find((candidate) => !suspects.has(candidate)) ??
+      reachable[0] ??
+      (this.#awaitsElection() ? undefined : candidates[0]);
     return storeId === undefined ? undefined : { meta, storeId };
+  }
+
+  #isLost(storeId: StoreId): boolean {
+    const { addressBook } = this.#context;
+    return addressBook.isLost(addressBook.addressOf(storeId));
+  }
+
+  /** A leader transfer ends sooner than an attempt at a lost store would time out. */
+  #awaitsElection(): boolean {
+    const { clock, limits } = this.#context;
+    const isEarly = clock.now() - this.#startedAt < limits.attemptTimeoutMs;
+    return this.#isLeaderless && this.#attempts > 0 && isEarly;
   }
 
   /** Fetches the route from Prophet if necessary. Returns an error if there is still no target. */
@@ -287,6 +306,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
       );
     }
     suspects.delete(storeId);
+    addressBook.markReached(address);
     cache.confirmLeader(meta.id, {
       replicaId: replicaOn(meta, storeId)?.replicaId ?? NO_ID,
       storeId,

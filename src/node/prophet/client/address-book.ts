@@ -28,6 +28,7 @@ export class AddressBook {
   #stores: ReadonlyMap<StoreId, StoreDescriptor> = new Map();
   /** Addresses of stores that contacted this node before Prophet listed them. */
   readonly #observed = new Map<StoreId, string>();
+  readonly #lost = new Set<string>();
 
   constructor(configured: readonly MemberAddress[]) {
     this.configured = configured;
@@ -99,9 +100,27 @@ export class AddressBook {
    * lets a node that restarts during a Prophet outage find its peers (lesson 21).
    */
   observe(storeId: StoreId, address: string): void {
+    this.markReached(address);
     if (storeId === NO_ID || address === '' || this.#stores.has(storeId)) return;
     if (this.#observed.size >= STORES_MAX && !this.#observed.has(storeId)) return;
     this.#observed.set(storeId, address);
+  }
+
+  /**
+   * True from a broken connection until the next message from that address. Callers avoid it,
+   * because the address of a deleted pod rejects nothing, so that each attempt takes a timeout.
+   */
+  isLost(address: string | undefined): boolean {
+    return address !== undefined && this.#lost.has(address);
+  }
+
+  markLost(address: string): void {
+    if (this.#lost.size >= STORES_MAX) this.#lost.clear();
+    this.#lost.add(address);
+  }
+
+  markReached(address: string): void {
+    if (this.#lost.size > 0) this.#lost.delete(address);
   }
 
   /** Like `addressOf`, but throws UNAVAILABLE if the address is unknown. */

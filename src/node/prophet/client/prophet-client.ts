@@ -84,9 +84,11 @@ class MemberSearch {
   }
 
   #choose(tried: ReadonlySet<ReplicaId>): ReplicaId | undefined {
-    const { members } = this.#options.addressBook;
-    if (this.#leader !== NO_ID && !tried.has(this.#leader)) return this.#leader;
-    return members.find(({ replicaId }) => !tried.has(replicaId))?.replicaId;
+    const { addressBook } = this.#options;
+    const untried = [this.#leader, ...addressBook.members.map(({ replicaId }) => replicaId)].filter(
+      (member) => member !== NO_ID && !tried.has(member),
+    );
+    return untried.find((one) => !addressBook.isLost(addressBook.memberAddress(one))) ?? untried[0];
   }
 
   async #attempt<Result>(call: ProphetCall<Result>, target: Target): Promise<Result> {
@@ -119,6 +121,7 @@ class MemberSearch {
     const options = { toStoreId: NO_ID, deadline: attempt.deadline, attempt };
     const { response } = await transport.call(address, request, options);
     if (response.case === 'error') throw fromErrorMessage(response.value);
+    addressBook.markReached(address);
     return call.read(response);
   }
 
