@@ -10,6 +10,7 @@ import type { ReplicaDescriptor } from '../core/shard/model/shard-meta.ts';
 import type { KindOf } from '../core/shard/model/state-machine.ts';
 import type { StoreListener } from '../core/store/local-store.ts';
 import type { TermQuery } from '../core/store/reads/confirm-terms.ts';
+import { handOverForGood, handOverOnce } from '../core/store/replicas/handover.ts';
 import { Store } from '../core/store/store.ts';
 import { DiskWatch } from '../integrity/disk/disk-watch.ts';
 import type { AddressBook } from '../prophet/client/address-book.ts';
@@ -37,9 +38,6 @@ const TIMING = {
   quietTicks: 60,
   skipsCommitBroadcast: true,
 };
-/** How long a stopping node waits for its leadership transfers. */
-const HANDOVER_MS = 1500;
-const HANDOVER_STEP_MS = 25;
 /**
  * How long a node that is out of space keeps writing, so that it can report the reason to Prophet.
  */
@@ -103,17 +101,13 @@ export class NodeStore {
   }
 
   peerLost(address: string): void {
+    this.#options.addressBook.markLost(address);
     this.store.peerLost((shardId, peer) => this.#addressOf(shardId, peer) === address);
   }
 
-  /** Transfers all leaderships, and waits for that briefly. */
-  async handOver(): Promise<void> {
-    const { clock } = this.#options.ports;
-    const deadline = clock.now() + HANDOVER_MS;
-    const handed = this.store.transferLeaders();
-    while (handed.some((replica) => replica.isLeader) && clock.now() < deadline) {
-      await sleep(clock, HANDOVER_STEP_MS);
-    }
+  /** Transfers all leaderships before a shutdown, and takes no new ones. */
+  handOver(): Promise<void> {
+    return handOverForGood(this.store.context);
   }
 
   measure(): StoreStats {
@@ -130,7 +124,8 @@ export class NodeStore {
   #diskIsAt(level: DiskLevel): void {
     this.store.diskIsAt(level);
     this.#options.onDiskLevel();
-    if (level === 'exhausted') this.handOver().catch(this.#options.listener.onFatal);
+    if (level === 'exhausted')
+      handOverOnce(this.store.context).catch(this.#options.listener.onFatal);
   }
 
   #diskIsOutOfSpace(isOut: boolean): void {
@@ -140,7 +135,8 @@ export class NodeStore {
 
   /** Notifies Prophet, transfers leaderships, and stops writing before a write can hit ENOSPC. */
   async #stopWriting(): Promise<void> {
-    await Promise.all([this.handOver(), sleep(this.#options.ports.clock, FINAL_REPORT_MS)]);
+    const { context } = this.store;
+    await Promise.all([handOverOnce(context), sleep(context.clock, FINAL_REPORT_MS)]);
     if (this.disk.isOutOfSpace) this.store.hold();
   }
 

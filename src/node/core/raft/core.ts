@@ -14,8 +14,9 @@ export interface RaftLimits {
   readonly messageBytesMax: number;
   /** Maximum number of unacknowledged, non-empty appends per follower. */
   readonly inflightMessagesMax: number;
+  /** Maximum size of the entries on their way to a follower, together with its backlog. */
   readonly inflightBytesMax: number;
-  /** Maximum size of a leader's uncommitted entries. Further proposals are rejected as busy. */
+  /** Maximum size of a leader's uncommitted and unapplied entries. Beyond it, Raft is busy. */
   readonly uncommittedBytesMax: number;
   /** Maximum size of the committed entries in one Ready. A single larger entry still passes. */
   readonly applyBytesMax: number;
@@ -56,6 +57,8 @@ export class Core {
   readSequence = 0;
   /** True while an accepted snapshot is being written to disk. */
   isInstalling = false;
+  /** True once the node has begun to shut down. */
+  isStopping = false;
   #conf: ConfState;
   #peers: readonly ReplicaId[];
   #term: Term;
@@ -114,6 +117,11 @@ export class Core {
     // Campaigning with an unapplied configuration change would use a stale quorum (etcd#7625).
     if (this.log.hasUnappliedConf()) return false;
     return !this.isInstalling && !this.outbox.hasSnapshot;
+  }
+
+  /** True if another replica would make a better leader, because this one could not serve. */
+  get avoidsLeadership(): boolean {
+    return this.isStopping || this.log.hasBacklog;
   }
 
   /** Advances to a higher term and clears the vote. */

@@ -8,7 +8,7 @@ import type { ConfState, Entry, Message, Ready, SnapshotMeta } from './messages.
 
 export function describeMessage(message: Message): string {
   const { from, to, type, term } = message;
-  const details = describeDetails(message);
+  const details = describeDetails(message) + describeReport(message);
   return `${from}->${to} ${type} term=${term}${details === '' ? '' : ` ${details}`}`;
 }
 
@@ -46,6 +46,12 @@ function describeId(id: EntryId): string {
 
 function describeSnapshot(snapshot: SnapshotMeta): string {
   return `snapshot=${describeId(snapshot.last)} ${describeConf(snapshot.conf)}`;
+}
+
+function describeReport(message: Message): string {
+  if (message.type !== 'append-response' && message.type !== 'heartbeat-response') return '';
+  const { backlog, isStopping } = message;
+  return `${backlog === undefined ? '' : ` applied=${backlog.applied}`}${isStopping ? ' stopping' : ''}`;
 }
 
 function describeDetails(message: Message): string {

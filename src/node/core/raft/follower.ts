@@ -17,6 +17,10 @@ export class Follower {
   readonly #core: Core;
   #leader: ReplicaId;
   #isHibernating = false;
+  /** Whether the last report to the leader had a backlog. */
+  #hasReportedBacklog = false;
+  /** For how long this replica has postponed its campaign since the leader last made contact. */
+  #postponedTicks = 0;
 
   constructor(core: Core, leader: ReplicaId) {
     this.#core = core;
@@ -53,7 +57,9 @@ export class Follower {
         this.#acknowledge(message.from, this.#core.log.commit);
         return undefined;
       case 'timeout-now':
-        return this.#core.canCampaign() ? { to: 'candidate', isTransfer: true } : undefined;
+        if (this.#core.avoidsLeadership) this.#report(message.from);
+        else if (this.#core.canCampaign()) return { to: 'candidate', isTransfer: true };
+        return undefined;
       default:
         // A late response to a request that this replica sent in an earlier role.
         return undefined;
@@ -62,11 +68,32 @@ export class Follower {
 
   tick(): Transition | undefined {
     if (!this.#core.timer.tick()) return undefined;
+    // The others get a head start. It is limited, because this replica may have the longest log.
+    const { avoidsLeadership, options } = this.#core;
+    if (avoidsLeadership && this.#postponedTicks < options.electionTicks / 2) {
+      this.#postponedTicks += 1;
+      return undefined;
+    }
     if (this.#core.canCampaign()) return { to: 'pre-candidate' };
     // A replica that cannot campaign still forgets its leader: a learner may have been removed.
     this.#leader = NO_ID;
     this.#core.timer.restart();
     return undefined;
+  }
+
+  /** The leader learns at once when a backlog begins or ends. */
+  hasWork(): boolean {
+    return this.#leader !== NO_ID && this.#hasReportedBacklog !== this.#core.log.hasBacklog;
+  }
+
+  /** Adds the report only now, so that it is as recent as possible. */
+  flush(): void {
+    const { log, outbox, isStopping } = this.#core;
+    if (this.hasWork()) this.#report(this.#leader);
+    this.#hasReportedBacklog = log.hasBacklog;
+    if (isStopping) outbox.addReport({ isStopping });
+    if (log.hasBacklog)
+      outbox.addReport({ backlog: { applied: log.applied, bytes: log.unappliedBytes } });
   }
 
   leaderLost(): void {
@@ -87,7 +114,13 @@ export class Follower {
 
   #acceptLeader(leader: ReplicaId): void {
     this.#leader = leader;
+    this.#postponedTicks = 0;
     this.#core.timer.leaderContacted();
+  }
+
+  /** Sends a response that confirms nothing, for the sake of its `FollowerReport`. */
+  #report(to: ReplicaId): void {
+    this.#core.send({ ...this.#core.header(to), type: 'heartbeat-response', readSequence: 0 });
   }
 
   #append(message: AppendRequest): void {

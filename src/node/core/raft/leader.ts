@@ -7,7 +7,7 @@ import type { EntryId, LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Core, Transition } from './core.ts';
 import { sizeOf } from './log.ts';
-import type { Entry, HeartbeatResponse, Message } from './messages.ts';
+import type { HeartbeatResponse, Message } from './messages.ts';
 import { Reads } from './reads.ts';
 import { Replication } from './replication.ts';
 
@@ -29,7 +29,8 @@ export class Leader {
   #pendingConf: LogIndex;
   /** Commits of entries up to this index are broadcast immediately. */
   #eagerCommit: LogIndex;
-  #uncommittedBytes: number;
+  /** Ticks since this leader's first commit, for which it has not applied that entry. */
+  #recoveryTicks = 0;
   #isHeartbeatDue = false;
   /** A whole interval has passed since the heartbeat became due. */
   #isHeartbeatLate = false;
@@ -51,9 +52,8 @@ export class Leader {
     this.#pendingConf = log.last.index;
     this.#eagerCommit = log.last.index + 1;
     this.replication.broadcastCommit(log.commit);
-    this.#uncommittedBytes = log.bytesBetween(log.commit, log.last.index);
     // Entries of earlier terms can commit only together with an entry of this term (Raft 8).
-    this.#append(core.entriesAtEnd('empty', [EMPTY]));
+    log.append(core.entriesAtEnd('empty', [EMPTY]));
   }
 
   get transferee(): ReplicaId {
@@ -102,12 +102,12 @@ export class Leader {
   propose(kind: 'normal' | 'conf', data: readonly Uint8Array[]): EntryId | undefined {
     if (this.#transferee !== NO_ID) return undefined;
     if (kind === 'conf' && this.hasPendingConf) return undefined;
+    const { log, options } = this.#core;
     const entries = this.#core.entriesAtEnd(kind, data);
-    const bytes = this.#uncommittedBytes + sizeOf(entries);
-    const isFull = bytes > this.#core.options.limits.uncommittedBytesMax;
-    // Accept an oversized proposal when nothing is uncommitted. Otherwise it could never succeed.
-    if (isFull && this.#uncommittedBytes > 0) return undefined;
-    this.#append(entries);
+    const isFull = log.unappliedBytes + sizeOf(entries) > options.limits.uncommittedBytesMax;
+    // Accept an oversized proposal when everything is applied. Otherwise it could never succeed.
+    if (isFull && log.unappliedBytes > 0) return undefined;
+    log.append(entries);
     const first = must(entries[0], 'A proposal must have at least one entry');
     if (kind === 'conf') {
       this.#pendingConf = first.index;
@@ -129,11 +129,11 @@ export class Leader {
   }
 
   transferTo(to: ReplicaId): boolean {
-    if (to === this.#core.id || !this.#core.isVoter(to)) return false;
+    if (!this.replication.mayLead(to)) return false;
     if (to === this.#transferee) return true;
     this.#transferee = to;
     this.#transferTicks = 0;
-    this.#sendTimeoutNow();
+    this.#continueTransfer();
     return true;
   }
 
@@ -148,14 +148,15 @@ export class Leader {
       case 'append-response':
         this.replication.handleAppendResponse(message);
         this.#advanceCommit();
-        if (message.from === this.#transferee) this.#sendTimeoutNow();
+        if (message.from === this.#transferee) this.#continueTransfer();
         return undefined;
       case 'heartbeat-response':
         if (this.replication.follower(message.from) === undefined) return undefined;
-        this.replication.handleHeartbeatResponse(message.from);
+        this.replication.handleHeartbeatResponse(message);
         this.#reads.recordAck(message.from, message.readSequence);
         this.#confirmReads();
         this.#noteHibernation(message);
+        if (message.from === this.#transferee) this.#continueTransfer();
         return undefined;
       default:
         return undefined;
@@ -174,10 +175,28 @@ export class Leader {
     this.#transferTicks += 1;
     if (this.#transferTicks >= electionTicks) this.#transferee = NO_ID;
     this.#checkTicks += 1;
-    if (this.#checkTicks < electionTicks) return undefined;
-    this.#checkTicks = 0;
-    this.#hibernation.clearResponses();
-    return this.replication.checkQuorum() ? undefined : STEP_DOWN;
+    if (this.#checkTicks >= electionTicks) {
+      this.#checkTicks = 0;
+      this.#hibernation.clearResponses();
+      if (!this.replication.checkQuorum()) return STEP_DOWN;
+    }
+    this.replication.tick();
+    this.#yieldIfBehind();
+    return undefined;
+  }
+
+  /**
+   * A replica with a backlog wins an election if it has the longest log, but serves nothing until
+   * it has applied the backlog. It transfers the leadership to a follower that has none.
+   */
+  #yieldIfBehind(): void {
+    const { log, term, options } = this.#core;
+    if (!log.hasBacklog || !this.isReadReady || log.term(log.applied) === term) return;
+    // The followers need time to learn of the commit, and to report their own backlogs.
+    this.#recoveryTicks += 1;
+    if (this.#recoveryTicks < options.heartbeatTicks || this.#transferee !== NO_ID) return;
+    const next = this.#core.peers().find((id) => this.replication.mayLead(id) && this.#isReady(id));
+    if (next !== undefined) this.transferTo(next);
   }
 
   hasWork(): boolean {
@@ -234,11 +253,6 @@ export class Leader {
     this.replication.markAllActive();
   }
 
-  #append(entries: readonly Entry[]): void {
-    this.#core.log.append(entries);
-    this.#uncommittedBytes += sizeOf(entries);
-  }
-
   #advanceCommit(): void {
     const { log, term } = this.#core;
     const stored = this.replication.storedByMajority();
@@ -248,7 +262,6 @@ export class Leader {
     // While the urgent entry is uncommitted, broadcast every commit that leads up to it.
     const isEager = before < this.#eagerCommit || this.#core.options.skipsCommitBroadcast !== true;
     if (isEager) this.replication.broadcastCommit(stored);
-    this.#uncommittedBytes -= log.bytesBetween(before, stored);
   }
 
   #confirmReads(): void {
@@ -256,11 +269,17 @@ export class Leader {
     outbox.confirmReads(this.#reads.takeConfirmed(conf.voters, id));
   }
 
-  /** Tells the transferee to campaign, once its log has caught up. */
-  #sendTimeoutNow(): void {
-    const match = this.replication.follower(this.#transferee)?.match;
-    if (match !== this.#core.log.last.index) return;
-    this.#core.send({ ...this.#core.header(this.#transferee), type: 'timeout-now' });
+  /** Tells the transferee to campaign once it is ready, or aborts if it may no longer lead. */
+  #continueTransfer(): void {
+    const to = this.#transferee;
+    if (!this.replication.mayLead(to)) this.#transferee = NO_ID;
+    else if (this.#isReady(to)) this.#core.send({ ...this.#core.header(to), type: 'timeout-now' });
+  }
+
+  /** True if the follower has the entire log, and no backlog. */
+  #isReady(id: ReplicaId): boolean {
+    const progress = this.replication.follower(id);
+    return progress?.match === this.#core.log.last.index && !progress.hasBacklog;
   }
 }
 

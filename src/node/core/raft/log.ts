@@ -35,6 +35,10 @@ export class Log {
   #truncated: EntryId;
   #entries: Entry[];
   #bytes: number;
+  #unappliedBytes: number;
+  /** The entries up to this index were committed when the caller last took some to apply. */
+  #due: LogIndex;
+  #hasBacklog: boolean;
   #commit: LogIndex;
   /** The highest index that the caller has applied. */
   #applied: LogIndex;
@@ -54,6 +58,9 @@ export class Log {
     this.#applying = marks.applied;
     this.#storing = marks.truncated.index + marks.entries.length;
     this.#stable = this.#storing;
+    this.#unappliedBytes = this.bytesBetween(marks.applied, this.#storing);
+    this.#due = marks.commit;
+    this.#hasBacklog = marks.applied < marks.commit;
   }
 
   /** The last compacted entry, which immediately precedes the window. */
@@ -80,6 +87,15 @@ export class Log {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get unappliedBytes(): number {
+    return this.#unappliedBytes;
+  }
+
+  /** True if the caller's last round of applying has left committed entries. */
+  get hasBacklog(): boolean {
+    return this.#hasBacklog;
   }
 
   /** The term of an entry in the window or of the last compacted entry, otherwise undefined. */
@@ -123,6 +139,7 @@ export class Log {
       );
       this.#entries.push(entry);
       this.#bytes += entrySize(entry);
+      this.#unappliedBytes += entrySize(entry);
     }
   }
 
@@ -171,7 +188,9 @@ export class Log {
       index <= this.#applying,
       () => `Applied index ${index} is above the last delivered index ${this.#applying}`,
     );
+    this.#unappliedBytes -= this.bytesBetween(this.#applied, index);
     this.#applied = Math.max(this.#applied, index);
+    this.#hasBacklog = this.#applied < this.#due;
   }
 
   /** True if a configuration change is committed but not yet applied. */
@@ -196,9 +215,9 @@ export class Log {
 
   /** Returns the next committed entries that are stable or being written. Each is returned once. */
   takeCommitted(bytesMax: number): Entry[] {
+    this.#due = Math.min(this.#commit, this.#storing);
     if (this.isApplyPaused) return [];
-    const to = Math.min(this.#commit, this.#storing);
-    const entries = this.#readWithin({ from: this.#applying + 1, to, bytesMax });
+    const entries = this.#readWithin({ from: this.#applying + 1, to: this.#due, bytesMax });
     this.#applying += entries.length;
     return entries;
   }
@@ -242,6 +261,8 @@ export class Log {
     this.#truncated = last;
     this.#entries = [];
     this.#bytes = 0;
+    this.#unappliedBytes = 0;
+    this.#hasBacklog = false;
     this.#commit = last.index;
     this.#applied = last.index;
     this.#applying = last.index;
@@ -277,6 +298,7 @@ export class Log {
   #truncateAfter(last: LogIndex): void {
     const removed = this.#entries.splice(last - this.#truncated.index);
     this.#bytes -= sizeOf(removed);
+    this.#unappliedBytes -= sizeOf(removed);
     this.#storing = Math.min(this.#storing, last);
     this.#stable = Math.min(this.#stable, last);
   }

@@ -42,6 +42,20 @@ interface Header {
   readonly term: Term;
 }
 
+/** What a follower tells its leader with every response. Older releases send none of it. */
+export interface FollowerReport {
+  /** Absent while the follower applies entries as fast as they commit. */
+  readonly backlog?: Backlog;
+  /** The follower's node is shutting down. */
+  readonly isStopping?: boolean;
+}
+
+export interface Backlog {
+  readonly applied: LogIndex;
+  /** The size of the entries after `applied`. */
+  readonly bytes: number;
+}
+
 export interface PreVoteRequest extends Header {
   readonly type: 'pre-vote';
   readonly last: EntryId;
@@ -66,7 +80,7 @@ export interface AppendRequest extends Header {
   readonly entries: readonly Entry[];
   readonly commit: LogIndex;
 }
-export interface AppendResponse extends Header {
+export interface AppendResponse extends Header, FollowerReport {
   readonly type: 'append-response';
   /**
    * The highest index known to match the leader's log or, in a rejection, the rejected
@@ -86,7 +100,7 @@ export interface HeartbeatRequest extends Header {
   /** The group is idle: a follower that has applied the entire log may hibernate. */
   readonly maySleep?: boolean;
 }
-export interface HeartbeatResponse extends Header {
+export interface HeartbeatResponse extends Header, FollowerReport {
   readonly type: 'heartbeat-response';
   readonly readSequence: number;
   /** The sender has accepted the offer to hibernate and expects no further heartbeat. */

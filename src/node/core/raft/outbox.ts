@@ -1,7 +1,7 @@
 // Buffers the output of Raft until the next Ready.
 
 import type { ReplicaId } from '../../../lib/kernel/ids.ts';
-import type { ReadState, Ready, SentMessage, SnapshotMeta } from './messages.ts';
+import type { FollowerReport, ReadState, Ready, SentMessage, SnapshotMeta } from './messages.ts';
 
 /**
  * Capacity of each of the two message queues, which fill up while the disk stalls. Further messages
@@ -37,6 +37,16 @@ export class Outbox {
   send(message: SentMessage): void {
     const list = mustWaitForDisk(message) ? this.#messagesAfterPersist : this.#messages;
     if (list.length < MESSAGES_MAX) list.push(message);
+  }
+
+  /** Adds the report to the responses for a leader. */
+  addReport(report: FollowerReport): void {
+    const add = (message: SentMessage): SentMessage =>
+      message.type === 'heartbeat-response' || message.type === 'append-response'
+        ? { ...message, ...report }
+        : message;
+    this.#messages = this.#messages.map(add);
+    this.#messagesAfterPersist = this.#messagesAfterPersist.map(add);
   }
 
   confirmReads(reads: readonly ReadState[]): void {

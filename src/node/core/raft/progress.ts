@@ -2,10 +2,12 @@
 // - probe: one append at a time, until the follower accepts one;
 // - replicate: appends are pipelined, up to the in-flight limits;
 // - snapshot: the follower needs compacted entries, and replication pauses until it has a snapshot.
+//
+// A follower's backlog counts as in flight, which bounds its unapplied log (ADR 0004).
 
 import type { LogIndex } from '../../../lib/kernel/ids.ts';
 import { sizeOf } from './log.ts';
-import type { Entry } from './messages.ts';
+import type { Entry, FollowerReport } from './messages.ts';
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
@@ -16,15 +18,30 @@ export interface InflightLimits {
 
 export interface ProgressStatus {
   readonly match: LogIndex;
+  /** A follower without a backlog applies its entries as soon as it learns of their commit. */
+  readonly applied: LogIndex;
   readonly next: LogIndex;
   readonly state: ProgressState;
+  /** True if the follower has responded within the last election timeout. */
   readonly isRecentlyActive: boolean;
+  /** True if the follower has stored and applied nearly all entries, and is not stopping. */
+  readonly isCaughtUp: boolean;
+  /** False if the follower is stopping or unreachable. */
+  readonly isAvailable: boolean;
   /** True if no more entries are sent until the follower responds. */
   readonly isPaused: boolean;
   readonly inflightMessages: number;
   /** The commit index when the snapshot was requested. 0 in the other states. */
   readonly pendingSnapshot: LogIndex;
 }
+
+/** What the leader expects of a follower that is caught up. */
+export interface Expected {
+  readonly match: LogIndex;
+  readonly applied: LogIndex;
+}
+
+const NO_REPORT: FollowerReport = {};
 
 /** Invariant: match < next. */
 export class Progress {
@@ -44,11 +61,35 @@ export class Progress {
   readonly #inflight: { last: LogIndex; bytes: number }[] = [];
   #inflightBytes = 0;
   readonly #limits: InflightLimits;
-  isRecentlyActive = false;
+  #report = NO_REPORT;
+  /** The ticks for which the follower still counts as active without another response. */
+  #activeTicks = 0;
+  #isUnreachable = false;
 
   constructor(next: LogIndex, limits: InflightLimits) {
     this.#next = next;
     this.#limits = limits;
+  }
+
+  get isRecentlyActive(): boolean {
+    return this.#activeTicks > 0;
+  }
+
+  get isAvailable(): boolean {
+    return this.isRecentlyActive && !this.#isUnreachable && !this.isStopping;
+  }
+
+  get isStopping(): boolean {
+    return this.#report.isStopping === true;
+  }
+
+  get hasBacklog(): boolean {
+    return this.#report.backlog !== undefined;
+  }
+
+  /** True if the follower has a backlog that starts at or before `index`. */
+  lagsBehind(index: LogIndex): boolean {
+    return (this.#report.backlog?.applied ?? index) < index;
   }
 
   get match(): LogIndex {
@@ -65,7 +106,7 @@ export class Progress {
 
   /** True if no more entries may be sent. */
   get isPaused(): boolean {
-    if (this.#state === 'probe') return this.#isProbeSent;
+    if (this.#state === 'probe' && this.#isProbeSent) return true;
     return this.#state === 'snapshot' || this.#isFull();
   }
 
@@ -103,6 +144,20 @@ export class Progress {
       this.#inflightBytes += bytes;
     }
     this.#sentCommit = Math.max(this.#sentCommit, Math.min(commit, this.#next - 1));
+  }
+
+  markActive(ticks: number): void {
+    this.#activeTicks = ticks;
+  }
+
+  tick(): void {
+    this.#activeTicks = Math.max(this.#activeTicks - 1, 0);
+  }
+
+  /** Called for every response. */
+  reported(report: FollowerReport): void {
+    this.#report = report;
+    this.#isUnreachable = false;
   }
 
   /** The follower acknowledged `index`. `first` is the first index in the leader's log. */
@@ -160,7 +215,6 @@ export class Progress {
 
   /** Resends a probe that may be lost, or checks for lost appends. */
   heartbeatResponded(last: LogIndex): void {
-    this.isRecentlyActive = true;
     if (this.#state === 'probe') {
       this.#isProbeRepeated ||= this.#isProbeSent;
       this.#isProbeSent = false;
@@ -168,6 +222,7 @@ export class Progress {
   }
 
   unreachable(): void {
+    this.#isUnreachable = true;
     if (this.#state === 'replicate') this.becomeProbe(this.#match + 1);
   }
 
@@ -192,12 +247,16 @@ export class Progress {
     this.#sentCommit = Math.min(this.#sentCommit, next - 1);
   }
 
-  status(): ProgressStatus {
+  status(expected: Expected): ProgressStatus {
+    const isStored = this.#state === 'replicate' && this.#match >= expected.match;
     return {
       match: this.#match,
+      applied: this.#report.backlog?.applied ?? this.#match,
       next: this.#next,
       state: this.#state,
       isRecentlyActive: this.isRecentlyActive,
+      isCaughtUp: isStored && !this.lagsBehind(expected.applied) && !this.isStopping,
+      isAvailable: this.isAvailable,
       isPaused: this.isPaused,
       inflightMessages: this.#inflight.length,
       pendingSnapshot: this.#pendingSnapshot,
@@ -222,7 +281,7 @@ export class Progress {
   #isFull(): boolean {
     return (
       this.#inflight.length >= this.#limits.inflightMessagesMax ||
-      this.#inflightBytes >= this.#limits.inflightBytesMax
+      this.#inflightBytes + (this.#report.backlog?.bytes ?? 0) >= this.#limits.inflightBytesMax
     );
   }
 

@@ -33,6 +33,8 @@ import type {
 } from './messages.ts';
 import type { ProgressStatus } from './progress.ts';
 
+export type { ProgressStatus };
+
 export type ProposeResult =
   /** The entries were appended consecutively, starting at `first`. They are not committed yet. */
   | { readonly type: 'accepted'; readonly first: EntryId }
@@ -211,9 +213,23 @@ export class Raft {
     return isReady ? this.#core.log.commit : undefined;
   }
 
-  /** Starts a leader transfer to another voter. It is aborted after one election timeout. */
+  /** True for another voter that is reachable, is not stopping, and has no long backlog. */
+  mayTransferTo(to: ReplicaId): boolean {
+    return this.#role.role === 'leader' && this.#role.replication.mayLead(to);
+  }
+
+  /** Starts a leader transfer if `mayTransferTo`. It is aborted after one election timeout. */
   transferLeader(to: ReplicaId): boolean {
     return this.#role.role === 'leader' && this.#role.transferTo(to);
+  }
+
+  get isTransferring(): boolean {
+    return this.#role.role === 'leader' && this.#role.transferee !== NO_ID;
+  }
+
+  /** From now on the replica rejects transfers, and lets the others campaign first. */
+  prepareStop(): void {
+    this.#core.isStopping = true;
   }
 
   /** Reports that the leader's process is down, so that a pre-vote starts early. */
@@ -259,13 +275,13 @@ export class Raft {
     const { log, outbox } = this.#core;
     if (log.hasUnstable() || log.hasCommitted() || !outbox.isEmpty) return true;
     if (!isSame(this.#reported, this.#core.hardState)) return true;
-    return this.#role.role === 'leader' && this.#role.hasWork();
+    return !(this.#role instanceof Candidate) && this.#role.hasWork();
   }
 
   /** Returns all pending work. The next Ready is available only after `persisted`. */
   ready(): Ready {
     assert(this.#inflight === undefined, 'The previous Ready is not persisted yet');
-    if (this.#role.role === 'leader') this.#role.flush();
+    if (!(this.#role instanceof Candidate)) this.#role.flush();
     const { log, outbox, hardState, options } = this.#core;
     const content = outbox.take();
     const entries = log.takeUnstable();

@@ -5,10 +5,13 @@
 import { must } from '../../../lib/kernel/assert.ts';
 import type { LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { Core } from './core.ts';
-import type { AppendResponse, Entry } from './messages.ts';
+import type { AppendResponse, Entry, FollowerReport, HeartbeatResponse } from './messages.ts';
 import type { ProgressStatus } from './progress.ts';
 import { Progress } from './progress.ts';
 import { reachedByMajority } from './quorum.ts';
+
+/** A follower that is caught up may lack this many committed entries. */
+const LAG_ENTRIES_MAX = 64;
 
 /** Invariant: there is a Progress for each member of the group except the leader itself. */
 export class Replication {
@@ -16,9 +19,16 @@ export class Replication {
   readonly #followers = new Map<ReplicaId, Progress>();
   /** The commit index that followers must learn, even if that takes an empty append. */
   #commitToSend: LogIndex = 0;
+  /**
+   * The leader's applied index at the start of the current half of an election timeout, and of the
+   * previous one. A backlog is measured in time, because one entry can take seconds to apply.
+   */
+  #appliedMarks: { readonly current: LogIndex; readonly previous: LogIndex };
+  #markTicks = 0;
 
   constructor(core: Core) {
     this.#core = core;
+    this.#appliedMarks = { current: core.log.applied, previous: core.log.applied };
     this.syncMembers();
   }
 
@@ -30,7 +40,7 @@ export class Replication {
       if (this.#followers.has(id)) continue;
       const progress = new Progress(this.#core.log.last.index + 1, this.#core.options.limits);
       // A new member counts as active until it has had time to respond.
-      progress.isRecentlyActive = true;
+      progress.markActive(this.#core.options.electionTicks);
       this.#followers.set(id, progress);
     }
   }
@@ -44,39 +54,57 @@ export class Replication {
     return reachedByMajority(this.#core.conf.voters, (id) => this.#stored(id));
   }
 
-  /** True if a quorum has been active since the last call. */
+  /** True if a quorum has been active within the last election timeout. */
   checkQuorum(): boolean {
     const { conf, id: self } = this.#core;
-    const handleHeartbeatResponse = reachedByMajority(conf.voters, (id) =>
+    const active = reachedByMajority(conf.voters, (id) =>
       id === self || this.#followers.get(id)?.isRecentlyActive === true ? 1 : 0,
     );
-    for (const progress of this.#followers.values()) progress.isRecentlyActive = false;
-    return handleHeartbeatResponse === 1;
+    return active === 1;
   }
 
-  /** True if every member is known to have the entire log. */
+  tick(): void {
+    const { log, options } = this.#core;
+    for (const progress of this.#followers.values()) progress.tick();
+    this.#markTicks += 1;
+    if (this.#markTicks < options.electionTicks / 2) return;
+    this.#markTicks = 0;
+    this.#appliedMarks = { current: log.applied, previous: this.#appliedMarks.current };
+  }
+
+  /** False for a follower that could not serve soon after a transfer. */
+  mayLead(id: ReplicaId): boolean {
+    const progress = this.#followers.get(id);
+    if (progress === undefined || !this.#core.isVoter(id)) return false;
+    return progress.isAvailable && !progress.lagsBehind(this.#appliedMarks.previous);
+  }
+
+  /** True if every member is known to have the entire log, and none is stopping. */
   get isComplete(): boolean {
     const { index } = this.#core.log.last;
-    for (const { state, match } of this.#followers.values()) {
-      if (state !== 'replicate' || match !== index) return false;
+    for (const { state, match, isStopping } of this.#followers.values()) {
+      if (state !== 'replicate' || match !== index || isStopping) return false;
     }
     return true;
   }
 
   /** Counts all followers as active until they have had time to respond. */
   markAllActive(): void {
-    for (const progress of this.#followers.values()) progress.isRecentlyActive = true;
+    const { electionTicks } = this.#core.options;
+    for (const progress of this.#followers.values()) progress.markActive(electionTicks);
   }
 
-  handleHeartbeatResponse(id: ReplicaId): void {
-    this.#followers.get(id)?.heartbeatResponded(this.#core.log.last.index);
+  handleHeartbeatResponse(message: HeartbeatResponse): void {
+    const progress = this.#progressOf(message.from);
+    this.#responded(progress, message);
+    progress.heartbeatResponded(this.#core.log.last.index);
   }
 
   handleAppendResponse(message: AppendResponse): void {
     const { log } = this.#core;
     const progress = this.#followers.get(message.from);
     if (progress === undefined || message.index > log.last.index) return;
-    progress.isRecentlyActive = true;
+    this.#responded(progress, message);
     const { hint } = message;
     if (hint === undefined) {
       progress.accepted(message.index, log.truncated.index + 1);
@@ -130,7 +158,14 @@ export class Replication {
   }
 
   status(): Map<ReplicaId, ProgressStatus> {
-    return new Map(this.#core.peers().map((id) => [id, this.#progressOf(id).status()]));
+    const match = this.#core.log.commit - LAG_ENTRIES_MAX;
+    const expected = { match, applied: this.#appliedMarks.previous };
+    return new Map(this.#core.peers().map((id) => [id, this.#progressOf(id).status(expected)]));
+  }
+
+  #responded(progress: Progress, report: FollowerReport): void {
+    progress.markActive(this.#core.options.electionTicks);
+    progress.reported(report);
   }
 
   #progressOf(id: ReplicaId): Progress {

@@ -134,9 +134,11 @@ export class Replica<Machine extends StateMachine = StateMachine> {
       metrics,
       notLeader,
       isAlone: (bytes) => isHashCommand(bytes) || this.machine.resizing?.handles(bytes) === true,
-      // A leader that is behind keeps the backlog in its queue, which is bounded. A former leader
-      // rejects its queue, so that the writers find its successor.
-      isPaused: () => (this.#applier.isBehind || isPaused?.(shardId) === true) && this.isLeader,
+      // A leader that is behind or transferring keeps writes in its queue, which is bounded. A
+      // former leader rejects its queue, so that the writers find its successor.
+      isPaused: () =>
+        (this.#applier.isBehind || this.isTransferring || isPaused?.(shardId) === true) &&
+        this.isLeader,
     });
     this.#applier = new Applier({
       replicaId: options.replicaId,
@@ -245,9 +247,16 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   }
 
   transferLeader(to: ReplicaId): boolean {
-    // Raft accepts no proposals during the transfer.
-    if (this.saveLeaderState()) this.#proposals.proposeQueued();
+    if (this.#raft.mayTransferTo(to) && !this.isTransferring) {
+      // Raft accepts no proposals during the transfer.
+      if (this.saveLeaderState()) this.#proposals.proposeQueued();
+    }
     return this.#raft.transferLeader(to);
+  }
+
+  /** See `Raft.prepareStop`. */
+  prepareStop(): void {
+    this.#raft.prepareStop();
   }
 
   campaign(): void {
@@ -404,7 +413,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     if (seen.leader === leader && seen.term === term) return;
     this.#leaderSeen = { leader, term };
     // Only its own campaign takes a replica into a new term in one of these roles.
-    if (seen.term !== term && (this.#raft.role === 'candidate' || this.isLeader)) {
+    if (seen.term !== term && (this.isCandidate || this.isLeader)) {
       this.#observer.metrics.count('matrixkv_raft_elections_total');
     }
     if (leader === NO_ID) this.#leaderlessSince ??= this.#clock.now();
@@ -570,6 +579,15 @@ export class Replica<Machine extends StateMachine = StateMachine> {
 
   get isLeader(): boolean {
     return this.#raft.role === 'leader';
+  }
+
+  /** True in an election that this replica may win, after the pre-vote. */
+  get isCandidate(): boolean {
+    return this.#raft.role === 'candidate';
+  }
+
+  get isTransferring(): boolean {
+    return this.#raft.isTransferring;
   }
 
   /**

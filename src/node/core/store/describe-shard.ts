@@ -12,8 +12,6 @@ export interface DescribeOptions {
 
 /** A follower is reported as down after this long without contact: several lost heartbeats. */
 const DOWN_AFTER_MS = 2000;
-/** A follower that lags by more entries cannot become leader or be promoted yet. */
-const PENDING_ENTRIES = 64;
 
 export function describeShard(replica: Replica, options: DescribeOptions): LocalShard {
   return {
@@ -37,9 +35,7 @@ function healthOf(replica: Replica, { now, lastContactAt }: DescribeOptions): Re
     .map(({ replicaId }) => {
       // Followers respond only to the leader, so count from the start of this leadership at most.
       const idleMs = now - Math.max(lastContactAt(replicaId) ?? 0, replica.leaderSince);
-      const progress = status.progress?.get(replicaId);
-      const isCaughtUp =
-        progress?.state === 'replicate' && progress.match + PENDING_ENTRIES >= status.commit;
+      const isCaughtUp = status.progress?.get(replicaId)?.isCaughtUp === true;
       return { replicaId, downMs: idleMs > DOWN_AFTER_MS ? idleMs : 0, isPending: !isCaughtUp };
     });
 }

@@ -40,7 +40,7 @@ export interface ReplicaHealth {
   readonly replicaId: ReplicaId;
   /** Milliseconds since the last contact, or 0 if the replica is responsive. */
   readonly downMs: number;
-  /** The replica lags far behind or is receiving a snapshot. */
+  /** The replica has stored or applied too little, is receiving a snapshot, or is stopping. */
   readonly isPending: boolean;
 }
 

@@ -21,9 +21,6 @@ export interface GroupStep {
   readonly replicaId: ReplicaId;
 }
 
-/** A member that lags by more entries cannot become leader yet. */
-const BEHIND_ENTRIES = 64;
-
 export class ProphetGroup implements ReplicatedGroup {
   readonly #store: Store;
   readonly #isOwn: (replicaId: ReplicaId) => boolean;
@@ -107,9 +104,8 @@ export class ProphetGroup implements ReplicatedGroup {
   members(): readonly GroupMember[] {
     const replica = this.#store.replica(PROPHET_SHARD);
     if (replica === undefined || !replica.isLeader) return [];
-    const { commit, progress = new Map() } = replica.status();
-    const others = [...progress].map(([replicaId, { state, match, isRecentlyActive }]) => {
-      const isCaughtUp = state === 'replicate' && match + BEHIND_ENTRIES >= commit;
+    const { progress = [] } = replica.status();
+    const others = [...progress].map(([replicaId, { isCaughtUp, isRecentlyActive }]) => {
       const isLearner = replicaById(replica.meta, replicaId)?.role === 'learner';
       return { replicaId, isUp: isRecentlyActive, isCaughtUp, isLearner };
     });

@@ -64,10 +64,10 @@ function publishFollowers(metrics: Metrics, replicas: readonly Replica[]): void 
   let lagMax = 0;
   for (const leader of replicas.filter((replica) => replica.isLeader)) {
     const { commit, progress } = leader.status();
-    for (const { state, match } of progress?.values() ?? []) {
+    for (const { state, applied } of progress?.values() ?? []) {
       byState[state] += 1;
       // In the other states the leader does not know how much of the log the follower has.
-      if (state === 'replicate') lagMax = Math.max(lagMax, commit - match);
+      if (state === 'replicate') lagMax = Math.max(lagMax, commit - applied);
     }
   }
   for (const [state, count] of Object.entries(byState)) {

@@ -42,7 +42,8 @@ import { confirmTerms, type TermPeers, type TermQuery } from './reads/confirm-te
 import { StoreRounds } from './reads/store-rounds.ts';
 import { establishFence } from './replicas/forgotten-replicas.ts';
 import { GarbageCollector } from './replicas/garbage-collector.ts';
-import { bestFollower, Lifecycle } from './replicas/lifecycle.ts';
+import { transferLeaders } from './replicas/handover.ts';
+import { Lifecycle } from './replicas/lifecycle.ts';
 import { MergeGate } from './replicas/merge-gate.ts';
 import { Quarantine, type QuarantinedReplica } from './replicas/quarantine.ts';
 import { ReplicaFactory } from './replicas/replica-factory.ts';
@@ -322,12 +323,7 @@ export class Store implements LocalStore {
 
   /** Starts a transfer from every local leader to its best follower. Returns those leaders. */
   transferLeaders(): readonly Replica[] {
-    const transferring = [...this.#host.all()].filter((replica) => {
-      const to = replica.isLeader ? bestFollower(replica) : undefined;
-      return to !== undefined && replica.transferLeader(to);
-    });
-    for (const replica of transferring) this.enqueue(replica);
-    return transferring;
+    return transferLeaders(this.context);
   }
 
   // ---- disk space ------------------------------------------------------------------------------

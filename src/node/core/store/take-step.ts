@@ -15,8 +15,6 @@ export type StepResult =
   | { readonly type: 'taken' }
   | { readonly type: 'rejected'; readonly error: MatrixError };
 
-/** A learner may be promoted once it is within this many entries of the commit index. */
-const PROMOTE_LAG_MAX = 64;
 const TAKEN: StepResult = { type: 'taken' };
 
 export function takeStep(step: StoreStep, { host, enqueue }: StepOptions): StepResult {
@@ -44,7 +42,7 @@ function begin(step: StoreStep, replica: Replica): StepResult {
         ? TAKEN
         : rejected(
             'UNAVAILABLE',
-            `Replica ${step.to} cannot become the leader of shard ${step.shardId}`,
+            `Replica ${step.to} cannot become the leader of shard ${step.shardId}: it must be a voter that is reachable, caught up and not stopping`,
           );
     case 'conf-change':
       return changeMembers(replica, step.change);
@@ -73,9 +71,7 @@ function objectionTo(replica: Replica, change: ConfChange): string | undefined {
   const member = replicaById(replica.meta, change.replicaId);
   if (member === undefined) return `replica ${change.replicaId} is not a member`;
   if (change.type === 'promote') {
-    const progress = status.progress?.get(change.replicaId);
-    const isCaughtUp =
-      progress?.state === 'replicate' && progress.match + PROMOTE_LAG_MAX >= status.commit;
+    const isCaughtUp = status.progress?.get(change.replicaId)?.isCaughtUp === true;
     return isCaughtUp ? undefined : `replica ${change.replicaId} has not caught up yet`;
   }
   if (change.replicaId === replica.replicaId)

@@ -12,6 +12,7 @@ import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { EntryId } from '../../../lib/kernel/ids.ts';
 import { isReserved, NATIVE_END } from '../../../lib/kernel/native-range.ts';
 import {
+  type AppendResponse,
   type EntryInit,
   type EnvelopeInit,
   type Entry as WireEntry,
@@ -24,7 +25,7 @@ import {
   fromReplica,
   toReplica,
 } from '../../../lib/wire/protobuf/shard-codec.ts';
-import type { Entry, EntryKind, SentMessage } from '../raft/messages.ts';
+import type { Entry, EntryKind, FollowerReport, SentMessage } from '../raft/messages.ts';
 import type { Envelope } from './transport.ts';
 
 const ENVELOPE_BYTES = 96;
@@ -134,7 +135,7 @@ function fromBody(
     case 'appendResponse': {
       const { index, hint } = body.value;
       const response = { ...sender, type: 'append-response', index } as const;
-      return hint === undefined ? response : { ...response, hint };
+      return withReport(hint === undefined ? response : { ...response, hint }, body.value);
     }
     case 'heartbeat': {
       const { commit, readSequence, maySleep } = body.value;
@@ -143,7 +144,7 @@ function fromBody(
     case 'heartbeatResponse': {
       const { readSequence, isAsleep } = body.value;
       const response = { ...sender, type: 'heartbeat-response', readSequence } as const;
-      return isAsleep ? { ...response, isAsleep } : response;
+      return withReport(isAsleep ? { ...response, isAsleep } : response, body.value);
     }
     case 'timeoutNow':
       return { ...sender, type: 'timeout-now' };
@@ -152,6 +153,14 @@ function fromBody(
     default:
       return unreachable(body);
   }
+}
+
+function withReport<Response extends SentMessage>(
+  response: Response,
+  { backlog, isStopping }: Pick<AppendResponse, keyof FollowerReport>,
+): Response {
+  if (backlog === undefined && !isStopping) return response;
+  return { ...response, ...(backlog && { backlog }), ...(isStopping && { isStopping }) };
 }
 
 const WIRE_KINDS: Readonly<Record<EntryKind, WireKind>> = {

@@ -36,6 +36,9 @@ export class HeartbeatColumns {
   add({ shardId, toStoreId, message, isKnown, memoryLimit }: Envelope): boolean {
     if (isKnown !== true) return false;
     if (message.type !== 'heartbeat' && message.type !== 'heartbeat-response') return false;
+    // A `FollowerReport` is too rare to deserve columns.
+    if (message.type === 'heartbeat-response' && (message.backlog || message.isStopping))
+      return false;
     if (memoryLimit !== undefined) {
       while (this.#memoryLimit.length < this.size) this.#memoryLimit.push(NO_LIMIT);
       this.#memoryLimit.push(memoryLimit);

@@ -4,7 +4,7 @@
 
 import type { Store } from '../../../lib/api/admin/cluster.ts';
 import { compareBytes, EMPTY, endsAfter } from '../../../lib/kernel/bytes.ts';
-import type { Clock } from '../../../lib/kernel/clock.ts';
+import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { isClaimed, type Member, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../../lib/kernel/ids.ts';
@@ -52,6 +52,9 @@ export interface AdminOptions {
 
 const ROUTES_PER_CALL = 1000;
 const TRANSFER_ATTEMPTS_MAX = 3;
+/** A leader rejects a transfer to a node that has just started, until it hears from it. */
+const TRANSFEREE_WAIT_MS = 1000;
+const TRANSFEREE_POLL_MS = 50;
 
 export class Admin implements AdminService {
   readonly #options: AdminOptions;
@@ -175,15 +178,22 @@ export class Admin implements AdminService {
   }
 
   async transferLeader(transfer: LeaderTransfer, context: CallContext): Promise<void> {
+    const { clock } = this.#options;
+    const retryUntil = Math.min(clock.now() + TRANSFEREE_WAIT_MS, context.deadline);
     let leader = await this.#leaderOf(transfer, context);
-    for (let attempt = 1; ; attempt += 1) {
+    for (let hints = 1; ; ) {
       try {
         await this.#transferAt(leader, { transfer, context });
         return;
       } catch (error) {
-        const hint = error instanceof MatrixError ? error.hint?.leader : undefined;
-        if (hint === undefined || attempt >= TRANSFER_ATTEMPTS_MAX) throw error;
-        leader = hint.storeId;
+        if (!(error instanceof MatrixError)) throw error;
+        if (error.code === 'UNAVAILABLE' && clock.now() + TRANSFEREE_POLL_MS < retryUntil) {
+          await sleep(clock, TRANSFEREE_POLL_MS);
+          continue;
+        }
+        if (error.hint?.leader === undefined || hints >= TRANSFER_ATTEMPTS_MAX) throw error;
+        hints += 1;
+        leader = error.hint.leader.storeId;
       }
     }
   }

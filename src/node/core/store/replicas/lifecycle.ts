@@ -31,6 +31,7 @@ import type { SpaceReclaimer } from '../space/space-reclaimer.ts';
 import type { FoundCorruption, StoreContext } from '../store-context.ts';
 import { requireAboveFence } from './forgotten-replicas.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
+import { bestFollower } from './handover.ts';
 import { type Quarantine, type QuarantinedReplica, storedReplica } from './quarantine.ts';
 import type { ReplicaFactory } from './replica-factory.ts';
 import { installStaged } from './snapshot-install.ts';
@@ -370,16 +371,4 @@ export class Lifecycle {
     this.#splits.delete(replica.shardId);
     this.#options.replicaDropped(replica.shardId);
   }
-}
-
-/** The active voter with the highest match index. */
-export function bestFollower(replica: Replica): ReplicaId | undefined {
-  const { progress } = replica.status();
-  let best: { readonly id: ReplicaId; readonly match: number } | undefined;
-  for (const [id, follower] of progress ?? []) {
-    const isVoter = replicaById(replica.meta, id)?.role === 'voter';
-    if (!isVoter || !follower.isRecentlyActive) continue;
-    if (best === undefined || follower.match > best.match) best = { id, match: follower.match };
-  }
-  return best?.id;
 }

@@ -304,14 +304,61 @@ export function readAppend(
   return message;
 }
 
+/** A follower applies entries more slowly than they commit. */
+export interface Backlog {
+  applied: number;
+  /** The size of the entries after `applied`. */
+  bytes: number;
+}
+
+export interface BacklogInit {
+  readonly applied?: number | undefined;
+  readonly bytes?: number | undefined;
+}
+
+export const Backlog: MessageCodec<BacklogInit, Backlog> = messageCodec('matrixkv.v1.Backlog', {
+  write: writeBacklog,
+  read: readBacklog,
+});
+
+export function writeBacklog(writer: MessageWriter, message: BacklogInit): void {
+  writer.uint64(2, message.bytes);
+  writer.uint64(1, message.applied);
+}
+
+export function readBacklog(
+  reader: MessageReader,
+  end: number,
+  message: Backlog = { applied: 0, bytes: 0 },
+): Backlog {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.applied = reader.uint64();
+        break;
+      case 2:
+        message.bytes = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export interface AppendResponse {
   index: number;
   hint: EntryId | undefined;
+  backlog: Backlog | undefined;
+  /** The follower's node is shutting down. */
+  isStopping: boolean;
 }
 
 export interface AppendResponseInit {
   readonly index?: number | undefined;
   readonly hint?: EntryIdInit | undefined;
+  readonly backlog?: BacklogInit | undefined;
+  readonly isStopping?: boolean | undefined;
 }
 
 export const AppendResponse: MessageCodec<AppendResponseInit, AppendResponse> = messageCodec(
@@ -320,6 +367,8 @@ export const AppendResponse: MessageCodec<AppendResponseInit, AppendResponse> = 
 );
 
 export function writeAppendResponse(writer: MessageWriter, message: AppendResponseInit): void {
+  writer.bool(4, message.isStopping);
+  writer.message(3, message.backlog, writeBacklog);
   writer.message(2, message.hint, writeEntryId);
   writer.uint64(1, message.index);
 }
@@ -327,7 +376,7 @@ export function writeAppendResponse(writer: MessageWriter, message: AppendRespon
 export function readAppendResponse(
   reader: MessageReader,
   end: number,
-  message: AppendResponse = { index: 0, hint: undefined },
+  message: AppendResponse = { index: 0, hint: undefined, backlog: undefined, isStopping: false },
 ): AppendResponse {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -336,6 +385,12 @@ export function readAppendResponse(
         break;
       case 2:
         message.hint = readEntryId(reader, reader.end(), message.hint);
+        break;
+      case 3:
+        message.backlog = readBacklog(reader, reader.end(), message.backlog);
+        break;
+      case 4:
+        message.isStopping = reader.bool();
         break;
       default:
         reader.skip();
@@ -398,11 +453,16 @@ export interface HeartbeatResponse {
    * leader awake.
    */
   isAsleep: boolean;
+  /** As in `AppendResponse`. */
+  backlog: Backlog | undefined;
+  isStopping: boolean;
 }
 
 export interface HeartbeatResponseInit {
   readonly readSequence?: number | undefined;
   readonly isAsleep?: boolean | undefined;
+  readonly backlog?: BacklogInit | undefined;
+  readonly isStopping?: boolean | undefined;
 }
 
 export const HeartbeatResponse: MessageCodec<HeartbeatResponseInit, HeartbeatResponse> =
@@ -415,6 +475,8 @@ export function writeHeartbeatResponse(
   writer: MessageWriter,
   message: HeartbeatResponseInit,
 ): void {
+  writer.bool(4, message.isStopping);
+  writer.message(3, message.backlog, writeBacklog);
   writer.bool(2, message.isAsleep);
   writer.uint64(1, message.readSequence);
 }
@@ -422,7 +484,12 @@ export function writeHeartbeatResponse(
 export function readHeartbeatResponse(
   reader: MessageReader,
   end: number,
-  message: HeartbeatResponse = { readSequence: 0, isAsleep: false },
+  message: HeartbeatResponse = {
+    readSequence: 0,
+    isAsleep: false,
+    backlog: undefined,
+    isStopping: false,
+  },
 ): HeartbeatResponse {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -431,6 +498,12 @@ export function readHeartbeatResponse(
         break;
       case 2:
         message.isAsleep = reader.bool();
+        break;
+      case 3:
+        message.backlog = readBacklog(reader, reader.end(), message.backlog);
+        break;
+      case 4:
+        message.isStopping = reader.bool();
         break;
       default:
         reader.skip();
@@ -717,6 +790,6 @@ export function readEnvelope(
 
 export const RAFT_PROTO: ProtoFile = {
   descriptor:
-    'ChZtYXRyaXhrdi92MS9yYWZ0LnByb3RvEgttYXRyaXhrdi52MRoXbWF0cml4a3YvdjEvc2hhcmQucHJvdG8icQoFRW50cnkSEgoEdGVybRgBIAEoBFIEdGVybRIUCgVpbmRleBgCIAEoBFIFaW5kZXgSKgoEa2luZBgDIAEoDjIWLm1hdHJpeGt2LnYxLkVudHJ5S2luZFIEa2luZBISCgRkYXRhGAQgASgMUgRkYXRhIjMKB0VudHJ5SWQSEgoEdGVybRgBIAEoBFIEdGVybRIUCgVpbmRleBgCIAEoBFIFaW5kZXgiMwoHUHJlVm90ZRIoCgRsYXN0GAEgASgLMhQubWF0cml4a3YudjEuRW50cnlJZFIEbGFzdCIrCg9QcmVWb3RlUmVzcG9uc2USGAoHZ3JhbnRlZBgBIAEoCFIHZ3JhbnRlZCJRCgRWb3RlEigKBGxhc3QYASABKAsyFC5tYXRyaXhrdi52MS5FbnRyeUlkUgRsYXN0Eh8KC2lzX3RyYW5zZmVyGAIgASgIUgppc1RyYW5zZmVyIigKDFZvdGVSZXNwb25zZRIYCgdncmFudGVkGAEgASgIUgdncmFudGVkIoABCgZBcHBlbmQSMAoIcHJldmlvdXMYASABKAsyFC5tYXRyaXhrdi52MS5FbnRyeUlkUghwcmV2aW91cxIsCgdlbnRyaWVzGAIgAygLMhIubWF0cml4a3YudjEuRW50cnlSB2VudHJpZXMSFgoGY29tbWl0GAMgASgEUgZjb21taXQiXgoOQXBwZW5kUmVzcG9uc2USFAoFaW5kZXgYASABKARSBWluZGV4Ei0KBGhpbnQYAiABKAsyFC5tYXRyaXhrdi52MS5FbnRyeUlkSABSBGhpbnSIAQFCBwoFX2hpbnQiZQoJSGVhcnRiZWF0EhYKBmNvbW1pdBgBIAEoBFIGY29tbWl0EiMKDXJlYWRfc2VxdWVuY2UYAiABKARSDHJlYWRTZXF1ZW5jZRIbCgltYXlfc2xlZXAYAyABKAhSCG1heVNsZWVwIlUKEUhlYXJ0YmVhdFJlc3BvbnNlEiMKDXJlYWRfc2VxdWVuY2UYASABKARSDHJlYWRTZXF1ZW5jZRIbCglpc19hc2xlZXAYAiABKAhSCGlzQXNsZWVwIgwKClRpbWVvdXROb3civAcKCEVudmVsb3BlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KC3RvX3N0b3JlX2lkGAIgASgEUgl0b1N0b3JlSWQSKAoEZnJvbRgDIAEoCzIULm1hdHJpeGt2LnYxLlJlcGxpY2FSBGZyb20SJAoCdG8YBCABKAsyFC5tYXRyaXhrdi52MS5SZXBsaWNhUgJ0bxIUCgVzdGFydBgFIAEoDFIFc3RhcnQSEAoDZW5kGAYgASgMUgNlbmQSKAoFZXBvY2gYByABKAsyEi5tYXRyaXhrdi52MS5FcG9jaFIFZXBvY2gSEgoEdGVybRgIIAEoBFIEdGVybRIqChFpc19zdGFydF9yZXNlcnZlZBgUIAEoCFIPaXNTdGFydFJlc2VydmVkEiYKD2lzX2VuZF9yZXNlcnZlZBgVIAEoCFINaXNFbmRSZXNlcnZlZBImCgxtZW1vcnlfbGltaXQYFiABKARIAVILbWVtb3J5TGltaXSIAQESMQoIcHJlX3ZvdGUYCiABKAsyFC5tYXRyaXhrdi52MS5QcmVWb3RlSABSB3ByZVZvdGUSSgoRcHJlX3ZvdGVfcmVzcG9uc2UYCyABKAsyHC5tYXRyaXhrdi52MS5QcmVWb3RlUmVzcG9uc2VIAFIPcHJlVm90ZVJlc3BvbnNlEicKBHZvdGUYDCABKAsyES5tYXRyaXhrdi52MS5Wb3RlSABSBHZvdGUSQAoNdm90ZV9yZXNwb25zZRgNIAEoCzIZLm1hdHJpeGt2LnYxLlZvdGVSZXNwb25zZUgAUgx2b3RlUmVzcG9uc2USLQoGYXBwZW5kGA4gASgLMhMubWF0cml4a3YudjEuQXBwZW5kSABSBmFwcGVuZBJGCg9hcHBlbmRfcmVzcG9uc2UYDyABKAsyGy5tYXRyaXhrdi52MS5BcHBlbmRSZXNwb25zZUgAUg5hcHBlbmRSZXNwb25zZRI2CgloZWFydGJlYXQYECABKAsyFi5tYXRyaXhrdi52MS5IZWFydGJlYXRIAFIJaGVhcnRiZWF0Ek8KEmhlYXJ0YmVhdF9yZXNwb25zZRgRIAEoCzIeLm1hdHJpeGt2LnYxLkhlYXJ0YmVhdFJlc3BvbnNlSABSEWhlYXJ0YmVhdFJlc3BvbnNlEjoKC3RpbWVvdXRfbm93GBMgASgLMhcubWF0cml4a3YudjEuVGltZW91dE5vd0gAUgp0aW1lb3V0Tm93QgYKBGJvZHlCDwoNX21lbW9yeV9saW1pdEoECBIQEyppCglFbnRyeUtpbmQSGgoWRU5UUllfS0lORF9VTlNQRUNJRklFRBAAEhUKEUVOVFJZX0tJTkRfTk9STUFMEAESEwoPRU5UUllfS0lORF9DT05GEAISFAoQRU5UUllfS0lORF9FTVBUWRADQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
+    'ChZtYXRyaXhrdi92MS9yYWZ0LnByb3RvEgttYXRyaXhrdi52MRoXbWF0cml4a3YvdjEvc2hhcmQucHJvdG8icQoFRW50cnkSEgoEdGVybRgBIAEoBFIEdGVybRIUCgVpbmRleBgCIAEoBFIFaW5kZXgSKgoEa2luZBgDIAEoDjIWLm1hdHJpeGt2LnYxLkVudHJ5S2luZFIEa2luZBISCgRkYXRhGAQgASgMUgRkYXRhIjMKB0VudHJ5SWQSEgoEdGVybRgBIAEoBFIEdGVybRIUCgVpbmRleBgCIAEoBFIFaW5kZXgiMwoHUHJlVm90ZRIoCgRsYXN0GAEgASgLMhQubWF0cml4a3YudjEuRW50cnlJZFIEbGFzdCIrCg9QcmVWb3RlUmVzcG9uc2USGAoHZ3JhbnRlZBgBIAEoCFIHZ3JhbnRlZCJRCgRWb3RlEigKBGxhc3QYASABKAsyFC5tYXRyaXhrdi52MS5FbnRyeUlkUgRsYXN0Eh8KC2lzX3RyYW5zZmVyGAIgASgIUgppc1RyYW5zZmVyIigKDFZvdGVSZXNwb25zZRIYCgdncmFudGVkGAEgASgIUgdncmFudGVkIoABCgZBcHBlbmQSMAoIcHJldmlvdXMYASABKAsyFC5tYXRyaXhrdi52MS5FbnRyeUlkUghwcmV2aW91cxIsCgdlbnRyaWVzGAIgAygLMhIubWF0cml4a3YudjEuRW50cnlSB2VudHJpZXMSFgoGY29tbWl0GAMgASgEUgZjb21taXQiOQoHQmFja2xvZxIYCgdhcHBsaWVkGAEgASgEUgdhcHBsaWVkEhQKBWJ5dGVzGAIgASgEUgVieXRlcyLAAQoOQXBwZW5kUmVzcG9uc2USFAoFaW5kZXgYASABKARSBWluZGV4Ei0KBGhpbnQYAiABKAsyFC5tYXRyaXhrdi52MS5FbnRyeUlkSABSBGhpbnSIAQESMwoHYmFja2xvZxgDIAEoCzIULm1hdHJpeGt2LnYxLkJhY2tsb2dIAVIHYmFja2xvZ4gBARIfCgtpc19zdG9wcGluZxgEIAEoCFIKaXNTdG9wcGluZ0IHCgVfaGludEIKCghfYmFja2xvZyJlCglIZWFydGJlYXQSFgoGY29tbWl0GAEgASgEUgZjb21taXQSIwoNcmVhZF9zZXF1ZW5jZRgCIAEoBFIMcmVhZFNlcXVlbmNlEhsKCW1heV9zbGVlcBgDIAEoCFIIbWF5U2xlZXAitwEKEUhlYXJ0YmVhdFJlc3BvbnNlEiMKDXJlYWRfc2VxdWVuY2UYASABKARSDHJlYWRTZXF1ZW5jZRIbCglpc19hc2xlZXAYAiABKAhSCGlzQXNsZWVwEjMKB2JhY2tsb2cYAyABKAsyFC5tYXRyaXhrdi52MS5CYWNrbG9nSABSB2JhY2tsb2eIAQESHwoLaXNfc3RvcHBpbmcYBCABKAhSCmlzU3RvcHBpbmdCCgoIX2JhY2tsb2ciDAoKVGltZW91dE5vdyK8BwoIRW52ZWxvcGUSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoLdG9fc3RvcmVfaWQYAiABKARSCXRvU3RvcmVJZBIoCgRmcm9tGAMgASgLMhQubWF0cml4a3YudjEuUmVwbGljYVIEZnJvbRIkCgJ0bxgEIAEoCzIULm1hdHJpeGt2LnYxLlJlcGxpY2FSAnRvEhQKBXN0YXJ0GAUgASgMUgVzdGFydBIQCgNlbmQYBiABKAxSA2VuZBIoCgVlcG9jaBgHIAEoCzISLm1hdHJpeGt2LnYxLkVwb2NoUgVlcG9jaBISCgR0ZXJtGAggASgEUgR0ZXJtEioKEWlzX3N0YXJ0X3Jlc2VydmVkGBQgASgIUg9pc1N0YXJ0UmVzZXJ2ZWQSJgoPaXNfZW5kX3Jlc2VydmVkGBUgASgIUg1pc0VuZFJlc2VydmVkEiYKDG1lbW9yeV9saW1pdBgWIAEoBEgBUgttZW1vcnlMaW1pdIgBARIxCghwcmVfdm90ZRgKIAEoCzIULm1hdHJpeGt2LnYxLlByZVZvdGVIAFIHcHJlVm90ZRJKChFwcmVfdm90ZV9yZXNwb25zZRgLIAEoCzIcLm1hdHJpeGt2LnYxLlByZVZvdGVSZXNwb25zZUgAUg9wcmVWb3RlUmVzcG9uc2USJwoEdm90ZRgMIAEoCzIRLm1hdHJpeGt2LnYxLlZvdGVIAFIEdm90ZRJACg12b3RlX3Jlc3BvbnNlGA0gASgLMhkubWF0cml4a3YudjEuVm90ZVJlc3BvbnNlSABSDHZvdGVSZXNwb25zZRItCgZhcHBlbmQYDiABKAsyEy5tYXRyaXhrdi52MS5BcHBlbmRIAFIGYXBwZW5kEkYKD2FwcGVuZF9yZXNwb25zZRgPIAEoCzIbLm1hdHJpeGt2LnYxLkFwcGVuZFJlc3BvbnNlSABSDmFwcGVuZFJlc3BvbnNlEjYKCWhlYXJ0YmVhdBgQIAEoCzIWLm1hdHJpeGt2LnYxLkhlYXJ0YmVhdEgAUgloZWFydGJlYXQSTwoSaGVhcnRiZWF0X3Jlc3BvbnNlGBEgASgLMh4ubWF0cml4a3YudjEuSGVhcnRiZWF0UmVzcG9uc2VIAFIRaGVhcnRiZWF0UmVzcG9uc2USOgoLdGltZW91dF9ub3cYEyABKAsyFy5tYXRyaXhrdi52MS5UaW1lb3V0Tm93SABSCnRpbWVvdXROb3dCBgoEYm9keUIPCg1fbWVtb3J5X2xpbWl0SgQIEhATKmkKCUVudHJ5S2luZBIaChZFTlRSWV9LSU5EX1VOU1BFQ0lGSUVEEAASFQoRRU5UUllfS0lORF9OT1JNQUwQARITCg9FTlRSWV9LSU5EX0NPTkYQAhIUChBFTlRSWV9LSU5EX0VNUFRZEANCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
   imports: [SHARD_PROTO],
 };
