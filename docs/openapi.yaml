@@ -1667,7 +1667,8 @@ paths:
       x-permission: admin
       summary: Stores leases and keys in a loading keyspace
       description: |
-        The body is a list of leases and a list of keys, encoded as they are read: at most 2,000 in all, with 3 MiB of keys and values.
+        The body is a list of leases and a list of keys, encoded as they are read: at most 2,000 in all, with 3 MiB of keys and values,
+        or 10 MiB for a single key.
         A key is skipped if it exists, or if its lease was not loaded. The request is idempotent, and exempt from the quota.
       requestBody:
         required: true
@@ -2839,6 +2840,16 @@ components:
           type: integer
           minimum: 0
           description: Older revisions are compacted. At least 1000, or 0 for no automatic compaction. A new keyspace has one hour by default.
+        maxRequestBytes:
+          type: integer
+          minimum: 1572864
+          maximum: 10485760
+          description: The limit on the size of an etcd request in protobuf. The minimum is the default, and more needs cluster version 14.
+        maxTxnOps:
+          type: integer
+          minimum: 128
+          maximum: 1024
+          description: The limit on the comparisons of a transaction, and on the operations of each branch. The minimum is the default, and more needs cluster version 14.
     Keyspace:
       $ref: '#/components/schemas/KeyspaceSettings'
       required: [name, phase, source, quotaBytes, retentionMs, revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId]
@@ -2851,6 +2862,7 @@ components:
         compactedRevision: { type: integer }
         sizeBytes: { type: integer, description: What counts against the quota. }
         liveBytes: { type: integer, description: The part of the size that no compaction frees. }
+        oversizedPutBytes: { type: integer, description: Present if the put of a stored key would exceed `maxRequestBytes`. It is the size of the largest such put. }
         keys: { type: integer }
         leases: { type: integer }
         shardId: { $ref: '#/components/schemas/Id' }

@@ -2,10 +2,10 @@
 // and `import` use.
 
 import type { KeyspaceKey } from '../../lib/api/keyspace/keyspace-service.ts';
+import { DEFAULT_REQUEST_LIMITS } from '../../lib/api/keyspace/request-limits.ts';
 import { utf8 } from '../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { Compare_CompareTarget, KV } from '../../lib/wire/gen/etcd/rpc_pb.ts';
-import { TXN_OPERATIONS_MAX } from '../../node/features/etcd/etcd-limits.ts';
 import type { Keys, Put, PutResults, StoredKey } from '../keys.ts';
 import { type ConnectionOptions, KeyspaceConnection } from './keyspace-connection.ts';
 import { type RangeQuery, rangePages, ZERO } from './range-pages.ts';
@@ -47,8 +47,9 @@ export class KeyspaceKeys implements Keys, Disposable {
 
   /** The keys must be distinct, and have no TTL. */
   async batch(writes: readonly Put[]): Promise<PutResults> {
-    if (writes.length > TXN_OPERATIONS_MAX)
-      throw new MatrixError('TOO_LARGE', `A batch can have at most ${TXN_OPERATIONS_MAX} keys`);
+    const { maxTxnOps } = DEFAULT_REQUEST_LIMITS;
+    if (writes.length > maxTxnOps)
+      throw new MatrixError('TOO_LARGE', `A batch can have at most ${maxTxnOps} keys`);
     const compare = writes.filter(({ onlyIf }) => onlyIf).map(({ key }) => ({ ...ABSENT, key }));
     const puts = writes.map(({ key, value }) => ({ key, value }));
     // A transaction is a few bytes larger, so it may not fit the largest value.

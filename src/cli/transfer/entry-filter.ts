@@ -1,13 +1,18 @@
 // Chooses the entries to import, checks their sizes, and counts what deserves a warning.
 
 import {
+  DEFAULT_REQUEST_LIMITS,
+  HIGHEST_REQUEST_LIMITS,
+  putBytesOf,
+  recommendedMiB,
+} from '../../lib/api/keyspace/request-limits.ts';
+import {
   KEY_BYTES_MAX,
   VALUE_BYTES_CEILING,
   VALUE_BYTES_DEFAULT,
 } from '../../lib/api/kv/kv-limits.ts';
 import { type KeyRange, prefixEnd, rangeContains, utf8 } from '../../lib/kernel/bytes.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
-import { REQUEST_BYTES_MAX } from '../../node/features/etcd/etcd-limits.ts';
 import type { SourceEntry } from './entry-json.ts';
 import { InputError } from './input-error.ts';
 import { describeSkippedLeased } from './leased-keys.ts';
@@ -23,6 +28,7 @@ export class EntryFilter {
   readonly #options: FilterOptions;
   readonly #range: KeyRange;
   readonly #counts = { accepted: 0, skipped: 0, lease: 0, matrixKvLease: 0, flags: 0, large: 0 };
+  #largestPutBytes = 0;
 
   constructor(options: FilterOptions) {
     const start = utf8(options.prefix);
@@ -52,11 +58,13 @@ export class EntryFilter {
     checkSize('key', { bytes: key, bytesMax: KEY_BYTES_MAX });
     checkSize('value', {
       bytes: value,
-      bytesMax: isNative ? VALUE_BYTES_CEILING : REQUEST_BYTES_MAX,
+      bytesMax: isNative ? VALUE_BYTES_CEILING : HIGHEST_REQUEST_LIMITS.maxRequestBytes,
     });
     this.#counts.accepted += 1;
     if (extra !== undefined) this.#counts[extra] += 1;
     if (isNative && value.length > VALUE_BYTES_DEFAULT) this.#counts.large += 1;
+    const putBytes = isNative ? 0 : putBytesOf({ keyBytes: key.length, valueBytes: value.length });
+    this.#largestPutBytes = Math.max(this.#largestPutBytes, putBytes);
     return true;
   }
 
@@ -71,6 +79,9 @@ export class EntryFilter {
       large > 0 &&
         this.#options.dryRun === true &&
         `The nodes need a higher --value-bytes-max for ${counted(large, 'value')} above ${limit}`,
+      this.#largestPutBytes > DEFAULT_REQUEST_LIMITS.maxRequestBytes &&
+        this.#options.dryRun === true &&
+        `The keyspace needs --max-request-bytes ${recommendedMiB(this.#largestPutBytes)}MiB for the largest value`,
     ].filter((warning) => warning !== false);
   }
 }

@@ -36,6 +36,7 @@ type Disks = Readonly<Record<string, MemoryState>>;
 
 const NOW = Date.UTC(2026, 11, 1);
 const FLOOR = revisionFloorAt(NOW);
+const LIMITS = { maxRequestBytes: 2 ** 21, maxTxnOps: 200 };
 const NODES = ['n1', 'n2', 'n3'];
 /** The shards that the keyspaces add to the native ones, in key order. */
 const SHARDS = ['native', 'e', 'm', 't', 'last'];
@@ -69,7 +70,7 @@ async function start() {
     return cluster.member(name).state.clone();
   };
   const fill = async (keyspace: string) => {
-    await rig.create(keyspace);
+    await rig.create(keyspace, LIMITS);
     await rig.put('name', keyspace, { keyspace });
   };
   await rig.native.put('z', 'native');
@@ -138,6 +139,7 @@ test('a recovered keyspace keeps its keys, and makes its clients list again', as
   assert.match(text, /^\d+ +"c" to \(no end\) +n2 /m);
   assert.doesNotMatch(text, /ffff|LOST WITH/);
   await restart(disks, plan);
+  assert.partialDeepStrictEqual(await list(), [LIMITS, LIMITS, LIMITS]);
 
   const watcher = await watch({ ...ALL, startRevision: lostRevision + 1 }, target);
   await cluster.until(() => watcher.responses.some(({ canceled }) => canceled), 'it is canceled');

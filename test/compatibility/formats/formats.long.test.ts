@@ -85,7 +85,11 @@ async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
   const url = cluster.url(0);
   const expected = JSON.parse(readFileSync(join(cluster.directory, KEYSPACES_FILE), 'utf8'));
   assert.equal(expected.length, 2);
-  assert.deepEqual(await keyspacesOf(url), expected);
+  // A later release may add fields to the status.
+  const statusless = (all: object[]) => all.map((one) => ({ ...one, status: undefined }));
+  const found = await keyspacesOf(url);
+  assert.partialDeepStrictEqual(found, expected);
+  assert.deepEqual(statusless(found), statusless(expected));
   assert.match((await mkv('--endpoint', url, 'role', 'list')).output, /^all .*keyspace sample$/m);
   const etcd = etcdOf(url, 'sample');
   const { compactedRevision, revision } = expected[1].status;

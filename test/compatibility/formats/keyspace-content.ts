@@ -50,7 +50,7 @@ export async function writeKeyspaces(url: string): Promise<void> {
 }
 
 /** The status of each keyspace, its keys at every revision that it retains, and its leases. */
-export async function keyspacesOf(url: string): Promise<unknown> {
+export async function keyspacesOf(url: string): Promise<object[]> {
   const listed = await send(`${url}/v1/keyspaces`, { method: 'GET' });
   const { keyspaces } = (await listed.json()) as { keyspaces: readonly Status[] };
   const contents = keyspaces.map(async (status) => {

@@ -1,5 +1,6 @@
 // Fuzzes the request bodies of etcd's JSON gateway.
 
+import { DEFAULT_REQUEST_LIMITS } from '../../../src/lib/api/keyspace/request-limits.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { Method } from '../../../src/lib/wire/protobuf/service.ts';
@@ -11,9 +12,10 @@ import type { Target } from '../target.ts';
 const transcoder = new JsonTranscoder();
 
 function bodyOf(name: string, method: Method, sample: string): Target {
+  const options = { method, bytesMax: DEFAULT_REQUEST_LIMITS.maxRequestBytes };
   return bytesDecoder(name, {
     samples: [utf8(sample)],
-    decode: (body) => [...splitRequests(body)].map((json) => transcoder.decode(json, method)),
+    decode: (body) => [...splitRequests(body)].map((json) => transcoder.decode(json, options)),
     isRejection: refusesWith('INVALID_ARGUMENT', 'TOO_LARGE'),
   });
 }

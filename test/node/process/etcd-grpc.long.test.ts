@@ -18,7 +18,6 @@ import { Lock } from '../../../src/lib/wire/gen/etcd/lock_pb.ts';
 import { Auth, Cluster, KV, Lease, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
 import type { Service } from '../../../src/lib/wire/protobuf/service.ts';
-import { REQUEST_BYTES_MAX } from '../../../src/node/features/etcd/etcd-limits.ts';
 import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
 import { findFreePorts } from '../../harness/free-ports.ts';
@@ -335,7 +334,7 @@ test('errors have the code and the text of etcd', async () => {
 
 test('a request may have 1.5 MiB, also after decompression', async () => {
   const gzip = dial({ isAdmin: true, options: { 'grpc.default_compression_algorithm': 2 } });
-  const large = 'x'.repeat(REQUEST_BYTES_MAX);
+  const large = 'x'.repeat(1.5 * MIB);
   for (const client of [asAdmin, gzip]) {
     await client.call(put, pair('large', large.slice(20)));
     assert.deepEqual(await client.begin(put, pair('large', large)).ended, TOO_LARGE);

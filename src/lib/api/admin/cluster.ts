@@ -134,7 +134,7 @@ export function requestRateOf({ load }: Shard): number {
 export const SPLIT = { shardId: numberIn, leftShardId: optional(numberIn) };
 export type Split = JsonOf<typeof SPLIT>;
 
-/** `GET /v1/keyspaces/{name}`. `KeyspaceSettings` explains the quota and the retention. */
+/** `GET /v1/keyspaces/{name}`. `KeyspaceSettings` explains the settings. */
 export const KEYSPACE = {
   name: stringIn,
   /** Only an open keyspace serves clients. */
@@ -143,6 +143,11 @@ export const KEYSPACE = {
   source: stringIn,
   quotaBytes: numberIn,
   retentionMs: numberIn,
+  /** Earlier releases omit these two, and have the defaults. */
+  maxRequestBytes: optional(numberIn),
+  maxTxnOps: optional(numberIn),
+  /** Set only if a key is too large to be written again: the size of the largest such put. */
+  oversizedPutBytes: optional(numberIn),
   revision: numberIn,
   compactedRevision: numberIn,
   /** What counts against the quota, and the part of it that no compaction frees. */

@@ -7,7 +7,6 @@ import { type JsonObject, stringIn } from '../../kernel/json-reader.ts';
 import { checked } from '../../kernel/json-shape.ts';
 import { KEYSPACE } from '../admin/cluster.ts';
 import {
-  KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
   type KeyspaceContent,
   type KeyspaceKey,
@@ -15,6 +14,7 @@ import {
   type KeyspacePage,
   type KeyspaceStatus,
 } from './keyspace-service.ts';
+import { HIGHEST_REQUEST_LIMITS } from './request-limits.ts';
 
 const COUNT_BYTES = 4;
 const LEASE_BYTES = 16;
@@ -23,7 +23,9 @@ const KEY_OVERHEAD_BYTES = 40;
 const PAGE_HEADER_BYTES = 9;
 
 export const CONTENT_BYTES_MAX =
-  2 * COUNT_BYTES + KEYSPACE_LOAD_BYTES_MAX + KEYSPACE_LOAD_ITEMS_MAX * KEY_OVERHEAD_BYTES;
+  2 * COUNT_BYTES +
+  HIGHEST_REQUEST_LIMITS.maxRequestBytes +
+  KEYSPACE_LOAD_ITEMS_MAX * KEY_OVERHEAD_BYTES;
 
 /** Throws an Error that names the invalid field. */
 export function readKeyspaceStatus(json: JsonObject): KeyspaceStatus {

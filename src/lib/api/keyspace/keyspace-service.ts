@@ -2,8 +2,9 @@
 
 import type { WaitLimit } from '../../kernel/budget.ts';
 import type { Keyspace } from '../admin/cluster.ts';
+import type { RequestLimits } from './request-limits.ts';
 
-export interface KeyspaceSettings {
+export interface KeyspaceSettings extends Partial<RequestLimits> {
   /** The limit on the keys and values of all stored revisions. */
   readonly quotaBytes: number;
   /** Older revisions are compacted. 0 disables automatic compaction. */
@@ -59,7 +60,7 @@ export interface KeyspaceCursor {
   readonly lastKey: Uint8Array;
 }
 
-/** The limits of one `load`. The size covers keys and values, and fits a page of `read`. */
+/** The limits of one `load`. A single key and its value may be as large as the largest request. */
 export const KEYSPACE_LOAD_BYTES_MAX = 3 * 1024 * 1024;
 export const KEYSPACE_LOAD_ITEMS_MAX = 2000;
 

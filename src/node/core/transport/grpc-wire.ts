@@ -67,7 +67,8 @@ const SERVER_OPTIONS = { ...STREAM_OPTIONS, 'grpc.max_concurrent_streams': 1024 
 const USER_MESSAGE_BYTES_MAX = 9 * 1024 * 1024;
 const USER_OPTIONS = {
   ...SERVER_OPTIONS,
-  'grpc.max_receive_message_length': USER_MESSAGE_BYTES_MAX,
+  // It fits the largest request of any service, whose guard applies its own limit.
+  'grpc.max_receive_message_length': 11 * 1024 * 1024,
 };
 
 export interface GrpcWireOptions {

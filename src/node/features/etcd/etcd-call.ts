@@ -58,6 +58,8 @@ export type EtcdMethod = {
   readonly paths: readonly string[];
   /** The server must call `authorize` before it reads a request, unless this is set. */
   readonly isPublic?: boolean;
+  /** The keyspace's limit, for an authorized request above the default. Absent if it is public. */
+  readonly lookUpRequestBytes?: (keyspace: string) => Promise<number>;
 } & (
   | {
       /** `write`: a timeout leaves its outcome unknown. */

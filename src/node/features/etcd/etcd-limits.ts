@@ -4,9 +4,7 @@
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** These four are etcd's defaults. */
-export const REQUEST_BYTES_MAX = 1.5 * MIB;
-export const TXN_OPERATIONS_MAX = 128;
+/** These two are etcd's. `RequestLimits` has the limits that a keyspace can raise. */
 export const TTL_SECONDS_MIN = 2;
 export const TTL_SECONDS_MAX = 9_000_000_000;
 
@@ -14,6 +12,8 @@ export const TTL_SECONDS_MAX = 9_000_000_000;
 export const KEY_BYTES_MAX = 4 * KIB;
 /** In a transaction and all its nested ones, including the comparisons. */
 export const TOTAL_OPERATIONS_MAX = 4096;
+/** What the default limit on operations allows. Each level copies the response of the next. */
+export const NESTING_MAX = 128;
 /** Bounds what a request compares, copies or sorts by value. A KiB of value counts as a key. */
 export const VISITED_KEYS_MAX = 100_000;
 /** Leases are limited because one `LeaseLeases` response lists all of them. */
@@ -26,6 +26,8 @@ export const START_MAX = 2 ** 52;
 /** A leader sends this much at a time. */
 export const PAGE_BYTES = MIB;
 export const PAGE_KEYS = 1000;
+/** The events in one fragment of a watch response, unless it has only one. */
+export const FRAGMENT_BYTES_MAX = 1.5 * MIB;
 /** A larger response is sent page by page. As JSON, this one takes about 8 MiB. */
 export const HELD_BYTES_MAX = 6 * MIB;
 /** etcd's limit for a gRPC message. */

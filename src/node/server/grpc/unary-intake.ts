@@ -53,7 +53,8 @@ export class UnaryIntake {
     this.#statusOf = statusOf;
     this.#ticket = ticket;
     const encoding = String(headers['grpc-encoding'] ?? 'identity');
-    this.#message = new RequestMessage({ encoding, limit, ticket });
+    const fail = (error: unknown): void => this.#reject(error);
+    this.#message = new RequestMessage({ encoding, limit, ticket, fail });
     this.#pass = filterRequestBytes(stream, (chunk) => this.#read(chunk));
     stream.on('close', () => this.release());
   }
@@ -62,14 +63,14 @@ export class UnaryIntake {
   onMessage(message: Buffer, next: (message: Buffer) => void): void {
     const ticket = this.#ticket;
     if (ticket === undefined) return;
-    if (!this.#message.isCompressed) {
+    if (this.#message.isReady) {
       next(message);
       return;
     }
     // The output stays counted even if the call is cancelled in the meantime.
     ticket.retain();
     void this.#message
-      .decompress(message)
+      .finish(message)
       .then(next, (error: unknown) => this.#reject(error))
       .finally(() => ticket.release());
   }
@@ -117,6 +118,7 @@ export class UnaryIntake {
   }
 
   #reject(error: unknown): void {
+    if (this.#ticket === undefined) return;
     this.release(codeOf(error));
     this.#call.sendStatus(rejectionOf(error, this.#statusOf));
   }

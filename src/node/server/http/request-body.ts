@@ -10,6 +10,8 @@ export interface BodyOptions {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly bytesMax: number;
+  /** Returns the limit that applies instead, if the body exceeds `bytesMax`. */
+  readonly lookUp?: (() => Promise<number>) | undefined;
   /** Grows with the body. If undefined, the body is not counted. */
   readonly ticket: Ticket | undefined;
 }
@@ -27,17 +29,39 @@ export function announcedBytes(headers: IncomingHttpHeaders): number | undefined
 
 /** Calls `take` once, with the complete body or with the error that stopped the read. */
 export function readBody(options: BodyOptions, take: BodyTaker): void {
-  const { request, response, bytesMax, ticket } = options;
-  const announced = announcedBytes(request.headers);
-  if ((announced ?? 0) > bytesMax) {
-    take(tooLarge(bytesMax));
-    return;
-  }
-  if (awaitsContinue(request)) response.writeContinue();
+  const { request, response, ticket } = options;
+  let { bytesMax, lookUp } = options;
+  let isFinished = false;
   const pieces = new Pieces();
+  /** Reads nothing until the limit is known. */
+  const raise = (next: () => void): void => {
+    const raised = lookUp?.();
+    lookUp = undefined;
+    if (raised === undefined) {
+      finish(tooLarge(bytesMax));
+      return;
+    }
+    request.pause();
+    raised.then((bytes) => {
+      bytesMax = bytes;
+      if (!isFinished) next();
+    }, finish);
+  };
+  const begin = (): void => {
+    if ((announcedBytes(request.headers) ?? 0) > bytesMax) {
+      raise(begin);
+      return;
+    }
+    if (awaitsContinue(request)) response.writeContinue();
+    request.on('data', add).on('end', succeed).resume();
+  };
   const add = (chunk: Buffer): void => {
+    if (pieces.length + chunk.length > bytesMax) {
+      raise(() => request.resume());
+      if (!isFinished) request.unshift(chunk);
+      return;
+    }
     try {
-      if (pieces.length + chunk.length > bytesMax) throw tooLarge(bytesMax);
       ticket?.grow(chunk.length);
       pieces.add(chunk);
     } catch (error) {
@@ -48,11 +72,14 @@ export function readBody(options: BodyOptions, take: BodyTaker): void {
   const fail = (): void =>
     finish(new MatrixError('INVALID_ARGUMENT', 'Connection closed before the body was complete'));
   const finish = (error: Error | null): void => {
+    if (isFinished) return;
+    isFinished = true;
     request.off('data', add).off('end', succeed).off('error', fail);
     if (error !== null) take(error);
     else take(null, pieces.join());
   };
-  request.on('data', add).on('end', succeed).on('error', fail);
+  request.on('error', fail);
+  begin();
 }
 
 /** Discards a short body and leaves a long one unread, for a request that is rejected anyway. */

@@ -114,11 +114,14 @@ export class RequestHandler {
       void this.#serve(admitted, EMPTY);
       return;
     }
+    const { route, credential, ticket } = admitted;
     // A route that takes no body still tolerates a line break.
-    const bytesMax = Math.max(1, routed.route.bodyBytesMax);
-    readBody({ request, response, bytesMax, ticket: admitted.ticket }, (error, body = EMPTY) => {
+    const bytesMax = Math.max(1, route.bodyBytesMax);
+    const { socket, headers } = request;
+    const lookUp = route.lookUpBodyBytes?.bind(route, { socket, headers, credential });
+    readBody({ request, response, bytesMax, lookUp, ticket }, (error, body = EMPTY) => {
       if (error === null) void this.#serve(admitted, body);
-      else this.#reject(exchange, routed.route, error);
+      else this.#reject(exchange, route, error);
     });
   }
 

@@ -1,15 +1,11 @@
 // One account for each HTTP/1 connection, which the fast path and Node's server share.
 
 import type { Socket } from 'node:net';
-import type { Credential } from '../../../lib/auth/credential.ts';
 import type { Account, Admission } from '../admission.ts';
-import type { Headers, Route } from '../routes/route.ts';
+import type { Caller, Route } from '../routes/route.ts';
 
-interface PaidRequest {
+interface PaidRequest extends Caller {
   readonly route: Route;
-  readonly credential: Credential;
-  readonly socket: Socket;
-  readonly headers: Headers;
 }
 
 /** Which of a connection's accounts counts a request. Nobody can charge another's keyspace. */

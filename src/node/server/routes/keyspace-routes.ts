@@ -30,7 +30,7 @@ import {
   rawResponse,
 } from './route.ts';
 
-const SETTINGS = ['quotaBytes', 'retentionMs'];
+const SETTINGS = ['quotaBytes', 'retentionMs', 'maxRequestBytes', 'maxTxnOps'];
 const JSON_BYTES_MAX = 4096;
 
 export function keyspaceRoutes(keyspaces: KeyspaceService): Route[] {
@@ -50,7 +50,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces',
       permission: 'admin',
-      summary: 'Creates a keyspace: {"name", "quotaBytes"?, "retentionMs"?, "from"?}',
+      summary: 'Creates a keyspace: {"name", "from"?}, and any settings of /configure',
       bodyBytesMax: JSON_BYTES_MAX,
       handle: async ({ body, context, audit }) => {
         const json = parseJsonObject(body);
@@ -74,7 +74,8 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces/{name}/configure',
       permission: 'admin',
-      summary: 'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?}',
+      summary:
+        'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?, "maxRequestBytes"?, "maxTxnOps"?}',
       bodyBytesMax: JSON_BYTES_MAX,
       handle: async (request) => {
         const json = parseJsonObject(request.body);
@@ -197,10 +198,8 @@ function cursorOf({ query }: RouteRequest): KeyspaceCursor | undefined {
 }
 
 function readSettings(json: JsonObject): Partial<KeyspaceSettings> {
-  return {
-    ...('quotaBytes' in json && { quotaBytes: integerField(json, 'quotaBytes') }),
-    ...('retentionMs' in json && { retentionMs: integerField(json, 'retentionMs') }),
-  };
+  const given = SETTINGS.filter((name) => name in json);
+  return Object.fromEntries(given.map((name) => [name, integerField(json, name)]));
 }
 
 function readImport(json: unknown): KeyspaceImport {

@@ -28,6 +28,8 @@ export interface Route {
   /** Set on key-value routes, whose requests count in the metrics that all protocols share. */
   readonly operation?: KvOperation;
   readonly bodyBytesMax: number;
+  /** For a route whose limit a setting can raise. It is called before a larger body is read. */
+  lookUpBodyBytes?(caller: Caller): Promise<number>;
   /** The allowed query parameters besides `timeout`. Others are rejected, unless this is `any`. */
   readonly query: readonly string[] | 'any';
   /** The handler evaluates If-Match and If-None-Match. Other writes reject them. */
@@ -69,6 +71,12 @@ export const PROBE = { ...GET, kind: 'probe', query: 'any' } as const;
 /** The fields of a route that serves a key-value operation. */
 export function serving(operation: KvOperation): Pick<Route, 'operation' | 'permission'> {
   return { operation, permission: OPERATIONS[operation].permission };
+}
+
+export interface Caller {
+  readonly socket: ClientSocket;
+  readonly headers: Headers;
+  readonly credential: Credential;
 }
 
 export interface RouteRequest {

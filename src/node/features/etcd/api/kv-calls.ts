@@ -15,22 +15,28 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
-import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
+import type { KeyspaceContext } from '../client/keyspace-router.ts';
 import { isPaged, RangeCursor, readRanges } from '../client/ranges.ts';
-import { type PagedTxnResponse, runTransaction } from '../client/transactions.ts';
+import {
+  type PagedTxnResponse,
+  runTransaction,
+  type TransactionPorts,
+} from '../client/transactions.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted } from '../etcd-call.ts';
 import { CODE, EtcdError } from '../etcd-error.ts';
 import { LargeResponse } from '../large-response.ts';
 import { isFiltered, isInKeyOrder } from '../leader/range-order.ts';
 import { checkRange } from '../state/transaction.ts';
 
-export class KvCalls {
-  readonly #router: KeyspaceRouter;
-  readonly #clock: Clock;
+export interface KvCallsOptions extends TransactionPorts {
+  readonly clock: Clock;
+}
 
-  constructor(router: KeyspaceRouter, clock: Clock) {
-    this.#router = router;
-    this.#clock = clock;
+export class KvCalls {
+  readonly #options: KvCallsOptions;
+
+  constructor(options: KvCallsOptions) {
+    this.#options = options;
   }
 
   /** Linearizable, even if the request would accept a stale result. */
@@ -39,7 +45,7 @@ export class KvCalls {
     context: KeyspaceContext,
   ): Promise<RangeResponse | LargeResponse> {
     checkRange(request);
-    const [first] = await readRanges(this.#router, [{ request }], context);
+    const [first] = await readRanges(this.#options.router, [{ request }], context);
     const result = must(first, 'A range must have a result');
     // Without a paged list, it has the keys.
     return isPaged(result) ? new LargeResponse(result) : (result as RangeResponse);
@@ -55,11 +61,11 @@ export class KvCalls {
     if (request.sortOrder !== RangeRequest_SortOrder.NONE && !isInKeyOrder(request))
       throw unsupported('custom sort orders');
     if (isFiltered(request)) throw unsupported('revision filters');
-    const cursor = new RangeCursor(this.#router, { request });
+    const cursor = new RangeCursor(this.#options.router, { request });
     let summary: Omit<RangeResponse, 'kvs'> | undefined;
     while (!cursor.isDone) {
       await sink.ready();
-      await runBudgeted({ clock: this.#clock, call, sink }, async (context) => {
+      await runBudgeted({ clock: this.#options.clock, call, sink }, async (context) => {
         const { header, value } = await cursor.next(context);
         summary ??= { header, count: value.count, more: value.more };
         sink.send({ rangeResponse: { kvs: value.kvs, ...(value.isLast && summary) } });
@@ -76,7 +82,7 @@ export class KvCalls {
   }
 
   txn(request: TxnRequest, context: KeyspaceContext): Promise<TxnResponse | LargeResponse> {
-    return runTransaction(this.#router, request, context);
+    return runTransaction(this.#options, request, context);
   }
 
   async compact(
@@ -84,7 +90,7 @@ export class KvCalls {
     context: KeyspaceContext,
   ): Promise<CompactionResponseInit> {
     const action = { case: 'compact', value: request.revision } as const;
-    return { header: (await this.#router.command(action, context)).header };
+    return { header: (await this.#options.router.command(action, context)).header };
   }
 
   async #only(request: RequestOp['request'], context: KeyspaceContext): Promise<object> {

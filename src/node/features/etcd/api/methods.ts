@@ -13,6 +13,7 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.ts';
 import type { Method, Service } from '../../../../lib/wire/protobuf/service.ts';
+import { lookUpLimits } from '../client/limit-lookup.ts';
 import type { EtcdCall, EtcdMethod, ResponseSink, UnaryEtcdCall } from '../etcd-call.ts';
 import { WatchStream } from '../watch/watch-stream.ts';
 import { ClusterCalls, type ClusterCallsOptions } from './cluster-calls.ts';
@@ -78,7 +79,7 @@ type Unary<Request> = (request: Request, call: UnaryEtcdCall) => Promise<object>
 type Stream<Input> = (input: Input, sink: ResponseSink<object>, call: EtcdCall) => Promise<void>;
 
 export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
-  const kv = new KvCalls(options.router, options.clock);
+  const kv = new KvCalls(options);
   const leases = new LeaseCalls(options);
   const queues = new QueueCalls({ ...options, kv, leases });
   const cluster = new ClusterCalls(options);
@@ -86,7 +87,7 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
   const { campaign, proclaim, leader, observe, resign } = Election.methods;
   const { alarm, status, defragment } = Maintenance.methods;
   const { authStatus, authenticate } = Auth.methods;
-  return [
+  const methods = [
     read(KV.methods.range, ['kv/range'], kv.range.bind(kv)),
     serverStream(KV.methods.rangeStream, [], kv.rangeStream.bind(kv)),
     write(KV.methods.put, ['kv/put'], kv.put.bind(kv)),
@@ -123,6 +124,11 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
       ...(await cluster.header(call)),
       enabled: call.checkToken !== undefined,
     })),
+  ];
+  const lookUpRequestBytes = async (keyspace: string): Promise<number> =>
+    (await lookUpLimits(options.leaders, keyspace)).maxRequestBytes;
+  return [
+    ...methods.map((one) => ({ ...one, lookUpRequestBytes })),
     {
       ...read(authenticate, ['auth/authenticate'], cluster.authenticate.bind(cluster)),
       isPublic: true,

@@ -14,11 +14,20 @@ import {
   QUOTA_BYTES_MAX,
   QUOTA_BYTES_MIN,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
+import {
+  DEFAULT_REQUEST_LIMITS,
+  HIGHEST_REQUEST_LIMITS,
+  hasRaisedLimits,
+  type RequestLimits,
+  raisedLimitsOf,
+  requestLimitsOf,
+} from '../../../../lib/api/keyspace/request-limits.ts';
 import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
 import {
   KEYSPACE_VERSION,
+  REQUEST_LIMITS_VERSION,
   SLICED_VERSION,
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { type ErrorCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -60,6 +69,7 @@ const FEATURES = {
   keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION },
   floor: { subject: 'A keyspace in a restored or recovered cluster', version: SLICED_VERSION },
   discard: { subject: 'Discarding an unfinished keyspace', version: SLICED_VERSION },
+  limits: { subject: 'A higher limit on requests', version: REQUEST_LIMITS_VERSION },
 };
 const ZERO = Uint8Array.of(0);
 const RETENTION_MS_MIN = 1000;
@@ -108,7 +118,9 @@ export class KeyspaceAdmin implements KeyspaceService {
     if (request.from !== undefined) checkSource(source);
     if (!isWithin(revision, 0, START_MAX)) throw invalid('The revision is out of range');
     const id = view(generateBytes(random, 8)).readBigUInt64BE();
-    const state = { ...KeyspaceState.decode(EMPTY), id, source, quotaBytes, retentionMs };
+    const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(request) };
+    const state = { ...KeyspaceState.decode(EMPTY), id, source, ...settings };
+    await this.#requireSupport(request, limit);
     await this.#run(name, limit, async (context) => {
       const shard = await router.read({ case: 'split', value: true }, 'description', context);
       // The floor needs the first native shard, which a keyspace that is open must not wait for.
@@ -122,8 +134,16 @@ export class KeyspaceAdmin implements KeyspaceService {
   }
 
   async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
-    const { quotaBytes, retentionMs } = checkSettings(request);
-    const value = { quotaBytes, retentionMs };
+    const { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps } = checkSettings(request);
+    await this.#requireSupport(request, limit);
+    // A default is stored as 0, so that the replicas of an earlier release have the same state.
+    const raised = raisedLimitsOf(request);
+    const value = {
+      quotaBytes,
+      retentionMs,
+      maxRequestBytes: maxRequestBytes && (raised.maxRequestBytes ?? 0),
+      maxTxnOps: maxTxnOps && (raised.maxTxnOps ?? 0),
+    };
     await this.#command(request.name, { case: 'configure', value }, limit);
     return await this.#statusAfter('changed', request.name, limit);
   }
@@ -195,6 +215,11 @@ export class KeyspaceAdmin implements KeyspaceService {
     }
   }
 
+  async #requireSupport(request: RequestOf<'configure'>, limit: WaitLimit): Promise<void> {
+    if (!hasRaisedLimits(request)) return;
+    await this.#gate.run('limits', contextOf(request.name, limit), () => Promise.resolve());
+  }
+
   /** 0 until all nodes are upgraded, because an older replica applies it only to an import. */
   async #floor(context: KeyspaceContext): Promise<number> {
     const floor = await revisionFloor(this.#options, context);
@@ -254,7 +279,10 @@ function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStatus | un
   if (state === undefined || phase === undefined) return undefined;
   const { source, quotaBytes, retentionMs, revision, compacted: compactedRevision } = state;
   const { name, sizeBytes, liveBytes, keys, leases, shardId } = shard;
-  const settings = { name, phase, source, quotaBytes, retentionMs };
+  const limits = requestLimitsOf(state);
+  const { largestPutBytes: oversizedPutBytes } = shard;
+  const oversized = oversizedPutBytes > limits.maxRequestBytes && { oversizedPutBytes };
+  const settings = { name, phase, source, quotaBytes, retentionMs, ...limits, ...oversized };
   return { ...settings, revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId };
 }
 
@@ -266,7 +294,19 @@ function checkSettings(settings: Partial<KeyspaceSettings>): Partial<KeyspaceSet
   }
   if (retentionMs !== 0 && !isWithin(retentionMs, RETENTION_MS_MIN, Number.MAX_SAFE_INTEGER))
     throw invalid('The retention must be at least 1s, or 0 to disable automatic compaction');
+  checkLimits(settings);
   return settings;
+}
+
+function checkLimits(limits: Partial<RequestLimits>): void {
+  const [low, high] = [DEFAULT_REQUEST_LIMITS, HIGHEST_REQUEST_LIMITS];
+  const { maxRequestBytes, maxTxnOps } = { ...low, ...limits };
+  if (!isWithin(maxRequestBytes, low.maxRequestBytes, high.maxRequestBytes)) {
+    const [min, max] = [low, high].map((one) => formatSize(one.maxRequestBytes));
+    throw invalid(`The limit on a request must be between ${min} and ${max}`);
+  }
+  if (!isWithin(maxTxnOps, low.maxTxnOps, high.maxTxnOps))
+    throw invalid(`The limit on operations must be between ${low.maxTxnOps} and ${high.maxTxnOps}`);
 }
 
 function checkSource(source: string): string {
@@ -276,8 +316,10 @@ function checkSource(source: string): string {
 
 function checkContent({ leases, keys }: KeyspaceContent): void {
   const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-  if (bytes > KEYSPACE_LOAD_BYTES_MAX || leases.length + keys.length > KEYSPACE_LOAD_ITEMS_MAX) {
-    const text = `A load can have at most ${KEYSPACE_LOAD_ITEMS_MAX} keys and leases, of ${formatSize(KEYSPACE_LOAD_BYTES_MAX)}`;
+  const { maxRequestBytes } = HIGHEST_REQUEST_LIMITS;
+  const bytesMax = keys.length === 1 ? maxRequestBytes : KEYSPACE_LOAD_BYTES_MAX;
+  if (bytes > bytesMax || leases.length + keys.length > KEYSPACE_LOAD_ITEMS_MAX) {
+    const text = `A load can have at most ${KEYSPACE_LOAD_ITEMS_MAX} keys and leases, of ${formatSize(KEYSPACE_LOAD_BYTES_MAX)}, or one key of ${formatSize(maxRequestBytes)}`;
     throw new MatrixError('TOO_LARGE', text);
   }
   if (!keys.every(({ key }) => isWithin(key.length, 1, KEY_BYTES_MAX)))

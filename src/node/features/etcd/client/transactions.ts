@@ -1,6 +1,7 @@
 // Runs a transaction, and builds its response. The leader reports only what the transaction did,
 // and each operation's keys are then read at the position at which it ran.
 
+import { DEFAULT_REQUEST_LIMITS } from '../../../../lib/api/keyspace/request-limits.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { type ResponseOp, TxnRequest, TxnResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
@@ -18,7 +19,14 @@ import {
   type Transaction,
 } from '../state/transaction.ts';
 import { type KeyspaceContext, type KeyspaceRouter, NO_HEADER } from './keyspace-router.ts';
+import type { LeaderMonitor } from './leader-monitor.ts';
+import { lookUpLimits } from './limit-lookup.ts';
 import { isPaged, type RangeQuery, type RangeResult, rangeRequest, readRanges } from './ranges.ts';
+
+export interface TransactionPorts {
+  readonly router: KeyspaceRouter;
+  readonly leaders: LeaderMonitor;
+}
 
 /** A `TxnResponse` whose keys may be paged lists, and whose nested ones are not encoded. */
 export interface PagedTxnResponse extends Omit<TxnResponse, 'responses'> {
@@ -33,11 +41,17 @@ type PagedResponse =
     };
 
 export async function runTransaction(
-  router: KeyspaceRouter,
+  { router, leaders }: TransactionPorts,
   request: TxnRequest,
   context: KeyspaceContext,
 ): Promise<TxnResponse | LargeResponse> {
-  const transaction = parseTransaction(request);
+  let transaction: Transaction;
+  try {
+    transaction = parseTransaction(request, DEFAULT_REQUEST_LIMITS);
+  } catch (error) {
+    if (failureOf(error) !== 'tooManyOperations') throw error;
+    transaction = parseTransaction(request, await lookUpLimits(leaders, context.keyspace));
+  }
   checkDuplicates(transaction);
   const bytes = TxnRequest.encode(request);
   const isWrite = hasOperation(transaction, (operation) => operation.case !== 'requestRange');

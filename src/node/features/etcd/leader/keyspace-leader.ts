@@ -256,6 +256,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       liveBytes: machine?.revisions.live.sizeBytes ?? 0,
       keys: machine?.revisions.keys ?? 0,
       leases: machine?.leases.size ?? 0,
+      largestPutBytes: machine?.revisions.largestPutBytes ?? 0,
       shardId,
       leaderStoreId: this.#options.storeId(),
       appliedIndex: leader.status().commit,

@@ -9,6 +9,7 @@ import { HEAD_BYTES } from '../../../../lib/wire/streams/frame-reader.ts';
 import type { Account, Ticket } from '../../../server/admission.ts';
 import {
   checkPrefix,
+  confirmPrefix,
   decompressRequest,
   type MessageLimit,
   ProtocolError,
@@ -57,6 +58,7 @@ export class RequestReader {
   async next(): Promise<Buffer | undefined> {
     if (!(await this.#fill(HEAD_BYTES))) return undefined;
     const end = HEAD_BYTES + checkPrefix(this.#joined, this.#options.limit);
+    await confirmPrefix(this.#joined, this.#options.limit);
     await this.#fill(end);
     const isCompressed = this.#joined[0] === 1 && this.#encoding !== 'identity';
     const body = this.#joined.subarray(HEAD_BYTES, end);

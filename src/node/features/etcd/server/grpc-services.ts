@@ -3,6 +3,10 @@
 
 import type { Http2Session } from 'node:http2';
 import type { MethodDefinition, ServerListener } from '@grpc/grpc-js';
+import {
+  DEFAULT_REQUEST_LIMITS,
+  HIGHEST_REQUEST_LIMITS,
+} from '../../../../lib/api/keyspace/request-limits.ts';
 import type { CertificateState } from '../../../../lib/auth/access-control.ts';
 import type { Credential } from '../../../../lib/auth/credential.ts';
 import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
@@ -21,7 +25,6 @@ import { notImplemented } from '../api/cluster-calls.ts';
 import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError } from '../etcd-error.ts';
-import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
 import { closeBeforeOutdated, endingWhenOutdated, refuseOutdated } from './grpc-reconnect.ts';
 import type { SinkQueue } from './grpc-sink.ts';
 import { requestCodeOf, statusOf } from './grpc-status.ts';
@@ -114,13 +117,13 @@ function guardOf(method: EtcdMethod, services: Services): CallGuard {
   const { opener, streams, requests } = services;
   const operation = OPERATIONS[method.method.name];
   const meter = operation === undefined ? UNMETERED : requests.of('grpc')[operation];
-  const limit = limitOf(method.isPublic ? PUBLIC_REQUEST_BYTES_MAX : REQUEST_BYTES_MAX);
   const admit = (call: NewCall, opened: OpenedCall, credential: Credential): ServerListener => {
     const own = streams.add(call.stream);
     if (own === undefined) return discardRequest(call);
     const isUser = !method.isPublic || credential.mayUseKeyspace(opened.keyspace);
     if (isUser) widen(call, services);
     const account = isUser ? own.of(opened.keyspace) : own.anonymous;
+    const limit = limitOf(method, opened.keyspace);
     return method.kind === 'stream'
       ? serveStream(call, { method, opened, account, limit, ports: services })
       : serveUnary(call, { method, opened, account, limit, credential, meter, ports: services });
@@ -151,11 +154,15 @@ function guardOf(method: EtcdMethod, services: Services): CallGuard {
   };
 }
 
-function limitOf(bytesMax: number): MessageLimit {
-  return {
-    bytesMax,
-    tooLarge: () => new MatrixError('TOO_LARGE', `Request has more than ${bytesMax} bytes`),
-  };
+function limitOf({ lookUpRequestBytes }: EtcdMethod, keyspace: string): MessageLimit {
+  if (lookUpRequestBytes === undefined) return { bytesMax: PUBLIC_REQUEST_BYTES_MAX, tooLarge };
+  const ceilingBytes = HIGHEST_REQUEST_LIMITS.maxRequestBytes;
+  const raised = { ceilingBytes, lookUp: () => lookUpRequestBytes(keyspace) };
+  return { bytesMax: DEFAULT_REQUEST_LIMITS.maxRequestBytes, tooLarge, raised };
+}
+
+function tooLarge(bytes: number): MatrixError {
+  return new MatrixError('TOO_LARGE', `A request of ${bytes} bytes is too large`);
 }
 
 function deny(call: NewCall, error: EtcdError | MatrixError): ServerListener {

@@ -1,11 +1,13 @@
 // etcd's JSON gateway, as routes of the HTTP server: the methods below `/v3`.
 
+import { DEFAULT_REQUEST_LIMITS } from '../../../../lib/api/keyspace/request-limits.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import {
   type BodyStream,
+  type Caller,
   type Route,
   type RouteRequest,
   type RouteResponse,
@@ -16,7 +18,6 @@ import { notImplemented } from '../api/cluster-calls.ts';
 import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { CODE, EtcdError, toEtcdError } from '../etcd-error.ts';
-import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
 import { LargeResponse } from '../large-response.ts';
 import { toJsonError } from './json-errors.ts';
 import { splitRequests } from './json-requests.ts';
@@ -36,7 +37,10 @@ interface Gateway extends GatewayOptions {
 }
 
 /** Base64 adds a third to a request, and the rest is for names and white space. */
-const BODY_BYTES_MAX = 2 * REQUEST_BYTES_MAX;
+const BODY_BYTES_PER_BYTE = 2;
+const BODY_BYTES_MAX = BODY_BYTES_PER_BYTE * DEFAULT_REQUEST_LIMITS.maxRequestBytes;
+/** A request in a body up to this size is within the default limit. */
+const SMALL_BODY_BYTES = (DEFAULT_REQUEST_LIMITS.maxRequestBytes * 4) / 3;
 /** For the routes that need no credentials. */
 const PUBLIC_BODY_BYTES_MAX = 64 * 1024;
 /** etcd still serves the prefix of release 3.3. */
@@ -61,7 +65,7 @@ export function gatewayRoutes(options: GatewayOptions): Route[] {
 }
 
 function methodRoutes(etcdMethod: EtcdMethod, gateway: Gateway): Route[] {
-  const { service, method, paths, kind, isPublic = false } = etcdMethod;
+  const { service, method, paths, kind, isPublic = false, lookUpRequestBytes } = etcdMethod;
   return paths.map((path) => ({
     method: 'POST',
     path,
@@ -71,6 +75,13 @@ function methodRoutes(etcdMethod: EtcdMethod, gateway: Gateway): Route[] {
     kind: kind === 'stream' ? 'watch' : kind,
     keyspaceOf: (socket, headers) => gateway.opener.validKeyspaceOf(socket, headers),
     bodyBytesMax: isPublic ? PUBLIC_BODY_BYTES_MAX : BODY_BYTES_MAX,
+    ...(lookUpRequestBytes && {
+      lookUpBodyBytes: async ({ socket, headers, credential }: Caller) => {
+        const keyspace = gateway.opener.validKeyspaceOf(socket, headers);
+        if (keyspace === undefined || !credential.mayUseKeyspace(keyspace)) return BODY_BYTES_MAX;
+        return BODY_BYTES_PER_BYTE * (await lookUpRequestBytes(keyspace));
+      },
+    }),
     query: 'any',
     errorResponse: (error, status) =>
       errorResponse(translate(error, status), method.isResponseStream),
@@ -87,20 +98,24 @@ async function serve(
   options: Gateway & { readonly etcdMethod: EtcdMethod },
 ): Promise<RouteResponse> {
   const { clock, observer, opener, etcdMethod } = options;
-  const { method } = etcdMethod;
+  const { method, lookUpRequestBytes } = etcdMethod;
   const credential = must(context.credential, 'A request has no credential');
   const signal = must(context.signal, 'A request has no signal');
   const call = { ...opener.open({ socket, headers, credential }), signal };
   if (etcdMethod.isPublic !== true) call.authorize();
   const transcoder = await options.loadTranscoder();
+  const bytesMax =
+    lookUpRequestBytes !== undefined && body.length > SMALL_BODY_BYTES
+      ? await lookUpRequestBytes(call.keyspace)
+      : DEFAULT_REQUEST_LIMITS.maxRequestBytes;
   const streamOf = (sent: BodyStream): JsonStream =>
-    new JsonStream({ clock, observer, transcoder, method, call, body: sent });
+    new JsonStream({ clock, observer, transcoder, method, bytesMax, call, body: sent });
   if (etcdMethod.kind === 'stream') {
     const requests = method.isRequestStream ? splitRequests(body) : [onlyRequest(body)];
     return streamResponse((sent) => streamOf(sent).run(etcdMethod, requests), JSON_HEADERS);
   }
   // The method's own codec has decoded it.
-  const request = transcoder.decode(onlyRequest(body), method) as never;
+  const request = transcoder.decode(onlyRequest(body), { method, bytesMax }) as never;
   const { deadline, budget } = context;
   const response = await etcdMethod.run(request, { ...call, deadline, budget });
   if (response instanceof LargeResponse)

@@ -5,7 +5,6 @@
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
-import type { Method } from '../../../../lib/wire/protobuf/service.ts';
 import { Reservation } from '../../../server/budget/reservation.ts';
 import { toFailure } from '../../../server/failure.ts';
 import type { BodyStream } from '../../../server/routes/route.ts';
@@ -13,14 +12,13 @@ import type { EtcdCall, EtcdMethod, ResponseSink } from '../etcd-call.ts';
 import { EtcdError, etcdError, toEtcdError } from '../etcd-error.ts';
 import type { LargeResponse } from '../large-response.ts';
 import { toJsonError } from './json-errors.ts';
-import type { JsonTranscoder } from './json-transcoder.ts';
+import type { DecodeOptions, JsonTranscoder } from './json-transcoder.ts';
 import { type Pieces, sendParts } from './response-parts.ts';
 
-export interface JsonStreamOptions {
+export interface JsonStreamOptions extends DecodeOptions {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly transcoder: JsonTranscoder;
-  readonly method: Method;
   readonly call: EtcdCall;
   readonly body: BodyStream;
 }
@@ -139,11 +137,11 @@ export class JsonStream implements ResponseSink<object> {
   }
 
   async *#decode(requests: Iterable<string>): AsyncGenerator<never, void> {
-    const { clock, transcoder, method } = this.#options;
+    const { clock, transcoder } = this.#options;
     for (const json of requests) {
       if (this.#abort.signal.aborted) return;
       // The method's own codec has decoded it.
-      yield transcoder.decode(json, method) as never;
+      yield transcoder.decode(json, this.#options) as never;
       await yieldToEventLoop(clock);
     }
   }

@@ -21,10 +21,15 @@ import { TxnResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { fileDescriptorsOf, type Method } from '../../../../lib/wire/protobuf/service.ts';
 import { abortReason } from '../../../server/watch-poller.ts';
 import { ETCD_SERVICES } from '../api/methods.ts';
-import { REQUEST_BYTES_MAX } from '../etcd-limits.ts';
 import { PagedList } from '../large-response.ts';
 import { JSON_DEPTH_MAX } from './json-requests.ts';
 import type { ListPart, Part } from './response-parts.ts';
+
+export interface DecodeOptions {
+  readonly method: Method;
+  /** The limit on the request in protobuf. */
+  readonly bytesMax: number;
+}
 
 export interface EncodeOptions {
   readonly method: Method;
@@ -61,7 +66,7 @@ export class JsonTranscoder {
   }
 
   /** `json` comes from `splitRequests`. Throws INVALID_ARGUMENT or TOO_LARGE. */
-  decode(json: string, { request }: Method): unknown {
+  decode(json: string, { method: { request }, bytesMax }: DecodeOptions): unknown {
     const schema = this.#schemaOf(request.typeName);
     let bytes: Uint8Array;
     try {
@@ -70,8 +75,8 @@ export class JsonTranscoder {
       const text = `Invalid request: ${messageOf(cause).slice(0, REASON_LENGTH_MAX)}`;
       throw new MatrixError('INVALID_ARGUMENT', text, { cause });
     }
-    if (bytes.length > REQUEST_BYTES_MAX)
-      throw new MatrixError('TOO_LARGE', `Request has more than ${REQUEST_BYTES_MAX} bytes`);
+    if (bytes.length > bytesMax)
+      throw new MatrixError('TOO_LARGE', `Request has more than ${bytesMax} bytes`);
     return request.decodeRequest(bytes);
   }
 

@@ -11,6 +11,7 @@
 // A command runs in steps, between which reads go on. They do not see its changes, which are above
 // `state.revision` until its last step.
 
+import { requestLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
 import { assert } from '../../../../lib/kernel/assert.ts';
 import { tryDecode } from '../../../../lib/kernel/byte-codec.ts';
 import { EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
@@ -329,6 +330,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
       case 'configure':
         state.quotaBytes = action.value.quotaBytes ?? state.quotaBytes;
         state.retentionMs = action.value.retentionMs ?? state.retentionMs;
+        state.maxRequestBytes = action.value.maxRequestBytes ?? state.maxRequestBytes;
+        state.maxTxnOps = action.value.maxTxnOps ?? state.maxTxnOps;
         return DONE;
       default:
         throw etcdError('badCommand');
@@ -338,7 +341,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   // ---- keys and leases -------------------------------------------------------------------------
 
   *#transact(request: Uint8Array, batch: ApplyBatch): Steps<Result> {
-    const transaction = decodeTransaction(request);
+    const transaction = decodeTransaction(request, requestLimitsOf(this.state));
     const options = { keyspace: this, flushed: batch, isSliced: this.#isSliced };
     const { branches, operations, added } = yield* planTransaction(transaction, options);
     if (added.sizeBytes > 0 && !this.#isExempt) this.#requireSpace(added);
@@ -438,7 +441,8 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
 
   // ---- the keyspace itself ---------------------------------------------------------------------
 
-  #create({ id, source, quotaBytes, retentionMs, revision }: KeyspaceState): Result {
+  #create(wanted: KeyspaceState): Result {
+    const { id, source, quotaBytes, retentionMs, maxRequestBytes, maxTxnOps, revision } = wanted;
     const old = this.state;
     if (old.phase === KeyspacePhase.DELETING) throw etcdError('keyspaceDeleting');
     if (old.phase !== KeyspacePhase.UNSPECIFIED) {
@@ -446,7 +450,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
       return DONE;
     }
     const phase = source === '' ? KeyspacePhase.OPEN : KeyspacePhase.LOADING;
-    this.state = { ...old, phase, id, source, quotaBytes, retentionMs };
+    this.state = { ...old, phase, id, source, quotaBytes, retentionMs, maxRequestBytes, maxTxnOps };
     if (old.revision === 0 && revision === 0 && source === '') this.state.revision = 1;
     else this.restartAbove({ revision, id });
     this.state.trimmed = this.state.compacted;

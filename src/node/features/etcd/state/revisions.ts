@@ -12,6 +12,7 @@
 // A watch from revision 4 must still see the delete (etcd#18089), so the tombstone and the change
 // that it replaced stay until a trim passes revision 4.
 
+import { DEFAULT_REQUEST_LIMITS, putBytesOf } from '../../../../lib/api/keyspace/request-limits.ts';
 import { search } from '../../../../lib/collections/binary-search.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY, mapKeyBytes, toMapKey } from '../../../../lib/kernel/bytes.ts';
@@ -60,6 +61,8 @@ export class Revisions {
   readonly #log: number[] = [];
   /** How many changes have left the log, so that a paused read keeps its place. */
   #trimmedChanges = 0;
+  /** The sizes of the puts of current keys that exceed the default limit. The quota fits 5,461. */
+  readonly #largePuts: number[] = [];
 
   constructor(records: Records) {
     this.#records = records;
@@ -70,6 +73,11 @@ export class Revisions {
     const { sizeBytes, indexBytes } = this.stored;
     const kept = this.#retained;
     return { sizeBytes: sizeBytes - kept.sizeBytes, indexBytes: indexBytes - kept.indexBytes };
+  }
+
+  /** 0 if the default limit on requests fits a put of each current key. */
+  get largestPutBytes(): number {
+    return this.#largePuts.reduce((largest, bytes) => Math.max(largest, bytes), 0);
   }
 
   get memoryBytes(): number {
@@ -214,6 +222,10 @@ export class Revisions {
     if (change === undefined || change.version === 0) return;
     count(this.live, change, sign);
     this.keys += sign;
+    const putBytes = putBytesOf(change);
+    if (putBytes <= DEFAULT_REQUEST_LIMITS.maxRequestBytes) return;
+    if (sign === 1) this.#largePuts.push(putBytes);
+    else this.#largePuts.splice(this.#largePuts.indexOf(putBytes), 1);
   }
 }
 

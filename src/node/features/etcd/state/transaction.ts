@@ -1,5 +1,9 @@
 // Decodes and validates a transaction. A put and a delete are transactions of one operation.
 
+import {
+  HIGHEST_REQUEST_LIMITS,
+  type RequestLimits,
+} from '../../../../lib/api/keyspace/request-limits.ts';
 import { search } from '../../../../lib/collections/binary-search.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -14,7 +18,7 @@ import {
   TxnRequest,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { etcdError } from '../etcd-error.ts';
-import { KEY_BYTES_MAX, TOTAL_OPERATIONS_MAX, TXN_OPERATIONS_MAX } from '../etcd-limits.ts';
+import { KEY_BYTES_MAX, NESTING_MAX, TOTAL_OPERATIONS_MAX } from '../etcd-limits.ts';
 import { rangeOf } from './positions.ts';
 
 export interface Transaction {
@@ -40,29 +44,39 @@ interface Writes {
 }
 
 /** Throws EtcdError, or a MatrixError for a malformed nested transaction. */
-export function parseTransaction(request: TxnRequest): Transaction {
+export function parseTransaction(
+  request: TxnRequest,
+  { maxTxnOps } = HIGHEST_REQUEST_LIMITS,
+): Transaction {
   let total = 0;
-  // A nested transaction gets the part of the limit that its parents left, which bounds the depth.
-  const parse = ({ compare, success, failure }: TxnRequest, limit: number): Transaction => {
+  // A nested transaction gets the part of the limit that its parents left.
+  const parse = (
+    { compare, success, failure }: TxnRequest,
+    { limit, depth }: { readonly limit: number; readonly depth: number },
+  ): Transaction => {
     const used = Math.max(compare.length, success.length, failure.length);
     total += compare.length + success.length + failure.length;
-    if (used > limit || total > TOTAL_OPERATIONS_MAX) throw etcdError('tooManyOperations');
+    if (used > limit || total > TOTAL_OPERATIONS_MAX || depth > NESTING_MAX)
+      throw etcdError('tooManyOperations');
     for (const one of compare) checkKey(one);
     const parseOne = ({ request: operation }: RequestOp): Operation => {
       if (operation.case === undefined) throw etcdError('keyNotFound');
       if (operation.case !== 'requestTxn') return checked(operation);
       const nested = TxnRequest.decodeRequest(operation.value);
-      return { case: 'requestTxn', value: parse(nested, limit - used) };
+      return {
+        case: 'requestTxn',
+        value: parse(nested, { limit: limit - used, depth: depth + 1 }),
+      };
     };
     return { compare, success: success.map(parseOne), failure: failure.map(parseOne) };
   };
-  return parse(request, TXN_OPERATIONS_MAX);
+  return parse(request, { limit: maxTxnOps, depth: 0 });
 }
 
 /** For a transaction in the log. Malformed bytes are an EtcdError, and so a replicated result. */
-export function decodeTransaction(bytes: Uint8Array): Transaction {
+export function decodeTransaction(bytes: Uint8Array, limits?: RequestLimits): Transaction {
   try {
-    return parseTransaction(TxnRequest.decode(bytes));
+    return parseTransaction(TxnRequest.decode(bytes), limits);
   } catch (error) {
     throw error instanceof MatrixError ? etcdError('badCommand') : error;
   }

@@ -18,7 +18,7 @@ import type { KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
 import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import { type EtcdCall, type ResponseSink, readPages, runBudgeted, stepOf } from '../etcd-call.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
-import { PAGE_BYTES, REQUEST_BYTES_MAX } from '../etcd-limits.ts';
+import { FRAGMENT_BYTES_MAX, PAGE_BYTES } from '../etcd-limits.ts';
 import { type EventFilter, filterOf, sizeOfEvent } from '../events.ts';
 import { type IndexRange, rangeOf } from '../state/positions.ts';
 import type { ThreadShare } from '../thread-share.ts';
@@ -368,7 +368,7 @@ function fragmentsOf(events: readonly Event[]): readonly (readonly Event[])[] {
   let bytes = Number.POSITIVE_INFINITY;
   for (const event of events) {
     bytes += sizeOfEvent(event);
-    if (bytes > REQUEST_BYTES_MAX) {
+    if (bytes > FRAGMENT_BYTES_MAX) {
       parts.push([]);
       bytes = sizeOfEvent(event);
     }
