@@ -7,6 +7,7 @@ import type {
   KeyspaceService,
   KeyspaceStatus,
 } from '../../api/keyspace/keyspace-service.ts';
+import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { type Advance, notify } from '../context.ts';
@@ -76,10 +77,8 @@ async function copyIfOpen(
   return undefined;
 }
 
-async function copyKeyspace(
-  copy: KeyspaceCopy,
-  { name, quotaBytes, retentionMs }: KeyspaceStatus,
-): Promise<BackupKeyspace> {
+async function copyKeyspace(copy: KeyspaceCopy, status: KeyspaceStatus): Promise<BackupKeyspace> {
+  const { name, quotaBytes, retentionMs } = status;
   const first = await readPage(copy, { name });
   const leases = await callWithRetries(copy, {
     action: `read the leases of keyspace ${name}`,
@@ -102,7 +101,8 @@ async function copyKeyspace(
   );
   copy.onRead(entries.length);
   await copy.limiter.pay(entries.length, copy.signal);
-  return { name, quotaBytes, retentionMs, revision: first.revision, chunks, leaseChunks };
+  const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(status) };
+  return { name, ...settings, revision: first.revision, chunks, leaseChunks };
 }
 
 interface Reading {

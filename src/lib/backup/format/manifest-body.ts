@@ -3,6 +3,7 @@
 
 import { isKeyspaceName } from '../../api/keyspace/keyspace-name.ts';
 import type { KeyspaceSettings } from '../../api/keyspace/keyspace-service.ts';
+import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import type { Policy } from '../../auth/policy.ts';
 import {
   compareBytes,
@@ -92,7 +93,15 @@ function keyspaceToJson(keyspace: BackupKeyspace): JsonObject {
   const { name, quotaBytes, retentionMs, revision } = keyspace;
   const chunks = keyspace.chunks.map(chunkToJson);
   const leaseChunks = keyspace.leaseChunks.map(chunkToJson);
-  return { name, quotaBytes, retentionMs, revision, chunks, leaseChunks };
+  return {
+    name,
+    quotaBytes,
+    retentionMs,
+    ...raisedLimitsOf(keyspace),
+    revision,
+    chunks,
+    leaseChunks,
+  };
 }
 
 function chunkToJson({ id, start, keys, sizeBytes, storedBytes, hasTtls }: Chunk): JsonObject {
@@ -114,6 +123,8 @@ function readKeyspace(json: JsonObject): BackupKeyspace {
     name,
     quotaBytes: numberIn(json, 'quotaBytes'),
     retentionMs: numberIn(json, 'retentionMs'),
+    ...('maxRequestBytes' in json && { maxRequestBytes: numberIn(json, 'maxRequestBytes') }),
+    ...('maxTxnOps' in json && { maxTxnOps: numberIn(json, 'maxTxnOps') }),
     revision: numberIn(json, 'revision'),
     chunks: readChunks(objectsIn(json, 'chunks'), ALL_KEYS),
     leaseChunks: readChunks(objectsIn(json, 'leaseChunks'), ALL_KEYS),

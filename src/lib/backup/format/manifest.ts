@@ -6,6 +6,7 @@
 //   "body":<an object, or the base64 of its encryption>}
 
 import { createHash } from 'node:crypto';
+import { hasRaisedLimits } from '../../api/keyspace/request-limits.ts';
 import { hasKeyspacePermission } from '../../auth/policy.ts';
 import { concatBytes, utf8, view } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -30,6 +31,7 @@ const FIRST_FORMAT = 1;
 /** Only a backup that needs it has a later format, so that older releases can read the others. */
 const TTL_FORMAT = 2;
 const KEYSPACE_FORMAT = 3;
+const REQUEST_LIMITS_FORMAT = 4;
 export const MANIFEST_BYTES_MAX = 256 * 2 ** 20;
 const ID_LINE_BYTES = idLine('0'.repeat(64)).length;
 const HEADER_LINE_BYTES_MAX = 64 * 1024;
@@ -138,8 +140,8 @@ export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
     const headerLine = linesOf(bytes).headerLine.toString('utf8');
     const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
     const format = numberIn(header, 'format');
-    if (format > KEYSPACE_FORMAT) {
-      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${KEYSPACE_FORMAT}: use a newer mkv`;
+    if (format > REQUEST_LIMITS_FORMAT) {
+      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${REQUEST_LIMITS_FORMAT}: use a newer mkv`;
       throw new BackupError(text, { reason: 'newer-format', object });
     }
     if (format < FIRST_FORMAT) throw new Error(`format ${format} does not exist`);
@@ -197,6 +199,7 @@ export function keyMismatch(
 }
 
 function formatOf(body: ManifestBody): number {
+  if (body.keyspaces.some(hasRaisedLimits)) return REQUEST_LIMITS_FORMAT;
   if (usesKeyspaces(body)) return KEYSPACE_FORMAT;
   return hasTtls(body) ? TTL_FORMAT : FIRST_FORMAT;
 }

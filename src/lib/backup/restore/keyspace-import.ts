@@ -10,11 +10,12 @@ import {
   type KeyspaceService,
   type KeyspaceStatus,
 } from '../../api/keyspace/keyspace-service.ts';
+import { describeOversized, raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { aboveLostRevisions, revisionFloorAt, versionFloorAt } from '../../api/kv/version-floor.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { corruptObject } from '../backup-error.ts';
-import type { Advance, BackupContext } from '../context.ts';
+import { type Advance, type BackupContext, notify } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';
 import { decodeKeyspaceKeys, decodeKeyspaceLeases } from '../format/keyspace-entries.ts';
 import { type BackupSummary, entriesOf } from '../format/manifest.ts';
@@ -63,6 +64,7 @@ export function conflictOf(job: Import, existing: KeyspaceStatus): string | unde
 export function createKeyspace(context: ImportContext, job: Import): Promise<KeyspaceStatus> {
   const { name, keyspace, backup } = job;
   const { quotaBytes, retentionMs } = keyspace;
+  const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(keyspace) };
   const now = context.clock.wallNow();
   // With a wrong clock, the floor of the backup's time is still far above any lost revision.
   const isPlausible = now >= backup.takenAt && Number.isSafeInteger(versionFloorAt(now));
@@ -74,7 +76,7 @@ export function createKeyspace(context: ImportContext, job: Import): Promise<Key
   const from = { source: sourceOf(job), revision };
   return callWithRetries(context, {
     action: `create keyspace ${name}`,
-    call: (call) => context.keyspaces.create({ name, quotaBytes, retentionMs, from }, call),
+    call: (call) => context.keyspaces.create({ name, ...settings, from }, call),
   });
 }
 
@@ -100,7 +102,10 @@ export async function loadKeyspace(
       context.advance({ sizeBytes: chunk.sizeBytes, keys: part === 'keys' ? chunk.keys : 0 });
     }
   }
-  const { phase, keys, leases } = await statusOf(context, job);
+  const status = await statusOf(context, job);
+  const { phase, keys, leases } = status;
+  const oversized = describeOversized(status);
+  if (oversized !== undefined) notify(context, oversized);
   const expected = { keys: entriesOf(chunks), leases: entriesOf(leaseChunks) };
   // Clients may have changed an open keyspace.
   if (phase === 'open' || (keys === expected.keys && leases === expected.leases)) {
