@@ -39,6 +39,8 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
         'from',
         'quota',
         'retention',
+        'maxRequestBytes',
+        'maxTxnOps',
       ]),
     );
   addSettingsOptions(command)
@@ -72,13 +74,16 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
     progress.update(state);
   };
   const { random } = context;
-  const copy = { name, keyspaces, etcd, clock: new SystemClock(), random, onProgress };
+  const warnings: string[] = [];
+  const warn = (text: string): void => void warnings.push(text);
+  const copy = { name, keyspaces, etcd, clock: new SystemClock(), random, onProgress, warn };
   const isImport = options.from !== undefined;
   const copying = isImport ? copyFromEtcd(copy, settingsOf(options)) : copyToEtcd(copy);
   const result = await copying.catch((error: unknown) => {
     throw hasBegun ? withAdvice(CliError.from(error)) : error;
   });
   progress.stop();
+  for (const text of warnings) terminal.note(`Warning: ${text}`);
   if (options.output === 'json') return printJson(terminal, { name, ...result });
   const content = `${counted(result.keys, 'key')} (${formatSize(result.sizeBytes)}) and ${counted(result.leases, 'lease')}`;
   const direction = isImport

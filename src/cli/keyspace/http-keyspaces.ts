@@ -8,7 +8,11 @@ import {
   readKeyspaceStatus,
 } from '../../lib/api/keyspace/keyspace-codec.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
-import type { KeyspaceService, KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
+import type {
+  KeyspaceService,
+  KeyspaceSettings,
+  KeyspaceStatus,
+} from '../../lib/api/keyspace/keyspace-service.ts';
 import type { WaitLimit } from '../../lib/kernel/budget.ts';
 import { toHex, view } from '../../lib/kernel/bytes.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
@@ -45,14 +49,14 @@ export function httpKeyspaceService(
     },
     status: async (name, limit) =>
       statusOf(await call({ method: 'GET', path: pathOf(name) }, limit)),
-    create: async ({ name, quotaBytes, retentionMs, from }, limit) => {
+    create: async ({ name, from, ...settings }, limit) => {
       const source = from && { source: from.source, revision: from.revision };
-      const body = JSON.stringify({ name, quotaBytes, retentionMs, from: source });
+      const body = JSON.stringify({ name, ...settingsIn(settings), from: source });
       const isIdempotent = from !== undefined;
       return statusOf(await call({ method: 'POST', path: PATH, body, isIdempotent }, limit));
     },
-    configure: async ({ name, quotaBytes, retentionMs }, limit) => {
-      const body = JSON.stringify({ quotaBytes, retentionMs });
+    configure: async ({ name, ...settings }, limit) => {
+      const body = JSON.stringify(settingsIn(settings));
       const path = `${pathOf(name)}/configure`;
       return statusOf(await call({ ...IDEMPOTENT_POST, path, body }, limit));
     },
@@ -87,6 +91,12 @@ export function httpKeyspaceService(
 /** A name such as `..` would otherwise select another route. */
 function pathOf(name: string): string {
   return `${PATH}/${checkKeyspaceName(name)}`;
+}
+
+/** A node rejects other fields. */
+function settingsIn(settings: Partial<KeyspaceSettings>): object {
+  const { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps } = settings;
+  return { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps };
 }
 
 function jsonOf(body: Uint8Array): JsonObject {

@@ -5,6 +5,11 @@ import type { Command } from 'commander';
 import { type KeyspaceUsage, usageOf } from '../../lib/api/admin/activity.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
+import {
+  describeOversized,
+  hasRaisedLimits,
+  requestLimitsOf,
+} from '../../lib/api/keyspace/request-limits.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
@@ -24,7 +29,7 @@ no keyspace uses the one named default.
 
 Examples:
   mkv keyspace create shop --quota 512MiB
-  mkv keyspace set shop --retention 10m
+  mkv keyspace set shop --retention 10m --max-request-bytes 4MiB
   mkv keyspace copy shop2 --from http://10.0.0.1:2379`;
 
 const USAGE_HEADS = ['REQUESTS', 'THREAD', 'MEMORY', 'WATCHES'];
@@ -47,7 +52,7 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .description('list the keyspaces with their state, size, settings and usage')
     .action((options: GlobalOptions) => runList(options, context));
   addSettingsOptions(keyspace.command('set'))
-    .description('change the quota or the retention of a keyspace')
+    .description('change the quota, the retention or the request limits of a keyspace')
     .argument('<name>', 'the keyspace')
     .action((name: string, options: SettingsOptions) => runSet(name, options, context));
   keyspace
@@ -80,6 +85,7 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
     terminal.note(
       `Warning: the usage omits ${report.unreachable.join(', ')}, which did not respond`,
     );
+  for (const one of keyspaces) warnIfOversized(one, terminal);
   const usage = ({ name }: KeyspaceStatus): KeyspaceUsage | undefined =>
     report && usageOf(name, report.keyspaces);
   if (options.output === 'json')
@@ -98,8 +104,10 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
     formatSize(one.quotaBytes),
     one.retentionMs === 0 ? 'unlimited' : formatRetention(one.retentionMs),
     ...usageCells(usage(one)),
+    formatSize(requestLimitsOf(one).maxRequestBytes),
+    requestLimitsOf(one).maxTxnOps,
   ]);
-  terminal.out(formatTable([...heads, ...USAGE_HEADS], rows));
+  terminal.out(formatTable([...heads, ...USAGE_HEADS, 'MAX-REQUEST', 'MAX-OPS'], rows));
 }
 
 function usageCells(usage: KeyspaceUsage | undefined): readonly (string | number)[] {
@@ -117,10 +125,14 @@ async function runSet(
   options: SettingsOptions,
   context: CommandContext,
 ): Promise<void> {
-  if (options.quota === undefined && options.retention === undefined)
-    throw new CliError('usage', 'Nothing to change: pass --quota or --retention');
+  const settings = settingsOf(options);
+  if (Object.keys(settings).length === 0) {
+    const flags = '--quota, --retention, --max-request-bytes or --max-txn-ops';
+    throw new CliError('usage', `Nothing to change: pass ${flags}`);
+  }
   const { service, limit } = await keyspacesOf(options, context);
-  const status = await service.configure({ name, ...settingsOf(options) }, limit());
+  const status = await service.configure({ name, ...settings }, limit());
+  warnIfOversized(status, context.terminal);
   if (status.sizeBytes >= status.quotaBytes) {
     const size = formatSize(status.sizeBytes);
     context.terminal.note(`Warning: the keyspace holds ${size}, so it rejects new data`);
@@ -154,12 +166,22 @@ async function askForName(name: string, terminal: Terminal): Promise<string | un
   return value?.trim();
 }
 
-function describeSettings({ quotaBytes, retentionMs }: KeyspaceStatus): string {
+function warnIfOversized(status: KeyspaceStatus, terminal: Terminal): void {
+  const text = describeOversized(status);
+  if (text !== undefined) terminal.note(`Warning: ${text}`);
+}
+
+function describeSettings(status: KeyspaceStatus): string {
+  const { quotaBytes, retentionMs } = status;
+  const { maxRequestBytes, maxTxnOps } = requestLimitsOf(status);
+  const limits = hasRaisedLimits(status)
+    ? `, and allows requests of ${formatSize(maxRequestBytes)} with ${maxTxnOps} operations`
+    : '';
   const retention =
     retentionMs === 0
       ? 'no automatic compaction'
       : `a retention of ${formatRetention(retentionMs)}`;
-  return `a quota of ${formatSize(quotaBytes)} and ${retention}`;
+  return `a quota of ${formatSize(quotaBytes)} and ${retention}${limits}`;
 }
 
 /** `formatDuration` rounds down, which would show 90 minutes as one hour. */

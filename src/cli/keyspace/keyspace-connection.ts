@@ -115,6 +115,10 @@ function explain(cause: MatrixError, keyspace: string): MatrixError {
     const text = `Keyspace ${keyspace} has reached its quota, unless a disk is full: ${remedy}`;
     return as('DISK_FULL', text);
   }
+  if (cause.text.endsWith('request is too large')) {
+    const remedy = `raise its limit with \`mkv keyspace set ${keyspace} --max-request-bytes\``;
+    return as(cause.code, `The request is too large for keyspace ${keyspace}: ${remedy}`);
+  }
   switch (cause.code) {
     case 'HISTORY_GONE':
       return as(

@@ -7,6 +7,11 @@ import {
   QUOTA_BYTES_MAX,
   QUOTA_BYTES_MIN,
 } from '../../lib/api/keyspace/keyspace-service.ts';
+import {
+  HIGHEST_REQUEST_LIMITS as HIGHEST,
+  DEFAULT_REQUEST_LIMITS as LOWEST,
+  type RequestLimits,
+} from '../../lib/api/keyspace/request-limits.ts';
 import type { WaitLimit } from '../../lib/kernel/budget.ts';
 import { parseSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from '../command-context.ts';
@@ -15,7 +20,7 @@ import { HttpCaller } from '../http/http-caller.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { httpKeyspaceService } from './http-keyspaces.ts';
 
-export interface SettingsOptions extends GlobalOptions {
+export interface SettingsOptions extends GlobalOptions, Partial<RequestLimits> {
   readonly quota?: number;
   readonly retention?: number;
 }
@@ -37,13 +42,26 @@ export function addSettingsOptions(command: Command): Command {
       '--retention <time>',
       'compact older revisions; 0 leaves compaction to the clients (new keyspace: 1h)',
       toRetention,
+    )
+    .option(
+      '--max-request-bytes <size>',
+      'limit on the size of a request, up to 10MiB (new keyspace: 1.5MiB)',
+      toRequestBytes,
+    )
+    .option(
+      '--max-txn-ops <count>',
+      'limit on the operations of a transaction, up to 1024 (new keyspace: 128)',
+      toTxnOps,
     );
 }
 
-export function settingsOf({ quota, retention }: SettingsOptions): Partial<KeyspaceSettings> {
+export function settingsOf(options: SettingsOptions): Partial<KeyspaceSettings> {
+  const { quota, retention, maxRequestBytes, maxTxnOps } = options;
   return {
     ...(quota !== undefined && { quotaBytes: quota }),
     ...(retention !== undefined && { retentionMs: retention }),
+    ...(maxRequestBytes !== undefined && { maxRequestBytes }),
+    ...(maxTxnOps !== undefined && { maxTxnOps }),
   };
 }
 
@@ -64,6 +82,18 @@ function toQuota(text: string): number {
   const bytes = parseSize(text);
   if (bytes !== undefined && bytes >= QUOTA_BYTES_MIN && bytes <= QUOTA_BYTES_MAX) return bytes;
   throw new InvalidArgumentError('Use a size from 64KiB to 8GiB, such as 512MiB.');
+}
+
+function toRequestBytes(text: string): number {
+  const bytes = parseSize(text) ?? 0;
+  if (bytes >= LOWEST.maxRequestBytes && bytes <= HIGHEST.maxRequestBytes) return bytes;
+  throw new InvalidArgumentError('Use a size from 1.5MiB to 10MiB, such as 4MiB.');
+}
+
+function toTxnOps(text: string): number {
+  const count = /^\d+$/.test(text) ? Number(text) : 0;
+  if (count >= LOWEST.maxTxnOps && count <= HIGHEST.maxTxnOps) return count;
+  throw new InvalidArgumentError('Use a number from 128 to 1024.');
 }
 
 function toRetention(text: string): number {

@@ -22,6 +22,7 @@ type Direction = 'from' | 'to';
 type Hook = (call: () => Promise<unknown>) => Promise<unknown>;
 
 const CODES: Readonly<Record<number, ErrorCode>> = {
+  [CODE.invalidArgument]: 'INVALID_ARGUMENT',
   [CODE.notFound]: 'NOT_FOUND',
   [CODE.outOfRange]: 'HISTORY_GONE',
   [CODE.failedPrecondition]: 'PRECONDITION_FAILED',
@@ -107,7 +108,8 @@ async function copy(direction: Direction, hook: Hook = (call) => call()): Promis
   };
   const target = { address: 'etcd:2379', secureContext: undefined, user: undefined };
   const etcd = new EtcdClient(target, 30_000, channel);
-  const job = { name: 'k', keyspaces: { service, limit }, etcd, clock, random, onProgress() {} };
+  const reports = { onProgress() {}, warn() {} };
+  const job = { name: 'k', keyspaces: { service, limit }, etcd, clock, random, ...reports };
   await (direction === 'from' ? copyFromEtcd(job, {}) : copyToEtcd(job));
 }
 

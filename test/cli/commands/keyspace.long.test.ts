@@ -104,7 +104,7 @@ test('a keyspace is created, changed, listed and deleted', async () => {
   await node.ok(['keyspace', 'set', 'shop', '--retention', '90m']);
   assert.match(
     await node.ok(['keyspace', 'list']),
-    /^shop +open +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0$/m,
+    /^shop +open +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0 +1.5 MiB +128$/m,
   );
   await fails(['keyspace', 'delete', 'shop'], 2, /pass --yes/);
   assert.equal((await statusOf('shop')).phase, 'open');
@@ -131,7 +131,7 @@ test('the list and the metrics show the usage of a keyspace until it is deleted'
   assert.equal(watches, 0);
   assert.match(
     await node.ok(['keyspace', 'list']),
-    /RETENTION +REQUESTS +THREAD +MEMORY +WATCHES\n/,
+    /RETENTION +REQUESTS +THREAD +MEMORY +WATCHES +MAX-REQUEST +MAX-OPS\n/,
   );
   const series = async () =>
     (await (await fetch(`${node.url}/metrics`)).text()).match(/^\w+(?={keyspace="default"})/gm);
@@ -151,6 +151,8 @@ test('invalid arguments are rejected with their reason', async () => {
     [['keyspace', 'create', 'Shop'], /lowercase/],
     [['keyspace', 'create', 'k', '--quota', '9GiB'], /64KiB to 8GiB/],
     [['keyspace', 'create', 'k', '--retention', '5'], /at least 1s/],
+    [['keyspace', 'create', 'k', '--max-request-bytes', '11MiB'], /1.5MiB to 10MiB/],
+    [['keyspace', 'set', 'k', '--max-txn-ops', '127'], /128 to 1024/],
     [['keyspace', 'set', 'k'], /Nothing to change/],
     [copy('k'), /--from or --to/],
     [[...from, '--to', node.url], /cannot be used with/],
@@ -229,6 +231,48 @@ test('a copy starts above the revisions at which leases of its source end later'
   await node.ok(copy('moved', '--from', node.url));
   for (const id of ids) await revoke(id);
   assert.ok((await statusOf('moved')).compactedRevision > (await etcd.summary()).revision + 1);
+});
+
+test('a copy says which limits its source needs, in both directions', async () => {
+  await emptyEtcd();
+  await node.ok(['keyspace', 'set', 'default', '--max-request-bytes=10MiB', '--max-txn-ops=200']);
+  // The largest value is on a later page than the first one that is too large.
+  await etcd.put([keyOf('a', 'x'.repeat(1_800_000))]);
+  await etcd.put(Array.from({ length: 20 }, (_, at) => keyOf(`b/${at}`, 'v')));
+  await etcd.put([keyOf('c', 'x'.repeat(4_000_000))]);
+  const from = copy('wide', '--from', node.url);
+  await fails(from, 2, /Key "c" is too large.*again with --max-request-bytes 4MiB/);
+  assert.equal((await statusOf('wide')).phase, 'loading');
+  await fails([...from, '--max-request-bytes=4MiB'], 0, /more than 128 operations.*--max-txn-ops/);
+  assert.deepEqual(await contentOf('wide'), await contentOf('default'));
+
+  await node.ok(['keyspace', 'set', 'wide', '--max-txn-ops=200']);
+  await emptyEtcd();
+  const to = copy('wide', '--to', node.url);
+  await fails(to, 2, /with key "a": restart it with a higher --max-request-bytes/);
+  await node.ok(['keyspace', 'set', 'default', '--max-request-bytes=4MiB']);
+  await fails(to, 0, /allows less than keyspace wide: its clients may need --max-txn-ops 200/);
+});
+
+test('a lower limit, a restore and an import name the limit that a value needs', async (context) => {
+  const directory = await makeDirectory();
+  context.after(() => removeDirectory(directory));
+  const exported = await node.ok(['export', '--keyspace', 'wide']);
+  const lower = ['keyspace', 'set', 'wide', '--max-request-bytes=2MiB'];
+  await fails(lower, 0, /no client can update.*set wide --max-request-bytes 4MiB/);
+  await fails(['keyspace', 'list'], 0, /Keyspace wide has a key that no client can update/);
+  await node.ok(['backup', 'create', directory]);
+  await fails(['restore', directory, '--keyspace=wide', '--as=again'], 0, /set again .* 4MiB/);
+  const { maxRequestBytes, maxTxnOps, oversizedPutBytes } = await statusOf('again');
+  assert.deepEqual([maxRequestBytes, maxTxnOps, oversizedPutBytes], [2 * 2 ** 20, 200, 4_000_008]);
+
+  const into = ['import', '--keyspace', 'again'];
+  const { notes } = await node.mkv([...into, '--dry-run'], exported);
+  assert.match(notes, /needs --max-request-bytes 4MiB/);
+  assert.match((await node.mkv(into, exported)).notes, /line 22.*set again --max-request-bytes/);
+  await node.ok(['keyspace', 'set', 'again', '--max-request-bytes=4MiB']);
+  assert.equal(await node.ok(into, exported), 'Imported 22 keys\n');
+  assert.equal((await statusOf('again')).oversizedPutBytes, undefined);
 });
 
 test('get and scan read a keyspace, through the first node that responds', async () => {

@@ -3,28 +3,23 @@
 
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import {
-  KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
-  type KeyspaceKey,
   type KeyspaceLease,
   type KeyspaceSettings,
   type KeyspaceStatus,
   QUOTA_BYTES_MAX,
 } from '../../../lib/api/keyspace/keyspace-service.ts';
-import { describeKey } from '../../../lib/api/kv/batches.ts';
+import { raisedLimitsOf, requestLimitsOf } from '../../../lib/api/keyspace/request-limits.ts';
 import { aboveLostRevisions, revisionFloorAt } from '../../../lib/api/kv/version-floor.ts';
 import { toHex } from '../../../lib/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../lib/kernel/quantity.ts';
 import { generateBytes, type Random } from '../../../lib/kernel/random.ts';
-import {
-  INDEX_ENTRY_BYTES,
-  indexBytesMax,
-  KEY_BYTES_MAX,
-} from '../../../node/features/etcd/etcd-limits.ts';
+import { INDEX_ENTRY_BYTES, indexBytesMax } from '../../../node/features/etcd/etcd-limits.ts';
 import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
+import { checkSizes, warnIfEtcdAllowsMore } from './compare-limits.ts';
 import { type CopyResult, hasChanged, sizeOf, Tally } from './copy.ts';
 import { type EtcdClient, hasCode } from './etcd-client.ts';
 
@@ -36,12 +31,15 @@ export interface Copy {
   readonly random: Random;
   /** First called when the target may have changed. */
   readonly onProgress: (state: ProgressState) => void;
+  /** For a copy that succeeds, but whose clients may fail. */
+  readonly warn: (text: string) => void;
 }
 
 interface Load extends Copy {
   readonly source: string;
   readonly revision: number;
   readonly quotaBytes: number;
+  readonly maxRequestBytes: number;
   readonly total: number;
 }
 
@@ -62,13 +60,14 @@ export async function copyFromEtcd(
   // The keyspace rejects the late calls of other attempts, because their source differs.
   const source = `${prefix}${revision} (attempt ${toHex(generateBytes(random, 4))})`;
   const from = { source, revision: startAbove(revision, clock.wallNow()) };
-  const { quotaBytes } = await service.create({ name, ...earlier, ...settings, from }, limit());
+  const created = await service.create({ name, ...earlier, ...settings, from }, limit());
+  const [{ quotaBytes }, limits] = [created, requestLimitsOf(created)];
   copy.onProgress({ done: 0 });
-  const tally = await loadAll({ ...copy, source, revision, quotaBytes, total: summary.keys }).catch(
-    (error: unknown) => {
-      throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
-    },
-  );
+  await warnIfEtcdAllowsMore(copy, limits);
+  const load = { ...copy, ...limits, source, revision, quotaBytes, total: summary.keys };
+  const tally = await loadAll(load).catch((error: unknown) => {
+    throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
+  });
   if (await hasChanged(etcd, { revision, tally })) throw sourceChanged(copy, revision);
   const { keys, sizeBytes, leases } = await service.status(name, limit());
   // A recovery of the cluster can lose loads.
@@ -94,7 +93,8 @@ async function discardUnfinished(
   if (phase === 'loading') await discard(copy, source);
   while ((await findKeyspace(copy))?.phase === 'deleting') await sleep(clock, DELETION_POLL_MS);
   if (phase === 'deleting') return undefined;
-  return { revision: Number.parseInt(source.slice(prefix.length), 10), quotaBytes, retentionMs };
+  const revision = Number.parseInt(source.slice(prefix.length), 10);
+  return { revision, quotaBytes, retentionMs, ...raisedLimitsOf(found) };
 }
 
 /** An overlapping copy may have opened or replaced the keyspace since its status was read. */
@@ -138,8 +138,9 @@ async function loadAll(load: Load): Promise<Tally> {
   };
   await loadLeases(await etcd.leases());
   const tally = new Tally();
-  for await (const page of etcd.pages(load.revision)) {
-    for (const key of page.keys) checkKey(key);
+  const pages = etcd.pages(load.revision);
+  for await (const page of pages) {
+    await checkSizes(load, { page, rest: pages });
     // etcd's list of leases is not linearizable, so only a second call shows that one has ended.
     const unknown = new Set(page.keys.map(({ lease }) => lease).filter((id) => !known.has(id)));
     await loadLeases(await etcd.findLeases([...unknown]));
@@ -151,13 +152,6 @@ async function loadAll(load: Load): Promise<Tally> {
     load.onProgress({ done: tally.keys, total: load.total });
   }
   return tally;
-}
-
-function checkKey(one: KeyspaceKey): void {
-  if (one.key.length <= KEY_BYTES_MAX && sizeOf(one) <= KEYSPACE_LOAD_BYTES_MAX) return;
-  const limits = `${formatSize(KEY_BYTES_MAX)} for a key, and ${formatSize(KEYSPACE_LOAD_BYTES_MAX)} with its value`;
-  const text = `Key ${describeKey(one.key)} is too large: a copy allows ${limits}`;
-  throw new MatrixError('TOO_LARGE', text);
 }
 
 /** A load is exempt from the quota, but the keyspace would then reject every write. */

@@ -3,9 +3,11 @@
 
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceCursor, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
+import { requestLimitsOf } from '../../../lib/api/keyspace/request-limits.ts';
 import { describeKey } from '../../../lib/api/kv/batches.ts';
 import { compareBytes, equalBytes } from '../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { tooLargeForEtcd, warnIfEtcdAllowsLess } from './compare-limits.ts';
 import {
   type CopyResult,
   type CopySource,
@@ -24,10 +26,11 @@ const BATCH = { itemsMax: 128, bytesMax: 1024 * 1024 };
 export async function copyToEtcd(copy: Copy): Promise<CopyResult> {
   const { name, etcd, keyspaces } = copy;
   const source = sourceOf(copy);
-  const { keys: total } = await keyspaces.service.status(name, keyspaces.limit());
+  const status = await keyspaces.service.status(name, keyspaces.limit());
   // Nothing is written until the etcd is known to hold no other keys.
   if ((await etcd.summary()).keys > 0)
     await Tally.of(compare(source, etcd, (key) => notEmpty(etcd, key)));
+  await warnIfEtcdAllowsLess(copy, requestLimitsOf(status));
   copy.onProgress({ done: 0 });
   const tally = new Tally();
   let revision = 0;
@@ -37,7 +40,7 @@ export async function copyToEtcd(copy: Copy): Promise<CopyResult> {
     tally.add(page.keys);
     leases ??= await grantAll(source, etcd);
     for (const keys of batchesOf(page.missing, BATCH, sizeOf)) await putAlive(keys, etcd);
-    copy.onProgress({ done: tally.keys, total });
+    copy.onProgress({ done: tally.keys, total: status.keys });
   }
   if (await hasChanged(source, { revision, tally })) {
     const text = `Keyspace ${name} has changed since revision ${revision}: stop the writers, empty the etcd, and copy again`;
@@ -105,7 +108,7 @@ async function putAlive(keys: readonly KeyspaceKey[], etcd: EtcdClient): Promise
   try {
     await etcd.put(keys);
   } catch (error) {
-    if (!hasCode(error, 'NOT_FOUND')) throw error;
+    if (!hasCode(error, 'NOT_FOUND')) throw tooLargeForEtcd(error, { etcd, keys }) ?? error;
     const ids = new Set(keys.map(({ lease }) => lease).filter((id) => id !== 0n));
     const alive = new Set([0n, ...(await etcd.findLeases([...ids])).map(({ id }) => id)]);
     const rest = keys.filter(({ lease }) => alive.has(lease));

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
+import { putBytesOf } from '../../../lib/api/keyspace/request-limits.ts';
 
 export interface Page {
   readonly revision: number;
@@ -53,6 +54,10 @@ export class Tally {
 
 export function sizeOf({ key, value }: KeyspaceKey): number {
   return key.length + value.length;
+}
+
+export function putSizeOf({ key, value }: KeyspaceKey): number {
+  return putBytesOf({ keyBytes: key.length, valueBytes: value.length });
 }
 
 /**

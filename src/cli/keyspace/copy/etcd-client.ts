@@ -1,7 +1,9 @@
 // The calls of etcd's gRPC API that a copy needs. Its errors name the etcd.
 
 import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
+import { HIGHEST_REQUEST_LIMITS } from '../../../lib/api/keyspace/request-limits.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { messageOf } from '../../../lib/kernel/error-text.ts';
 import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { Auth, KV, Lease } from '../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel, type UnaryMethod } from '../../../lib/wire/grpc/unary-channel.ts';
@@ -19,6 +21,8 @@ export interface EtcdSummary {
 export type EtcdChannel = Pick<UnaryChannel, 'call' | 'close'>;
 
 const LEASE_CALLS_AT_ONCE = 64;
+/** etcd lets gRPC receive this much more than `--max-request-bytes`. */
+const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
 export class EtcdClient implements CopySource, Disposable {
   readonly #target: EtcdTarget;
@@ -91,6 +95,33 @@ export class EtcdClient implements CopySource, Disposable {
       const success = puts.map((value) => ({ request: { case: 'requestPut', value } as const }));
       await this.#call(KV, KV.methods.txn, { success });
     }
+  }
+
+  /** Tests `--max-txn-ops` with a transaction that only compares. */
+  allowsOperations(count: number): Promise<boolean> {
+    const compare = Array.from({ length: count }, () => ({ key: ZERO }));
+    return this.#call(KV, KV.methods.txn, { compare }).then(
+      () => true,
+      (error: unknown) => {
+        if (hasCode(error, 'INVALID_ARGUMENT')) return false;
+        throw error;
+      },
+    );
+  }
+
+  /**
+   * No call reports `--max-request-bytes`, but gRPC names its limit when it rejects a read.
+   * Infinity if it is above that of any keyspace, and undefined if the server does not tell.
+   */
+  maxRequestBytes(): Promise<number | undefined> {
+    const key = new Uint8Array(HIGHEST_REQUEST_LIMITS.maxRequestBytes + GRPC_OVERHEAD_BYTES);
+    return this.#call(KV, KV.methods.range, { key, countOnly: true }).then(
+      () => Number.POSITIVE_INFINITY,
+      (error: unknown) => {
+        const found = /larger than max \(\d+ vs\. (\d+)\)/.exec(messageOf(error));
+        return found === null ? undefined : Number(found[1]) - GRPC_OVERHEAD_BYTES;
+      },
+    );
   }
 
   [Symbol.dispose](): void {
