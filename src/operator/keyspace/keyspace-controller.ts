@@ -29,7 +29,7 @@ import {
 import { withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceAction } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
-import { describeForeign, planKeyspace } from './plan-keyspace.ts';
+import { describeForeign, describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
 import { FINALIZER, isObjectOf, type MatrixKVKeyspace, newUserOf, objectName } from './resource.ts';
 
 export interface KeyspaceControllerOptions {
@@ -105,9 +105,12 @@ async function provide(cluster: World | undefined, context: Context): Promise<Fi
   if (cluster === undefined) {
     return no('ClusterNotFound', `MatrixKVCluster ${clusterNameOf(resource)} does not exist`);
   }
-  const { actions, problem } = planKeyspace(await observeKeyspace({ resource, cluster }, context));
+  const world = await observeKeyspace({ resource, cluster }, context);
+  const { actions, problem } = planKeyspace(world);
   for (const action of actions) await execute(action, { cluster, context });
-  return problem ?? yes('Available', `clients can connect with Secret ${objectName(resource)}`);
+  const oversized = describeOversizedKey(world);
+  const message = `clients can connect with Secret ${objectName(resource)}`;
+  return problem ?? yes('Available', oversized ? `${message}, but ${oversized}` : message);
 }
 
 /** Returns why the resource must stay. Garbage collection removes its objects afterwards. */

@@ -23,7 +23,9 @@ export interface KeyspaceWorld {
 }
 
 export interface Stored {
-  readonly keyspace: Pick<KeyspaceStatus, 'phase' | keyof KeyspaceSettings> | undefined;
+  readonly keyspace:
+    | Pick<KeyspaceStatus, 'phase' | 'oversizedPutBytes' | keyof KeyspaceSettings>
+    | undefined;
   /** The users of this resource and of earlier ones with its name. */
   readonly users: readonly { readonly name: string; readonly hasRole: boolean }[];
 }

@@ -16,7 +16,7 @@ import { no } from '../status/finding.ts';
 import { clusterOf, NOW, TLS_OPTIONS, worldOf } from '../testing/test-world.ts';
 import { certificateOf, secretOf, serviceOf, withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
-import { planKeyspace } from './plan-keyspace.ts';
+import { describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
 import { FINALIZER, labelsOf, type MatrixKVKeyspace } from './resource.ts';
 
 const USER = 'matrixkvkeyspace:tenant:uid-1';
@@ -64,6 +64,17 @@ test('only the settings in the spec are enforced', async () => {
   assert.deepEqual(stepsWith({ quota: 2 ** 33, retention: '60m' }), []);
   assert.deepEqual(stepsWith({ quota: '2Gi' }), ['configure']);
   assert.deepEqual(stepsWith({ retention: '0s' }), ['configure']);
+  assert.deepEqual(stepsWith({ maxRequestBytes: '1.5Mi', maxTxnOps: 128 }), []);
+  assert.deepEqual(stepsWith({ maxRequestBytes: '4Mi' }), ['configure']);
+  assert.deepEqual(stepsWith({ maxTxnOps: 256 }), ['configure']);
+});
+
+test('a key that exceeds the limit on requests is reported, and the keyspace stays ready', async () => {
+  const before = await settled(withTls());
+  const stored = { ...before.stored, keyspace: { ...OPEN, oversizedPutBytes: 1_800_000 } };
+  assert.equal(describeOversizedKey(before), undefined);
+  assert.match(describeOversizedKey({ ...before, stored }) ?? '', /spec.maxRequestBytes to 2Mi$/);
+  assert.equal(planKeyspace({ ...before, stored }).problem, undefined);
 });
 
 test('the user of an earlier resource is revoked, and a lost role is granted again', async () => {

@@ -1,9 +1,10 @@
 // Plans the keyspace, the user and the objects of a MatrixKVKeyspace. Pure.
 
+import { recommendedMiB, requestLimitsOf } from '../../lib/api/keyspace/request-limits.ts';
 import { hasLabels } from '../cluster/ownership.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
-import { isCovered } from '../objects/is-covered.ts';
+import { covers, isCovered } from '../objects/is-covered.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { serviceOf } from './keyspace-objects.ts';
 import { userOf } from './keyspace-user.ts';
@@ -26,6 +27,13 @@ export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   // A pod that mounts a new Secret then starts when it can connect, instead of crashing until then.
   const last = problem === undefined ? secret.actions : [];
   return { actions: [...objects, ...database.actions, ...last], problem };
+}
+
+/** The keyspace is still ready, because its clients can read the key, and write all others. */
+export function describeOversizedKey({ stored }: KeyspaceWorld): string | undefined {
+  const bytes = 'users' in stored ? stored.keyspace?.oversizedPutBytes : undefined;
+  if (bytes === undefined) return undefined;
+  return `a key is too large to be updated: raise spec.maxRequestBytes to ${recommendedMiB(bytes)}Mi`;
 }
 
 export function describeForeign({ kind, metadata }: KubeObject): string {
@@ -73,10 +81,8 @@ function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): Keyspace
     const state = keyspace.phase === 'loading' ? 'restored or copied' : 'deleted';
     return { actions, problem: no('KeyspaceNotOpen', `the keyspace is being ${state}`) };
   }
-  const wanted = { ...keyspace, ...settings };
-  if (wanted.quotaBytes !== keyspace.quotaBytes || wanted.retentionMs !== keyspace.retentionMs) {
+  if (!covers({ ...keyspace, ...requestLimitsOf(keyspace) }, settings))
     actions.push({ type: 'configure', settings });
-  }
   return { actions };
 }
 

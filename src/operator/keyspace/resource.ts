@@ -7,7 +7,7 @@ import type { ClusterCondition } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { belongsTo } from '../cluster/ownership.ts';
 import { quantityOf } from '../cluster/quantity.ts';
-import { duration, quantity } from '../cluster/spec-fields.ts';
+import { count, duration, quantity } from '../cluster/spec-fields.ts';
 import { KEYSPACE_APPLICATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
@@ -29,9 +29,13 @@ export const ALL_KEYSPACES = `${LABELS.name}=${KEYSPACE_APPLICATION}`;
 export function settingsOf({ spec = {} }: MatrixKVKeyspace): Partial<KeyspaceSettings> {
   const quota = quantity(spec, 'quota');
   const retentionMs = duration(spec, 'spec.retention');
+  const requestBytes = quantity(spec, 'maxRequestBytes');
+  const maxTxnOps = count(spec, 'maxTxnOps');
   return {
     ...(quota !== undefined && { quotaBytes: Math.round(quantityOf(quota)) }),
     ...(retentionMs !== undefined && { retentionMs }),
+    ...(requestBytes !== undefined && { maxRequestBytes: Math.round(quantityOf(requestBytes)) }),
+    ...(maxTxnOps !== undefined && { maxTxnOps }),
   };
 }
 

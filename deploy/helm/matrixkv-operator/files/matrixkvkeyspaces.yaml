@@ -74,6 +74,20 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches('^([0-9]+(s|m|h))+$') && duration(self) >= duration('0s')
                       message: 'must be a duration such as 0s, 30m or 24h'
+                maxRequestBytes:
+                  x-kubernetes-int-or-string: true
+                  maxLength: 32
+                  description: The limit on the size of a request, like --max-request-bytes of etcd. If omitted, a new keyspace gets 1.5Mi, and an existing one keeps its limit.
+                  x-kubernetes-validations:
+                    - rule: >-
+                        isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1536Ki'))
+                        && !quantity(string(self)).isGreaterThan(quantity('10Mi'))
+                      message: 'must be a size from 1.5Mi to 10Mi, such as 4Mi'
+                maxTxnOps:
+                  type: integer
+                  minimum: 128
+                  maximum: 1024
+                  description: The limit on the operations of a transaction, like --max-txn-ops of etcd. If omitted, a new keyspace gets 128, and an existing one keeps its limit.
             status:
               type: object
               # Without it, kstatus takes a resource that the operator has not seen for ready.
