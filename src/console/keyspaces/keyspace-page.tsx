@@ -1,6 +1,9 @@
 // Browses the keys of one keyspace, read-only and without live updates.
 
 import { useCallback, useLayoutEffect } from 'preact/hooks';
+import type { Keyspace } from '../../lib/api/admin/cluster.ts';
+import { describeOversized, requestLimitsOf } from '../../lib/api/keyspace/request-limits.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
 import type { PageStart } from '../api/keys-api.ts';
 import { listKeyspaceKeys, readKeyspace, readKeyspaceKey } from '../api/keyspaces-api.ts';
 import { KeyBrowser } from '../keys/key-browser.tsx';
@@ -9,7 +12,16 @@ import { ValueView } from '../keys/value-view.tsx';
 import { coversKeyspace } from '../model/access.ts';
 import { countOf } from '../model/format.ts';
 import { parseKey } from '../model/key-notation.ts';
-import { Button, Card, Empty, Facts, KeyText, PageHeader, Pending } from '../ui/elements.tsx';
+import {
+  Button,
+  Card,
+  Empty,
+  Facts,
+  KeyText,
+  PageHeader,
+  Pending,
+  Status,
+} from '../ui/elements.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { useSession } from '../ui/session.ts';
 import { Usage } from './keyspaces-page.tsx';
@@ -35,6 +47,7 @@ export function KeyspacePage({ name, query }: { name: string; query: URLSearchPa
       <span class="muted">
         {countOf(data.status.keys, 'key')} at revision {data.status.revision}
       </span>
+      <RequestLimits keyspace={data.status} />
     </>
   );
   return (
@@ -48,6 +61,23 @@ export function KeyspacePage({ name, query }: { name: string; query: URLSearchPa
         <KeyBrowser keyspace={name} list={list} prefix={prefix} selected={selected} live={NOT_LIVE}>
           <KeyspaceKey key={selected} keyspace={name} name={selected} />
         </KeyBrowser>
+      )}
+    </>
+  );
+}
+
+function RequestLimits({ keyspace }: { keyspace: Keyspace }) {
+  const { maxRequestBytes, maxTxnOps } = requestLimitsOf(keyspace);
+  const oversized = describeOversized(keyspace);
+  return (
+    <>
+      <span class="muted">
+        Requests up to {formatSize(maxRequestBytes)} and {maxTxnOps} operations
+      </span>
+      {oversized && (
+        <span title={oversized}>
+          <Status tone="warning" label="A key is too large to update" />
+        </span>
       )}
     </>
   );
