@@ -73,7 +73,7 @@ const FORGERIES: readonly (readonly [RegExp, string, RegExp])[] = [
   [/"keys":300/, '"keys":299', /"keys" is 299/],
   [/(firstKey.*?"sizeBytes":)\d+/, '$1999999999', /cannot have/],
   [/"takenAt":\d+/, '"takenAt":9000000000000000', /not a time/],
-  [/"format":1/, '"format":4', /has format 4.*newer mkv/],
+  [/"format":1/, '"format":5', /has format 5.*newer mkv/],
   [/"policy":/, '"policy"', /not valid JSON/],
 ];
 
