@@ -8,7 +8,7 @@ import type {
   ShowLockResponse,
   LeaseStatus as StatusMessage,
 } from '../lib/wire/gen/matrixkv/v1/kv_pb.ts';
-import { type Bytes, type CallOptions, ownCopy, toBytes, toLeaseId, toNumber } from './item.ts';
+import { type Bytes, type CallOptions, ownCopy, toBytes, toLeaseId, toLimit } from './item.ts';
 import type { Lease, LeasePorts } from './lease.ts';
 import { atKey, type TypedRequest, unexpected } from './requests.ts';
 
@@ -65,7 +65,7 @@ export async function* listLeases(
 ): AsyncGenerator<LeaseStatus, void, undefined> {
   if (typeof options !== 'object') throw invalid('listLeases takes options: { prefix, limit }');
   const prefix = toBytes(options.prefix ?? EMPTY);
-  let left = Math.floor(toNumber('limit', options.limit ?? Number.POSITIVE_INFINITY));
+  let left = toLimit(options.limit ?? undefined);
   let cursor: string | undefined;
   while (left >= 1) {
     const value = { prefix, cursor, limit: Math.min(left, PAGE_LEASES) };

@@ -164,6 +164,12 @@ export function toNumber(name: string, value: number): number {
   throw invalid(`${name} is ${describe(value)}, but must be a number`);
 }
 
+/** Throws INVALID_ARGUMENT for a negative limit, which other libraries take as no limit. */
+export function toLimit(limit = Number.POSITIVE_INFINITY): number {
+  if (toNumber('limit', limit) >= 0) return Math.floor(limit);
+  throw invalid(`limit is ${limit}, but must not be negative: omit it for no limit`);
+}
+
 /** Throws INVALID_ARGUMENT for other types, because the text 'false' would count as true. */
 export function toFlag(name: string, value: boolean | undefined): boolean | undefined {
   if (value === undefined || typeof value === 'boolean') return value;
@@ -290,9 +296,8 @@ export function toKeyRange(range: Range): KeyRange {
 
 /** The limit applies to all pages together, and may be infinite. */
 export function toScanRequest(options: Range & ScanFields): ScanRequest {
-  const { limit = Number.POSITIVE_INFINITY, reverse = false, keysOnly = false } = options;
-  const itemsMax = Math.floor(toNumber('limit', limit));
-  return { ...toKeyRange(options), limit: itemsMax, reverse, keysOnly };
+  const { limit, reverse = false, keysOnly = false } = options;
+  return { ...toKeyRange(options), limit: toLimit(limit), reverse, keysOnly };
 }
 
 /** Throws INVALID_ARGUMENT for a range that may be unbounded by mistake. */

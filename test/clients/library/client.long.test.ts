@@ -348,6 +348,24 @@ describe('Client', () => {
     await cluster.settle(kv.getMany(['a', 'b'], { timeoutMs: endless }));
   });
 
+  test('rejects a negative limit, instead of returning nothing', async () => {
+    const cluster = await NodeCluster.start(1);
+    const kv = cluster.client('client', ['n1']);
+    const view = await cluster.settle(kv.snapshot());
+    for (const limit of [-1, -0.5, Number.NEGATIVE_INFINITY]) {
+      const calls: (() => Promise<unknown>)[] = [
+        () => kv.scan({ limit }).next(),
+        () => kv.scan({ limit, snapshot: true }).next(),
+        () => view.scan({ limit }).next(),
+        () => kv.transaction((tx) => tx.scan({ limit }).next()),
+        () => kv.listLeases({ limit }).next(),
+      ];
+      for (const call of calls)
+        await assert.rejects(async () => cluster.settle(call()), /must not be negative/);
+    }
+    await cluster.settle(view.close());
+  });
+
   test('a signal aborts a call, and close() waits for calls in flight', async () => {
     const cluster = await NodeCluster.start(3);
     const kv = cluster.client('client', ['n1']);
