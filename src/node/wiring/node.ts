@@ -115,7 +115,7 @@ export class Node {
       write: (operations) => store.writeDurably(operations),
       renewEveryMs: config.renewEveryMs,
     });
-    const clusterVersion = (): number => identity.facts.clusterVersion;
+    const clusterVersion = (): number => identity.reportedVersion;
     this.#addressBook = addressBook;
     this.#identity = identity;
     this.#introductions = new Introductions({

@@ -99,7 +99,7 @@ export class ReadClients implements Actor {
       case 'read':
         return calls.read({ keys, scans: [scan] }, options);
       case 'page':
-        return calls.page(scan, options);
+        return calls.page(scan, { ...options, hasOldRelease: this.#hasOldRelease });
       case 'getMany':
         return calls.record(kind, async () => ({
           reads: statesOf(keys, await client.getMany(keys, { atomic: true, timeoutMs })),

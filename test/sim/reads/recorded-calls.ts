@@ -84,13 +84,13 @@ export class RecordedCalls {
     });
   }
 
-  page(scan: Scan, options: CallOptions): Promise<boolean> {
+  page(scan: Scan, options: CallOptions & { readonly hasOldRelease?: boolean }): Promise<boolean> {
     return this.record('page', async () => {
       const page = await callNode(
         this.#context,
         async (kv, call) => {
-          // This waits until the node knows the cluster version that makes its pages atomic.
-          await kv.read({ keys: [], ranges: [] }, call);
+          // This waits for the upgrade that makes pages atomic.
+          if (options.hasOldRelease) await kv.read({ keys: [], ranges: [] }, call);
           return await kv.scan(scan.request, call);
         },
         options,

@@ -34,18 +34,22 @@ export class VersionGate<Feature extends string> {
     context: CallContext,
     call: () => Promise<Result>,
   ): Promise<Result> {
-    return this.#has(feature) ? call() : this.#await(feature, context).then(call);
+    return this.has(feature) ? call() : this.#await(feature, context).then(call);
   }
 
-  #has(feature: Feature): boolean {
+  /**
+   * False proves nothing: the node may have a new disk, or have missed an upgrade. It learns the
+   * version from a peer's handshake, and so before any response of that peer.
+   */
+  has(feature: Feature): boolean {
     return this.#options.clusterVersion() >= this.#features[feature].version;
   }
 
   async #await(feature: Feature, { deadline }: CallContext): Promise<void> {
     const { clock } = this.#options;
     const untilMs = this.#partOf(deadline);
-    while (!this.#has(feature) && clock.now() < untilMs) await sleep(clock, POLL_MS);
-    if (this.#has(feature)) return;
+    while (!this.has(feature) && clock.now() < untilMs) await sleep(clock, POLL_MS);
+    if (this.has(feature)) return;
     const { subject, version } = this.#features[feature];
     // A new disk starts at the first version, and UNSUPPORTED would end a running watch.
     if (!(await this.#isClusterBelow(version, deadline))) {

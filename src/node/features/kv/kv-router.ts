@@ -21,12 +21,10 @@ import type {
 import type { LeaseId } from '../../../lib/api/kv/lease-id.ts';
 import type { Commit, ReadRequest, ReadResult } from '../../../lib/api/kv/reads.ts';
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
-import { isEmptyRange, type KeyRange } from '../../../lib/kernel/bytes.ts';
+import { EMPTY, isEmptyRange, type KeyRange, keyAfter } from '../../../lib/kernel/bytes.ts';
 import {
   CONSISTENT_READ_VERSION,
   FIRST_CLUSTER_VERSION,
-  MERGE_VERSION,
-  TRANSACTION_VERSION,
 } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NATIVE_END, nativeRange } from '../../../lib/kernel/native-range.ts';
@@ -181,14 +179,16 @@ export class KvRouter implements KvService, PlaceService {
 
   batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
     const feature = featureOf(writes);
-    const version = this.#clusterVersion();
     const commit = () => this.#commit({ writes, ranges: [] }, feature, context);
-    if (feature !== 'largeBatch' || version >= CONSISTENT_READ_VERSION) return commit();
+    if (feature !== 'largeBatch' || this.#gate.has(feature)) return commit();
     // Programs split a batch after TOO_LARGE. Only a new cluster or disk is worth a wait.
     const text = `Batch has ${writes.length} writes, at most ${SMALL_BATCH_WRITES_MAX} are allowed below cluster version ${CONSISTENT_READ_VERSION}`;
     const tooLarge = new MatrixError('TOO_LARGE', text);
-    if (version > FIRST_CLUSTER_VERSION) return Promise.reject(tooLarge);
-    return commit().catch((error: unknown) => {
+    const isNew = this.#clusterVersion() === FIRST_CLUSTER_VERSION;
+    const written = isNew
+      ? commit()
+      : this.#require(feature, writes[0]?.key ?? EMPTY, context).then(commit);
+    return written.catch((error: unknown) => {
       throw error instanceof MatrixError && error.code === 'UNSUPPORTED' ? tooLarge : error;
     });
   }
@@ -205,11 +205,19 @@ export class KvRouter implements KvService, PlaceService {
     const { writes } = request;
     const call = withSize(context, bytesOf(writes));
     const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
-      this.#clusterVersion() >= TRANSACTION_VERSION
+      this.#gate.has('crossShardBatch')
         ? this.#coordinator(request, stamp, call)
         : this.#router.attempts(BATCH, { type: 'batch', writes, session: stamp }, call);
-    const write = (): Promise<BatchResult> =>
-      this.#router.write(attemptsWith, call, sessionWeightOf(writes, request.ranges.length > 0));
+    const weight = sessionWeightOf(writes, request.ranges.length > 0);
+    const write = (): Promise<BatchResult> => {
+      if (this.#gate.has('crossShardBatch')) return this.#router.write(attemptsWith, call, weight);
+      // The leader that rejects keys of other shards may also reveal the version that allows them.
+      return this.#router.write(attemptsWith, call, weight).catch((error: unknown) => {
+        const isRejected = error instanceof MatrixError && error.code === 'INVALID_ARGUMENT';
+        if (isRejected && this.#gate.has('crossShardBatch')) return write();
+        throw error;
+      });
+    };
     const written = feature ? this.#gated(feature, call, write) : this.#router.admit(write);
     return writes.some(isUpdate) ? written.then((all) => checkIncrements(writes, all)) : written;
   }
@@ -247,15 +255,18 @@ export class KvRouter implements KvService, PlaceService {
   }
 
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
-    if (this.#clusterVersion() >= CONSISTENT_READ_VERSION)
-      return this.#reads.scan(request, context);
+    if (this.#gate.has('read')) return this.#reads.scan(request, context);
     const read = () => this.#router.admit(() => this.#ranges.scan(request, context));
-    return withinBudget(context, read);
+    // The page may be torn, and its leaders may have revealed the version that forbids that.
+    return withinBudget(context, read).then((page) =>
+      this.#gate.has('read') ? this.#reads.scan(request, context) : page,
+    );
   }
 
   async read(request: ReadRequest, context: CallContext): Promise<ReadResult> {
-    const { snapshot, noWait } = request;
-    if (noWait === true) this.#requireVersion(CONSISTENT_READ_VERSION);
+    const { keys, ranges, snapshot, noWait } = request;
+    if (noWait === true && !this.#gate.has('read'))
+      await this.#require('read', keys[0] ?? ranges[0]?.start ?? EMPTY, context);
     if (snapshot === undefined)
       return await this.#gate.run(GATES.read, context, () => this.#reads.read(request, context));
     const read = () => this.#snapshots.read({ ...request, snapshot }, context);
@@ -279,7 +290,7 @@ export class KvRouter implements KvService, PlaceService {
   }
 
   async deleteRange(range: KeyRange, context: CallContext): Promise<CountResult> {
-    this.#requireVersion(MERGE_VERSION);
+    if (!this.#gate.has('deleteRange')) await this.#require('deleteRange', range.start, context);
     if (isEmptyRange(range)) return { count: 0 };
     const router = this.#router;
     return await router.admit(() =>
@@ -308,10 +319,16 @@ export class KvRouter implements KvService, PlaceService {
     await this.#transactions.send(command, { ...context, whenStalled: 'wait' }).run();
   }
 
-  /** Does not wait for the version, because the client has a fallback. */
-  #requireVersion(version: number): void {
-    if (this.#clusterVersion() >= version) return;
-    throw new MatrixError('UNSUPPORTED', `This operation needs cluster version ${version}`);
+  /**
+   * Does not wait for an upgrade, because the client has a fallback. That is weaker, so a read of
+   * the key first brings this node's version up to date. Unlike Prophet, the call needs that shard.
+   */
+  async #require(feature: Feature, key: Uint8Array, context: CallContext): Promise<void> {
+    const probe = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
+    await this.#router.admit(() => this.#ranges.scan(probe, { ...context, budget: undefined }));
+    if (this.#gate.has(feature)) return;
+    const text = `This operation needs cluster version ${FEATURES[feature].version}`;
+    throw new MatrixError('UNSUPPORTED', text);
   }
 
   #coordinator(

@@ -62,6 +62,11 @@ export class OwnIdentity {
     return this.#ident.facts;
   }
 
+  /** The highest version that a peer has reported. That peer has stored it, unlike this node. */
+  get reportedVersion(): number {
+    return this.#latest.facts.clusterVersion;
+  }
+
   /** Resolves when these facts, or newer ones, are durable and announced. */
   learn(received: ClusterFacts): Promise<void> {
     if (mergeFacts(this.facts, received) === this.facts) return Promise.resolve();
