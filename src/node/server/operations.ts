@@ -3,7 +3,7 @@
 // table. A method of kv.proto without its row does not compile.
 
 import { onlyResult } from '../../lib/api/kv/batches.ts';
-import { onlyIncrement, reusedStamp } from '../../lib/api/kv/counters.ts';
+import { onlyIncrement } from '../../lib/api/kv/counters.ts';
 import type { BatchEntry, BatchResult } from '../../lib/api/kv/kv-types.ts';
 import { formatLeaseId, parseLeaseId } from '../../lib/api/kv/lease-id.ts';
 import { type RangeCheck, SNAPSHOT_TTL_MS } from '../../lib/api/kv/reads.ts';
@@ -226,7 +226,6 @@ export function runBatch(
   context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);
   if (ranges.length === 0 && startedAt === undefined) return kv.batch(writes, context);
   return kv.commit({ writes, ranges, startedAt }, context).then(({ applied, results }) => {
-    if (results.length !== entries.length) throw reusedStamp();
     const byEntry = new Map([...writes, ...ranges].map((entry, at) => [entry, results[at]]));
     const inOrder = entries.map((entry) => must(byEntry.get(entry), 'An entry must have a result'));
     return { applied, results: inOrder };

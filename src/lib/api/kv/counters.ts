@@ -1,9 +1,10 @@
 // A counter is a key whose value is a signed 64-bit integer in decimal, so that any client can read
 // and set it.
 
-import { invalid, type MatrixError } from '../../kernel/errors.ts';
+import { invalid } from '../../kernel/errors.ts';
 import { describeKey } from './batches.ts';
 import type { BatchEntry, BatchResult, IncrementResult } from './kv-types.ts';
+import { reusedStamp } from './reused-stamps.ts';
 
 export const COUNTER_RULE = 'a decimal integer from -2^63 to 2^63 - 1';
 export const COUNTER_BYTES_MAX = 20;
@@ -43,9 +44,4 @@ export function onlyIncrement({ results }: BatchResult): IncrementResult {
   const [only] = results;
   if (only?.value === undefined) throw reusedStamp();
   return { value: only.value, existed: only.existed, version: only.version };
-}
-
-/** A client chooses its stamps, and a repeated one gets the result of the first request. */
-export function reusedStamp(): MatrixError {
-  return invalid('The session and sequence number were already used for another request');
 }

@@ -1,6 +1,7 @@
 // Deletes the first keys of a range on the shard's leader, with one log entry.
 
 import type { CountResult } from '../../../../lib/api/kv/kv-types.ts';
+import { reusedStamp } from '../../../../lib/api/kv/reused-stamps.ts';
 import { EMPTY, type KeyRange, rangeContains } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
@@ -55,7 +56,9 @@ export class RangeDeletes {
         key: range.start,
         ...list,
       } as const;
-      return await this.#options.writes.deleteKeys({ shardId, command }, deadline);
+      const result = await this.#options.writes.deleteKeys({ shardId, command }, deadline);
+      if (result.next !== undefined && !rangeContains(range, result.next)) throw reusedStamp();
+      return result;
     } finally {
       this.#calls.release();
     }

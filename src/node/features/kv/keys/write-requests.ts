@@ -8,6 +8,11 @@ import type {
   CountResult,
   WriteResult,
 } from '../../../../lib/api/kv/kv-types.ts';
+import {
+  checkedBatchResult,
+  checkedWriteResult,
+  reusedStamp,
+} from '../../../../lib/api/kv/reused-stamps.ts';
 import { EMPTY, rangeContains, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
@@ -107,17 +112,17 @@ export class WriteRequests {
   }
 
   write(request: ShardWrite, deadline: number): Promise<WriteResult> {
-    return this.#execute(request, deadline, (result) => {
-      if (result.type !== 'written') return undefined;
-      return { applied: result.applied, existed: result.existed, version: result.version };
-    });
+    return this.#execute(request, deadline, (result) =>
+      result.type === 'written' ? checkedWriteResult(request.command, result) : undefined,
+    );
   }
 
   writeBatch(request: ShardWrite<BatchCommand>, deadline: number): Promise<BatchResult> {
     return this.#execute(request, deadline, (result, { meta }) => {
-      if (result.type === 'keys-apart') throw keysApart(request.command.writes, meta);
+      const { writes } = request.command;
+      if (result.type === 'keys-apart') throw keysApart(writes, meta);
       if (result.type !== 'batch-written') return undefined;
-      return { applied: result.applied, results: result.results };
+      return checkedBatchResult({ writes, ranges: [] }, result);
     });
   }
 
@@ -304,6 +309,12 @@ export class WriteRequests {
           'The write duplicates a call whose response the client has already acknowledged';
         return new MatrixError('INVALID_ARGUMENT', text);
       }
+      // A session stores these, so they are the results of another kind of command.
+      case 'written':
+      case 'batch-written':
+      case 'deleted':
+      case 'lease-not-found':
+        return reusedStamp();
       default: {
         const text = 'The shard does not support the command';
         return new MatrixError('UNSUPPORTED', text, { outcome: 'not-applied' });

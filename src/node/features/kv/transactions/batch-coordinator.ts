@@ -9,6 +9,7 @@ import { leaseOf } from '../../../../lib/api/kv/batches.ts';
 import type { BatchEntry, BatchResult } from '../../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
 import type { Commit } from '../../../../lib/api/kv/reads.ts';
+import { checkedBatchResult, reusedStamp } from '../../../../lib/api/kv/reused-stamps.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { compareBytes } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
@@ -227,13 +228,11 @@ function writeOf({ write }: Placed): BatchEntry {
   return write;
 }
 
-/** Omits the results of range locks, which follow those of the entries. */
-function resultOf(result: CommandResult, { writes, ranges }: Commit): BatchResult {
-  if (result.type === 'lease-not-found') throw leaseNotFound();
+function resultOf(result: CommandResult, batch: Commit): BatchResult {
+  if (result.type === 'lease-not-found')
+    throw leaseOf(batch.writes) === undefined ? reusedStamp() : leaseNotFound();
   if (result.type !== 'batch-written' && result.type !== 'committed') throw unexpected(result);
-  const { applied, results } = result;
-  if (ranges.length === 0) return { applied, results };
-  return { applied, results: results.slice(0, writes.length + ranges.length) };
+  return checkedBatchResult(batch, result);
 }
 
 function labelOf(result: CommandResult | undefined): string {
