@@ -32,6 +32,22 @@ export const CLIENTS: readonly Mutant[] = [
     runsMax: 10,
   },
   {
+    name: 'reused-stamp-accepted',
+    text: 'A shorter batch under a reused stamp gets the stored result',
+    edits: [{ file: 'lib/api/kv/reused-stamps.ts', replace: '!isPossible', by: 'false' }],
+    scenario: 'invalid-calls',
+    check: /result of another batch/,
+    runsMax: 2,
+  },
+  {
+    name: 'negative-limit-accepted',
+    text: 'A scan with a negative limit returns nothing',
+    edits: [{ file: 'client/item.ts', replace: "toNumber('limit', limit) >= 0", by: 'true' }],
+    scenario: 'invalid-calls',
+    check: /negative limit/,
+    runsMax: 2,
+  },
+  {
     name: 'answers-mixed-up',
     text: 'Responses in one frame are delivered to the wrong requests',
     edits: [

@@ -5,6 +5,7 @@ import { Client } from '../../../src/client/client.ts';
 import type { Item } from '../../../src/client/item.ts';
 import type { Transaction } from '../../../src/client/transaction.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { promised } from '../../../src/lib/kernel/promised.ts';
 import { collect } from '../../harness/collect.ts';
 import { violated } from '../invariants/violation.ts';
 import { FAST, Race, SLOW, scanOf } from '../reads/race.ts';
@@ -70,6 +71,10 @@ export const RACE_SCENARIOS = {
   'slow-pages': scripted([scanAcrossDelay, scanAcrossLock, scanSlowlyBesideWriters]),
   /** A page meets the locks of two acknowledged batches, which are resolved one by one. */
   'two-locks': scripted([scanAcrossTwoLocks]),
+  /** A node gets reads before it has learned the cluster version. */
+  'unknown-version': scripted([scanOnNewDisk]),
+  /** A client breaks the rules, and must get an error instead of a wrong result. */
+  'invalid-calls': scripted([reuseStamp, scanWithNegativeLimit]),
   /** Transactions lock the same ranges, and abort each other. */
   'range-conflicts': scripted([contendForRanges], { onBegin: forbidLockTimeouts }),
   /** A node has a release that cannot decode a large batch. */
@@ -347,6 +352,51 @@ async function contendForRanges({ context }: Race): Promise<void> {
       await client.transaction((tx) => toggle(tx, `booking ${round}`));
   });
   await Promise.all(guests);
+}
+
+async function scanOnNewDisk(race: Race): Promise<void> {
+  const { context, a, b } = race;
+  const { world } = context;
+  const node = 'six';
+  const serviceOf = () =>
+    world
+      .targets()
+      .find(({ name }) => name === node)
+      ?.endpoint()?.fullKv;
+  const before = serviceOf();
+  world.inject({ type: 'wipe', node, downMs: 100 });
+  world.inject({ type: 'isolate', node, forMs: 1_000 });
+  await race.sleep(500);
+  if (serviceOf() === before) return;
+  world.delayCalls(({ from, type }) =>
+    from === node && type === 'scan' ? race.put(a, b).then(() => {}) : undefined,
+  );
+  const options = { ...SLOW, node };
+  const read = { keys: [a, b].map(utf8), ranges: [], noWait: true };
+  const [response] = await Promise.all([
+    callNode(context, (kv, call) => kv.read(read, call), options),
+    race.calls.page(scanOf(a, b), options),
+  ]);
+  if (response.type !== 'ok' && response.code === 'UNSUPPORTED')
+    violated('A node with a new disk made a client fall back to single reads');
+}
+
+async function reuseStamp(race: Race): Promise<void> {
+  const session = { clientId: new Uint8Array(16).fill(0x7f), sequence: 1, acknowledgedBelow: 1 };
+  const send = (...keys: readonly string[]) => {
+    const writes = keys.map((key) => toWrite(race.calls.newValue(key)));
+    return callNode(race.context, (kv, call) => kv.batch(writes, { ...call, session }), FAST);
+  };
+  await send(race.a, race.afterA);
+  if ((await send(race.a)).type === 'ok') violated('A batch got the result of another batch');
+}
+
+async function scanWithNegativeLimit(race: Race): Promise<void> {
+  await using client = openClient(race.context);
+  await race.put(race.a);
+  const scan = () => collect(client.scan({ prefix: race.a, limit: -1 }));
+  const items = await promised(scan).catch(() => undefined);
+  if (items?.length === 0) violated('A scan with a negative limit hid a key');
 }
 
 interface Held {
