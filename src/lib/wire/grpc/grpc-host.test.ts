@@ -4,7 +4,6 @@ import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { setTimeout } from 'node:timers/promises';
 import type { handleUnaryCall } from '@grpc/grpc-js';
 import { SystemClock } from '../../kernel/clock.ts';
 import { KV } from '../gen/matrixkv/v1/kv_pb.ts';
@@ -49,11 +48,14 @@ test('an invalid call that is reset in the first packet does not crash the serve
   }
 });
 
-test('a call finishes during a drain although a keepalive ping is due', async (context) => {
+test('keepalive pings continue after GOAWAY, so that an open call can take its time', async (context) => {
   const host = new GrpcHost({ 'grpc.keepalive_time_ms': 1, 'grpc.keepalive_timeout_ms': 60_000 });
   const get: handleUnaryCall<object, object> = (_, respond) => {
     host.drain(60_000);
-    void setTimeout(100).then(() => respond(null, {}));
+    session.once('goaway', async () => {
+      for (let pings = 0; pings < 3; pings += 1) await once(session, 'ping');
+      respond(null, {});
+    });
   };
   host.addService(toServiceDefinition(KV), { get });
   const server = createServer((socket) => host.accept(socket));

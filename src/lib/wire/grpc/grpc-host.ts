@@ -17,7 +17,7 @@ import { must } from '../../kernel/assert.ts';
 import type { AnonymousConnections } from '../tcp/anonymous-connections.ts';
 import { allowSmallMessages } from './grpc-intake.ts';
 import { clampTimeout } from './grpc-timeout.ts';
-import { http2ServersOf, skipClosedStreams, skipPingsAfterGoaway } from './server-internals.ts';
+import { allowPingsAfterGoaway, http2ServersOf, skipClosedStreams } from './server-internals.ts';
 import { widenWindows } from './server-windows.ts';
 
 /** A call that grpc-js has created and has not yet started to read. */
@@ -81,7 +81,7 @@ export class GrpcHost implements ServiceHost {
         this.#opening = { stream, headers };
       });
       http2.on('session', (session) => {
-        skipPingsAfterGoaway(session);
+        allowPingsAfterGoaway(session);
         this.#socketBySession.set(session, must(this.#accepting, 'A session has no connection'));
       });
       http2.on('stream', (stream, _headers, _flags, rawHeaders) => {

@@ -30,12 +30,13 @@ export function skipClosedStreams(http2: Http2Server): void {
 }
 
 /**
- * Node refuses to ping after GOAWAY, and grpc-js would then destroy the session with its unfinished
- * calls. A ping that is skipped leaves them the keepalive timeout.
+ * HTTP/2 allows pings after GOAWAY, but Node cancels them once a session is `closed`. The keepalive
+ * of grpc-js would then destroy the session with its unfinished calls.
  */
-export function skipPingsAfterGoaway(session: Http2Session): void {
+export function allowPingsAfterGoaway(session: Http2Session): void {
   const { ping } = session;
-  session.ping = (...args: unknown[]) => session.closed || Reflect.apply(ping, session, args);
+  const open: Http2Session = Object.create(session, { closed: { value: false } });
+  session.ping = (...args: unknown[]) => Reflect.apply(ping, open, args);
 }
 
 /**
