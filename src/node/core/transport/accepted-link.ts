@@ -12,11 +12,10 @@ import type {
   AnswerInit,
   Call,
   ExchangeRequest,
-  ExchangeResponseInit,
 } from '../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import { toErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import { messageBytes } from '../../../lib/wire/streams/frame-queue.ts';
-import type { Link, LinkEvents } from '../../../lib/wire/streams/link.ts';
+import type { LinkEvents } from '../../../lib/wire/streams/link.ts';
 import { ResponseQueue } from '../../../lib/wire/streams/response-queue.ts';
 import { fromWireEnvelope } from './envelope-codec.ts';
 import { type Peer, untrustedPeerError } from './handshake.ts';
@@ -24,10 +23,11 @@ import { readHeartbeats } from './heartbeat-columns.ts';
 import type { Envelope, TransportHandlers } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
 import { countDropped } from './transport-context.ts';
+import type { PeerLink } from './wire-port.ts';
 
 export interface AcceptedLinkOptions {
   readonly context: TransportContext;
-  readonly link: Link<ExchangeResponseInit>;
+  readonly link: PeerLink;
   readonly handlers: TransportHandlers;
   /** Called for each valid hello, which proves that the peer is up. */
   readonly onPeer: (peer: Peer) => void;
@@ -36,7 +36,7 @@ export interface AcceptedLinkOptions {
 
 export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   readonly #context: TransportContext;
-  readonly #link: Link<ExchangeResponseInit>;
+  readonly #link: PeerLink;
   readonly #handlers: TransportHandlers;
   readonly #onPeer: (peer: Peer) => void;
   readonly #onClose: (link: AcceptedLink) => void;
@@ -60,6 +60,16 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
       frameBytes: options.context.limits.frameBytes,
       write: (answers) => this.#isClosed || this.#link.write({ answers }),
     });
+  }
+
+  /** The address that the peer advertises, once its hello is verified. */
+  get peerAddress(): string | undefined {
+    return this.#peer?.address;
+  }
+
+  /** A listener on both IP families reports IPv4 in IPv6 notation, which this removes. */
+  get sourceIp(): string | undefined {
+    return this.#link.socket?.remoteAddress?.replace(/^::ffff:(?=.*\.)/, '');
   }
 
   onFrame(frame: ExchangeRequest): void {

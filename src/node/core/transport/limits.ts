@@ -24,6 +24,8 @@ export interface TransportLimits {
   /** Concurrent incoming snapshot streams. The snapshot handler also applies its own limit. */
   readonly snapshotsIn: number;
   readonly handshakeTimeoutMs: number;
+  /** A lost peer that has connected again is dialed by name for this long, and then by IP. */
+  readonly staleNameMs: number;
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;
   /** A snapshot stream that makes no progress for this long is aborted (lesson 20). */
@@ -46,6 +48,7 @@ export const TRANSPORT_LIMITS: TransportLimits = {
   chunkBytesMax: 16 * MIB,
   snapshotsIn: 64,
   handshakeTimeoutMs: 2000,
+  staleNameMs: 250,
   backoffMinMs: 20,
   backoffMaxMs: 1000,
   snapshotStallMs: 30_000,

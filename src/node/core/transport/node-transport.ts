@@ -18,11 +18,11 @@ import { every } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
+import { formatHostPort, parseHostPort } from '../../../lib/kernel/quantity.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { PeerRequestInit, PeerResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type {
   ExchangeRequest,
-  ExchangeResponseInit,
   InstallSnapshotRequest,
   InstallSnapshotResponseInit,
 } from '../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
@@ -40,7 +40,7 @@ import { SnapshotUpload } from './snapshot-upload.ts';
 import type { CallOptions, Envelope, Transport, TransportHandlers } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
 import { countDropped, RejectionLog } from './transport-context.ts';
-import type { Lane, Wire } from './wire-port.ts';
+import type { Lane, PeerLink, Wire } from './wire-port.ts';
 
 const BULK_KEPT_MS = 1000;
 /** Beyond this many tracked groups the map is cleared, and a few appends may be sent twice. */
@@ -180,10 +180,7 @@ export class NodeTransport implements Transport {
     await this.#context.wire.close();
   }
 
-  #acceptExchange(
-    link: Link<ExchangeResponseInit>,
-    handlers: TransportHandlers,
-  ): LinkEvents<ExchangeRequest> {
+  #acceptExchange(link: PeerLink, handlers: TransportHandlers): LinkEvents<ExchangeRequest> {
     const accepted = new AcceptedLink({
       context: this.#context,
       link,
@@ -224,14 +221,23 @@ export class NodeTransport implements Transport {
     lanes?.bulk.retryNow();
   }
 
+  #seenAt(address: string): string | undefined {
+    const place = parseHostPort(address);
+    const host = [...this.#accepted].findLast((link) => link.peerAddress === address)?.sourceIp;
+    if (place === undefined || host === undefined || host === place.host) return undefined;
+    return formatHostPort({ host, port: place.port });
+  }
+
   #peer(address: string): PeerLanes | undefined {
     const known = this.#peers.get(address);
     const { limits, clock } = this.#context;
     if (known !== undefined || this.#isClosed || this.#peers.size >= limits.peers) return known;
     // The handlers may be unset, because a node can call its peers before it listens.
     const onUnreachable = (lost: string): void => this.#handlers?.onUnreachable(lost);
+    const seenAt = (): string | undefined => this.#seenAt(address);
+    const shared = { context: this.#context, address, onUnreachable, seenAt };
     const lane = (name: Lane, queueBytes: number): PeerLane =>
-      new PeerLane({ context: this.#context, address, lane: name, queueBytes, onUnreachable });
+      new PeerLane({ ...shared, lane: name, queueBytes });
     const peer = {
       control: lane('control', limits.controlQueueBytes),
       bulk: lane('bulk', limits.bulkQueueBytes),

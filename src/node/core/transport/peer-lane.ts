@@ -6,6 +6,7 @@
 // - Nothing is queued while the peer is known to be unreachable: envelopes are dropped and calls
 //   are rejected immediately.
 // - The lane connects on demand, also after a lost connection.
+// - It dials the peer's IP only after a dial of the advertised address has failed (ADR 0010).
 
 import { must } from '../../../lib/kernel/assert.ts';
 import type { Timer } from '../../../lib/kernel/clock.ts';
@@ -33,7 +34,12 @@ import type { Lane } from './wire-port.ts';
 
 type Phase =
   | { readonly type: 'idle' }
-  | { readonly type: 'connecting'; readonly link: RequestLink; readonly timer: Timer }
+  | {
+      readonly type: 'connecting';
+      readonly link: RequestLink;
+      readonly isByIp: boolean;
+      timer: Timer;
+    }
   | { readonly type: 'open'; readonly link: RequestLink }
   /** The peer is unreachable. The lane reconnects after the backoff if it was used meanwhile. */
   | { readonly type: 'backoff'; readonly timer: Timer; isWanted: boolean }
@@ -58,6 +64,8 @@ export interface PeerLaneOptions {
   readonly lane: Lane;
   readonly queueBytes: number;
   readonly onUnreachable: (address: string) => void;
+  /** While the peer is connected to this node from another host than its address names: that IP. */
+  readonly seenAt: () => string | undefined;
 }
 
 export class PeerLane {
@@ -65,6 +73,7 @@ export class PeerLane {
   readonly #address: string;
   readonly #lane: Lane;
   readonly #onUnreachable: (address: string) => void;
+  readonly #seenAt: PeerLaneOptions['seenAt'];
   /** Held until the peer's hello is verified. */
   readonly #queue: FrameQueue<Item>;
   readonly #calls: OpenCalls<PeerResponse>;
@@ -81,6 +90,7 @@ export class PeerLane {
     this.#address = options.address;
     this.#lane = options.lane;
     this.#onUnreachable = options.onUnreachable;
+    this.#seenAt = options.seenAt;
     const { clock, limits } = options.context;
     this.#queue = new FrameQueue({
       clock,
@@ -133,11 +143,18 @@ export class PeerLane {
     return response;
   }
 
-  /** Skips the rest of the backoff, because the peer is known to be up. */
+  /** Stops waiting, because the peer is known to be up. DNS may still have its previous IP. */
   retryNow(): void {
-    if (this.#phase.type !== 'backoff') return;
-    this.#phase.timer.cancel();
-    this.#connect();
+    if (this.#phase.type === 'backoff') {
+      this.#phase.timer.cancel();
+      this.#connect();
+    }
+    const phase = this.#phase;
+    if (phase.type === 'open') this.#leaveOtherNode(phase);
+    if (phase.type !== 'connecting' || phase.isByIp || this.#failures === 0) return;
+    if (this.#seenAt() === undefined) return;
+    phase.timer.cancel();
+    phase.timer = this.#limitHandshake(phase.link, this.#context.limits.staleNameMs);
   }
 
   /** Resends this node's identity. */
@@ -194,19 +211,44 @@ export class PeerLane {
     return true;
   }
 
-  #connect(): void {
-    const { wire, clock, limits, handshake } = this.#context;
-    const target = { address: this.#address, lane: this.#lane };
+  #connect(address = this.#address): void {
+    const { wire, limits, handshake } = this.#context;
+    const target = { address, lane: this.#lane };
     const link: RequestLink = wire.openExchange(
       target,
       this.#eventsOf(() => link),
     );
-    const timer = clock.after(limits.handshakeTimeoutMs, () => {
-      link.destroy(new MatrixError('UNAVAILABLE', `Handshake with ${this.#address} timed out`));
-    });
-    this.#phase = { type: 'connecting', link, timer };
+    const timer = this.#limitHandshake(link, limits.handshakeTimeoutMs);
+    this.#phase = { type: 'connecting', link, isByIp: address !== this.#address, timer };
     this.#hasResentHello = false;
     link.write({ hello: handshake.hello(0) });
+  }
+
+  /** Continues a failed dial at the peer's IP, and keeps the queue. False if there is none. */
+  #connectByIp(): boolean {
+    if (this.#phase.type !== 'connecting' || this.#phase.isByIp) return false;
+    const address = this.#seenAt();
+    if (address === undefined) return false;
+    this.#phase.timer.cancel();
+    this.#connect(address);
+    return true;
+  }
+
+  #limitHandshake(link: RequestLink, timeoutMs: number): Timer {
+    return this.#context.clock.after(timeoutMs, () => {
+      link.destroy(new MatrixError('UNAVAILABLE', `Handshake with ${this.#address} timed out`));
+    });
+  }
+
+  /**
+   * Closes a link that a reused or shared IP has led to another node, and returns whether it did.
+   * Unless some node is known to advertise the lane's address, that address may be an alias.
+   */
+  #leaveOtherNode({ link, isByIp }: { readonly link: RequestLink; isByIp?: boolean }): boolean {
+    const reached = this.#peer?.address;
+    if (reached === this.#address || (!isByIp && this.#seenAt() === undefined)) return false;
+    link.destroy(new MatrixError('UNAVAILABLE', `The connection leads to ${reached}`));
+    return true;
   }
 
   /** Ignores events from a link that has been abandoned. */
@@ -224,7 +266,8 @@ export class PeerLane {
       },
       onEnd: () => linkOf().end(),
       onClose: (error) => {
-        if (isCurrent()) this.#handleLoss(error && withNodeRemedy(error, this.#address));
+        if (!isCurrent() || this.#connectByIp()) return;
+        this.#handleLoss(error && withNodeRemedy(error, this.#address));
       },
     };
   }
@@ -247,6 +290,7 @@ export class PeerLane {
       }
     }
     if (phase.type === 'connecting') {
+      if (this.#leaveOtherNode(phase)) return;
       phase.timer.cancel();
       this.#phase = { type: 'open', link: phase.link };
       this.#failures = 0;

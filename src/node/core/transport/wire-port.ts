@@ -22,9 +22,14 @@ import type { ClientLink, Link, LinkEvents } from '../../../lib/wire/streams/lin
 /** Votes, heartbeats and small calls use the control lane. Large messages use the bulk lane. */
 export type Lane = 'control' | 'bulk';
 
+/** An incoming stream of a peer. Only the native protocol over TCP has a socket. */
+export interface PeerLink extends Link<ExchangeResponseInit> {
+  readonly socket?: { readonly remoteAddress?: string | undefined };
+}
+
 /** Handles incoming streams. Frames are delivered after the method returns. */
 export interface Acceptor {
-  onExchange(link: Link<ExchangeResponseInit>): LinkEvents<ExchangeRequest>;
+  onExchange(link: PeerLink): LinkEvents<ExchangeRequest>;
   onSnapshot(link: Link<InstallSnapshotResponseInit>): LinkEvents<InstallSnapshotRequest>;
   /** A stream from a client, not a node. Each frame is an `OperateRequest`, still encoded. */
   onOperations(link: ClientLink<OperateResponseInit>): LinkEvents<Uint8Array>;
