@@ -3,9 +3,10 @@
 
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import { SystemClock } from '../../lib/kernel/clock.ts';
+import { SystemClock, sleep } from '../../lib/kernel/clock.ts';
 import { indexAllowance } from '../../lib/kernel/cluster/index-memory.ts';
 import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Metrics } from '../../lib/kernel/observer.ts';
 import { formatHostPort, formatSize } from '../../lib/kernel/quantity.ts';
 import { SystemRandom } from '../../lib/kernel/random.ts';
@@ -40,6 +41,9 @@ import type { NodeObserver } from './observer.ts';
 const UNPROTECTED =
   'anyone who can reach this node can read, write and administer the cluster: set --auth, or acknowledge this with --unprotected';
 
+/** Time for readiness probes to fail, and for load balancers to drop the node. */
+const UNREADY_MS = 10_000;
+
 /** The process that the node runs in. */
 export interface Host {
   /** The limit on open files, including sockets; Infinity if there is none. */
@@ -58,7 +62,7 @@ export interface Host {
   readonly onReloadWanted: (listener: () => void) => void;
 }
 
-/** Resolves after a graceful shutdown. */
+/** Resolves after a graceful shutdown, or rejects after it if the store was removed. */
 export async function runNode(
   config: Config,
   { observed, host }: { readonly observed: NodeObserver; readonly host: Host },
@@ -66,7 +70,13 @@ export async function runNode(
   const clock = new SystemClock();
   const random = new SystemRandom();
   const { observer } = observed;
+  const removal = Promise.withResolvers<MatrixError>();
   const onFatal = (error: unknown): void => {
+    // The node can still route requests, so its clients need not notice.
+    if (error instanceof MatrixError && error.code === 'STORE_REMOVED') {
+      removal.resolve(error);
+      return;
+    }
     observer.log.error({ error }, 'Fatal error; the node is exiting');
     host.die(error);
   };
@@ -157,7 +167,13 @@ export async function runNode(
     indexMemory: formatSize(indexMemoryBytes),
   };
   observer.log.info({ ...addresses, ...budget }, 'Node has started');
-  await host.stopWanted;
+  const removed = await Promise.race([host.stopWanted, removal.promise]);
+  if (removed) observer.log.warn({ error: removed }, 'Store was removed; the node will exit');
+  // A small store drains faster than a probe notices. This option implies that one is watching.
+  if (removed && config.isReadyWhenReplicated) {
+    await node.leave();
+    await Promise.race([host.stopWanted, sleep(clock, UNREADY_MS)]);
+  }
   observer.log.info({}, 'Node is stopping');
   await stopServing({ node, http, grpc });
   await engine.close();
@@ -165,6 +181,7 @@ export async function runNode(
   security?.close();
   observed.close();
   observer.log.info({}, 'Node has stopped');
+  if (removed) throw removed;
 }
 
 /** Runs before the data directory is opened, so that invalid files leave no trace. */
