@@ -14,9 +14,11 @@ import { apply, isReady, kubectl, look, type Pod, readText } from './kubernetes.
 import { seconds } from './load.ts';
 import type { ObjectLoadReport } from './object-load.ts';
 import { readSession } from './session.ts';
+import { attribute, watchPods } from './timeline.ts';
 
 const GUIDE = new URL('../../docs/operate/kubernetes-keyspaces.md', import.meta.url);
 const PROGRAM = new URL('object-load.ts', import.meta.url);
+const OUTAGE_LOG = new URL('outage-log.ts', import.meta.url);
 /** The Nodes of the local cluster have the images of this version. */
 const VERSION = 'v1.34.4';
 const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
@@ -58,6 +60,7 @@ export class HostedControlPlane {
 
   /** Each writer pauses for `paceMs` between its objects. */
   async startLoad({ paceMs }: { readonly paceMs: number }): Promise<void> {
+    watchPods();
     const container = {
       name: 'load',
       image: nameOf(readSession().image),
@@ -97,6 +100,7 @@ export class HostedControlPlane {
     const report: ObjectLoadReport = JSON.parse(await find());
     const { acknowledged, events, failures, lastFailure, longestOutageMs } = report;
     context.diagnostic(`longest outage: ${seconds(longestOutageMs)}`);
+    for (const outage of report.outages) context.diagnostic(attribute('kube-apiserver', outage));
     context.diagnostic(`checked: ${acknowledged} writes, ${events} events`);
     context.diagnostic(`failed requests: ${failures} ${lastFailure}`);
     context.diagnostic(
@@ -170,6 +174,7 @@ async function filesOf(keyspace: string): Promise<Readonly<Record<string, string
     'tokens.csv': `${token},tester,tester,system:masters\n`,
     kubeconfig: JSON.stringify(kubeconfig),
     'load.mts': await readFile(PROGRAM, 'utf8'),
+    'outage-log.ts': await readFile(OUTAGE_LOG, 'utf8'),
   };
 }
 

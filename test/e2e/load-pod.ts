@@ -2,14 +2,13 @@
 // `markers.ts` writes keys that must not get lost. Both go through the Service, as users do.
 
 import { readFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
 import { must } from '../../src/lib/kernel/assert.ts';
 import { until } from '../harness/until.ts';
 import { type Image, nameOf } from './chart.ts';
 import { apply, kubectl, look, type Pod, readText } from './kubernetes.ts';
+import { watchPods } from './timeline.ts';
 
 const PROGRAM = 'markers.mts';
-const SOURCE = fileURLToPath(new URL('markers.ts', import.meta.url));
 /** The path of the client library in the image. */
 const LIBRARY = '/app/dist/client/connect.js';
 /** Where a pod with `access` has the files `ca.crt` and `token`. */
@@ -63,8 +62,14 @@ export class LoadPod {
     const { namespace, name = 'load' } = options;
     const metadata = { name, namespace };
     await remove(metadata);
-    const text = await readFile(SOURCE, 'utf8');
-    await apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { [PROGRAM]: text } });
+    watchPods();
+    const read = (file: string): Promise<string> =>
+      readFile(new URL(file, import.meta.url), 'utf8');
+    const data = {
+      [PROGRAM]: await read('markers.ts'),
+      'outage-log.ts': await read('outage-log.ts'),
+    };
+    await apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
     await apply({ apiVersion: 'v1', kind: 'Pod', metadata, spec: specFor(name, options) });
     await until({ what: 'the load has begun', withinMs: START_MS, pollMs: POLL_MS }, async () => {
       const log = await readText(`${pathOf(metadata)}/log?container=verify`);

@@ -9,6 +9,7 @@ import { saveEvidence } from './evidence.ts';
 import { LoadPod } from './load-pod.ts';
 import type { MarkersReport } from './markers.ts';
 import { readSession } from './session.ts';
+import { attribute } from './timeline.ts';
 
 const HEAL_MS = 240_000;
 
@@ -86,6 +87,8 @@ async function judge(load: LoadPod, tell: Surroundings['tell']): Promise<Markers
     `${seconds(verify.longestSilenceSeconds * 1_000)} for all checking clients`,
   ];
   tell(`longest outage: ${outages.join(', ')}`);
+  for (const outage of library.outages) tell(attribute('the library', outage));
+  for (const outage of http.outages) tell(attribute('HTTP', outage));
   tell(`checked: ${verify.answered} responses, ${http.acknowledged + library.acknowledged} keys`);
   assert.equal(verify.verdict, 'linearizable', JSON.stringify(verify));
   assert.equal(markers.lost, 0, `Acknowledged and lost: ${markers.firstLost.join(', ')}`);

@@ -6,12 +6,14 @@
 import { readFileSync } from 'node:fs';
 import { setDefaultCACertificates } from 'node:tls';
 import type { connect } from '../../src/client/connect.ts';
+import { describe, type Outage, OutageLog } from './outage-log.ts';
 
 export interface WriterReport {
   readonly acknowledged: number;
   readonly failures: number;
   readonly lastFailure: string;
   readonly longestOutageMs: number;
+  readonly outages: readonly Outage[];
   /** The last operation succeeded. */
   readonly isServed: boolean;
 }
@@ -69,14 +71,14 @@ async function writeUntilStopped(
   writer: string,
   write: (key: string) => Promise<unknown>,
 ): Promise<WriterReport> {
-  const report = { acknowledged: 0, failures: 0, lastFailure: '', longestOutageMs: 0 };
+  const report = { acknowledged: 0, failures: 0, lastFailure: '' };
+  const log = new OutageLog();
   let isServed = false;
-  let lastSuccessAt = performance.now();
   for (let number = 0; !isStopped; number += 1) {
     // Both clients write at the end of the range, where the shards split.
     const key = `${prefix}${Date.now()}-${writer}-${number}`;
     try {
-      await write(key);
+      await log.track(() => write(key));
       acknowledged.add(key);
       report.acknowledged += 1;
       isServed = true;
@@ -85,12 +87,9 @@ async function writeUntilStopped(
       report.failures += 1;
       report.lastFailure = `${new Date().toISOString()} ${describe(error)}`;
     }
-    const now = performance.now();
-    report.longestOutageMs = Math.max(report.longestOutageMs, now - lastSuccessAt);
-    if (isServed) lastSuccessAt = now;
     await pause(PACE_MS);
   }
-  return { ...report, isServed };
+  return { ...report, isServed, longestOutageMs: log.longestMs, outages: log.outages };
 }
 
 async function writeWithLibrary(key: string): Promise<void> {
@@ -154,11 +153,6 @@ function authorize(): Record<string, string> {
   if (current !== trusted) setDefaultCACertificates([current]);
   trusted = current;
   return { authorization: `Bearer ${readToken()}` };
-}
-
-function describe(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? `${error.message}: ${error.cause.message}` : error.message;
 }
 
 function pause(milliseconds: number): Promise<void> {

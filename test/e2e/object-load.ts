@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { type Outage, OutageLog } from './outage-log.ts';
 
 export interface ObjectLoadReport {
   readonly acknowledged: number;
@@ -14,6 +15,7 @@ export interface ObjectLoadReport {
   readonly lastFailure: string;
   /** The longest time for which one writer had no success. */
   readonly longestOutageMs: number;
+  readonly outages: readonly Outage[];
   readonly events: number;
   /** The first of the violations. Lost writes precede all others. */
   readonly violations: readonly string[];
@@ -44,7 +46,8 @@ const LISTED_MAX = 10;
 const [server = '', tokenFile = '', pace] = process.argv.slice(2);
 const paceMs = Number(pace);
 const authorization = `Bearer ${readFileSync(tokenFile, 'utf8')}`;
-const report = { acknowledged: 0, failures: 0, lastFailure: '', longestOutageMs: 0, events: 0 };
+const report = { acknowledged: 0, failures: 0, lastFailure: '', events: 0 };
+const logs: OutageLog[] = [];
 const losses: string[] = [];
 const violations = new Set<string>();
 let isStopped = false;
@@ -68,33 +71,35 @@ await check('configmaps', { view: configMaps, acknowledged: ofConfigMaps });
 await check('secrets', { view: secrets, acknowledged: ofSecrets });
 await check('pods', { view: pods, acknowledged: [] });
 const listed = [...losses, ...violations].slice(0, LISTED_MAX);
-const result: ObjectLoadReport = { ...report, violations: listed };
+const result: ObjectLoadReport = {
+  ...report,
+  longestOutageMs: Math.max(...logs.map(({ longestMs }) => longestMs)),
+  outages: logs.flatMap(({ outages }) => outages),
+  violations: listed,
+};
 process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit(0));
 
 /** Returns the acknowledged changes. No request is retried. */
 async function write(plural: string): Promise<readonly string[]> {
   const acknowledged: string[] = [];
-  let lastSuccessAt = performance.now();
-  const noteOutage = (): void => {
-    report.longestOutageMs = Math.max(report.longestOutageMs, performance.now() - lastSuccessAt);
-  };
+  const log = new OutageLog();
+  logs.push(log);
+  const send: typeof call = (path, request) => log.track(() => call(path, request));
   const succeed = (change: string): void => {
     acknowledged.push(change);
     report.acknowledged += 1;
-    noteOutage();
-    lastSuccessAt = performance.now();
   };
   for (let number = 0; !isStopped; number += 1) {
     const name = `object-${number}`;
     const path = `${NAMESPACE}/${plural}`;
     try {
-      const { metadata } = await call(path, { method: 'POST', body: { metadata: { name } } });
+      const { metadata } = await send(path, { method: 'POST', body: { metadata: { name } } });
       succeed(`${name} ${metadata.resourceVersion}`);
       const body = { metadata, data: { value: 'x'.repeat(1_024) } };
-      const changed = await call(`${path}/${name}`, { method: 'PUT', body });
+      const changed = await send(`${path}/${name}`, { method: 'PUT', body });
       succeed(`${name} ${changed.metadata.resourceVersion}`);
       if (isDeleted(name)) {
-        await call(`${path}/${name}`, { method: 'DELETE' });
+        await send(`${path}/${name}`, { method: 'DELETE' });
         succeed(`${name} deleted`);
       }
     } catch (error) {
@@ -102,7 +107,6 @@ async function write(plural: string): Promise<readonly string[]> {
     }
     await pause(paceMs);
   }
-  noteOutage();
   return acknowledged;
 }
 

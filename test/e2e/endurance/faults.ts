@@ -19,6 +19,7 @@ import { kubectl, type Pod } from '../kubernetes.ts';
 import { killProgram } from '../machines.ts';
 import { killLeader } from '../operator-pods.ts';
 import { step } from '../progress.ts';
+import { noteFault } from '../timeline.ts';
 import { readSecret } from '../tls-checks.ts';
 
 /** Short, so that many certificates expire during a run. */
@@ -96,6 +97,7 @@ export async function planRound(): Promise<readonly Fault[]> {
 /** Resolves when the cluster is healthy again. */
 export async function injectAndRecover({ inject, ...fault }: Fault): Promise<InjectedFault> {
   const start = Date.now() / 1_000;
+  using _ = noteFault(fault.name);
   await step(fault.name, async () => {
     await inject();
     await pause(NOTICE_MS);

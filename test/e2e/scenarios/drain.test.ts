@@ -20,6 +20,7 @@ import {
 import { isReady, kubectl } from '../kubernetes.ts';
 import { seconds, underLoad } from '../load.ts';
 import { needsMachines } from '../session.ts';
+import { noteFault } from '../timeline.ts';
 
 /** With no spare store, every shard needs every pod. */
 const PODS = [0, 1, 2].map((ordinal) => `${NAME}-data-${ordinal}`);
@@ -77,6 +78,7 @@ test('a Node with two data pods is drained', needsMachines(), async (context) =>
 /** The load has no controller, so it must stay. */
 async function drain(context: TestContext, machine: string): Promise<void> {
   context.after(() => kubectl('uncordon', machine));
+  using _ = noteFault(`drain ${machine}`);
   const selector = `--pod-selector=app.kubernetes.io/instance=${NAME}`;
   await kubectl('drain', machine, selector, `--timeout=${REPAIR_MS}ms`);
 }

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { DATA_PODS, missingReplicas, NAME, NAMESPACE, readStores, untilTrue } from '../database.ts';
 import { exists, kubectl } from '../kubernetes.ts';
 import { seconds, underLoad } from '../load.ts';
+import { noteFault } from '../timeline.ts';
 
 const MOVE_MS = 240_000;
 const LAST = `/api/v1/namespaces/${NAMESPACE}/persistentvolumeclaims/data-${NAME}-data-${DATA_PODS}`;
@@ -29,6 +30,7 @@ test('a data pod is added and removed', async (context) => {
 });
 
 async function scaleTo(replicas: number): Promise<number> {
+  using _ = noteFault(`scale to ${replicas}`);
   await kubectl('scale', 'mkv', NAME, '-n', NAMESPACE, `--replicas=${replicas}`);
   return await untilTrue(`${replicas} stores`, {
     withinMs: MOVE_MS,
