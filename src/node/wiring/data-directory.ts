@@ -46,6 +46,7 @@ export async function openDataDirectory(
     ...options,
     directory,
     capacityBytes,
+    fullPercent: diskThresholds.fullPercent,
     freeBytes: async () => (await diskSpace()).freeBytes,
   });
   const isUpgraded = await isRecentlyUpgraded(directory, options.clock);

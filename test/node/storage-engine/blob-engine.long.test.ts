@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { EMPTY, keyAfter, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import {
   chance,
   generateBytes,
@@ -23,8 +24,10 @@ import {
   dataKey,
   identKey,
 } from '../../../src/node/core/storage/keys.ts';
+import type { SpareBytes } from '../../../src/node/core/storage/snapshot-space.ts';
 import { engineSuite } from '../../../src/node/core/storage/testing/engine-suite.ts';
 import { MemoryEngine, MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
+import { until } from '../../harness/until.ts';
 import { bytesIn, SimulatedBlobFiles } from '../../sim/world/simulated-blob-files.ts';
 import type { FileContents, LateWrite } from '../../sim/world/simulated-files.ts';
 
@@ -39,6 +42,8 @@ class Disk {
   readonly random: Random;
   /** After so many writes power is lost, in the middle of the next one. */
   writesLeft = Number.POSITIVE_INFINITY;
+  spareBytes: SpareBytes | undefined;
+  readonly warnings: string[] = [];
 
   constructor(seed = 1) {
     this.random = new SeededRandom(seed);
@@ -63,6 +68,8 @@ class Disk {
       name: 'test',
       clock: new SystemClock(),
       limits,
+      log: { ...NOOP_OBSERVER.log, warn: (_, text) => void this.warnings.push(text) },
+      spareBytes: this.spareBytes,
       database: new MemoryEngine({ state, commit: commitBatch }),
       files: new SimulatedBlobFiles({ contents, random, commit }),
       onLoss: async (reason) => void this.losses.push(reason),
@@ -111,6 +118,20 @@ async function compact(engine: BlobEngine, isSpaceShort = false): Promise<void> 
   await engine.compact({ ...ALL, isSpaceShort });
   await engine.collected();
 }
+
+/** Overwrites random keys of the first thousand, and returns the peak size of the files. */
+async function churn(disk: Disk, engine: Engine, first = 0): Promise<number> {
+  let peakBytes = 0;
+  for (let round = 0; round < 100; round += 1) {
+    const next = (): WriteOperation => put(first + disk.random.below(1_000 - first), 'new');
+    await engine.write(Array.from({ length: 20 }, next));
+    await new Promise(setImmediate);
+    peakBytes = Math.max(peakBytes, bytesIn(disk.contents));
+  }
+  return peakBytes;
+}
+
+const only = (number: number) => ({ ...ALL, start: keyOf(number), end: keyAfter(keyOf(number)) });
 
 function deleteEvery(step: number, count: number): WriteOperation[] {
   return Array.from({ length: count / step }, (_, at) => ({
@@ -231,6 +252,65 @@ test('a snapshot retains no file that was created after it', async () => {
   for (let round = 0; round < 20; round += 1) await fill(engine, 20);
   await engine.close();
   assert.deepEqual([...disk.contents.keys()], [1, 20, 21]);
+});
+
+for (const [what, numbers] of [
+  ['an empty range', [5_000]],
+  ['three keys', [0, 3, 6]],
+] as const) {
+  test(`a snapshot of ${what} retains only their files while other keys are overwritten`, async () => {
+    const disk = new Disk();
+    const engine = await disk.open({ ...LIMITS, garbageBytes: 5_000 });
+    await fill(engine, 1_000);
+    const ranges = numbers.map(only);
+    const before = await Promise.all(ranges.map((range) => engine.scan(range)));
+    const snapshot = engine.snapshot(ranges);
+    const peakBytes = await churn(disk, engine, 10);
+    assert.ok(peakBytes <= 112_500 + (3 + numbers.length) * LIMITS.fileBytes, `${peakBytes} bytes`);
+    const after = await Promise.all(ranges.map((range) => engine.scan({ ...range, snapshot })));
+    assert.deepEqual(after, before);
+  });
+}
+
+test('a snapshot of everything does not stop the collection of newer files', async () => {
+  const disk = new Disk();
+  const engine = await disk.open({ ...LIMITS, garbageBytes: 5_000 });
+  await fill(engine, 1_000);
+  const before = await engine.scan(ALL);
+  const snapshot = engine.snapshot([ALL]);
+  const peakBytes = await churn(disk, engine);
+  assert.ok(peakBytes <= 100_000 + 112_500 + 3 * LIMITS.fileBytes, `${peakBytes} bytes`);
+  assert.deepEqual(await engine.scan({ ...ALL, snapshot }), before);
+});
+
+test('when space gets short, the snapshot that retains files expires, and no other', async (t) => {
+  const disk = new Disk();
+  disk.spareBytes = async () => 150_000 - bytesIn(disk.contents);
+  const engine = await disk.open({ ...LIMITS, garbageBytes: 5_000 });
+  t.after(() => engine.close());
+  await fill(engine, 1_000);
+  const [harmless, snapshot] = [engine.snapshot([only(5_000)]), engine.snapshot([ALL])];
+  const peakBytes = await churn(disk, engine);
+  assert.ok(peakBytes <= 150_000 + 3 * LIMITS.fileBytes, `${peakBytes} bytes`);
+  await assert.rejects(engine.scan({ ...ALL, snapshot }), /short of space/);
+  assert.deepEqual((await engine.scan({ ...only(5_000), snapshot: harmless })).entries, []);
+  assert.equal(disk.warnings.length, 1);
+});
+
+test('a snapshot also expires if space gets short while nothing is written', async (t) => {
+  const disk = new Disk();
+  let spareBytes = 1e9;
+  disk.spareBytes = async () => spareBytes;
+  const engine = await disk.open({ ...LIMITS, garbageBytes: 5_000 });
+  t.after(() => engine.close());
+  await fill(engine, 100);
+  engine.snapshot([ALL]);
+  await engine.write(deleteEvery(1, 100));
+  await engine.collected();
+  spareBytes = -1;
+  await until({ what: 'the files are deleted', withinMs: 60_000 }, async () =>
+    disk.contents.size === 0 ? '' : `${disk.contents.size} are left`,
+  );
 });
 
 test('garbage is collected without further writes, and close() does not wait for it', async () => {

@@ -7,6 +7,8 @@
 
 import { assert, must } from '../../../src/lib/kernel/assert.ts';
 import { EMPTY, equalBytes, toHex } from '../../../src/lib/kernel/bytes.ts';
+import { DEFAULT_DISK_THRESHOLDS } from '../../../src/lib/kernel/cluster/disk-level.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { between, chance, fork, type Random } from '../../../src/lib/kernel/random.ts';
 import { BlobEngine } from '../../../src/node/core/storage/blob-engine/blob-engine.ts';
 import { decodePointer } from '../../../src/node/core/storage/blob-engine/blob-records.ts';
@@ -15,6 +17,7 @@ import { writeCounterKey } from '../../../src/node/core/storage/keys.ts';
 import { readPosition } from '../../../src/node/core/storage/logged-engine/log-position.ts';
 import { LoggedEngine } from '../../../src/node/core/storage/logged-engine/logged-engine.ts';
 import { readPages } from '../../../src/node/core/storage/read-pages.ts';
+import { spareBytesOf } from '../../../src/node/core/storage/snapshot-space.ts';
 import { SortedMap } from '../../../src/node/core/storage/sorted-map.ts';
 import { MemoryEngine, MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { kindOfRecord, type RecordKind } from '../faults/record-kinds.ts';
@@ -187,6 +190,8 @@ export class SimulatedDisk {
       name: 'simulated disk',
       database,
       clock,
+      log: NOOP_OBSERVER.log,
+      spareBytes: async () => spareBytesOf(this.space(), DEFAULT_DISK_THRESHOLDS.fullPercent),
       limits: { ...BLOB_LIMITS, valueBytesMin },
       files: new SimulatedBlobFiles({ contents: this.#content.blobs, random, commit }),
       onLoss: async (reason) => assert(false, reason),

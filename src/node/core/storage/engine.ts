@@ -42,10 +42,12 @@ export interface ScanPage<Entry = EngineEntry> {
 }
 
 /**
- * A point-in-time view. It retains everything that is overwritten in its ranges, so close it within
- * minutes. Its scans fail with UNAVAILABLE if the volume has no space for that.
+ * A point-in-time view. It retains everything that is overwritten in its ranges, and expires if the
+ * volume has no space to spare for that.
  */
 export interface EngineSnapshot {
+  /** Once it is true, all scans fail with UNAVAILABLE. */
+  readonly isExpired: boolean;
   close(): Promise<void>;
 }
 
@@ -76,6 +78,7 @@ export interface Engine {
   /**
    * Takes a snapshot synchronously. It contains all resolved writes, and possibly the one in
    * flight. Each scan of it must stay within one of `ranges`, because only they are preserved.
+   * The engine retains the ranges, so callers must not modify them.
    */
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot;
 

@@ -3,6 +3,7 @@
 
 import { assert } from '../../../lib/kernel/assert.ts';
 import type { KeyRange } from '../../../lib/kernel/bytes.ts';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
 import type { Metrics } from '../../../lib/kernel/observer.ts';
 import { CloseGuard } from './close-guard.ts';
 import type {
@@ -24,11 +25,12 @@ import { LevelSnapshots } from './level-db/level-snapshots.ts';
 import { type OpenOptions, openDatabase } from './level-db/open-database.ts';
 import { scanAt } from './scan-at.ts';
 import { SnapshotGuard } from './snapshot-guard.ts';
+import type { SpareBytes } from './snapshot-space.ts';
 
 export interface LevelEngineOptions extends OpenOptions {
   readonly tuning?: LevelTuning;
-  /** False while the volume has no space for before-images. Defaults to always true. */
-  readonly maySpill?: () => Promise<boolean>;
+  /** The space for before-images. Unlimited by default. */
+  readonly spareBytes?: SpareBytes | undefined;
 }
 
 export interface LevelTuning extends DatabaseTuning {
@@ -85,11 +87,11 @@ export class LevelEngine implements Engine {
    * writable), DISK_FULL or INTERNAL (corrupt), with a message for the administrator.
    */
   static async open(options: LevelEngineOptions): Promise<LevelEngine> {
-    const { directory, observer, tuning, maySpill = async () => true } = options;
+    const { directory, observer, tuning, clock = new SystemClock() } = options;
     const database = await openDatabase(options);
     try {
       const memoryBytesMax = tuning?.beforeImageBytes ?? BEFORE_IMAGE_BYTES;
-      const snapshots = await LevelSnapshots.open({ database, observer, memoryBytesMax, maySpill });
+      const snapshots = await LevelSnapshots.open({ ...options, clock, database, memoryBytesMax });
       const engine = new LevelEngine(options, database, snapshots);
       const { filesAtLevel0, bytes } = engine.stats();
       observer.log.info({ directory, filesAtLevel0, bytes }, 'Storage opened');

@@ -3,6 +3,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../lib/kernel/clock.ts';
+import { DEFAULT_DISK_THRESHOLDS } from '../../../lib/kernel/cluster/disk-level.ts';
 import { CorruptionError } from '../../../lib/kernel/corruption.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
@@ -21,6 +22,7 @@ import { LoggedEngine } from './logged-engine/logged-engine.ts';
 import { lossRecord } from './loss-record.ts';
 import { openLogFiles } from './segment-log/log-files.ts';
 import { trimLogFiles } from './segment-log/trim-log-files.ts';
+import { type SpareBytes, spareBytesOf } from './snapshot-space.ts';
 import { WriteCounterFile } from './write-counter.ts';
 
 /**
@@ -29,16 +31,16 @@ import { WriteCounterFile } from './write-counter.ts';
  * between would hide it.
  */
 const LOSS_NOTE = 'LOSS';
-/** Before-images leave a tenth of the volume free, or this much of a larger one. */
-const RESERVED_BYTES_MAX = 1024 * 1024 * 1024;
 const RECENT_MS = 24 * 3_600_000;
 
-export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss' | 'maySpill'> {
+export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss' | 'spareBytes'> {
   readonly clock: Clock;
   /** The capacity of the volume. File sizes scale down on a small one. */
   readonly capacityBytes?: number;
   /** Free space on the volume. Unlimited by default. */
   readonly freeBytes?: () => Promise<number>;
+  /** The disk usage at which the store rejects new data. */
+  readonly fullPercent?: number;
   /** Set by the code that owns the process. It allows changing V8's GC flags for buffers. */
   readonly v8Version?: string | undefined;
   /** Reports that a background write to the database failed. The process must exit. */
@@ -59,18 +61,16 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
   const checkpointBytes = segmentBytes && segmentBytes / 2;
   const onBuffers = paceBufferCollection(options.v8Version ?? '');
   const onLoss = (reason: string): Promise<void> => writeLossNote(directory, reason);
-  const level = await openLevel({
-    ...options,
-    tuning,
-    onLoss,
-    maySpill: () => hasSpareSpace(freeBytes, capacityBytes),
-  });
+  const spareBytes = freeBytes && spareSpaceOf(freeBytes, options);
+  const level = await openLevel({ ...options, tuning, onLoss, spareBytes });
   const opened: { close(): Promise<void> }[] = [level];
   try {
     const database = await BlobEngine.open({
       name: directory,
       database: level,
       clock,
+      log: options.observer.log,
+      spareBytes,
       onLoss,
       onFailure,
       files: new DiskBlobFiles(directory, clock, onBuffers),
@@ -117,12 +117,14 @@ export async function isRecentlyUpgraded(directory: string, clock: Clock): Promi
 }
 
 /** Unknown free space counts as enough. */
-async function hasSpareSpace(
-  freeBytes: StorageOptions['freeBytes'],
-  capacityBytes: number,
-): Promise<boolean> {
-  const free = await freeBytes?.().catch(() => undefined);
-  return free === undefined || free >= Math.min(capacityBytes / 10, RESERVED_BYTES_MAX);
+function spareSpaceOf(
+  measure: () => Promise<number>,
+  { capacityBytes = 0, fullPercent = DEFAULT_DISK_THRESHOLDS.fullPercent }: StorageOptions,
+): SpareBytes {
+  return async () => {
+    const freeBytes = await measure().catch(() => Number.POSITIVE_INFINITY);
+    return spareBytesOf({ capacityBytes, freeBytes }, fullPercent);
+  };
 }
 
 /** LevelDB checks its lock before it writes, so DISK_FULL means that no other process has it. */

@@ -5,7 +5,10 @@ import type { Engine, EngineSnapshot, ScanOptions, ScanPage } from './engine.ts'
 
 export class SnapshotExpiredError extends MatrixError {
   constructor() {
-    super('UNAVAILABLE', 'The snapshot expired because the volume has no space to preserve it');
+    super(
+      'UNAVAILABLE',
+      'The snapshot expired because the disk is short of space, which writes need',
+    );
   }
 }
 

@@ -1,8 +1,9 @@
-// Defers the close of a snapshot until its running reads have finished.
+// Defers the close or expiry of a snapshot until its running reads have finished.
 
 import { assert } from '../../../lib/kernel/assert.ts';
 import { type KeyRange, rangeCovers } from '../../../lib/kernel/bytes.ts';
 import type { EngineSnapshot, ScanPage } from './engine.ts';
+import { SnapshotExpiredError } from './scan-at.ts';
 
 /** A snapshot preserves only the ranges that it was opened for. */
 export function assertCovered(ranges: readonly KeyRange[], scan: KeyRange): void {
@@ -15,13 +16,19 @@ export class SnapshotGuard<Inner extends EngineSnapshot> implements EngineSnapsh
   readonly #onClosed: (() => void) | undefined;
   readonly #reading = new Set<Promise<ScanPage>>();
   #closing: Promise<void> | undefined;
+  #isExpired = false;
 
   constructor(inner: Inner, onClosed?: () => void) {
     this.#inner = inner;
     this.#onClosed = onClosed;
   }
 
+  get isExpired(): boolean {
+    return this.#isExpired || this.#inner.isExpired;
+  }
+
   async read(scan: (inner: Inner) => Promise<ScanPage>): Promise<ScanPage> {
+    if (this.#isExpired) throw new SnapshotExpiredError();
     assert(this.#closing === undefined, 'A snapshot was read after it was closed');
     const reading = scan(this.#inner);
     this.#reading.add(reading);
@@ -30,6 +37,12 @@ export class SnapshotGuard<Inner extends EngineSnapshot> implements EngineSnapsh
     } finally {
       this.#reading.delete(reading);
     }
+  }
+
+  /** Closes the snapshot without its owner, whose further reads fail. */
+  expire(): Promise<void> {
+    this.#isExpired = true;
+    return this.close();
   }
 
   close(): Promise<void> {

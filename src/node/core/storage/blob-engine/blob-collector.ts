@@ -7,7 +7,15 @@ import { CorruptRecordError } from '../checksum.ts';
 import type { Engine } from '../engine.ts';
 import { blobListKey } from '../keys.ts';
 import { decodePointer, type FileUsage, type ListedValue, readKeyList } from './blob-records.ts';
+import type { BlobSnapshots } from './blob-snapshots.ts';
 import type { BlobTable } from './blob-table.ts';
+
+export interface BlobCollectorOptions {
+  readonly database: Pick<Engine, 'get'>;
+  readonly clock: Clock;
+  readonly table: BlobTable;
+  readonly snapshots: Pick<BlobSnapshots, 'beforeMove' | 'isBlocked'>;
+}
 
 export interface Collection {
   /** Live values to rewrite. */
@@ -48,17 +56,16 @@ export class BlobCollector {
   readonly #database: Pick<Engine, 'get'>;
   readonly #clock: Clock;
   readonly #table: BlobTable;
+  readonly #snapshots: BlobCollectorOptions['snapshots'];
   /** Files with a corrupt key list. They are kept, because their live values are unknown. */
   readonly #unlisted = new Set<number>();
   #victim: Victim | undefined;
 
-  constructor(
-    { database, clock }: { readonly database: Engine; readonly clock: Clock },
-    table: BlobTable,
-  ) {
+  constructor({ database, clock, table, snapshots }: BlobCollectorOptions) {
     this.#clock = clock;
     this.#database = database;
     this.#table = table;
+    this.#snapshots = snapshots;
   }
 
   /** Returns undefined if there is nothing to do. Write the result before the next step. */
@@ -68,14 +75,24 @@ export class BlobCollector {
     let moved = 0;
     while (freed < bytes && moved < Math.min(bytes * MOVED_TIMES_MAX, MOVED_BYTES_MAX)) {
       this.#victim ??= this.#choose(tolerance);
-      if (this.#victim === undefined) break;
+      const victim = this.#victim;
+      if (victim === undefined) break;
       await yieldToEventLoop(this.#clock);
-      for (const value of this.#nextValues(this.#victim, found)) {
-        if (this.#isLive(value)) {
-          found.live.push(value);
-          moved += value.length;
-        } else freed += value.length;
+      const values = this.#nextValues(victim);
+      const live = values?.filter((value) => this.#isLive(value)) ?? [];
+      // Blocked values count too, which bounds the lookups of a step.
+      moved += bytesOf(live);
+      this.#snapshots.beforeMove(live);
+      if (values === undefined || this.#snapshots.isBlocked(victim.usage.file)) {
+        this.#victim = undefined;
+        continue;
       }
+      freed += bytesOf(values) - bytesOf(live);
+      for (const value of live) found.live.push(value);
+      if (victim.offset < victim.usage.bytes) continue;
+      this.#table.drop(victim.usage.file);
+      found.emptied.push(victim);
+      this.#victim = undefined;
     }
     return freed + moved + found.emptied.length === 0 ? undefined : found;
   }
@@ -85,7 +102,7 @@ export class BlobCollector {
     let live = 0;
     let garbage = 0;
     for (const usage of this.#table.usages) {
-      if (this.#unlisted.has(usage.file)) continue;
+      if (this.#unlisted.has(usage.file) || this.#snapshots.isBlocked(usage.file)) continue;
       live += usage.liveBytes;
       garbage += usage.bytes - usage.liveBytes;
       if (emptiest === undefined || liveShare(usage) < liveShare(emptiest)) emptiest = usage;
@@ -97,25 +114,19 @@ export class BlobCollector {
     return { usage: emptiest, offset: 0, listKeys: [] };
   }
 
-  /** Returns the values of the next key list. After the last list, marks the file as emptied. */
-  #nextValues(victim: Victim, found: Collection): readonly ListedValue[] {
-    const { file, bytes } = victim.usage;
+  /** Returns the values of the next key list, or undefined if it is corrupt. */
+  #nextValues(victim: Victim): readonly ListedValue[] | undefined {
+    const { file } = victim.usage;
     const place = { file, offset: victim.offset };
     try {
       const values = readKeyList(this.#database, place);
       victim.listKeys.push(blobListKey(place));
-      for (const { length } of values) victim.offset += length;
-      if (victim.offset >= bytes) {
-        this.#table.drop(file);
-        found.emptied.push(victim);
-        this.#victim = undefined;
-      }
+      victim.offset += bytesOf(values);
       return values;
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
       this.#unlisted.add(file);
-      this.#victim = undefined;
-      return [];
+      return undefined;
     }
   }
 
@@ -123,6 +134,10 @@ export class BlobCollector {
     const pointer = decodePointer(key, this.#database.get(key));
     return pointer?.file === file && pointer.offset === offset;
   }
+}
+
+function bytesOf(values: readonly ListedValue[]): number {
+  return values.reduce((sum, { length }) => sum + length, 0);
 }
 
 function liveShare({ bytes, liveBytes }: FileUsage): number {

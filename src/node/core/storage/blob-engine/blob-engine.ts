@@ -5,12 +5,13 @@
 // Invariants:
 // - A value is durable in its file before a pointer to it is written.
 // - A file is deleted only when each of its keys was verified to point elsewhere, those pointers
-//   are durable, and no older snapshot is open.
+//   are durable, and no snapshot pins it.
 
 import { assert, must } from '../../../../lib/kernel/assert.ts';
 import { compareBytes, EMPTY, type KeyRange, rangesOverlap } from '../../../../lib/kernel/bytes.ts';
 import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Logger } from '../../../../lib/kernel/observer.ts';
 import { CloseGuard } from '../close-guard.ts';
 import type {
   Compaction,
@@ -26,10 +27,11 @@ import { readFailure, writeFailure } from '../engine-errors.ts';
 import { dataRange, isDataKey } from '../keys.ts';
 import { scanAt } from '../scan-at.ts';
 import { SnapshotGuard } from '../snapshot-guard.ts';
+import type { SpareBytes } from '../snapshot-space.ts';
 import { WriteBuffer } from '../write-buffer.ts';
 import { BlobBatch } from './blob-batch.ts';
 import { BlobCollector, type Collection, type Tolerance } from './blob-collector.ts';
-import { decodePointer } from './blob-records.ts';
+import { decodePointer, type ListedValue } from './blob-records.ts';
 import { scanWithBlobs } from './blob-scan.ts';
 import { BlobSnapshots } from './blob-snapshots.ts';
 import { BlobTable, type BlobTableOptions } from './blob-table.ts';
@@ -38,7 +40,10 @@ export interface BlobEngineOptions extends BlobTableOptions {
   /** The name in error messages: the storage directory. */
   readonly name: string;
   readonly clock: Clock;
+  readonly log: Logger;
   readonly limits: BlobLimits;
+  /** Unlimited by default. */
+  readonly spareBytes?: SpareBytes | undefined;
   /** Reports a disk failure in background work, which has no caller to reject. */
   readonly onFailure?: ((error: MatrixError) => void) | undefined;
 }
@@ -61,8 +66,7 @@ const STEPS_PER_FILE = 32;
 const AFTER_DELETES: Tolerance = { share: 1 / 8, bytes: 0, liveShare: 1 / 2 };
 /** Less than the space that must be freed to leave the level `full` (ADR 0012). */
 const ON_FULL_DISK: Tolerance = { ...AFTER_DELETES, share: 1 / 100 };
-const NOTHING_MOVES: Tolerance = { share: Number.MAX_SAFE_INTEGER, bytes: 0, liveShare: 0 };
-/** The fraction of `garbageBytes` allowed for obsolete files that snapshots pin. */
+/** The fraction of `garbageBytes` allowed for collected files that snapshots pin. */
 const KEPT_SHARE = 1 / 4;
 
 /**
@@ -95,12 +99,13 @@ export class BlobEngine implements Engine {
     this.#database = options.database;
     this.#guard = new CloseGuard(options.name);
     this.#table = table;
-    this.#collector = new BlobCollector(options, table);
-    this.#snapshots = new BlobSnapshots(
-      options.files,
-      () => this.#collectInBackground(),
-      this.#fail,
-    );
+    this.#snapshots = new BlobSnapshots({
+      ...options,
+      keptBytesMax: options.limits.garbageBytes * KEPT_SHARE,
+      onReleased: () => this.#collectInBackground(),
+      onFailure: this.#fail,
+    });
+    this.#collector = new BlobCollector({ ...options, table, snapshots: this.#snapshots });
   }
 
   static async open(options: BlobEngineOptions): Promise<BlobEngine> {
@@ -139,7 +144,8 @@ export class BlobEngine implements Engine {
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
     this.#guard.requireOpen();
-    return this.#snapshots.open(this.#database.snapshot(ranges), this.#table.highest);
+    const highestFile = this.#table.highest;
+    return this.#snapshots.open(this.#database.snapshot(ranges), { ranges, highestFile });
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
@@ -164,7 +170,8 @@ export class BlobEngine implements Engine {
 
   stats(): EngineStats {
     const stats = this.#database.stats();
-    const { bytes, liveBytes } = this.#table;
+    const { liveBytes } = this.#table;
+    const bytes = this.#table.bytes + this.#snapshots.keptBytes;
     return { ...stats, bytes: stats.bytes + bytes, blobs: { bytes, liveBytes } };
   }
 
@@ -195,7 +202,7 @@ export class BlobEngine implements Engine {
     this.#wanted = undefined;
     this.#isPassDue = false;
     const step = async (): Promise<boolean> => {
-      if (!this.#mayMove) this.#wanted ??= wanted;
+      if (this.#snapshots.isOverAllowance) this.#wanted ??= wanted;
       const collection = this.#isClosed ? undefined : await this.#collect(0, wanted);
       if (collection !== undefined) await this.#write([], collection);
       return collection !== undefined;
@@ -207,14 +214,8 @@ export class BlobEngine implements Engine {
   #collect(addedBytes: number, wanted?: Tolerance): Promise<Collection | undefined> {
     const { fileBytes, garbageBytes } = this.#options.limits;
     const usual = { ...AFTER_DELETES, bytes: garbageBytes, liveShare: 0 };
-    const tolerance = this.#mayMove ? (wanted ?? usual) : NOTHING_MOVES;
+    const tolerance = wanted ?? usual;
     return this.#collector.step({ bytes: addedBytes + fileBytes / STEPS_PER_FILE, tolerance });
-  }
-
-  /** While snapshots pin the old files, moving values uses space and frees none. */
-  get #mayMove(): boolean {
-    const { fileBytes, garbageBytes } = this.#options.limits;
-    return this.#snapshots.keptFiles * fileBytes <= garbageBytes * KEPT_SHARE;
   }
 
   #serialized<Result>(write: () => Promise<Result>): Promise<Result> {
@@ -235,11 +236,13 @@ export class BlobEngine implements Engine {
     });
     const batch = new BlobBatch(this.#table, limits.fileBytes);
     const blobs: EngineEntry[] = [];
+    const replaced: ListedValue[] = [];
     const writes = new WriteBuffer();
     for (const operation of [...moved, ...given]) writes.add(operation);
     for (const [at, operation] of writes.operations().entries()) {
       if (at > 0 && at % PIECE_OPERATIONS === 0) await yieldToEventLoop(clock);
-      this.#release(operation.key);
+      const old = this.#release(operation.key);
+      if (old !== undefined) replaced.push(old);
       if (this.#isBlob(operation)) blobs.push(operation);
       else batch.add(operation);
     }
@@ -249,13 +252,16 @@ export class BlobEngine implements Engine {
       batch.add({ type: 'delete', key });
     await batch.appendTo(files);
     await this.#database.write(batch.finish());
-    for (const { usage } of emptied) this.#snapshots.obsolete(usage.file);
+    const usages = emptied.map(({ usage }) => usage);
+    this.#snapshots.written(replaced, usages);
   }
 
   /** Counts the key's current blob as garbage, because it is about to be replaced. */
-  #release(key: Uint8Array): void {
+  #release(key: Uint8Array): ListedValue | undefined {
     const extent = isDataKey(key) ? decodePointer(key, this.#database.get(key)) : undefined;
-    if (extent !== undefined) this.#table.release(extent);
+    if (extent === undefined) return undefined;
+    this.#table.release(extent);
+    return { key, file: extent.file, offset: extent.offset, length: extent.length };
   }
 
   /** Also true for a small value that could be mistaken for a pointer. */

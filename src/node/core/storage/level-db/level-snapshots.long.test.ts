@@ -20,11 +20,13 @@ const MEMORY_BYTES = 100_000;
 /** An image takes more than 256 bytes. */
 const IMAGES_IN_MEMORY_MAX = MEMORY_BYTES / 256;
 
-async function setUp(context: TestContext, hasSpace = true) {
+async function setUp(context: TestContext, space = { spareBytes: 1e9 }) {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-snapshots-'));
-  const database = await LevelDatabase.open({ directory, clock: new SystemClock() });
-  const options = { database, observer: NOOP_OBSERVER, memoryBytesMax: MEMORY_BYTES };
-  const reopen = () => LevelSnapshots.open({ ...options, maySpill: async () => hasSpace });
+  const clock = new SystemClock();
+  const database = await LevelDatabase.open({ directory, clock });
+  const options = { database, clock, observer: NOOP_OBSERVER, memoryBytesMax: MEMORY_BYTES };
+  const reopen = () =>
+    LevelSnapshots.open({ ...options, spareBytes: async () => space.spareBytes });
   const snapshots = await reopen();
   context.after(async () => {
     await snapshots.close();
@@ -67,6 +69,22 @@ test('before-images past the memory budget spill, and are deleted when the snaps
     const left = await spilled();
     return left === 0 ? '' : `${left} are left`;
   });
+});
+
+test('a snapshot that has spilled expires when space gets short, also without a write', async (t) => {
+  const space = { spareBytes: 1e9 };
+  const { snapshots, spilled } = await setUp(t, space);
+  const snapshot = snapshots.open([ALL]);
+  await snapshots.write(puts('new'));
+  const harmless = snapshots.open([ALL]);
+  await snapshots.write(puts('later', 1));
+  space.spareBytes = -1;
+  await until({ what: 'the images are deleted', withinMs: 60_000 }, async () => {
+    const left = await spilled();
+    return left === 0 ? '' : `${left} are left`;
+  });
+  await assert.rejects(valuesIn(snapshot), /short of space/);
+  assert.deepEqual(await valuesIn(harmless), { new: KEYS });
 });
 
 test('the next start deletes the before-images that a crash left behind', async (t) => {
@@ -114,7 +132,7 @@ test('a snapshot opened during a write sees all of it or none, and does not chan
 });
 
 test('on a full volume a snapshot expires instead of spilling, and writes continue', async (t) => {
-  const { snapshots, spilled } = await setUp(t, false);
+  const { snapshots, spilled } = await setUp(t, { spareBytes: MEMORY_BYTES });
   const snapshot = snapshots.open([ALL]);
   await snapshots.write(puts('new', 10));
   assert.deepEqual(await valuesIn(snapshot), { old: KEYS });

@@ -11,24 +11,26 @@ import type { Observer } from '../../../../lib/kernel/observer.ts';
 import type { WriteOperation } from '../engine.ts';
 import { beforeImagesRange } from '../keys.ts';
 import { readPages } from '../read-pages.ts';
+import { SnapshotSpace, type SnapshotSpaceOptions } from '../snapshot-space.ts';
 import { type LevelDatabase, PIECE_OPERATIONS } from './level-database.ts';
 import { type LevelSnapshot, SnapshotGeneration } from './snapshot-generation.ts';
 
-export interface LevelSnapshotsOptions {
+export interface LevelSnapshotsOptions extends Pick<SnapshotSpaceOptions, 'clock' | 'spareBytes'> {
   readonly database: LevelDatabase;
   readonly observer: Observer;
   /** The memory limit for the before-images of all snapshots. */
   readonly memoryBytesMax: number;
-  /** False when the volume is so full that its space must be left to deletes. */
-  readonly maySpill: () => Promise<boolean>;
 }
 
+/** A spill is stored twice at first: in LevelDB's log, and in a table. */
+const SPILL_COPIES = 2;
 const PURGE_PAGE = { limit: 4096, bytesMax: 1024 * 1024, keysOnly: true };
 
 export class LevelSnapshots {
   readonly #options: LevelSnapshotsOptions;
   /** Generations in use that were opened before the latest write. No snapshot joins them. */
   readonly #frozen = new Set<SnapshotGeneration>();
+  readonly #space: SnapshotSpace;
   #generations = 0;
   #current: SnapshotGeneration;
   #purging = Promise.resolve();
@@ -36,6 +38,13 @@ export class LevelSnapshots {
 
   private constructor(options: LevelSnapshotsOptions) {
     this.#options = options;
+    this.#space = new SnapshotSpace({
+      ...options,
+      isHeld: () => this.#spilled().length > 0,
+      expire: () => {
+        for (const generation of this.#spilled()) this.#expire(generation);
+      },
+    });
     this.#current = this.#newGeneration(Promise.resolve());
   }
 
@@ -64,11 +73,13 @@ export class LevelSnapshots {
     } finally {
       written.resolve();
     }
+    void this.#space.check();
   }
 
   /** Leaves the remaining images to the next start. */
   close(): Promise<void> {
     this.#isClosed = true;
+    this.#space.close();
     return this.#purging;
   }
 
@@ -104,23 +115,32 @@ export class LevelSnapshots {
     return bytes;
   }
 
-  /** Spills the generation that holds the most memory, or expires it on a full volume. */
+  /** Spills the generation that holds the most memory, or expires it if space is short. */
   async #freeMemory(): Promise<void> {
-    const { maySpill, observer, memoryBytesMax } = this.#options;
-    const hasSpace = await maySpill();
+    const { spareBytes, memoryBytesMax } = this.#options;
+    const spare = (await spareBytes?.()) ?? Number.POSITIVE_INFINITY;
     const [largest] = [...this.#frozen].sort((a, b) => b.images.memoryBytes - a.images.memoryBytes);
     // A snapshot may have closed in the meantime.
     if (largest === undefined || this.#memoryBytes() <= memoryBytesMax) return;
-    if (hasSpace) {
+    if (spare >= SPILL_COPIES * largest.images.memoryBytes) {
       const spilling = largest.images.spill();
       // A purge that overtook this write would leave its images behind.
       this.#purging = Promise.allSettled([this.#purging, spilling]).then(() => {});
       await spilling;
-    } else {
-      observer.log.warn({}, 'A storage snapshot expired because the volume is almost full');
-      largest.expire();
-      this.#release(largest);
-    }
+    } else this.#expire(largest);
+  }
+
+  #spilled(): readonly SnapshotGeneration[] {
+    return [...this.#frozen].filter(({ images }) => images.spilledRange !== undefined);
+  }
+
+  #expire(generation: SnapshotGeneration): void {
+    this.#options.observer.log.warn(
+      {},
+      'Storage snapshot expired because it retains overwritten values and the disk is short of space',
+    );
+    generation.expire();
+    this.#release(generation);
   }
 
   #release(generation: SnapshotGeneration): void {

@@ -48,7 +48,11 @@ export class SnapshotGeneration {
   }
 
   open(ranges: readonly KeyRange[]): LevelSnapshot {
+    const isExpired = (): boolean => this.#isExpired;
     const snapshot: LevelSnapshot = {
+      get isExpired() {
+        return isExpired();
+      },
       scan: (options) => {
         assertCovered(ranges, options);
         return this.#scan(options);

@@ -315,6 +315,10 @@ class LoggedSnapshot implements EngineSnapshot {
     this.layers = layers;
   }
 
+  get isExpired(): boolean {
+    return this.database.isExpired;
+  }
+
   close(): Promise<void> {
     return this.database.close();
   }

@@ -154,6 +154,7 @@ export class MemoryEngine implements Engine {
 }
 
 class MemorySnapshot implements EngineSnapshot {
+  readonly isExpired = false;
   readonly ranges: readonly KeyRange[];
   #entries: SortedMap | undefined;
 
