@@ -92,6 +92,11 @@ export class Credential {
     return this.#verification;
   }
 
+  /** The user as of the last check. Undefined without `--auth`. */
+  get user(): string | undefined {
+    return this.#caller?.user;
+  }
+
   /** False for a caller who must not use the memory that users share. It has no side effects. */
   get hasPermissions(): boolean {
     if (this.#claim.type === 'unchecked') return true;

@@ -53,6 +53,17 @@ test("another user's snapshot shows only the keys that the caller may read", asy
   await assert.rejects(read({ ranges: [scanOf(a), scanOf(b)] }), DENIED);
 });
 
+test('a user with all snapshots leaves some to another user', async () => {
+  const open = (context: typeof owner) => settle(kv.openSnapshot(scanOf(a), context));
+  const tokens: string[] = [];
+  await assert.rejects(async () => {
+    for (;;) tokens.push(await open(reader));
+  }, /64 open snapshots, and no room for another of user reader/);
+  tokens.push(await open(owner));
+  for (const token of tokens) await settle(kv.closeSnapshot(token, reader));
+  await settle(kv.closeSnapshot(await open(reader), reader));
+});
+
 test('only a user who may write the keys can keep holds on them', async () => {
   for (const context of [reader, owner]) {
     for (const selection of [{ keys: [a] }, { ranges: [scanOf(a)] }]) {

@@ -41,6 +41,7 @@ export interface Collect {
   readonly keys: readonly Uint8Array[];
   readonly scan?: ScanRequest | undefined;
   readonly snapshotId?: string | undefined;
+  readonly user?: string | undefined;
   readonly owner?: HoldOwner | undefined;
   readonly budget?: ReadBudget | undefined;
 }
@@ -139,7 +140,7 @@ export class Collector {
   #readUnlocked(call: Call): Promise<Partial<Collected>> {
     const { shards, pins } = this.#options;
     const { address, selection, deadline } = call;
-    const { snapshotId } = call.request;
+    const { snapshotId, user = '' } = call.request;
     const { range } = selection;
     return shards.whenOpen(address, { deadline, wantsEngine: range !== undefined }, (replica) => {
       const [lock] = writeLocksOf(replica, selection);
@@ -149,7 +150,7 @@ export class Collector {
       const mark = this.#mark(replica);
       if (range === undefined || snapshotId === undefined)
         return { mark, values: this.#readValues(replica, call) };
-      pins.add(snapshotId, { replica, range, mark });
+      pins.add(snapshotId, { replica, range, mark, user });
       return { mark };
     });
   }

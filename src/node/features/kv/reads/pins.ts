@@ -3,6 +3,8 @@
 
 import type { ScanItem, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
 import { READ_BYTES_MAX, readTooLarge, SNAPSHOT_TTL_MS } from '../../../../lib/api/kv/reads.ts';
+import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
+import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import { assert } from '../../../../lib/kernel/assert.ts';
 import { isEmptyRange, type KeyRange, rangeCovers } from '../../../../lib/kernel/bytes.ts';
 import type { Timer } from '../../../../lib/kernel/clock.ts';
@@ -30,6 +32,14 @@ export interface PinCall extends Pick<ShardScan, 'budget'> {
   readonly scan?: ShardScan['scan'] | undefined;
 }
 
+interface NewPin {
+  readonly replica: KvReplica;
+  readonly range: KeyRange;
+  readonly mark: Mark;
+  /** Empty without `--auth`. */
+  readonly user: string;
+}
+
 interface Pin extends Pinned, KeyRange {
   /** A repeated collect may have pinned another state of the same shard. */
   readonly version: number;
@@ -37,11 +47,18 @@ interface Pin extends Pinned, KeyRange {
 
 interface OpenSnapshot {
   readonly pins: Pin[];
-  /** Snapshots with the same number were opened close together, and retain the same memtables. */
-  readonly memtable: number;
+  readonly user: string;
+  readonly memtable: Memtable;
   /** The reads in flight, which may still be waiting for the disk when it is closed. */
   readonly reads: Set<Promise<ScanResult>>;
   expiry?: Timer;
+}
+
+/** Snapshots that were opened close together retain the same memtables. */
+interface Memtable {
+  readonly number: number;
+  /** It counts against the share of the user who retained it first. */
+  readonly user: string;
 }
 
 /** Each makes a checkpoint save the old values of the keys that it writes (ADR 0036). */
@@ -49,31 +66,33 @@ const SNAPSHOTS_MAX = 64;
 /** A pin retains the engine's memtables, which are replaced after about this many bytes. */
 const MEMTABLE_BYTES = 4 * 1024 * 1024;
 const MEMTABLES_MAX = 16;
+/** So many expired snapshots are remembered, to tell their clients the reason. */
+const EXPIRED_MAX = 256;
 const ONE_KEY = { limit: 1, reverse: false, keysOnly: false };
 
 export class Pins {
   readonly #options: PinsOptions;
   readonly #open = new Map<string, OpenSnapshot>();
+  readonly #snapshots = new SharedLimit(SNAPSHOTS_MAX);
+  readonly #memtables = new SharedLimit(MEMTABLES_MAX);
+  readonly #expired = new Map<string, MatrixError>();
   #writtenBytes = 0;
 
   constructor(options: PinsOptions) {
     this.#options = options;
   }
 
-  /** Throws OVERLOADED at the limit. */
-  add(
-    id: string,
-    { replica, range, mark }: { replica: KvReplica; range: KeyRange; mark: Mark },
-  ): void {
+  /** Throws OVERLOADED if the user's share of a limit is used up. */
+  add(id: string, { replica, range, mark, user }: NewPin): void {
     assert(replica.isFlushed, 'A range was pinned before the flush');
-    const open = this.#open.get(id) ?? this.#admit();
+    const open = this.#open.get(id) ?? this.#admit(user);
     // The bounds are views of a whole frame.
     const bounds = { start: Uint8Array.from(range.start), end: Uint8Array.from(range.end) };
     const snapshot = this.#options.engine.snapshot([dataRange(bounds)]);
     open.pins.push({ ...bounds, ...mark, snapshot, clock: replica.machine.clock });
     this.#open.set(id, open);
-    this.#renew(id);
     this.#publish();
+    this.#renew(id);
   }
 
   /** Fails with SNAPSHOT_GONE. */
@@ -116,16 +135,20 @@ export class Pins {
   }
 
   /** The rejection is final, because the caller must not keep its pins elsewhere while it waits. */
-  #admit(): OpenSnapshot {
-    const { size } = this.#open;
-    const memtable = Math.floor(this.#writtenBytes / MEMTABLE_BYTES);
-    const retained = new Set(Array.from(this.#open.values(), (open) => open.memtable)).add(
-      memtable,
-    );
-    if (size < SNAPSHOTS_MAX && retained.size <= MEMTABLES_MAX)
-      return { pins: [], memtable, reads: new Set() };
-    const text = `Store ${this.#options.storeId()} has ${size} open snapshots, and no room for another: close some`;
-    throw new MatrixError('OVERLOADED', text, { retry: 'no' });
+  #admit(user: string): OpenSnapshot {
+    const number = Math.floor(this.#writtenBytes / MEMTABLE_BYTES);
+    const retained = this.#retained(number);
+    if (this.#snapshots.freeFor(user) < 1 || !(retained ?? this.#memtables.take(user, 1))) {
+      const whose = user === '' ? '' : ` of user ${user}`;
+      const text = `Store ${this.#options.storeId()} has ${this.#open.size} open snapshots, and no room for another${whose}: close some`;
+      throw new MatrixError('OVERLOADED', text, { retry: 'no' });
+    }
+    this.#snapshots.add(user, 1);
+    return { pins: [], user, memtable: retained ?? { number, user }, reads: new Set() };
+  }
+
+  #retained(number: number): Memtable | undefined {
+    return [...this.#open.values()].find(({ memtable }) => memtable.number === number)?.memtable;
   }
 
   async #scan({ snapshotId, mark, budget }: PinCall, scan: ShardScan['scan']): Promise<ScanResult> {
@@ -133,7 +156,7 @@ export class Pins {
       pin.shardId === mark?.shardId && pin.version === mark.version && rangeCovers(pin, scan);
     const open = this.#open.get(snapshotId);
     const pin = open?.pins.find(isWanted);
-    if (open === undefined || pin === undefined || isEmptyRange(scan)) throw snapshotGone();
+    if (open === undefined || pin === undefined || isEmptyRange(scan)) throw this.#gone(snapshotId);
     const read = this.#options.reads.scanPinned(pin, { scan, budget });
     open.reads.add(read);
     try {
@@ -142,7 +165,8 @@ export class Pins {
       // The engine has dropped the snapshot, or one of its records is corrupt.
       const isLost =
         error instanceof MatrixError && ['UNAVAILABLE', 'SHARD_NOT_FOUND'].includes(error.code);
-      throw isLost ? snapshotGone() : error;
+      if (!isLost) throw error;
+      throw pin.snapshot.isExpired ? this.#expire(snapshotId) : snapshotGone();
     } finally {
       open.reads.delete(read);
     }
@@ -150,9 +174,28 @@ export class Pins {
 
   #renew(id: string): void {
     const open = this.#open.get(id);
-    if (open === undefined) throw snapshotGone();
+    if (open === undefined) throw this.#gone(id);
+    if (open.pins.some(({ snapshot }) => snapshot.isExpired)) throw this.#expire(id);
     open.expiry?.cancel();
     open.expiry = this.#options.clock.after(SNAPSHOT_TTL_MS, () => this.#close(id));
+  }
+
+  /** Closes a snapshot that the engine has ended in favour of writers, and returns its error. */
+  #expire(id: string): MatrixError {
+    const { observer, storeId } = this.#options;
+    const open = this.#open.get(id);
+    if (open === undefined) return this.#gone(id);
+    const { user } = open;
+    observer.log.warn({ user }, "A client's snapshot was ended because the disk is short of space");
+    const text = `Store ${storeId()} has ended the snapshot, because it retained overwritten values and the disk is short of space: open a new one, and close it sooner`;
+    this.#expired.set(id, new MatrixError('SNAPSHOT_GONE', text));
+    forgetOldest(this.#expired, EXPIRED_MAX);
+    this.#close(id);
+    return this.#gone(id);
+  }
+
+  #gone(id: string): MatrixError {
+    return this.#expired.get(id) ?? snapshotGone();
   }
 
   #close(id: string): void {
@@ -163,6 +206,9 @@ export class Pins {
       .then(() => Promise.all(open.pins.map(({ snapshot }) => snapshot.close())))
       .catch(this.#options.failed);
     this.#open.delete(id);
+    const { user, memtable } = open;
+    this.#snapshots.release(user, 1);
+    if (this.#retained(memtable.number) === undefined) this.#memtables.release(memtable.user, 1);
     this.#publish();
   }
 

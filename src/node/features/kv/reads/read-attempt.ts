@@ -43,8 +43,9 @@ export class ReadAttempt {
   /** Throws CONFLICT if a key is locked. */
   async collect(wanted: Collect, call = this.#options.call): Promise<Collected & Confirm> {
     const { router, priority, owner, held } = this.#options;
-    const { keys, scan, snapshotId } = wanted;
-    const request = { keys, scan, snapshotId, owner, budget: call.budget, time: priority.now() };
+    const { keys, scan, snapshotId, user } = wanted;
+    const { budget } = call;
+    const request = { keys, scan, snapshotId, user, owner, budget, time: priority.now() };
     const partsBefore = this.#parts.length;
     if (owner !== undefined) held.push(firstKeyOf({ keys, range: scan }));
     const found = await router.attempts(COLLECT, request, call).run();

@@ -4,6 +4,7 @@
 import { describeKeyRange } from '../../../../lib/api/kv/batches.ts';
 import type { GetResult } from '../../../../lib/api/kv/kv-types.ts';
 import type { ReadRequest, ReadResult } from '../../../../lib/api/kv/reads.ts';
+import type { Credential } from '../../../../lib/auth/credential.ts';
 import {
   endsAfter,
   equalBytes,
@@ -44,6 +45,9 @@ export interface SnapshotsOptions {
   readonly callPins: CallPins;
 }
 
+/** The snapshot counts against the share of the credential's user. */
+type OpenContext = CallContext & { readonly credential?: Credential };
+
 const ID_BYTES = 16;
 const CLOSE_MS = 1000;
 
@@ -54,14 +58,15 @@ export class Snapshots {
     this.#options = options;
   }
 
-  open({ start, end }: KeyRange, call: CallContext): Promise<string> {
+  open({ start, end }: KeyRange, call: OpenContext): Promise<string> {
     const { reads, random } = this.#options;
+    const user = call.credential?.user;
     return reads.repeat({ call: { ...call, budget: undefined } }, async (attempt) => {
       const parts: SnapshotPart[] = [];
       const snapshot = { id: toHex(generateBytes(random, ID_BYTES)), start, end, parts };
       const pin = async (range: KeyRange): Promise<void> => {
         const scan = { ...range, limit: 1, reverse: false, keysOnly: false };
-        const found = await attempt.collect({ keys: [], scan, snapshotId: snapshot.id });
+        const found = await attempt.collect({ keys: [], scan, snapshotId: snapshot.id, user });
         const pinned = intersectRanges(found, range);
         parts.push({ ...pinned, storeId: found.storeId, mark: found.mark });
         checkParts(parts);

@@ -124,6 +124,8 @@ export interface CollectRequest {
   owner: HoldOwner | undefined;
   /** As in TransactRequest. */
   time: number;
+  /** The user whose share the snapshot counts against. Unset without `--auth`. */
+  user: string | undefined;
 }
 
 export interface CollectRequestInit {
@@ -132,6 +134,7 @@ export interface CollectRequestInit {
   readonly snapshotId?: string | undefined;
   readonly owner?: HoldOwnerInit | undefined;
   readonly time?: number | undefined;
+  readonly user?: string | undefined;
 }
 
 export const CollectRequest: MessageCodec<CollectRequestInit, CollectRequest> = messageCodec(
@@ -140,6 +143,7 @@ export const CollectRequest: MessageCodec<CollectRequestInit, CollectRequest> = 
 );
 
 export function writeCollectRequest(writer: MessageWriter, message: CollectRequestInit): void {
+  if (message.user !== undefined) writer.presentString(6, message.user);
   writer.uint64(5, message.time);
   writer.message(4, message.owner, writeHoldOwner);
   if (message.snapshotId !== undefined) writer.presentString(3, message.snapshotId);
@@ -156,6 +160,7 @@ export function readCollectRequest(
     snapshotId: undefined,
     owner: undefined,
     time: 0,
+    user: undefined,
   },
 ): CollectRequest {
   while (reader.isBefore(end)) {
@@ -174,6 +179,9 @@ export function readCollectRequest(
         break;
       case 5:
         message.time = reader.uint64();
+        break;
+      case 6:
+        message.user = reader.string();
         break;
       default:
         reader.skip();
@@ -513,6 +521,6 @@ export function readSnapshotPart(
 
 export const READS_PROTO: ProtoFile = {
   descriptor:
-    'ChdtYXRyaXhrdi92MS9yZWFkcy5wcm90bxILbWF0cml4a3YudjEaFG1hdHJpeGt2L3YxL2t2LnByb3RvIlsKBE1hcmsSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoKZ2VuZXJhdGlvbhgCIAEoBFIKZ2VuZXJhdGlvbhIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uIjoKCUhvbGRPd25lchIdCgpzdGFydGVkX2F0GAEgASgEUglzdGFydGVkQXQSDgoCaWQYAiABKA1SAmlkIsoBCg5Db2xsZWN0UmVxdWVzdBISCgRrZXlzGAEgAygMUgRrZXlzEiwKBHNjYW4YAiABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdFIEc2NhbhIkCgtzbmFwc2hvdF9pZBgDIAEoCUgAUgpzbmFwc2hvdElkiAEBEiwKBW93bmVyGAQgASgLMhYubWF0cml4a3YudjEuSG9sZE93bmVyUgVvd25lchISCgR0aW1lGAUgASgEUgR0aW1lQg4KDF9zbmFwc2hvdF9pZCLcAQoPQ29sbGVjdFJlc3BvbnNlEiUKBG1hcmsYASABKAsyES5tYXRyaXhrdi52MS5NYXJrUgRtYXJrEhkKCHN0b3JlX2lkGAIgASgEUgdzdG9yZUlkEhQKBXN0YXJ0GAMgASgMUgVzdGFydBIQCgNlbmQYBCABKAxSA2VuZBIwCgZ2YWx1ZXMYBSADKAsyGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZVIGdmFsdWVzEi0KBHBhZ2UYBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VSBHBhZ2UigAEKEkNvbmZpcm1NYXJrUmVxdWVzdBIlCgRtYXJrGAEgASgLMhEubWF0cml4a3YudjEuTWFya1IEbWFyaxISCgRrZXlzGAIgAygMUgRrZXlzEi8KBXJhbmdlGAMgASgLMhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0UgVyYW5nZSJVChNSZWxlYXNlSG9sZHNSZXF1ZXN0EiwKBW93bmVyGAEgASgLMhYubWF0cml4a3YudjEuSG9sZE93bmVyUgVvd25lchIQCgNrZXkYAiABKAxSA2tleSKsAQoKUGluUmVxdWVzdBIfCgtzbmFwc2hvdF9pZBgBIAEoCVIKc25hcHNob3RJZBIUCgVjbG9zZRgCIAEoCFIFY2xvc2USJQoEbWFyaxgDIAEoCzIRLm1hdHJpeGt2LnYxLk1hcmtSBG1hcmsSEgoEa2V5cxgEIAMoDFIEa2V5cxIsCgRzY2FuGAUgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RSBHNjYW4iZgoNU25hcHNob3RUb2tlbhIOCgJpZBgBIAEoCVICaWQSFAoFc3RhcnQYAiABKAxSBXN0YXJ0Ei8KBXBhcnRzGAMgAygLMhkubWF0cml4a3YudjEuU25hcHNob3RQYXJ0UgVwYXJ0cyJiCgxTbmFwc2hvdFBhcnQSEAoDZW5kGAEgASgMUgNlbmQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQSJQoEbWFyaxgDIAEoCzIRLm1hdHJpeGt2LnYxLk1hcmtSBG1hcmtCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
+    'ChdtYXRyaXhrdi92MS9yZWFkcy5wcm90bxILbWF0cml4a3YudjEaFG1hdHJpeGt2L3YxL2t2LnByb3RvIlsKBE1hcmsSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoKZ2VuZXJhdGlvbhgCIAEoBFIKZ2VuZXJhdGlvbhIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uIjoKCUhvbGRPd25lchIdCgpzdGFydGVkX2F0GAEgASgEUglzdGFydGVkQXQSDgoCaWQYAiABKA1SAmlkIuwBCg5Db2xsZWN0UmVxdWVzdBISCgRrZXlzGAEgAygMUgRrZXlzEiwKBHNjYW4YAiABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdFIEc2NhbhIkCgtzbmFwc2hvdF9pZBgDIAEoCUgAUgpzbmFwc2hvdElkiAEBEiwKBW93bmVyGAQgASgLMhYubWF0cml4a3YudjEuSG9sZE93bmVyUgVvd25lchISCgR0aW1lGAUgASgEUgR0aW1lEhcKBHVzZXIYBiABKAlIAVIEdXNlcogBAUIOCgxfc25hcHNob3RfaWRCBwoFX3VzZXIi3AEKD0NvbGxlY3RSZXNwb25zZRIlCgRtYXJrGAEgASgLMhEubWF0cml4a3YudjEuTWFya1IEbWFyaxIZCghzdG9yZV9pZBgCIAEoBFIHc3RvcmVJZBIUCgVzdGFydBgDIAEoDFIFc3RhcnQSEAoDZW5kGAQgASgMUgNlbmQSMAoGdmFsdWVzGAUgAygLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VSBnZhbHVlcxItCgRwYWdlGAYgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlUgRwYWdlIoABChJDb25maXJtTWFya1JlcXVlc3QSJQoEbWFyaxgBIAEoCzIRLm1hdHJpeGt2LnYxLk1hcmtSBG1hcmsSEgoEa2V5cxgCIAMoDFIEa2V5cxIvCgVyYW5nZRgDIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdFIFcmFuZ2UiVQoTUmVsZWFzZUhvbGRzUmVxdWVzdBIsCgVvd25lchgBIAEoCzIWLm1hdHJpeGt2LnYxLkhvbGRPd25lclIFb3duZXISEAoDa2V5GAIgASgMUgNrZXkirAEKClBpblJlcXVlc3QSHwoLc25hcHNob3RfaWQYASABKAlSCnNuYXBzaG90SWQSFAoFY2xvc2UYAiABKAhSBWNsb3NlEiUKBG1hcmsYAyABKAsyES5tYXRyaXhrdi52MS5NYXJrUgRtYXJrEhIKBGtleXMYBCADKAxSBGtleXMSLAoEc2NhbhgFIAEoCzIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0UgRzY2FuImYKDVNuYXBzaG90VG9rZW4SDgoCaWQYASABKAlSAmlkEhQKBXN0YXJ0GAIgASgMUgVzdGFydBIvCgVwYXJ0cxgDIAMoCzIZLm1hdHJpeGt2LnYxLlNuYXBzaG90UGFydFIFcGFydHMiYgoMU25hcHNob3RQYXJ0EhAKA2VuZBgBIAEoDFIDZW5kEhkKCHN0b3JlX2lkGAIgASgEUgdzdG9yZUlkEiUKBG1hcmsYAyABKAsyES5tYXRyaXhrdi52MS5NYXJrUgRtYXJrQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
   imports: [KV_PROTO],
 };
