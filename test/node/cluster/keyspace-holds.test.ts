@@ -95,6 +95,23 @@ for (const page of ['first', 'last'])
     await assertTrimmed();
   });
 
+test('a reader loses its hold before that costs writers their quota', async () => {
+  const target = { keyspace: 'small' };
+  await create('small', { quotaBytes: 4e6 });
+  for (const key of KEYS.slice(0, 3)) await put(key, new Uint8Array(1e6), target);
+  const { node, clock } = cluster.member('n4');
+  const read = (after?: { revision: number; lastKey: Uint8Array }) =>
+    cluster.settle(
+      node.etcd.keyspaces.read({ name: 'small', after }, { deadline: clock.now() + 9000 }),
+    );
+  const { revision } = await read();
+  for (let round = 0; round < 5; round += 1) {
+    await call(compact, { revision: await put('z', new Uint8Array(250_000), target) }, target);
+    await cluster.run(3000);
+  }
+  await assert.rejects(read({ revision, lastKey: utf8('b') }), /compacted/);
+});
+
 test('a reader without an id gets a hold, which no other such reader ends', async () => {
   await fill(KEYS.slice(0, 3));
   const { node, clock } = cluster.member('n4');

@@ -2,11 +2,13 @@
 // the history, and purges a deleted keyspace. The next command follows from the replicated state,
 // so a new leader continues the work.
 
+import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import { take } from '../../../../lib/collections/take.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { SLICED_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
 import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts';
@@ -20,6 +22,7 @@ import { isShortOfMemory } from './space-review.ts';
 
 export interface HousekeepingOptions {
   readonly clock: Clock;
+  readonly observer: Observer;
   readonly disk: DiskAdmission;
   readonly memory: MemoryAdmission;
   readonly clusterVersion: () => number;
@@ -47,6 +50,8 @@ const TRIM_DELAY_MS = 2000;
 const HOLD_MS = 60_000;
 /** Beyond this, the reader that has paused longest loses its hold. */
 const HOLDS_MAX = 4096;
+/** From this used part of the quota or the index memory, no hold delays a trim. */
+const HOLDS_USED_MAX = 0.9;
 const MARKS_PER_RETENTION = 10;
 /** A keyspace that uses 80 % of its quota is compacted early if its history takes 10 %. */
 const EARLY_COMPACTION = { usedMin: 0.8, historyMin: 0.1 };
@@ -129,8 +134,25 @@ export class Housekeeping {
       this.#compaction = { revision: goal, at: now };
     if (now - this.#compaction.at < TRIM_DELAY_MS) return undefined;
     let revision = Math.min(this.#compaction.revision, this.reading);
+    this.#endCostlyHolds(revision);
     for (const hold of this.#holds.values()) revision = Math.min(revision, hold.revision);
     return revision > trimmed ? { case: 'trim', value: revision } : undefined;
+  }
+
+  /** A slow reader renews its hold with each page, so it could keep writers out for hours. */
+  #endCostlyHolds(trimmed: number): void {
+    const { disk, memory, observer } = this.#options;
+    const replica = this.#replica;
+    const { machine } = replica;
+    const used = Math.max(machine.shareOf(machine.revisions.charged), memory.fillOf(replica));
+    if (used < HOLDS_USED_MAX && !disk.isFull(replica)) return;
+    const costly = [...this.#holds].filter(([, { revision }]) => revision < trimmed);
+    for (const [key] of costly) this.#holds.delete(key);
+    if (costly.length === 0) return;
+    observer.log.warn(
+      { keyspace: keyspaceOf(replica.meta), readers: costly.length },
+      'Ending slow reads of a compacted revision because the keyspace is short of space',
+    );
   }
 
   /**
