@@ -3,6 +3,11 @@
 
 const RESERVE_SHARE = 1 / 4;
 
+/** The most that all tenants hold together. */
+export function withReserve(max: number, reserveMax = Number.POSITIVE_INFINITY): number {
+  return max + Math.min(Math.floor(max * RESERVE_SHARE), reserveMax);
+}
+
 export class SharedLimit {
   readonly max: number;
   readonly #maxWithReserve: number;
@@ -11,9 +16,9 @@ export class SharedLimit {
   /** What single tenants hold beyond the limit. It does not count against the reserve. */
   #excess = 0;
 
-  constructor(max: number, reserveMax = Number.POSITIVE_INFINITY) {
+  constructor(max: number, reserveMax?: number) {
     this.max = max;
-    this.#maxWithReserve = max + Math.min(Math.floor(max * RESERVE_SHARE), reserveMax);
+    this.#maxWithReserve = withReserve(max, reserveMax);
   }
 
   get total(): number {

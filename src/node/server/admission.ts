@@ -7,8 +7,9 @@
 // - While the budget is exhausted, connections that hold memory without progress are closed.
 // - A watcher has a slot of its own kind, so that idle watchers cannot lock out requests.
 // - Callers without permissions have a small budget of their own, and cannot lock out users.
-// - Each keyspace is a tenant, and all users of native keys together are one. Every limit has a
-//   reserve, so that one tenant cannot lock out the others (`SharedLimit`).
+// - Each keyspace is a tenant, and so is each user of native keys. Without `--auth`, all native
+//   clients are one. Every limit has a reserve, so that one tenant cannot lock out the others
+//   (`SharedLimit`).
 
 import { SharedLimit } from '../../lib/collections/shared-limit.ts';
 import { assert } from '../../lib/kernel/assert.ts';
@@ -40,7 +41,7 @@ const WAITING_SHARE = 0.75;
 /** The size of the budget for callers without permissions, relative to the main one. */
 const ANONYMOUS_SHARE = 0.125;
 const NATIVE_TENANT = '';
-/** A proxy may call many keyspaces on one connection. Any further ones count as native. */
+/** A proxy may serve many tenants on one connection. Any further ones count as one. */
 const TENANTS_PER_CONNECTION = 256;
 const SAMPLE_INTERVAL_MS = 1000;
 const STALLED_SAMPLES_MAX = 5;
@@ -345,6 +346,12 @@ export class Account implements ConnectionBudget, ReservationHost {
     const account = this.#admission.openClient(() => this.disconnect(), tenant);
     this.#tenants.set(tenant, account);
     return account;
+  }
+
+  /** The same for a user of native keys. There is none without `--auth`. */
+  ofUser(user: string | undefined): Account {
+    // The name of a keyspace has no space.
+    return user === undefined ? this : this.of(`user ${user}`);
   }
 
   enter(bytes: number): Ticket {

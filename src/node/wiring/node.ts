@@ -5,6 +5,7 @@ import { AccessControl } from '../../lib/auth/access-control.ts';
 import type { PolicyService } from '../../lib/auth/policy-service.ts';
 import type { RestoreService } from '../../lib/backup/api/restore-service.ts';
 import type { SnapshotService } from '../../lib/backup/api/snapshot-service.ts';
+import { withReserve } from '../../lib/collections/shared-limit.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { ClusterFacts } from '../../lib/kernel/cluster/membership.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
@@ -202,9 +203,11 @@ export class Node {
     // The core: the way to the leader of a shard.
     const limits = serverLimits(config);
     const stalledBytes = limits.bodyBytesInFlightMax / 2;
+    // The reserve that admission control keeps for other users must pass the router too.
+    const requestsInFlight = config.auth ? withReserve(config.requestsMax) : config.requestsMax;
     const router = new Router({
       ...cluster,
-      limits: { requestsInFlight: config.requestsMax, stalledBytes },
+      limits: { requestsInFlight, stalledBytes },
     });
     this.router = router;
 

@@ -87,7 +87,11 @@ export async function createSigner(kid: string, alg = 'ES256') {
 }
 
 /** With `isAuth: false`, the node runs with `--tls prefer` and without `--auth`. */
-export async function startAuthNode({ isAuth = true, anonymousLimits = ANONYMOUS_LIMITS } = {}) {
+export async function startAuthNode({
+  isAuth = true,
+  anonymousLimits = ANONYMOUS_LIMITS,
+  limits = {},
+} = {}) {
   const directory = await mkdtemp(join(root, 'node-'));
   const keysFile = join(directory, 'keys.json');
   const signer = await createSigner('first');
@@ -127,6 +131,7 @@ export async function startAuthNode({ isAuth = true, anonymousLimits = ANONYMOUS
     policy,
     access,
     anonymousLimits,
+    limits,
     onPeerStream: (link) => ({ ...NOOP_EVENTS, onFrame: () => link.end() }),
   });
   after(() => node.close());

@@ -145,7 +145,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       },
     });
     this.intake = new StreamIntake({
-      account: () => this.#account.select(this.#checkPermissions()),
+      account: () => this.#account.select(this.#checkPermissions(), this.#credential.user),
       limits: options.limits,
       reject: (id, error) => {
         this.#meters.unknown.rejected(error.code);
@@ -280,7 +280,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     };
     try {
       const hasPermissions = this.#checkPermissions();
-      const account = this.#account.select(hasPermissions);
+      const account = this.#account.select(hasPermissions, this.#credential.user);
       // A ping needs no credentials. The services check all other operations in full.
       if (!hasPermissions && request.case !== undefined) {
         this.#credential.authorize('authenticated', request.case);

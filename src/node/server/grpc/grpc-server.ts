@@ -187,7 +187,7 @@ function kvGuard({ authorizer, streams, intakes, limits, meters }: Service): Cal
     const name = must(nameByPath.get(call.path), 'A guard runs only for its own service');
     const meter = name === 'watch' ? UNMETERED : meters[name];
     const admit = (credential: Credential): ServerListener | undefined => {
-      const account = streams.add(call.stream);
+      const account = streams.add(call.stream)?.ofUser(credential.user);
       const intake = account && UnaryIntake.admit(call, { account, meter, ...rules });
       if (account === undefined || intake === undefined) return undefined;
       return {

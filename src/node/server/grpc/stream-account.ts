@@ -1,36 +1,45 @@
-// Charges the memory of a client stream to the main budget while its caller has permissions, and
-// to the budget for anonymous callers otherwise. The first message of a stream may hold both its
-// token and a large write, so it must be buffered before the caller is known.
+// Charges the memory of a client stream to its user while that has permissions, and to the budget
+// for anonymous callers otherwise. The first message of a stream may hold both its token and a
+// large write, so it must be buffered before the caller is known.
 
 import type { Account } from '../admission.ts';
 
 export class StreamAccount {
   readonly #main: Account;
   /** As of the latest request. */
-  #hasPermissions = false;
-  /** The queued bytes that the anonymous budget counts. */
-  #anonymousBytes = 0;
+  #selected: Account | undefined;
+  /** The queued bytes that accounts other than the main one count. */
+  #queued: Map<Account, number> | undefined;
 
   constructor(main: Account) {
     this.#main = main;
   }
 
   /** Returns the account for a request. It also counts the responses until the next request. */
-  select(hasPermissions: boolean): Account {
-    this.#hasPermissions = hasPermissions;
-    return hasPermissions ? this.#main : this.#main.anonymous;
+  select(hasPermissions: boolean, user: string | undefined): Account {
+    this.#selected = hasPermissions ? this.#main.ofUser(user) : this.#main.anonymous;
+    return this.#selected;
   }
 
   queued(bytes: number): void {
-    if (!this.#hasPermissions) this.#anonymousBytes += bytes;
-    this.select(this.#hasPermissions).queued(bytes);
+    const account = this.#selected ?? this.#main.anonymous;
+    if (account !== this.#main) {
+      this.#queued ??= new Map();
+      this.#queued.set(account, (this.#queued.get(account) ?? 0) + bytes);
+    }
+    account.queued(bytes);
   }
 
   sent(bytes: number): void {
-    const anonymous = Math.min(bytes, this.#anonymousBytes);
-    this.#anonymousBytes -= anonymous;
-    if (anonymous > 0) this.#main.anonymous.sent(anonymous);
-    if (bytes > anonymous) this.#main.sent(bytes - anonymous);
+    let rest = bytes;
+    for (const [account, queued] of this.#queued ?? []) {
+      const part = Math.min(rest, queued);
+      if (part === 0) continue;
+      rest -= part;
+      this.#queued?.set(account, queued - part);
+      account.sent(part);
+    }
+    if (rest > 0) this.#main.sent(rest);
   }
 
   close(): void {

@@ -183,7 +183,9 @@ export class FastPathConnection {
     if (client.certificateState(authorization) !== 'current') return undefined;
     // A caller who is allowed a key-value operation has permissions.
     const isKnown = route.operation !== undefined;
-    this.#payer = isKnown ? own : payerOf(own, { route, credential, socket, headers });
+    this.#payer = isKnown
+      ? own.ofUser(credential.user)
+      : payerOf(own, { route, credential, socket, headers });
     this.#missingBytes = request.headBytes + request.bodyBytes;
     const bodyBytes = chunk.length - request.headBytes;
     const ticket = route.kind === 'probe' ? undefined : this.#payer.enter(bodyBytes);

@@ -11,7 +11,8 @@ interface PaidRequest extends Caller {
 /** Which of a connection's accounts counts a request. Nobody can charge another's keyspace. */
 export function payerOf(own: Account, request: PaidRequest): Account {
   const { route, credential, socket, headers } = request;
-  if (route.keyspaceOf === undefined) return credential.hasPermissions ? own : own.anonymous;
+  if (route.keyspaceOf === undefined)
+    return credential.hasPermissions ? own.ofUser(credential.user) : own.anonymous;
   const keyspace = route.keyspaceOf(socket, headers);
   const isUser = keyspace !== undefined && credential.mayUseKeyspace(keyspace);
   return isUser ? own.of(keyspace) : own.anonymous;
