@@ -1271,7 +1271,7 @@ paths:
       x-permission: monitor
       summary: Returns the request counts and latency histograms of every node, and the usage of keyspaces
       description: |
-        The counts cover the key-value requests that clients have sent to each node since it started. Subtract two
+        The counts cover the key-value and etcd requests that clients have sent to each node since it started. Subtract two
         responses to get rates and quantiles. Each request calls every node, so use `/metrics` for monitoring.
       parameters:
         - $ref: '#/components/parameters/timeout'
@@ -2862,10 +2862,19 @@ components:
         compactedRevision: { type: integer }
         sizeBytes: { type: integer, description: What counts against the quota. }
         liveBytes: { type: integer, description: The part of the size that no compaction frees. }
+        full: { $ref: '#/components/schemas/KeyspaceLimits' }
+        indexBytes: { type: integer, description: What counts against the limit on the index. A leader of an earlier release omits it. }
+        indexLimitBytes: { type: integer, description: 'An eighth of the quota, and at least 16 MiB.' }
         oversizedPutBytes: { type: integer, description: Present if the put of a stored key would exceed `maxRequestBytes`. It is the size of the largest such put. }
         keys: { type: integer }
         leases: { type: integer }
         shardId: { $ref: '#/components/schemas/Id' }
+    KeyspaceLimits:
+      type: array
+      description: |
+        The limits at which the keyspace rejects new data: its quota, the limit on its index, the number of its leases, or the index memory or
+        the disk of a node. It is empty unless the keyspace is full. A leader of an earlier release reports `unknown`.
+      items: { type: string, enum: [quota, index, leases, memory, disk, unknown] }
     ShardKeyspace:
       type: string
       description: |
@@ -3083,6 +3092,7 @@ components:
         threadShare: { type: number, minimum: 0, description: Seconds of thread time per second. }
         memoryBytes: { $ref: '#/components/schemas/Count' }
         watches: { $ref: '#/components/schemas/Count' }
+        full: { $ref: '#/components/schemas/KeyspaceLimits', description: Absent unless its leader reports that it is full. }
     Unreachable:
       type: array
       items: { type: string }

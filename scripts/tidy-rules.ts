@@ -219,6 +219,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/wiring/metrics': [
     'lib/kernel',
+    'lib/api/keyspace/keyspace-fullness.ts',
     'lib/auth/caller.ts',
     'node/server/tls/tls-failures.ts',
     'lib/telemetry/metric-table.ts',

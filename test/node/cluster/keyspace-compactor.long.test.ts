@@ -87,19 +87,28 @@ async function start(limits: Limits) {
       await measureDisks();
     };
   };
-  return { ...world, fill, measureDisks, startCompactor };
+  /** What the keyspace is full of, in its status and in the reports of the nodes. */
+  const reachedLimits = async () => {
+    const { nodes } = await cluster.settle(cluster.member('n4').node.admin.stats());
+    const reported = nodes.flatMap(({ keyspaces }) => keyspaces.flatMap(({ full }) => full));
+    assert.deepEqual((await status()).full, reported);
+    return reported;
+  };
+  return { ...world, reachedLimits, fill, measureDisks, startCompactor };
 }
 
 for (const [name, limits] of Object.entries(LIMITS)) {
   test(`the compactor frees a keyspace whose history has filled its ${name}`, async () => {
-    const { fill, put, startCompactor } = await start(limits);
+    const { fill, put, reachedLimits, startCompactor } = await start(limits);
     await startCompactor()();
     await fill();
     // After a restart, the first round only learns the version.
     const round = startCompactor();
     await round();
     await assert.rejects(put('a', '1'), isNoSpace);
+    assert.deepEqual(await reachedLimits(), [name]);
     await round();
+    assert.deepEqual(await reachedLimits(), []);
     await put('a', '1');
   });
 }

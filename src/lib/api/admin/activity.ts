@@ -27,6 +27,8 @@ export const KEYSPACE_USAGE = {
   threadShare: fractionIn,
   memoryBytes: numberIn,
   watches: numberIn,
+  /** The limits that it has reached, if any. Its leader reports them. */
+  full: optional(stringsIn),
 };
 export type KeyspaceUsage = JsonOf<typeof KEYSPACE_USAGE>;
 

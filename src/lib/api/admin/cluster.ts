@@ -153,6 +153,11 @@ export const KEYSPACE = {
   /** What counts against the quota, and the part of it that no compaction frees. */
   sizeBytes: numberIn,
   liveBytes: numberIn,
+  /** The limits at which it rejects new data. Earlier releases omit this and the next two. */
+  full: optional(stringsIn),
+  /** What counts against the limit on its index, which follows from the quota. */
+  indexBytes: optional(numberIn),
+  indexLimitBytes: optional(numberIn),
   keys: numberIn,
   leases: numberIn,
   shardId: numberIn,

@@ -23,6 +23,7 @@ import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './et
 import { KeyspaceAddresses } from './keyspace-addresses.ts';
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
+import { reachedLimits } from './leader/reached-limits.ts';
 import { SpaceReview } from './leader/space-review.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
 import { ThreadShare } from './thread-share.ts';
@@ -55,10 +56,10 @@ export interface InstalledEtcd {
 
 export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const { clock, store, kind } = options;
-  const usage = new UsageMeter({ ...store.context, kind });
+  const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
+  const usage = new UsageMeter({ ...onStore, reachedLimits: (one) => reachedLimits(one, onStore) });
   const thread = new ThreadShare({ clock, usage });
   const { clusterVersion } = options;
-  const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
   const addresses = new KeyspaceAddresses();
   const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion, addresses });
   store.addService(leader);

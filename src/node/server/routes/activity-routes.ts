@@ -92,10 +92,11 @@ async function stats(admin: AdminService): Promise<RouteResponse> {
 
 function sumByKeyspace(reports: NodeStats['keyspaces']): readonly KeyspaceUsage[] {
   const sums = new Map<string, KeyspaceUsage>();
-  for (const { name, windowMs, requests, threadMicros, memoryBytes, watches } of reports) {
+  for (const { name, windowMs, requests, threadMicros, memoryBytes, watches, full } of reports) {
     const sum = sums.get(name) ?? unused(name);
     sums.set(name, {
-      name,
+      ...sum,
+      ...(full.length > 0 && { full }),
       requestsPerSecond: sum.requestsPerSecond + (requests * 1000) / windowMs,
       threadShare: sum.threadShare + threadMicros / 1000 / windowMs,
       memoryBytes: sum.memoryBytes + memoryBytes,

@@ -22,7 +22,7 @@ export const EMPTY_KEYSPACES: KeyspaceService = {
 };
 
 function emptyKeyspace(name: string): KeyspaceStatus {
-  const usage = { sizeBytes: 0, liveBytes: 0, keys: 0, leases: 0 };
+  const usage = { sizeBytes: 0, liveBytes: 0, keys: 0, leases: 0, full: [] };
   const state = { phase: 'open', source: '', revision: 1, compactedRevision: 0 } as const;
   return { name, ...DEFAULT_KEYSPACE_SETTINGS, ...state, ...usage, shardId: 3 };
 }

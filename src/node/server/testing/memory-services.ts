@@ -370,7 +370,14 @@ export class MemoryAdmin implements AdminService {
 
   async stats(): Promise<ClusterStats> {
     const totals = { requests: 3, errors: 1, latency: [2, 1] };
-    const usage = { windowMs: 8000, requests: 12, threadMicros: 2e6, memoryBytes: 160, watches: 1 };
+    const usage = {
+      windowMs: 8000,
+      requests: 12,
+      threadMicros: 2e6,
+      full: [],
+      memoryBytes: 160,
+      watches: 1,
+    };
     const nodeWith = (name: string, names: readonly string[]): NodeStats => {
       const keyspaces = names.map((keyspace) => ({ name: keyspace, ...usage }));
       return { name, uptimeMs: 1500, reads: totals, writes: totals, keyspaces };

@@ -1,5 +1,6 @@
 // The metrics of the keyspaces of the etcd API. `mkv keyspace list` shows each one.
 
+import { KEYSPACE_LIMITS } from '../../../lib/api/keyspace/keyspace-fullness.ts';
 import type { MetricTable } from '../../../lib/telemetry/metric-table.ts';
 
 const labels = { keyspace: 'the name of a keyspace that exists' };
@@ -12,6 +13,16 @@ export const KEYSPACE_METRICS: MetricTable = {
   matrixkv_keyspace_quota_ratio: {
     type: 'gauge',
     help: 'The largest share of its quota that one of those keyspaces uses. It rejects puts at 1.',
+  },
+  matrixkv_keyspace_fill_ratio: {
+    type: 'gauge',
+    help: 'The used share of the quota, and of the limit on the index, of each keyspace that this node leads.',
+    labels: { ...labels, limit: ['quota', 'index'] },
+  },
+  matrixkv_keyspace_full: {
+    type: 'gauge',
+    help: 'Whether a keyspace that this node leads rejects new data at this limit (1) or not (0).',
+    labels: { ...labels, limit: KEYSPACE_LIMITS },
   },
   matrixkv_keyspace_index_bytes: {
     type: 'gauge',

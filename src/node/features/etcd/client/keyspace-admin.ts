@@ -40,7 +40,7 @@ import {
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
 import { EtcdError, etcdError, type Failure } from '../etcd-error.ts';
-import { KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
+import { indexBytesMax, KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
@@ -283,7 +283,16 @@ function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStatus | un
   const { largestPutBytes: oversizedPutBytes } = shard;
   const oversized = oversizedPutBytes > limits.maxRequestBytes && { oversizedPutBytes };
   const settings = { name, phase, source, quotaBytes, retentionMs, ...limits, ...oversized };
-  return { ...settings, revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId };
+  const content = { revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId };
+  return { ...settings, ...content, ...fullnessOf(shard, quotaBytes) };
+}
+
+function fullnessOf(
+  { isFull, full, indexBytes }: Pick<KeyspaceDescription, 'isFull' | 'full' | 'indexBytes'>,
+  quotaBytes: number,
+): Pick<KeyspaceStatus, 'full' | 'indexBytes' | 'indexLimitBytes'> {
+  if (indexBytes === undefined) return { full: isFull ? ['unknown'] : [] };
+  return { full, indexBytes, indexLimitBytes: indexBytesMax(quotaBytes) };
 }
 
 function checkSettings(settings: Partial<KeyspaceSettings>): Partial<KeyspaceSettings> {

@@ -43,6 +43,7 @@ import {
   type Result,
   respond,
 } from './leader-call.ts';
+import { reachedLimits } from './reached-limits.ts';
 import { needsMemory } from './space-review.ts';
 import { splitOff } from './split-off.ts';
 
@@ -246,9 +247,9 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   }
 
   #describe(leader: Replica): KeyspaceResponse {
-    const { disk, memory } = this.#options;
     const { shardId, meta } = leader;
     const machine = leader.is(this.kind) ? leader.machine : undefined;
+    const full = leader.is(this.kind) ? reachedLimits(leader, this.#options) : [];
     const value = {
       name: keyspaceOf(meta) ?? '',
       state: machine && { ...machine.state },
@@ -260,8 +261,9 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       shardId,
       leaderStoreId: this.#options.storeId(),
       appliedIndex: leader.status().commit,
-      isFull:
-        machine !== undefined && (machine.isFull || disk.isFull(leader) || memory.isFull(leader)),
+      isFull: full.some((limit) => limit !== 'leases'),
+      full,
+      indexBytes: machine?.indexBytesOf(machine.revisions.charged),
     };
     const header = leader.is(this.kind) ? respond(leader, { case: undefined }).header : undefined;
     return { header, sizeBytes: 0, result: { case: 'description', value } };

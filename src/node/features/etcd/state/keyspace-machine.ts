@@ -54,6 +54,9 @@ import { Records } from './records.ts';
 import { Revisions, type Usage } from './revisions.ts';
 import { decodeTransaction, type KeyOperation } from './transaction.ts';
 
+/** The used fractions of the quota, and of the index's memory limit. */
+export type Shares = Readonly<Record<'quota' | 'index', number>>;
+
 type Result = Omit<KeyspaceOutcomeInit, 'revision'>;
 
 const RECORD_VERSION = 1;
@@ -92,7 +95,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   #isExempt = false;
   #isDirty = false;
   #hasChanged = false;
-  /** What the last write needed, if the quota rejected it. Only `isFull` depends on it. */
+  /** What the last write needed, if the quota rejected it. No result depends on it. */
   #wanted = SMALLEST_PUT;
 
   /** Only a leader's timestamps depend on `local`, and never the replicated state. */
@@ -143,6 +146,11 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return !this.#fits(this.#wanted);
   }
 
+  /** Like `sharesOf`, with the write that `isFull` is about. */
+  get wantedShares(): Shares {
+    return this.sharesOf(this.#chargedWith(this.#wanted));
+  }
+
   /** The history before this position is deleted. */
   get trimmed(): Position {
     return { revision: this.state.trimmed, subRevision: this.state.trimmedChanges };
@@ -157,11 +165,21 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return this.#sessions.floor;
   }
 
-  /** The used fraction of the quota or of the index's memory limit, whichever is higher. */
-  shareOf({ sizeBytes, indexBytes }: Usage): number {
+  /** What counts against the index's limit, including the leases. */
+  indexBytesOf({ indexBytes }: Usage): number {
+    return indexBytes + this.leases.size * INDEX_ENTRY_BYTES;
+  }
+
+  sharesOf(usage: Usage): Shares {
     const { quotaBytes } = this.state;
-    const memoryBytes = indexBytes + this.leases.size * INDEX_ENTRY_BYTES;
-    return Math.max(sizeBytes / quotaBytes, memoryBytes / indexBytesMax(quotaBytes));
+    const index = this.indexBytesOf(usage) / indexBytesMax(quotaBytes);
+    return { quota: usage.sizeBytes / quotaBytes, index };
+  }
+
+  /** The higher of `sharesOf`. */
+  shareOf(usage: Usage): number {
+    const { quota, index } = this.sharesOf(usage);
+    return Math.max(quota, index);
   }
 
   /** Throws EtcdError unless the keyspace serves clients. */
@@ -406,9 +424,12 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   }
 
   #fits(more: Usage): boolean {
+    return this.shareOf(this.#chargedWith(more)) <= 1;
+  }
+
+  #chargedWith(more: Usage): Usage {
     const { sizeBytes, indexBytes } = this.revisions.charged;
-    const sum = { sizeBytes: sizeBytes + more.sizeBytes, indexBytes: indexBytes + more.indexBytes };
-    return this.shareOf(sum) <= 1;
+    return { sizeBytes: sizeBytes + more.sizeBytes, indexBytes: indexBytes + more.indexBytes };
   }
 
   #requireLease(id: bigint): Lease {

@@ -1,9 +1,10 @@
 // Counts what each keyspace uses of this node: requests and watches where a client calls, and
-// thread time and memory also where a replica is.
+// thread time and memory also where a replica is. The leader adds how full the keyspace is.
 //
 // A client can name any keyspace, so counting never opens an account. That takes a local replica
 // or a response of the keyspace's leader, and the account is closed when both are missing.
 
+import type { KeyspaceLimit } from '../../../../lib/api/keyspace/keyspace-fullness.ts';
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { type Clock, every, type Timer } from '../../../../lib/kernel/clock.ts';
@@ -20,6 +21,7 @@ export interface UsageMeterOptions extends ShardAccessOptions {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly kind: ShardKind<KeyspaceMachine>;
+  readonly reachedLimits: (leader: Replica<KeyspaceMachine>) => KeyspaceLimit[];
 }
 
 /** A report covers the previous period and the current one. */
@@ -31,6 +33,7 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly #clock: Clock;
   readonly #metrics: Metrics;
+  readonly #reachedLimits: UsageMeterOptions['reachedLimits'];
   readonly #shards: ShardAccess<KeyspaceMachine>;
   readonly #accounts = new Map<string, Account>();
   /** The keyspace of each replica, and the part of its `applyMs` that is counted. */
@@ -42,6 +45,7 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
     this.kind = options.kind;
     this.#clock = options.clock;
     this.#metrics = options.observer.metrics;
+    this.#reachedLimits = options.reachedLimits;
     this.#shards = new ShardAccess(options.kind, options);
     this.#currentPeriodAt = options.clock.now();
     this.#previousPeriodAt = this.#currentPeriodAt - PERIOD_MS;
@@ -97,11 +101,21 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
 
   #visitReplicas(): void {
     // A replica may have moved to another node.
-    for (const account of this.#accounts.values()) account.memoryBytes = 0;
-    for (const replica of this.#shards.all()) this.#visit(replica);
+    for (const account of this.#accounts.values()) {
+      account.memoryBytes = 0;
+      account.fullness = undefined;
+    }
+    for (const replica of this.#shards.all()) {
+      const { machine, isLeader } = replica;
+      const account = this.#accounts.get(this.#visit(replica));
+      if (account === undefined || !isLeader || !machine.isOpen) continue;
+      const shares = machine.sharesOf(machine.revisions.charged);
+      account.fullness = { shares, limits: this.#reachedLimits(replica) };
+    }
   }
 
-  #visit(replica: Replica<KeyspaceMachine>): void {
+  /** Returns the name of its keyspace. */
+  #visit(replica: Replica<KeyspaceMachine>): string {
     const { machine, applyMs } = replica;
     let counted = this.#counted.get(replica);
     if (counted === undefined) {
@@ -118,6 +132,7 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
       account.threadSeconds.add((applyMs - counted.applyMs) / 1000);
     }
     counted.applyMs = applyMs;
+    return keyspace;
   }
 
   #open(keyspace: string): Account {

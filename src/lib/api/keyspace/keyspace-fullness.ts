@@ -1,0 +1,52 @@
+// What a keyspace can be full of, in the words that `mkv`, the console and the operator share.
+
+export const KEYSPACE_LIMITS = ['quota', 'index', 'leases', 'memory', 'disk'] as const;
+
+export type KeyspaceLimit = (typeof KEYSPACE_LIMITS)[number];
+
+export interface FullKeyspace {
+  readonly name: string;
+  /** Any other release may report a limit that this one does not know. */
+  readonly full: readonly string[];
+}
+
+interface Explanation {
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+const UNKNOWN: Explanation = {
+  cause: 'it has reached a limit',
+  remedy: 'compact it, or raise the quota',
+};
+const TEXTS: Readonly<Record<KeyspaceLimit, Explanation>> = {
+  quota: { cause: 'its size has reached the quota', remedy: 'compact it, or raise the quota' },
+  index: {
+    cause: 'its index has reached the memory that the quota allows',
+    remedy: 'compact it, or raise the quota',
+  },
+  leases: { cause: 'it has the maximum number of leases', remedy: 'revoke some' },
+  memory: {
+    cause: 'a node has no index memory left',
+    remedy: 'compact it, or add memory or nodes',
+  },
+  disk: { cause: 'a disk is full', remedy: 'delete data, or add disk space or nodes' },
+};
+
+export function isKnownLimit(limit: string): limit is KeyspaceLimit {
+  return KEYSPACE_LIMITS.some((known) => known === limit);
+}
+
+export function selectFull(
+  keyspaces: readonly { readonly name: string; readonly full?: FullKeyspace['full'] | undefined }[],
+): readonly FullKeyspace[] {
+  return keyspaces.flatMap(({ name, full = [] }) => (full.length > 0 ? [{ name, full }] : []));
+}
+
+/** Such as `keyspace a is full because a disk is full: delete data, ...`. */
+export function describeFull({ name, full }: FullKeyspace): string {
+  const texts = full.map((limit) => (isKnownLimit(limit) ? TEXTS[limit] : UNKNOWN));
+  const causes = texts.map(({ cause }) => cause).join(', and ');
+  const remedies = [...new Set(texts.map(({ remedy }) => remedy))].join('; ');
+  return `keyspace ${name} is full because ${causes}: ${remedies}`;
+}
