@@ -57,7 +57,7 @@ export function ruleFile(): object {
     ...quorumAlerts(),
     ...resourceAlerts(),
     shardLimitAlert(),
-    keyspaceAlert(),
+    ...keyspaceAlerts(),
     indexMemoryAlert(),
     hotShardAlert(),
     ...integrityAlerts(),
@@ -219,17 +219,34 @@ function resourceAlerts(): readonly Alert[] {
   ];
 }
 
-/** These fire at once and outlast the automatic repair, which may finish between two scrapes. */
-function keyspaceAlert(): Alert {
-  return {
-    name: 'MatrixKVKeyspaceFilling',
-    severity: 'warning',
-    // By cluster, because the leader of the keyspace may change.
-    when: [`max ${BY_CLUSTER} (matrixkv_keyspace_quota_ratio) >= 0.9`],
-    for: '5m',
-    summary: 'A MatrixKV keyspace is approaching its quota.',
-    description: `A keyspace of ${CLUSTER_NAME} uses {{ $value | humanizePercentage }} of its quota.`,
-  };
+function keyspaceAlerts(): readonly Alert[] {
+  // Not by node, because the leader of the keyspace may change.
+  const byLimit = `max by (${CLUSTER_LABELS}, keyspace, limit)`;
+  const unnamed = `matrixkv_keyspace_quota_ratio unless on (${NODE_LABELS}) matrixkv_keyspace_fill_ratio`;
+  const keyspace = `{{ with $labels.keyspace }}Keyspace {{ . }}{{ else }}A keyspace{{ end }} of ${CLUSTER_NAME}`;
+  return [
+    {
+      name: 'MatrixKVKeyspaceFilling',
+      severity: 'warning',
+      // Older nodes export only the fullest of their keyspaces.
+      when: [
+        `${byLimit} (matrixkv_keyspace_fill_ratio) >= 0.9`,
+        `max ${BY_CLUSTER} (${unnamed}) >= 0.9`,
+      ],
+      for: '5m',
+      summary: 'A MatrixKV keyspace is approaching its quota.',
+      description: `${keyspace} uses {{ $value | humanizePercentage }} of its {{ if eq $labels.limit "index" }}index limit{{ else }}quota{{ end }}.`,
+    },
+    {
+      name: 'MatrixKVKeyspaceFull',
+      severity: 'critical',
+      // A keyspace at its limit is not full for a moment whenever a smaller write fits.
+      when: [`${byLimit} (max_over_time(matrixkv_keyspace_full[1m])) == 1`],
+      for: '2m',
+      summary: 'A MatrixKV keyspace rejects new data.',
+      description: `${keyspace} is full. It has reached the limit "{{ $labels.limit }}".`,
+    },
+  ];
 }
 
 function indexMemoryAlert(): Alert {
@@ -268,6 +285,7 @@ function shardLimitAlert(): Alert {
   };
 }
 
+/** These fire at once and outlast the automatic repair, which may finish between two scrapes. */
 function integrityAlerts(): readonly Alert[] {
   return [
     {

@@ -64,6 +64,11 @@ function status(): Panel {
     { text: 'Shards unavailable', color: 'red', query: `${LEADERLESS} > 0` },
     { text: 'Disk full', color: 'red', query: `${DISK_LEVEL} >= 2` },
     {
+      text: 'Keyspace full',
+      color: 'red',
+      query: `${select('matrixkv_keyspace_full', CLUSTER)} == 1`,
+    },
+    {
       text: 'Requests failing',
       color: 'red',
       query: `${FAILED_SHARE} >= ${FAILED_SHARE_RED} and on () ${SCRAPED}`,

@@ -31,7 +31,7 @@ export function raftAndShards(): Dashboard {
       'Leaders and followers': leadership(),
       'Snapshots and shards': shards(),
       'Transactions, watches and expiry': [transactions(), consistentReads(), watchesAndExpiry()],
-      'Keyspaces of the etcd API': [keyspaces(), ...keyspaceUsage()],
+      'Keyspaces of the etcd API': [keyspaceLimits(), keyspaces(), ...keyspaceUsage()],
     },
   });
 }
@@ -265,6 +265,27 @@ function watchesAndExpiry(): readonly Panel[] {
   ];
 }
 
+function keyspaceLimits(): readonly Panel[] {
+  const byLimit = (metric: string): string =>
+    `max by (keyspace, limit) (${select(metric, CLUSTER)})`;
+  return [
+    graph('Full keyspaces', {
+      description: 'The keyspaces that reject new data, and the limit that each has reached.',
+      queries: { '{{keyspace}}: {{limit}}': `${byLimit('matrixkv_keyspace_full')} == 1` },
+      noValue: 'No keyspace is full',
+      shadesOf: 'red',
+      isStacked: true,
+    }),
+    graph('Quota and index by keyspace', {
+      description:
+        'The used share of the quota, and of the limit on the index that follows from it.',
+      queries: { '{{keyspace}}: {{limit}}': byLimit('matrixkv_keyspace_fill_ratio') },
+      unit: 'percentunit',
+      noValue: 'No keyspaces',
+    }),
+  ];
+}
+
 function keyspaces(): readonly Panel[] {
   return [
     nodeGraph('Keyspace leaders', {
@@ -272,7 +293,7 @@ function keyspaces(): readonly Panel[] {
       query: byDataNode('matrixkv_keyspace_leaders'),
     }),
     nodeGraph('Fullest keyspace', {
-      description: 'The share of its quota, by leader. `mkv keyspace list` names the keyspace.',
+      description: 'The share of its quota or of its index limit, by leader.',
       query: byDataNode('matrixkv_keyspace_quota_ratio'),
       unit: 'percentunit',
     }),

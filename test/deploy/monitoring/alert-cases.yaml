@@ -470,6 +470,36 @@ tests:
       - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95 0.95 0.5x37}
     promql_expr_test: *silent
 
+  - name: MatrixKVKeyspaceFilling fires once, and names the keyspace and the limit
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95x40}
+      - {series: 'matrixkv_keyspace_fill_ratio{matrixkv_cluster="a",instance="n0",keyspace="k",limit="index"}', values: 0.95x40}
+      - {series: 'matrixkv_keyspace_fill_ratio{matrixkv_cluster="a",instance="n0",keyspace="k",limit="quota"}', values: 0.05x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVKeyspaceFilling",severity="warning",matrixkv_cluster="a",keyspace="k",limit="index"}', value: 1}
+
+  - name: MatrixKVKeyspaceFull fires although small writes fit and the leader changes
+    interval: 15s
+    input_series:
+      - {series: 'matrixkv_keyspace_full{matrixkv_cluster="a",instance="n0",keyspace="k",limit="index"}', values: 1 0 1 1 stale}
+      - {series: 'matrixkv_keyspace_full{matrixkv_cluster="a",instance="n1",keyspace="k",limit="index"}', values: _x5 1 0 1x40}
+      - {series: 'matrixkv_keyspace_full{matrixkv_cluster="a",instance="n1",keyspace="other",limit="index"}', values: 0x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVKeyspaceFull",severity="critical",matrixkv_cluster="a",keyspace="k",limit="index"}', value: 1}
+
+  - name: MatrixKVKeyspaceFull is silent when an early compaction frees the space
+    interval: 15s
+    input_series:
+      - {series: 'matrixkv_keyspace_full{matrixkv_cluster="a",instance="n0",keyspace="k",limit="index"}', values: 1 1 0x160}
+    promql_expr_test: *silent
+
   - name: MatrixKVIndexMemoryFilling fires for the node with less memory
     interval: 1m
     input_series:

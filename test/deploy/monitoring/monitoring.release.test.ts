@@ -277,7 +277,7 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     await post('/v1/keyspaces', { name: 'default', quotaBytes: 100_000 });
     await post('/v3/kv/put', { key: btoa('key'), value: btoa('x'.repeat(95_000)) });
     await untilFiring([
-      /^MatrixKVKeyspaceFilling warning: A keyspace of cluster kv\/demo uses 95% /,
+      /^MatrixKVKeyspaceFilling warning: Keyspace default of cluster kv\/demo uses 95% /,
     ]);
     await post('/v1/keyspaces/default/configure', { quotaBytes: 1_000_000 });
 

@@ -136,14 +136,26 @@ groups:
           description: There are {{ $value }} shards in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}. Splits stop at 100000.
           runbook: docs/operate/runbook.md#matrixkvshardlimitnear
       - alert: MatrixKVKeyspaceFilling
-        expr: max by (namespace, matrixkv_cluster) (matrixkv_keyspace_quota_ratio) >= 0.9
+        expr: |-
+          max by (namespace, matrixkv_cluster, keyspace, limit) (matrixkv_keyspace_fill_ratio) >= 0.9
+          or
+          max by (namespace, matrixkv_cluster) (matrixkv_keyspace_quota_ratio unless on (namespace, matrixkv_cluster, instance) matrixkv_keyspace_fill_ratio) >= 0.9
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: A MatrixKV keyspace is approaching its quota.
-          description: A keyspace of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} uses {{ $value | humanizePercentage }} of its quota.
+          description: '{{ with $labels.keyspace }}Keyspace {{ . }}{{ else }}A keyspace{{ end }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} uses {{ $value | humanizePercentage }} of its {{ if eq $labels.limit "index" }}index limit{{ else }}quota{{ end }}.'
           runbook: docs/operate/runbook.md#matrixkvkeyspacefilling
+      - alert: MatrixKVKeyspaceFull
+        expr: max by (namespace, matrixkv_cluster, keyspace, limit) (max_over_time(matrixkv_keyspace_full[1m])) == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: A MatrixKV keyspace rejects new data.
+          description: '{{ with $labels.keyspace }}Keyspace {{ . }}{{ else }}A keyspace{{ end }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is full. It has reached the limit "{{ $labels.limit }}".'
+          runbook: docs/operate/runbook.md#matrixkvkeyspacefull
       - alert: MatrixKVIndexMemoryFilling
         expr: max by (namespace, matrixkv_cluster, instance) (matrixkv_keyspace_index_bytes / matrixkv_keyspace_index_allowance_bytes) > 0.6
         for: 5m
