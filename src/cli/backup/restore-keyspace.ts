@@ -5,7 +5,9 @@ import { BackupError } from '../../lib/backup/backup-error.ts';
 import { defaultBackupName } from '../../lib/backup/default-backup.ts';
 import { restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
+import { warnAfterImport } from '../keyspace/full-warning.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
+import { keyspacesOf } from '../keyspace/keyspace-options.ts';
 import { liveClusterId } from './live-cluster.ts';
 import type { CommandResult } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
@@ -49,6 +51,10 @@ export async function restoreOneKeyspace(
       throw afterChanges(toCliError(error, session.signal), advice);
     });
   });
+  if (options.dryRun !== true) {
+    const { service, limit } = await keyspacesOf(options, context);
+    await warnAfterImport(service.status(as, limit()), context.terminal);
+  }
   const { backup, ...figures } = result;
   if (options.output === 'json') {
     printJson(context.terminal, { ...backupToJson(backup), ...figures, dryRun: options.dryRun });

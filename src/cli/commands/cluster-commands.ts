@@ -2,6 +2,7 @@
 
 import { type Command, Option } from 'commander';
 import { type ListedStore, requestRateOf, type Shard } from '../../lib/api/admin/cluster.ts';
+import { selectFull } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import { describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
 import { describeObstacle } from '../../lib/kernel/cluster/shard-load.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
@@ -239,24 +240,28 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
   const api = await apiOf(options, context);
   const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]).catch(explainDenial);
   const found = findProblems(cluster, stores);
-  const [tlsWarning, settings, { restore, problems: closures }] = await Promise.all([
+  const [tlsWarning, settings, { restore, problems: closures }, usage] = await Promise.all([
     api.tlsWarning(),
     api.authStatus(),
     checkRestore(api, { isOtherwiseHealthy: found.length === 0 }),
+    api.keyspaceUsage(),
   ]);
   const problems = [...closures, ...found];
   const security = settings && summarizeSecurity(settings);
+  const fullKeyspaces = usage && selectFull(usage.keyspaces);
   if (options.output === 'json') {
     printJson(terminal, {
       healthy: problems.length === 0,
       problems,
+      fullKeyspaces,
       tlsWarning,
       security,
       restore,
       ...cluster,
     });
   } else {
-    terminal.out(formatStatus({ cluster, stores, problems, tlsWarning, security, restore }));
+    const status = { cluster, stores, problems, fullKeyspaces, tlsWarning, security, restore };
+    terminal.out(formatStatus(status));
   }
   if (problems.length > 0) {
     throw new CliError(

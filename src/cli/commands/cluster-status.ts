@@ -2,6 +2,7 @@
 
 import type { Restore } from '../../lib/api/admin/activity.ts';
 import type { Cluster, ListedStore } from '../../lib/api/admin/cluster.ts';
+import { describeFull, type FullKeyspace } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import { FIRST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { describeUsed, rejectsWrites } from '../../lib/kernel/cluster/disk-level.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
@@ -12,6 +13,7 @@ import type { SecurityStatus } from './security-status.ts';
 /** Further corrupt replicas are only counted, because a bad disk can corrupt hundreds. */
 const CORRUPT_LISTED_MAX = 10;
 const UNREACHABLE_LISTED_MAX = 4;
+const FULL_LISTED_MAX = 10;
 /**
  * Stores send a heartbeat every second. Prophet still counts a store as up for ten seconds, in case
  * it returns.
@@ -105,6 +107,12 @@ function describeClusterVersion(cluster: Cluster): string {
   return blockedBy === '' ? text : `${text}; not raised yet: ${blockedBy}`;
 }
 
+function describeHealth(problems: readonly string[], full: readonly FullKeyspace[]): string {
+  const keyspaces = `${counted(full.length, 'keyspace')} ${full.length === 1 ? 'is' : 'are'} full`;
+  if (problems.length > 0) return full.length > 0 ? `not healthy, and ${keyspaces}` : 'not healthy';
+  return full.length > 0 ? `healthy, but ${keyspaces}` : 'healthy';
+}
+
 /** Undefined for a cluster that serves its clients. */
 function describeRestore({ state, backupId, awaited }: Partial<Restore>): string | undefined {
   if (state === 'empty' && awaited === true) {
@@ -118,6 +126,8 @@ export interface ClusterStatus {
   readonly cluster: Cluster;
   readonly stores: readonly ListedStore[];
   readonly problems: readonly string[];
+  /** They do not make the cluster unhealthy, because a tenant can fill its own keyspace. */
+  readonly fullKeyspaces?: readonly FullKeyspace[] | undefined;
   /** From the node that responded. It does not make the cluster unhealthy. */
   readonly tlsWarning?: string | undefined;
   /** Older releases do not report it. */
@@ -126,17 +136,19 @@ export interface ClusterStatus {
 }
 
 export function formatStatus(status: ClusterStatus): string {
-  const { cluster, stores, problems, tlsWarning, security } = status;
+  const { cluster, stores, problems, fullKeyspaces = [], tlsWarning, security } = status;
   const members = membersOf(cluster).map(({ name, state }) =>
     state === 'voter' ? name : `${name} (${state})`,
   );
   const { leader } = cluster.prophet;
   const replicas = counted(cluster.maxReplicas, 'replica');
+  const full = fullKeyspaces.slice(0, FULL_LISTED_MAX).map(describeFull);
+  const warnings = [...full, ...(cluster.warnings ?? [])];
   const rows: [string, string][] = [
     ['Cluster', `${cluster.clusterId}, version ${cluster.version}`],
-    ['Health', problems.length === 0 ? 'healthy' : 'not healthy'],
+    ['Health', describeHealth(problems, fullKeyspaces)],
     ...problems.map((problem): [string, string] => ['', `- ${problem}`]),
-    ...(cluster.warnings ?? []).map((warning): [string, string] => ['', `warning: ${warning}`]),
+    ...warnings.map((warning): [string, string] => ['', `warning: ${warning}`]),
     ['Stores', describeStores(cluster, stores)],
     ['Shards', `${cluster.shards}, ${replicas} each`],
     ['Prophet', `${members.join(', ')}; leader ${leader === '' ? 'unknown' : leader}`],

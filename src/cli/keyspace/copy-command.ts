@@ -8,6 +8,7 @@ import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { Progress, type ProgressState } from '../output/progress.ts';
 import type { EtcdOptions } from './copy/etcd-target.ts';
+import { warnAfterImport } from './full-warning.ts';
 import {
   addSettingsOptions,
   keyspacesOf,
@@ -83,6 +84,7 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
     throw hasBegun ? withAdvice(CliError.from(error)) : error;
   });
   progress.stop();
+  if (isImport) await warnAfterImport(keyspaces.service.status(name, keyspaces.limit()), terminal);
   for (const text of warnings) terminal.note(`Warning: ${text}`);
   if (options.output === 'json') return printJson(terminal, { name, ...result });
   const content = `${counted(result.keys, 'key')} (${formatSize(result.sizeBytes)}) and ${counted(result.leases, 'lease')}`;

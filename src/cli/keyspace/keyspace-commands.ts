@@ -16,6 +16,7 @@ import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { addCopyCommand } from './copy-command.ts';
+import { warnIfFull } from './full-warning.ts';
 import {
   addSettingsOptions,
   keyspacesOf,
@@ -72,6 +73,7 @@ async function runCreate(
   const request = { name: checkKeyspaceName(name), ...settingsOf(options) };
   const { service, limit } = await keyspacesOf(options, context);
   const status = await service.create(request, limit());
+  warnIfFull(status, context.terminal);
   if (options.output === 'json') return printJson(context.terminal, status);
   context.terminal.out(`OK, created keyspace ${name} with ${describeSettings(status)}\n`);
 }
@@ -86,12 +88,13 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
       `Warning: the usage omits ${report.unreachable.join(', ')}, which did not respond`,
     );
   for (const one of keyspaces) warnIfOversized(one, terminal);
+  for (const one of keyspaces) warnIfFull(one, terminal);
   const usage = ({ name }: KeyspaceStatus): KeyspaceUsage | undefined =>
     report && usageOf(name, report.keyspaces);
   if (options.output === 'json')
     return printJson(
       terminal,
-      keyspaces.map((one) => ({ ...one, ...usage(one) })),
+      keyspaces.map((one) => ({ ...one, ...usage(one), full: one.full })),
     );
   const heads = ['NAME', 'STATE', 'REVISION', 'KEYS', 'LEASES', 'SIZE', 'QUOTA', 'RETENTION'];
   const rows = keyspaces.map((one) => [
@@ -106,8 +109,17 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
     ...usageCells(usage(one)),
     formatSize(requestLimitsOf(one).maxRequestBytes),
     requestLimitsOf(one).maxTxnOps,
+    ...fullnessCells(one),
   ]);
-  terminal.out(formatTable([...heads, ...USAGE_HEADS, 'MAX-REQUEST', 'MAX-OPS'], rows));
+  terminal.out(
+    formatTable([...heads, ...USAGE_HEADS, 'MAX-REQUEST', 'MAX-OPS', 'INDEX', 'FULL'], rows),
+  );
+}
+
+function fullnessCells({ indexBytes, indexLimitBytes, full }: KeyspaceStatus): readonly string[] {
+  const isKnown = indexBytes !== undefined && indexLimitBytes !== undefined;
+  const index = isKnown ? `${Math.round((100 * indexBytes) / indexLimitBytes)}%` : '';
+  return [index, full?.length === 0 ? 'no' : (full?.join() ?? '')];
 }
 
 function usageCells(usage: KeyspaceUsage | undefined): readonly (string | number)[] {
@@ -133,10 +145,7 @@ async function runSet(
   const { service, limit } = await keyspacesOf(options, context);
   const status = await service.configure({ name, ...settings }, limit());
   warnIfOversized(status, context.terminal);
-  if (status.sizeBytes >= status.quotaBytes) {
-    const size = formatSize(status.sizeBytes);
-    context.terminal.note(`Warning: the keyspace holds ${size}, so it rejects new data`);
-  }
+  warnIfFull(status, context.terminal);
   if (options.output === 'json') return printJson(context.terminal, status);
   context.terminal.out(`OK, keyspace ${name} has ${describeSettings(status)}\n`);
 }

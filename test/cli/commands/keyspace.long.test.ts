@@ -104,12 +104,34 @@ test('a keyspace is created, changed, listed and deleted', async () => {
   await node.ok(['keyspace', 'set', 'shop', '--retention', '90m']);
   assert.match(
     await node.ok(['keyspace', 'list']),
-    /^shop +open +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0 +1.5 MiB +128$/m,
+    /^shop +open +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0 +1.5 MiB +128 +0% +no$/m,
   );
   await fails(['keyspace', 'delete', 'shop'], 2, /pass --yes/);
   assert.equal((await statusOf('shop')).phase, 'open');
   await node.ok(['keyspace', 'delete', 'shop', '--yes']);
   await fails(['keyspace', 'set', 'shop', '--retention', '0'], 1, /does not exist/);
+});
+
+test('the status and the keyspace commands name a full keyspace, and still succeed', async () => {
+  await node.ok(['keyspace', 'create', 'shop', '--quota', '64KiB']);
+  const body = JSON.stringify({ key: btoa('a'), value: btoa('v'.repeat(70_000)) });
+  const headers = { 'matrixkv-keyspace': 'shop' };
+  await fetch(`${node.url}/v3/kv/put`, { method: 'POST', headers, body });
+  const warning = /arning: keyspace shop is full because its size has reached the quota/;
+  const list = await node.mkv(['keyspace', 'list']);
+  assert.match(list.out, /^shop +open .* 0% +quota$/m);
+  assert.match(list.notes, warning);
+  assert.deepEqual((await statusOf('shop')).full, ['quota']);
+  assert.match((await node.mkv(['keyspace', 'set', 'shop', '--quota', '65KiB'])).notes, warning);
+  const status = await node.ok(['status']);
+  assert.match(status, /^Health: +healthy, but 1 keyspace is full$/m);
+  assert.match(status, warning);
+  const { healthy, fullKeyspaces } = JSON.parse(await node.ok(['status', '-o', 'json']));
+  assert.deepEqual([healthy, fullKeyspaces], [true, [{ name: 'shop', full: ['quota'] }]]);
+
+  assert.equal((await node.mkv(['keyspace', 'set', 'shop', '--quota', '1MiB'])).notes, '');
+  assert.match(await node.ok(['status']), /^Health: +healthy$/m);
+  await node.ok(['keyspace', 'delete', 'shop', '--yes']);
 });
 
 test('the commands for native keys and shards show no reserved bound', async () => {
@@ -131,7 +153,7 @@ test('the list and the metrics show the usage of a keyspace until it is deleted'
   assert.equal(watches, 0);
   assert.match(
     await node.ok(['keyspace', 'list']),
-    /RETENTION +REQUESTS +THREAD +MEMORY +WATCHES +MAX-REQUEST +MAX-OPS\n/,
+    /RETENTION +REQUESTS +THREAD +MEMORY +WATCHES +MAX-REQUEST +MAX-OPS +INDEX +FULL\n/,
   );
   const series = async () =>
     (await (await fetch(`${node.url}/metrics`)).text()).match(/^\w+(?={keyspace="default"})/gm);
