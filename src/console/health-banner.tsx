@@ -1,5 +1,6 @@
 // The health of the cluster in one sentence. Data that is not current never counts as healthy.
 
+import { selectFull } from '../lib/api/keyspace/keyspace-fullness.ts';
 import { hasCode } from './api/request.ts';
 import { formatClock } from './model/format.ts';
 import { type Health, healthOf, unknownHealth } from './model/health.ts';
@@ -21,8 +22,10 @@ export function useHealth(): Health {
   }
   if (error !== undefined) return unknownHealth(`the status request failed (${error.message})`);
   if (data === undefined || isStale) return unknownHealth('the status is loading');
-  const errorShare = traffic.data && !traffic.isStale ? recentErrorShare(traffic.data) : 0;
-  return healthOf(data, { timeMs: updatedAtMs, errorShare });
+  const recent = traffic.isStale ? undefined : traffic.data;
+  const errorShare = recent ? recentErrorShare(recent) : 0;
+  const fullKeyspaces = selectFull(recent?.stats.keyspaces ?? []);
+  return healthOf(data, { timeMs: updatedAtMs, errorShare, fullKeyspaces });
 }
 
 export function HealthBanner({ warnings }: { warnings: readonly string[] }) {

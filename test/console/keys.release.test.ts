@@ -333,6 +333,19 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     assert.deepEqual(await listed.allTextContents(), [...pods.slice(50), '/secrets']);
   });
 
+  test('says that a keyspace is full, and of what', async () => {
+    const body = JSON.stringify({ key: btoa('large'), value: btoa('v'.repeat(2 ** 20)) });
+    const headers = { 'matrixkv-keyspace': 'kube' };
+    await fetch(`${cluster.url(0)}/v3/kv/put`, { method: 'POST', headers, body });
+    await follow(page, 'Overview');
+    await untilText(page, 'keyspace kube is full (quota)');
+    await follow(page, 'Keyspaces');
+    await page.getByRole('row', { name: /^kube Full: quota / }).waitFor();
+    await assertAccessible(page);
+    await follow(page, 'kube');
+    await untilText(page, 'The keyspace kube is full because its size has reached the quota');
+  });
+
   test('remembers the chosen theme', async () => {
     await click(page, 'Switch to the dark theme');
     await page.reload();

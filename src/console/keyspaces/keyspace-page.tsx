@@ -24,7 +24,7 @@ import {
 } from '../ui/elements.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { useSession } from '../ui/session.ts';
-import { Usage } from './keyspaces-page.tsx';
+import { FullNotices, Usage } from './keyspaces-page.tsx';
 
 const NOT_LIVE: LiveView = { isActive: false, onShow: () => {} };
 
@@ -55,6 +55,7 @@ export function KeyspacePage({ name, query }: { name: string; query: URLSearchPa
       <PageHeader title={`Keyspace ${name}`} status={status}>
         <Button onClick={reloadKeys}>Refresh</Button>
       </PageHeader>
+      {data?.status && <FullNotices keyspaces={[data.status]} />}
       {data === undefined ? (
         <Pending error={error} />
       ) : (

@@ -3,15 +3,18 @@
 import { useState } from 'preact/hooks';
 import { type KeyspaceUsage, usageOf } from '../../lib/api/admin/activity.ts';
 import type { Keyspace } from '../../lib/api/admin/cluster.ts';
+import { describeFull, selectFull } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { KEYSPACES } from '../api/keyspaces-api.ts';
 import { coversKeyspace } from '../model/access.ts';
 import { formatCount, formatList, formatRate } from '../model/format.ts';
-import { Card, Choice, Empty, PageHeader, Pending, Status } from '../ui/elements.tsx';
+import { Card, Choice, Empty, Notice, PageHeader, Pending, Status } from '../ui/elements.tsx';
 import { usePoll } from '../ui/hooks.ts';
 import { keysLink } from '../ui/route.ts';
 import { useSession } from '../ui/session.ts';
 import { type Column, Table } from '../ui/table.tsx';
+
+const NOTICES_MAX = 3;
 
 const PHASES = {
   open: { tone: 'good', label: 'Open' },
@@ -21,7 +24,7 @@ const PHASES = {
 
 const COLUMNS: readonly Column<Keyspace>[] = [
   { title: 'Keyspace', cell: ({ name }) => <KeyspaceLink name={name} /> },
-  { title: 'State', cell: ({ phase }) => <Status {...PHASES[phase]} />, class: 'secondary' },
+  { title: 'State', cell: (keyspace) => <State keyspace={keyspace} />, class: 'secondary' },
   { title: 'Size and quota', cell: (keyspace) => <Usage keyspace={keyspace} /> },
   { title: 'Keys', cell: ({ keys }) => formatCount(keys), class: 'number' },
   { title: 'Leases', cell: ({ leases }) => formatCount(leases), class: 'number optional' },
@@ -63,6 +66,7 @@ export function KeyspacesPage() {
   return (
     <>
       <PageHeader title="Keyspaces" />
+      <FullNotices keyspaces={data ?? []} />
       <Card
         title={canMonitor ? 'All keyspaces' : 'Your keyspaces'}
         aside={aside}
@@ -92,7 +96,7 @@ interface KeyspaceTableProps {
 }
 
 function KeyspaceTable({ keyspaces, reported, order }: KeyspaceTableProps) {
-  const rows = keyspaces.map((one) => ({ ...one, ...usageOf(one.name, reported ?? []) }));
+  const rows = keyspaces.map((one) => ({ ...usageOf(one.name, reported ?? []), ...one }));
   if (order !== 'Name') {
     const { field } = MEASURES[order];
     rows.sort((a, b) => b[field] - a[field]);
@@ -106,14 +110,48 @@ function KeyspaceTable({ keyspaces, reported, order }: KeyspaceTableProps) {
   return <Table columns={[...COLUMNS, ...measures]} rows={rows} keyOf={({ name }) => name} />;
 }
 
-export function Usage({ keyspace: { sizeBytes, quotaBytes } }: { keyspace: Keyspace }) {
-  const percent = Math.min(100, (100 * sizeBytes) / quotaBytes);
+/** The index is shown only if it is about to fill before the quota. */
+export function Usage({ keyspace }: { keyspace: Keyspace }) {
+  const { sizeBytes, quotaBytes, indexBytes = 0, indexLimitBytes = Infinity, full = [] } = keyspace;
+  const showsIndex = indexBytes / indexLimitBytes >= Math.max(0.5, sizeBytes / quotaBytes);
   return (
-    <span class={`disk ${percent >= 95 ? 'critical' : ''}`}>
+    <span class="meters">
+      <Meter used={sizeBytes} limit={quotaBytes} isFull={full.includes('quota')} />
+      {showsIndex && (
+        <Meter
+          used={indexBytes}
+          limit={indexLimitBytes}
+          isFull={full.includes('index')}
+          of="Index: "
+        />
+      )}
+    </span>
+  );
+}
+
+export function FullNotices({ keyspaces }: { keyspaces: readonly Keyspace[] }) {
+  const notices = selectFull(keyspaces).slice(0, NOTICES_MAX);
+  return notices.map((one) => (
+    <Notice key={one.name} tone="critical">
+      The {describeFull(one)}.
+    </Notice>
+  ));
+}
+
+function State({ keyspace: { phase, full = [] } }: { keyspace: Keyspace }) {
+  if (phase !== 'open' || full.length === 0) return <Status {...PHASES[phase]} />;
+  return <Status tone="critical" label={`Full: ${full.join(', ')}`} />;
+}
+
+function Meter(props: { used: number; limit: number; isFull: boolean; of?: string }) {
+  const percent = Math.min(100, (100 * props.used) / props.limit);
+  return (
+    <span class={`disk ${props.isFull || percent >= 95 ? 'critical' : ''}`}>
       <span class="meter">
         <span style={{ width: `${percent}%` }} />
       </span>
-      {formatSize(sizeBytes)} of {formatSize(quotaBytes)}
+      {props.of}
+      {formatSize(props.used)} of {formatSize(props.limit)}
     </span>
   );
 }

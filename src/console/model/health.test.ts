@@ -92,3 +92,17 @@ test('securityWarnings() keeps the auth check of a node that has authentication'
   assert.match(cluster, /^node2 is running without authentication/);
   assert.deepEqual(own, ["This node's auth check warns: the policy is stale"]);
 });
+
+test('healthOf() names the keyspaces that are full, or counts them', () => {
+  const healthWith = (names: string) => {
+    const fullKeyspaces = [...names].map((name) => ({ name, full: ['index'] }));
+    const { tone, causes } = healthOf(sampleTopology({}), {
+      timeMs: 0,
+      errorShare: 0,
+      fullKeyspaces,
+    });
+    return [tone, causes];
+  };
+  assert.deepEqual(healthWith('a'), ['warning', 'keyspace a is full (index)']);
+  assert.deepEqual(healthWith('abcd'), ['warning', '4 keyspaces are full']);
+});

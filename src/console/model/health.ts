@@ -2,6 +2,7 @@
 
 import type { NodeHealth } from '../../lib/api/admin/activity.ts';
 import type { AuthStatus } from '../../lib/api/admin/auth.ts';
+import type { FullKeyspace } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import { rejectsWrites } from '../../lib/kernel/cluster/disk-level.ts';
 import { countOf, formatList } from './format.ts';
 import { type ClusterNode, isOffline, type Topology } from './nodes.ts';
@@ -17,14 +18,20 @@ export interface Health {
   readonly causes: string;
 }
 
-const NAMED_NODES_MAX = 3;
+interface Activity {
+  readonly timeMs: number;
+  readonly errorShare: number;
+  readonly fullKeyspaces?: readonly FullKeyspace[];
+}
+
+const NAMED_MAX = 3;
 const ERROR_SHARE_MAX = 0.05;
 /** A new leader of Prophet counts every shard as leaderless until the shard has reported. */
 const REPORTS_MS = 3_000;
 
 export function healthOf(
   topology: Topology,
-  { timeMs, errorShare }: { readonly timeMs: number; readonly errorShare: number },
+  { timeMs, errorShare, fullKeyspaces = [] }: Activity,
 ): Health {
   const { cluster, nodes, electedAtMs = -Infinity } = topology;
   if (cluster.prophet.leader === '') return unknownHealth('Prophet has no leader');
@@ -46,7 +53,8 @@ export function healthOf(
     errorShare >= ERROR_SHARE_MAX ? [`${Math.round(100 * errorShare)} % of the requests fail`] : [];
   const [outages, risks] = [outagesOf(topology), [...risksOf(topology), ...errors]];
   const drains = subjects(present, 'draining', ({ state }) => state === 'draining');
-  const causes = formatList([...outages, ...risks, ...drains]);
+  const full = describeFullKeyspaces(fullKeyspaces);
+  const causes = formatList([...outages, ...risks, ...full, ...drains]);
   if (outages.length > 0) {
     return { tone: 'critical', label: 'Impaired', verdict: 'Requests may fail', causes };
   }
@@ -54,17 +62,15 @@ export function healthOf(
     return { tone: 'warning', label: 'Degraded', verdict: 'The cluster is degraded', causes };
   }
   if (topology.restore === 'unknown') return unknownHealth('the shards do not respond');
+  const attention = {
+    tone: 'warning',
+    label: 'Warning',
+    verdict: 'The cluster needs attention',
+  } as const;
+  if (full.length > 0) return { ...attention, causes };
   const verdict = 'The cluster is healthy';
   if (drains.length > 0) return { tone: 'info', label: 'Draining', verdict, causes };
-  if (cluster.warnings?.length) {
-    const warnings = formatList(cluster.warnings);
-    return {
-      tone: 'warning',
-      label: 'Warning',
-      verdict: 'The cluster needs attention',
-      causes: warnings,
-    };
-  }
+  if (cluster.warnings?.length) return { ...attention, causes: formatList(cluster.warnings) };
   const up = present.filter(({ state }) => state === 'up').length;
   const replicas = countOf(cluster.maxReplicas, 'replica');
   const facts = `${countOf(up, 'node')} ${up === 1 ? 'is' : 'are'} up, and every shard has a leader and ${replicas}`;
@@ -133,6 +139,11 @@ function risksOf({ cluster, nodes }: Topology): readonly string[] {
   ];
 }
 
+function describeFullKeyspaces(keyspaces: readonly FullKeyspace[]): readonly string[] {
+  if (keyspaces.length > NAMED_MAX) return [`${countOf(keyspaces.length, 'keyspace')} are full`];
+  return keyspaces.map(({ name, full }) => `keyspace ${name} is full (${full.join(', ')})`);
+}
+
 function shardsHave(count: number, what: string): readonly string[] {
   return count === 0 ? [] : [`${countOf(count, 'shard')} ${count === 1 ? 'has' : 'have'} ${what}`];
 }
@@ -145,7 +156,6 @@ function subjects<T extends { readonly name: string }>(
 ): readonly string[] {
   const names = nodes.filter(matches).map(({ name }) => name);
   if (names.length === 0) return [];
-  const subject =
-    names.length > NAMED_NODES_MAX ? countOf(names.length, 'node') : formatList(names);
+  const subject = names.length > NAMED_MAX ? countOf(names.length, 'node') : formatList(names);
   return [`${subject} ${names.length === 1 ? 'is' : 'are'} ${predicate}`];
 }
