@@ -27,6 +27,8 @@ spec:
         - {name: Cluster, type: string, jsonPath: .spec.cluster}
         - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
         - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: Full, type: string, jsonPath: '.status.conditions[?(@.type=="Full")].status'}
+        - {name: Space, type: string, jsonPath: '.status.conditions[?(@.type=="Full")].reason'}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
@@ -105,7 +107,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: Ready.}
+                      type: {type: string, maxLength: 316, description: Ready or Full.}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

@@ -3,13 +3,14 @@
 // finds any unfinished work. The work queue runs at most one reconcile per cluster at a time.
 
 import { type ClusterStatus, readSpec } from './cluster/custom-resource.ts';
+import type { NodeEndpoint } from './database/database-view.ts';
 import { Executor, type ExecutorOptions } from './execute/executor.ts';
 import { ObjectWriter } from './execute/object-writer.ts';
 import { KINDS, type ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
 import { describeOffVolume } from './model/misplaced-data.ts';
 import { checkLostTlsSpec } from './model/tls-mode.ts';
-import { type ClusterObjects, clusterIdOf, type World } from './model/world.ts';
+import { type ClusterObjects, clusterIdOf, trustedDatabaseOf, type World } from './model/world.ts';
 import { checkReservedOptions } from './objects/reserved-options.ts';
 import { liveSource, type ObjectSource, readObjects } from './observe/cluster-objects.ts';
 import { withConflicts } from './observe/conflicts.ts';
@@ -39,6 +40,8 @@ export interface ReconcileResult {
   readonly status: ClusterStatus | undefined;
   /** Undefined if the cluster needs no reconcile until its resource changes. */
   readonly requeueAfterMs: number | undefined;
+  /** A node of the cluster that has just responded. */
+  readonly node?: NodeEndpoint | undefined;
 }
 
 const RETRY_MS = 2_000;
@@ -102,7 +105,8 @@ export class Controller {
     await writeStatus(cluster, planned.status, this.#options);
     const obstacles = await this.#executor.execute(planned, world);
     this.#obstacles.set(id, summarize(obstacles));
-    return { status: planned.status, requeueAfterMs: planned.requeueAfterMs };
+    const { status, requeueAfterMs } = planned;
+    return { status, requeueAfterMs, node: trustedDatabaseOf(world)?.source };
   }
 
   /** For the cluster's keyspaces. Undefined if the cluster does not exist or is being deleted. */

@@ -52,8 +52,9 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     ...common,
     work: async (text) => {
       const key = parseKey(text);
-      const { status, requeueAfterMs } = await controller.reconcile(key);
+      const { status, requeueAfterMs, node } = await controller.reconcile(key);
       gauges.update(key, status);
+      if (node !== undefined) void keyspaces.checkFullness(key, node);
       if (requeueAfterMs !== undefined) queue.addAfter(text, requeueAfterMs);
     },
   });

@@ -18,6 +18,7 @@ import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { isStopped } from '../status/restore-status.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
+import { fullConditionOf, NOT_REPORTED } from './full-condition.ts';
 import {
   configureKeyspace,
   createKeyspace,
@@ -45,6 +46,8 @@ export interface KeyspaceControllerOptions {
 interface Context extends KeyspaceControllerOptions {
   /** Replaced after a change of its finalizers, because the next write needs its version. */
   resource: MatrixKVKeyspace;
+  /** The condition `Full`, as far as this reconcile has observed it. */
+  full: Finding;
 }
 
 const REQUEUE_BUSY_MS = 10_000;
@@ -62,7 +65,7 @@ export async function reconcileKeyspace(
     exportReady(key, { ...options, ready: undefined, cluster: undefined });
     return undefined;
   }
-  const context = { ...options, resource };
+  const context = { ...options, resource, full: NOT_REPORTED };
   let cluster: World | undefined;
   let ready: Finding | undefined;
   try {
@@ -106,6 +109,7 @@ async function provide(cluster: World | undefined, context: Context): Promise<Fi
     return no('ClusterNotFound', `MatrixKVCluster ${clusterNameOf(resource)} does not exist`);
   }
   const world = await observeKeyspace({ resource, cluster }, context);
+  context.full = fullConditionOf(world);
   const { actions, problem } = planKeyspace(world);
   for (const action of actions) await execute(action, { cluster, context });
   const oversized = describeOversizedKey(world);
@@ -189,16 +193,22 @@ async function changeFinalizers(
 
 async function writeStatus(
   ready: Finding,
-  { kube, clock, events, resource }: Context,
+  { kube, clock, events, resource, full }: Context,
 ): Promise<void> {
   const { apiVersion, kind } = resource;
   const { name, namespace = 'default', resourceVersion = '', generation = 0 } = resource.metadata;
-  const conditions = withTimes({ Ready: ready }, { resource, now: clock.wallNow() });
+  const conditions = withTimes({ Ready: ready, Full: full }, { resource, now: clock.wallNow() });
   const status = { observedGeneration: generation, conditions };
   if (hashOf(status) === hashOf(resource.status)) return;
   // The version keeps a successor with the same name from inheriting this status.
   const object = { apiVersion, kind, metadata: { name, namespace, resourceVersion }, status };
   await kube.apply(object, { subresource: 'status' });
+  const before = conditionOf(resource, 'Full');
+  const hasEnded = before?.status === 'True' && full.status === 'False';
+  if (hasEnded || (full.status === 'True' && full.reason !== before?.reason)) {
+    const type = hasEnded ? 'Normal' : 'Warning';
+    events.record({ about: resource, type, reason: full.reason, message: full.message });
+  }
   const { reason, message } = ready;
   if (reason === conditionOf(resource, 'Ready')?.reason) return;
   const isExpected = ready.status === 'True' || reason === 'WaitingForNodes';

@@ -1,24 +1,33 @@
 // Runs the watches and the work queue of keyspaces. They are separate from those of clusters, so
 // that no trouble here delays the repair of a cluster.
 
+import { KEYSPACE_USAGE } from '../../lib/api/admin/activity.ts';
+import { listOf } from '../../lib/kernel/json-shape.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { LABELS } from '../cluster/names.ts';
+import type { DatabaseClient } from '../database/database-client.ts';
+import type { NodeEndpoint } from '../database/database-view.ts';
 import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
 import { type ClusterChange, concernsKeyspaces } from './cluster-changes.ts';
+import { isOutdated } from './full-condition.ts';
 import { type KeyspaceControllerOptions, reconcileKeyspace } from './keyspace-controller.ts';
 import { ALL_KEYSPACES } from './resource.ts';
 
 export type KeyspaceOperatorOptions = Omit<KeyspaceControllerOptions, 'kube'> &
   OptionalWatchesOptions;
 
+const STATS = { path: '/v1/stats', shape: { keyspaces: listOf(KEYSPACE_USAGE) } };
+
 export class KeyspaceOperator {
+  readonly #database: DatabaseClient;
   readonly #queue: WorkQueue;
   readonly #watches: OptionalWatches;
 
   constructor(options: KeyspaceOperatorOptions) {
+    this.#database = options.database;
     this.#queue = new WorkQueue({
       ...options,
       // The metrics of the queue describe clusters.
@@ -45,6 +54,22 @@ export class KeyspaceOperator {
   clusterChanged(change: ClusterChange): void {
     if (!concernsKeyspaces(change)) return;
     for (const key of this.#watches.keysOf(KINDS.keyspace, keyOf(change.cluster))) this.#add(key);
+  }
+
+  /**
+   * Reconciles the keyspaces that have become full, or no longer are. One request covers all of a
+   * cluster, and wakes none. Never rejects.
+   */
+  async checkFullness(cluster: ObjectKey, node: NodeEndpoint): Promise<void> {
+    const resources = this.#watches.resourcesOf(KINDS.keyspace, cluster);
+    if (resources.length === 0) return;
+    // The cluster's next reconcile tries again, and reports a node that does not respond.
+    const stats = await this.#database.get(node, STATS).catch(() => undefined);
+    if (stats === undefined) return;
+    const limits = new Map(stats.keyspaces.map(({ name, full }) => [name, full]));
+    for (const resource of resources)
+      if (isOutdated(resource, limits.get(resource.metadata.name) ?? []))
+        this.#add(keyOf(resource));
   }
 
   async close(): Promise<void> {

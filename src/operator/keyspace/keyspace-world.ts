@@ -24,7 +24,7 @@ export interface KeyspaceWorld {
 
 export interface Stored {
   readonly keyspace:
-    | Pick<KeyspaceStatus, 'phase' | 'oversizedPutBytes' | keyof KeyspaceSettings>
+    | Pick<KeyspaceStatus, 'phase' | 'full' | 'oversizedPutBytes' | keyof KeyspaceSettings>
     | undefined;
   /** The users of this resource and of earlier ones with its name. */
   readonly users: readonly { readonly name: string; readonly hasRole: boolean }[];

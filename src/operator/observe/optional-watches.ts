@@ -55,9 +55,13 @@ export class OptionalWatches {
   }
 
   /** The resources of the cluster that are known so far. */
-  keysOf(kind: Kind, { namespace, name }: ObjectKey): readonly ObjectKey[] {
+  resourcesOf(kind: Kind, { namespace, name }: ObjectKey): readonly KubeObject[] {
     const all = this.#caches.flatMap((cache) => (cache.kind === kind ? cache.list(namespace) : []));
-    return all.filter((resource) => clusterNameOf(resource) === name).map(keyOf);
+    return all.filter((resource) => clusterNameOf(resource) === name);
+  }
+
+  keysOf(kind: Kind, cluster: ObjectKey): readonly ObjectKey[] {
+    return this.resourcesOf(kind, cluster).map(keyOf);
   }
 
   async close(): Promise<void> {

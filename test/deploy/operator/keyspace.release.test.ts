@@ -49,6 +49,7 @@ suite('Keyspaces on a control plane', { skip: kube.skip }, () => {
   suite('each in its own namespace', { concurrency: true }, () => {
     test('the CRD accepts valid specs and explains invalid ones', validate);
     test('a keyspace waits for its cluster, follows its spec and outlives it', followSpec);
+    test('the status and the events say when a keyspace is full', reportFullness);
     test('the certificate reaches one keyspace, and only until the deletion', grantAndRevoke);
     test("cert-manager's certificate is published", copyIssued);
   });
@@ -111,6 +112,25 @@ async function followSpec(t: TestContext): Promise<void> {
   await s.untilEqual(gauges, []);
   const { quotaBytes, retentionMs } = await ask('/v1/keyspaces/plain');
   assert.deepEqual([quotaBytes, retentionMs], [2 ** 20, 300_000]);
+}
+
+async function reportFullness(t: TestContext): Promise<void> {
+  const s = await open(t, 'full');
+  const conditions = async (): Promise<unknown> => {
+    const { status } = await s.get<MatrixKVKeyspace>(KINDS.keyspace, 'full');
+    return status?.conditions?.map((one) => `${one.type} ${one.status} ${one.reason}`);
+  };
+  await s.createCluster(SMALL);
+  await s.create(KINDS.keyspace, 'full', { spec: { ...SPEC, quota: '64Ki' } });
+  await s.untilEqual(conditions, ['Ready True Available', 'Full False SpaceAvailable']);
+  const body = JSON.stringify({ key: btoa('a'), value: btoa('v'.repeat(70_000)) });
+  const headers = { 'matrixkv-keyspace': 'full' };
+  await fetch(`${node().url}/v3/kv/put`, { method: 'POST', body, headers });
+  await s.untilEqual(conditions, ['Ready True Available', 'Full True QuotaFull']);
+  await s.patch(KINDS.keyspace, 'full', { spec: { quota: '1Mi' } });
+  await s.untilEqual(conditions, ['Ready True Available', 'Full False SpaceAvailable']);
+  const events = async () => s.events.filter((reason) => /Full$|^Space/.test(reason));
+  await s.untilEqual(events, ['QuotaFull', 'SpaceAvailable']);
 }
 
 async function grantAndRevoke(t: TestContext): Promise<void> {

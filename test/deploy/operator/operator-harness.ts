@@ -139,7 +139,8 @@ export class Scenario {
     const queue = new WorkQueue({
       ...common,
       work: async (key) => {
-        const { requeueAfterMs } = await controller.reconcile(parseKey(key));
+        const { requeueAfterMs, node } = await controller.reconcile(parseKey(key));
+        if (node !== undefined) void keyspaces.checkFullness(parseKey(key), node);
         this.#reconciles += 1;
         if (requeueAfterMs !== undefined) queue.addAfter(key, requeueAfterMs);
       },
@@ -317,7 +318,7 @@ export class Scenario {
   }
 
   async #respond({ pathname, search }: URL, request: Parameters<Fetch>[1]): ReturnType<Fetch> {
-    if (/^\/v1\/(keyspaces|auth)/.test(pathname)) {
+    if (/^\/v1\/(keyspaces|auth|stats)/.test(pathname)) {
       if (this.keyspaceNode === undefined) throw new Error('No node responds');
       const url = `${this.keyspaceNode}${pathname}${search}`;
       return httpFetch(this.#clock)(url, { ...request, tls: undefined });

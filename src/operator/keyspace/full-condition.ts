@@ -1,0 +1,46 @@
+// The condition `Full` of a MatrixKVKeyspace. It is separate from `Ready`, because clients can
+// still connect to a full keyspace, and must do so to free it.
+
+import {
+  describeFull,
+  isKnownLimit,
+  type KeyspaceLimit,
+} from '../../lib/api/keyspace/keyspace-fullness.ts';
+import { conditionOf } from '../model/world.ts';
+import { type Finding, no, unknown, yes } from '../status/finding.ts';
+import type { KeyspaceWorld } from './keyspace-world.ts';
+import type { MatrixKVKeyspace } from './resource.ts';
+
+const REASONS: Readonly<Record<KeyspaceLimit, string>> = {
+  quota: 'QuotaFull',
+  index: 'IndexFull',
+  leases: 'LeasesFull',
+  memory: 'NodeMemoryFull',
+  disk: 'DiskFull',
+};
+
+export const NOT_REPORTED = unknown({
+  reason: 'NotReported',
+  message: 'the cluster does not respond, or its release does not report full keyspaces',
+});
+
+export function fullConditionOf({ resource, stored }: KeyspaceWorld): Finding {
+  if (!('users' in stored)) return NOT_REPORTED;
+  // This reconcile creates a keyspace that is missing.
+  const full = stored.keyspace === undefined ? [] : stored.keyspace.full;
+  if (full === undefined) return NOT_REPORTED;
+  const reason = reasonOf(full);
+  if (reason === undefined) return no('SpaceAvailable', 'the keyspace accepts new data');
+  return yes(reason, describeFull({ name: resource.metadata.name, full }));
+}
+
+/** Whether the resource's condition contradicts the limits that its keyspace has reached. */
+export function isOutdated(resource: MatrixKVKeyspace, full: readonly string[]): boolean {
+  const condition = conditionOf(resource, 'Full');
+  return reasonOf(full) !== (condition?.status === 'True' ? condition.reason : undefined);
+}
+
+function reasonOf([limit]: readonly string[]): string | undefined {
+  if (limit === undefined) return undefined;
+  return isKnownLimit(limit) ? REASONS[limit] : 'Full';
+}
