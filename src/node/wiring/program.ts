@@ -98,7 +98,7 @@ export async function runNode(
   const memoryBytes = config.memoryBytes ?? host.memoryBytesMax;
   const limits = serverLimits({ ...config, memoryBytes });
   const indexMemoryBytes = config.indexMemoryBytes ?? defaultIndexMemory(memoryBytes);
-  let grpc: readonly KvServiceHandle[] = [];
+  let grpc: Serving['grpc'];
   const { etcdListen = [] } = config;
   const boundKeyspaces = new Map(etcdListen.map(({ port, keyspace }) => [port, keyspace]));
   const wire = new TcpWire({
@@ -109,7 +109,11 @@ export async function runNode(
       if (node === undefined) return;
       const services = { ...node, clock, observer, limits };
       const etcd = { ...services, methods: node.etcd.methods, boundKeyspaces };
-      grpc = [addKvService(server, services), addEtcdServices(server, etcd)];
+      grpc = {
+        // This must not cut the calls short that the services wait for later.
+        drain: () => server.drain(2 * limits.closeGraceMs),
+        services: [addKvService(server, services), addEtcdServices(server, etcd)],
+      };
     },
   });
   const transport = new NodeTransport({
@@ -216,7 +220,7 @@ function describeBudget(
 interface Serving {
   readonly node: Node;
   readonly http: HttpServer;
-  readonly grpc: readonly KvServiceHandle[];
+  readonly grpc: { drain(): void; readonly services: readonly KvServiceHandle[] } | undefined;
 }
 
 /**
@@ -224,9 +228,11 @@ interface Serving {
  * order disturbs clients the least.
  */
 async function stopServing({ node, http, grpc }: Serving): Promise<void> {
+  // GOAWAY precedes the end of the watches, or clients would resume them on the same connection.
+  grpc?.drain();
   await http.drain();
   await node.leave();
-  await Promise.all([http.close(), ...grpc.map((service) => service.close())]);
+  await Promise.all([http.close(), ...(grpc?.services ?? []).map((service) => service.close())]);
   await node.stop();
 }
 

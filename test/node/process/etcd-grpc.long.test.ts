@@ -9,7 +9,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
-import { createSecureContext } from 'node:tls';
+import { connect as connectTls, createSecureContext } from 'node:tls';
 import { Client, credentials, Metadata, type StatusObject, status } from '@grpc/grpc-js';
 import { runMkv } from '../../../src/cli/testing/run-mkv.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
@@ -496,8 +496,17 @@ test('an unused connection is told to connect again before its certificate expir
 test('a shutdown ends the streams with the status that makes clients move on', async () => {
   const watch = await asAlice.watch('k');
   const keepAlive = asAlice.open(Lease.methods.leaseKeepAlive);
-  await eventually('both are open', async () => (await metric('watchers')) === 2);
+  const session = connectRaw(admin);
+  const raw = openRaw(session, Watch.methods.watch).resume();
+  raw.end(framed(Watch.methods.watch.request.encode(createRequest('k'))));
+  const hadGoaway = new Promise((resolve) => raw.once('trailers', () => resolve(session.closed)));
+  await eventually('all are open', async () => (await metric('watchers')) === 3);
+  // The shutdown waits a second for this connection.
+  const idle = connectTls({ ...admin, host: '127.0.0.1', port: clientPort });
+  idle.on('error', () => {}).write('GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await once(idle, 'data');
   assert.deepEqual(await nodes.stop(0), { code: 0, signal: undefined }, nodes.output(0));
+  assert.ok(await hadGoaway, 'The client would resume its watch on the same connection');
   const stopped = { code: status.UNAVAILABLE, details: 'etcdserver: server stopped' };
   assert.deepEqual(await watch.ended, stopped);
   assert.deepEqual(await keepAlive.ended, stopped);
