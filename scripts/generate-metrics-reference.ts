@@ -78,12 +78,22 @@ export function declaredIn(text: string): readonly DeclaredMetric[] {
 }
 
 const NOTES: Readonly<Record<string, string>> = {
-  Requests: `The first three metrics cover the key-value requests of all protocols. \`native\` is the client library's
+  Requests: `The first three metrics cover the clients' requests of all protocols. \`native\` is the client library's
 protocol, and \`grpc\` covers unary calls and streams. Each attempt that a client sends counts once. On every
 protocol, a missing key counts as \`NOT_FOUND\` and a failed precondition as \`PRECONDITION_FAILED\`. The
 operation is \`unknown\` if the node discarded a large request of a stream unread, or lacks its type.
-The etcd API's calls over gRPC count as \`grpc\` too: Range as \`get\`, Put as \`put\`, DeleteRange as \`delete\`,
-Txn as \`batch\`, LeaseGrant as \`grant\` and LeaseRevoke as \`revoke\`. For them, a missing key or a failed comparison is \`OK\`.
+A watch counts when it starts, and once more if it fails.
+
+The etcd API counts as \`grpc\`, and its JSON gateway as \`http\`. A missing key or a failed comparison is \`OK\` there.
+
+| Operation | etcd calls |
+|---|---|
+| \`get\`, \`put\`, \`delete\`, \`batch\` | Range and RangeStream; Put and Proclaim; DeleteRange, Unlock and Resign; Txn |
+| \`grant\`, \`revoke\`, \`renew\` | LeaseGrant; LeaseRevoke; each request of LeaseKeepAlive |
+| \`showLease\`, \`listLeases\`, \`showLock\` | LeaseTimeToLive; LeaseLeases; Leader |
+| \`watch\`, \`lock\` | Each stream of Watch and Observe; Lock and Campaign. They are not timed. |
+| \`maintenance\` | All others, such as Compact, Status and Authenticate. They are not timed. |
+
 This is the fraction of requests that the cluster failed to serve:
 
 \`\`\`promql

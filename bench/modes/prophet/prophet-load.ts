@@ -9,6 +9,7 @@ import * as codec from '../../../src/node/prophet/client/prophet-codec.ts';
 import { LargeCluster } from '../../../src/node/prophet/testing/large-cluster.ts';
 import { LATER } from '../../../src/node/prophet/testing/prophet-world.ts';
 import { Admin } from '../../../src/node/server/admin/admin.ts';
+import { NO_METER } from '../../../src/node/server/request-metrics.ts';
 import { adminRoutes } from '../../../src/node/server/routes/admin-routes.ts';
 import { Query } from '../../../src/node/server/routes/input/query.ts';
 import { Progress } from '../../harness/progress.ts';
@@ -142,6 +143,7 @@ async function measureListing({ setting }: LargeCluster): Promise<Cost> {
       headers: {},
       body: new Uint8Array(),
       context: { deadline: LATER },
+      meter: NO_METER,
       audit: unused,
     }),
   );

@@ -2,6 +2,7 @@
 // doing?
 
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard';
+import { KV_OPERATIONS, OPERATIONS } from '../../../src/node/server/operations.ts';
 import { ORDINARY_CODES } from '../../../src/node/server/request-metrics.ts';
 import { dashboard, type Lines } from '../dashboard.ts';
 import { bars, GREY, graph, type Panel, type TileOptions, tile } from '../panels.ts';
@@ -24,8 +25,8 @@ import {
 const REQUESTS = 'matrixkv_requests_total';
 const LATENCY = 'matrixkv_request_seconds';
 const FAILED = `code!~"${ORDINARY_CODES.join('|')}"`;
-const READS = 'operation=~"get|read|scan|count"';
-const WRITES = 'operation=~"put|delete|batch"';
+const READS = `operation=~"${KV_OPERATIONS.filter((one) => !OPERATIONS[one].isWrite).join('|')}"`;
+const WRITES = `operation=~"${KV_OPERATIONS.filter((one) => OPERATIONS[one].isWrite).join('|')}"`;
 
 const LEADERLESS = prophetGauge('matrixkv_prophet_shards_without_leader');
 const UNDER_REPLICATED = prophetGauge('matrixkv_prophet_shards_under_replicated');
@@ -148,7 +149,8 @@ function requestTiles(): readonly Panel[] {
   });
   return [
     tile('Requests', {
-      description: 'Key-value requests per second, over HTTP, gRPC and the client library.',
+      description:
+        'Requests per second over HTTP, gRPC and the client library, including the etcd API.',
       query: `${all} and on () ${SCRAPED}`,
       unit: 'reqps',
     }),
@@ -160,11 +162,11 @@ function requestTiles(): readonly Panel[] {
       colors: { green: 0, orange: 0.001, red: FAILED_SHARE_RED },
     }),
     tile('Read latency, p99', {
-      description: 'Of gets, reads, scans and counts.',
+      description: 'Of all requests that only read, except watches.',
       ...latency(READS),
     }),
     tile('Write latency, p99', {
-      description: 'Of puts, deletes and batches.',
+      description: 'Of all requests that write, including lease renewals.',
       ...latency(WRITES),
     }),
   ];
@@ -211,12 +213,12 @@ function requestGraphs(): Lines {
     ],
     [
       graph('Read latency', {
-        description: 'Of gets, reads, scans and counts, including forwarding to the leader.',
+        description: 'Of all reads, including forwarding to the leader.',
         queries: percentiles(READS),
         unit: 's',
       }),
       graph('Write latency', {
-        description: 'Of puts, deletes and batches, including replication and fsync.',
+        description: 'Of all writes, including replication and fsync.',
         queries: percentiles(WRITES),
         unit: 's',
       }),

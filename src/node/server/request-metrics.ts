@@ -1,4 +1,4 @@
-// Counts the key-value requests of all protocols. Each server reports a request when it produces
+// Counts the clients' requests of all protocols. Each server reports a request when it produces
 // the response. Requests that other nodes forward do not pass through a server, so a request counts
 // only on the node that its client called.
 
@@ -9,6 +9,11 @@ import type { Metrics, Series } from '../../lib/kernel/observer.ts';
 import { type KvOperation, mapOperations, OPERATIONS } from './operations.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
+/**
+ * They are counted but not timed: the first two last as long as other clients take, and
+ * `maintenance` stands for all other calls of the etcd API, such as `Compact` and `Status`.
+ */
+export const UNTIMED_OPERATIONS = ['watch', 'lock', 'maintenance'] as const;
 /** From 62.5 µs to 33 s. */
 export const REQUEST_SECONDS = doubling(0.0000625, 20);
 /** Results, and errors that the client caused. Every other code is a server failure. */
@@ -22,12 +27,20 @@ export const ORDINARY_CODES: readonly RequestCode[] = [
   'CANCELLED',
   'SESSION_EXPIRED',
   'SNAPSHOT_GONE',
+  'HISTORY_GONE',
   'UNAUTHENTICATED',
   'PERMISSION_DENIED',
 ];
 
 export type Protocol = (typeof PROTOCOLS)[number];
 export type RequestCode = 'OK' | ErrorCode;
+export type CountedOperation = KvOperation | (typeof UNTIMED_OPERATIONS)[number];
+
+export interface Meter {
+  finished(request: FinishedRequest): void;
+  /** For a failure that is not timed. */
+  rejected(code: ErrorCode): void;
+}
 
 export interface FinishedRequest {
   readonly code: RequestCode;
@@ -35,6 +48,16 @@ export interface FinishedRequest {
   readonly receivedBytes: number;
   readonly sentBytes: number;
 }
+
+/** For a watch that has started. */
+export const STARTED: FinishedRequest = {
+  code: 'OK',
+  elapsedMs: 0,
+  receivedBytes: 0,
+  sentBytes: 0,
+};
+
+export const NO_METER: Meter = { finished: () => {}, rejected: () => {} };
 
 export class RequestMetrics {
   readonly #metrics: Metrics;
@@ -65,26 +88,30 @@ export class RequestMetrics {
       const totals = OPERATIONS[operation].isWrite ? this.#writes : this.#reads;
       return new RequestMeter({ metrics, labels: { protocol, operation }, totals });
     };
+    const untimed = (operation: keyof Meters, totals: Pick<Totals, 'count'>): Meter => {
+      const count = (code: RequestCode): void => {
+        metrics.count('matrixkv_requests_total', 1, { protocol, operation, code });
+        totals.count(code);
+      };
+      return { finished: ({ code }) => count(code), rejected: count };
+    };
     return {
       ...mapOperations(meter),
-      unknown: {
-        rejected: (code) => {
-          metrics.count('matrixkv_requests_total', 1, { protocol, operation: 'unknown', code });
-          // Only large messages are discarded unread, and writes make them large.
-          this.#writes.count(code);
-        },
-      },
+      // A watch is not a read, but its failure must show in the share of errors.
+      watch: untimed('watch', { count: (code) => isFailure(code) && this.#reads.count(code) }),
+      lock: untimed('lock', this.#writes),
+      maintenance: untimed('maintenance', this.#reads),
+      // Only large messages are discarded unread, and writes make them large.
+      unknown: untimed('unknown', this.#writes),
     };
   }
 }
 
 /** `unknown` is for an operation of a stream that is discarded unread, or has an unknown type. */
-export type Meters = Readonly<Record<KvOperation, RequestMeter>> & {
-  readonly unknown: Pick<RequestMeter, 'rejected'>;
-};
+export type Meters = Readonly<Record<CountedOperation | 'unknown', Meter>>;
 
 /** The series of one protocol and operation. A successful request needs no label lookup. */
-export class RequestMeter {
+class RequestMeter implements Meter {
   readonly #options: RequestMeterOptions;
   readonly #successes: Series;
   readonly #seconds: Series;
@@ -141,6 +168,10 @@ export function codeOfResult(result: object | undefined): RequestCode {
   return 'applied' in result && result.applied === false ? 'PRECONDITION_FAILED' : 'OK';
 }
 
+function isFailure(code: RequestCode): boolean {
+  return code !== 'OK' && !ORDINARY_CODES.includes(code);
+}
+
 class Totals {
   readonly bounds = REQUEST_SECONDS;
   readonly counts: number[] = new Array(REQUEST_SECONDS.length + 1).fill(0);
@@ -149,7 +180,7 @@ class Totals {
 
   count(code: RequestCode): void {
     this.#requests += 1;
-    if (code !== 'OK' && !ORDINARY_CODES.includes(code)) this.#errors += 1;
+    if (isFailure(code)) this.#errors += 1;
   }
 
   copy(): RequestTotals {

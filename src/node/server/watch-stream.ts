@@ -12,6 +12,7 @@ import { PartialOutageError } from '../features/kv/watch/partial-outage.ts';
 import type { Account, Ticket } from './admission.ts';
 import { Reservation } from './budget/reservation.ts';
 import { toFailure } from './failure.ts';
+import { type Meter, STARTED } from './request-metrics.ts';
 import { abortReason, type WatchPoller } from './watch-poller.ts';
 
 /** An idle stream reports progress this often, which also keeps proxies from closing it. */
@@ -36,6 +37,8 @@ export interface WatchSink {
   readonly account: Account;
   /** The caller holds it until `run` has returned. */
   readonly ticket: Ticket;
+  /** Counts the start of the stream, and a failure that ends it. */
+  readonly meter: Meter;
   /** Returns the encoded size. `onSent` is not called if the connection closes first. */
   write(result: WatchResult, onSent: () => void): number;
 }
@@ -66,6 +69,7 @@ export class WatchStream {
 
   /** Sends the first result and all later ones. Resolves with the error that ends the stream. */
   async run(sink: WatchSink): Promise<MatrixError> {
+    sink.meter.finished(STARTED);
     this.#reads = sink.ticket.reads;
     this.#signal.addEventListener('abort', () => this.#onSent(), { once: true });
     try {
@@ -74,7 +78,9 @@ export class WatchStream {
         await this.#pollWithRetries(sink);
       }
     } catch (error) {
-      return toFailure(error, { ...this.#ports, route: 'watch' });
+      const failure = toFailure(error, { ...this.#ports, route: 'watch' });
+      if (!this.#signal.aborted) sink.meter.rejected(failure.code);
+      return failure;
     } finally {
       this.#reads?.release();
     }

@@ -17,6 +17,7 @@ import type { EtcdListener } from '../../../src/node/config/etcd-listen.ts';
 import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { probeRoutes } from '../../../src/node/features/etcd/server/probe-routes.ts';
 import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
+import { NO_METER } from '../../../src/node/server/request-metrics.ts';
 import { Query } from '../../../src/node/server/routes/input/query.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
 import { ALL, startKeyspaces, type Target } from './keyspace-cluster.ts';
@@ -42,7 +43,7 @@ async function probe(cluster: NodeCluster, name: string, url: string): Promise<s
     credential: opener.credentialOf(socket, {}),
   };
   const request = { rawPath, params: {}, socket, headers: {}, body: key, context, audit() {} };
-  const response = route.handle({ ...request, query: Query.parse(query) });
+  const response = route.handle({ ...request, query: Query.parse(query), meter: NO_METER });
   const { status: code, body } = await cluster.settle(Promise.resolve(response));
   return `${code} ${body}`;
 }

@@ -2,15 +2,20 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { Client, credentials } from '@grpc/grpc-js';
+import { connect } from '../../../src/client/connect.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { MetricValues } from '../../../src/lib/telemetry/metric-values.ts';
 import { type MemoryNode, startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
+import { routesOfServer } from '../../../src/node/server/testing/memory-services.ts';
+import { openGrpcWatch } from '../../../src/node/server/testing/watch-clients.ts';
 import { METRICS } from '../../../src/node/wiring/metrics.ts';
 import { ALL_WAYS, type KvRequest, REQUESTS, send, WAYS } from '../../harness/kv-requests.ts';
 import { nonZero } from '../../harness/metric-samples.ts';
 import { http } from '../../harness/raw-protocols.ts';
+import { eventually } from '../../harness/until.ts';
 
 const PUT = must(
   REQUESTS.find(({ counted }) => counted === 'put OK'),
@@ -116,3 +121,46 @@ test('the original routes count as key-value requests, and other routes do not',
     'http delete OK': 1,
   });
 });
+
+test('every route that reads or writes keys counts', () => {
+  const uncounted = routesOfServer().filter(
+    ({ permission, operation, countsAs }) =>
+      /read|write/.test(permission) && (operation ?? countsAs) === undefined,
+  );
+  assert.deepEqual(uncounted, []);
+});
+
+/** Each resolves or rejects when its watch has ended. */
+const WATCHERS: Readonly<Record<string, (url: string) => Promise<unknown>>> = {
+  http: async (url) => (await fetch(`${url}/v1/watch?prefix=`)).text(),
+  async grpc(url) {
+    const client = new Client(new URL(url).host, credentials.createInsecure());
+    try {
+      for (const watch = openGrpcWatch(client, {}); ; ) await watch.next();
+    } finally {
+      client.close();
+    }
+  },
+  async native(url) {
+    await using client = await connect({ endpoints: [url] });
+    for await (const _ of client.watch({ prefix: '' }));
+  },
+};
+
+for (const [protocol, watch] of Object.entries(WATCHERS)) {
+  test(`${protocol}: a watch counts when it starts and when it fails, and is not timed`, async (context) => {
+    const { node, url, shown } = await serve(context);
+    const ended = watch(url).catch(() => {});
+    const started = { [`${protocol} watch OK`]: 1 };
+    await eventually('it has started', () => `${protocol} watch OK` in shown('requests_total'));
+    node.kv.failure = new MatrixError('INTERNAL', 'A bug');
+    node.kv.history.add({ type: 'put', key: utf8('k'), value: utf8('v'), version: 1 });
+    await ended;
+    assert.deepEqual(shown('requests_total'), { ...started, [`${protocol} watch INTERNAL`]: 1 });
+    await watch(url).catch(() => {});
+    assert.deepEqual(shown('requests_total'), { ...started, [`${protocol} watch INTERNAL`]: 2 });
+    assert.deepEqual(shown('request_seconds_count'), {});
+    const { requests, errors } = node.requests.totals().reads;
+    assert.deepEqual([requests, errors], [2, 2]);
+  });
+}

@@ -130,6 +130,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#responses.hold();
     this.#polls = new StreamPolls({
       poller: new WatchPoller(this.#backend.kv, options.observer.metrics),
+      meter: this.#meters.watch,
       credential: () => this.#credential,
       respond: (id, found) => {
         const value = toWatchResponse(found);
@@ -265,6 +266,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       const sentBytes = failure.text.length;
       this.#reject(operation, failure);
       if (request.case === undefined) this.#meters.unknown.rejected(ticket ? 'UNSUPPORTED' : code);
+      else if (request.case === 'poll') this.#meters.watch.rejected(code);
       else if (ticket === undefined) meter?.rejected(code);
       else meter?.finished({ code, elapsedMs: this.#msSince(startedAt), receivedBytes, sentBytes });
       ticket?.release();

@@ -38,13 +38,7 @@ import {
   OPERATIONS,
   type Operation,
 } from '../operations.ts';
-import {
-  codeOfResult,
-  type Meters,
-  type RequestCode,
-  type RequestMeter,
-  RequestMetrics,
-} from '../request-metrics.ts';
+import { codeOfResult, type Meters, type RequestCode, RequestMetrics } from '../request-metrics.ts';
 import { WatchPoller } from '../watch-poller.ts';
 import { CallAuthorizer, denialOf } from './call-authorizer.ts';
 import { OpenStreams } from './open-streams.ts';
@@ -99,8 +93,6 @@ export interface KvServiceHandle {
 const HEALTH_INTERVAL_MS = 1000;
 /** The empty name means the whole server. */
 const HEALTH_NAMES: readonly string[] = ['', KV.typeName];
-/** Watches do not count in the request metrics. */
-const UNMETERED: Pick<RequestMeter, 'rejected'> = { rejected: () => {} };
 const DEADLINE_EXCEEDED = { code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' };
 
 export function addKvService(server: ServiceHost, options: KvServiceOptions): KvServiceHandle {
@@ -185,7 +177,7 @@ function kvGuard({ authorizer, streams, intakes, limits, meters }: Service): Cal
   const nameByPath = new Map(names.map((name) => [service[name]?.path, name]));
   return (call) => {
     const name = must(nameByPath.get(call.path), 'A guard runs only for its own service');
-    const meter = name === 'watch' ? UNMETERED : meters[name];
+    const meter = meters[name];
     const admit = (credential: Credential): ServerListener | undefined => {
       const account = streams.add(call.stream)?.ofUser(credential.user);
       const intake = account && UnaryIntake.admit(call, { account, meter, ...rules });
@@ -271,8 +263,9 @@ function unary(name: KvOperation, service: Service): handleUnaryCall<Uint8Array,
 }
 
 function watchHandler(service: Service): handleServerStreamingCall<Uint8Array, Uint8Array> {
-  const { kv, intakes, clock, observer, limits } = service;
-  const ports = { clock, observer, limits, poller: new WatchPoller(kv, observer.metrics) };
+  const { kv, intakes, clock, observer, limits, meters } = service;
+  const poller = new WatchPoller(kv, observer.metrics);
+  const ports = { clock, observer, limits, poller, meter: meters.watch };
   return (call) => {
     const admitted = intakes.get(call.metadata);
     const ticket = admitted?.intake.takeTicket();

@@ -1,5 +1,5 @@
 // The watch polls of one client stream. They wait far longer than other operations, so they take
-// watcher slots, end with the stream, and are not counted as requests.
+// watcher slots, and end with the stream. One counts as a request if it starts a watch or fails.
 
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
@@ -8,10 +8,12 @@ import type { PollRequest } from '../../../lib/wire/gen/matrixkv/v1/operations_p
 import { fromWatchRequest } from '../../../lib/wire/protobuf/watch-codec.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
+import { type Meter, STARTED } from '../request-metrics.ts';
 import { DISCONNECTED, type WatchPoller } from '../watch-poller.ts';
 
 export interface StreamPollsOptions {
   readonly poller: WatchPoller;
+  readonly meter: Meter;
   readonly credential: () => Credential;
   readonly respond: (id: number, result: WatchResult) => void;
   readonly fail: (id: number, error: unknown) => void;
@@ -64,12 +66,14 @@ export class StreamPolls {
   }
 
   async #run(request: WatchRequest, poll: AdmittedPoll, abort: AbortController): Promise<void> {
-    const { poller, credential, respond, fail } = this.#options;
+    const { poller, meter, credential, respond, fail } = this.#options;
     this.#waiting.add(abort);
     this.#byId.set(poll.id, abort);
     try {
       respond(poll.id, await poller.poll(request, new PollContext(poll, abort.signal, credential)));
+      if (request.token === undefined) meter.finished(STARTED);
     } catch (error) {
+      if (!abort.signal.aborted) meter.rejected(MatrixError.from(error).code);
       fail(poll.id, error);
     } finally {
       this.#waiting.delete(abort);

@@ -8,7 +8,7 @@ import type { NewCall } from '../../../lib/wire/grpc/grpc-host.ts';
 import { filterRequestBytes } from '../../../lib/wire/grpc/server-internals.ts';
 import type { Status } from '../../../lib/wire/protobuf/status.ts';
 import type { Account, Ticket } from '../admission.ts';
-import type { RequestMeter } from '../request-metrics.ts';
+import type { Meter } from '../request-metrics.ts';
 import { type MessageLimit, ProtocolError, RequestMessage } from './request-message.ts';
 
 export interface UnaryIntakeOptions {
@@ -17,7 +17,7 @@ export interface UnaryIntakeOptions {
   /** The status that a rejected call ends with. */
   readonly statusOf: (error: MatrixError) => Status;
   /** The intake counts the call if it ends before its handler takes the ticket. */
-  readonly meter: Pick<RequestMeter, 'rejected'>;
+  readonly meter: Pick<Meter, 'rejected'>;
 }
 
 export class UnaryIntake {

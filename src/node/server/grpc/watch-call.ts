@@ -10,6 +10,7 @@ import { fromWatchRequest, toWatchResponse } from '../../../lib/wire/protobuf/wa
 import type { Account, Ticket } from '../admission.ts';
 import { toFailure } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
+import type { Meter } from '../request-metrics.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
 import { LAST_READ_MS, WatchStream, type WatchStreamPorts } from '../watch-stream.ts';
 
@@ -22,14 +23,16 @@ export interface WatchCall {
   readonly ticket: Ticket;
 }
 
-type Ports = WatchStreamPorts & { readonly limits: ServerLimits };
+type Ports = WatchStreamPorts & { readonly limits: ServerLimits; readonly meter: Meter };
 
 /** Never rejects. grpc-js enforces the deadline of the call, which applies to the whole stream. */
 export async function serveWatch(watch: WatchCall, ports: Ports): Promise<void> {
   const { call, stream, ticket } = watch;
-  const failure = await follow(watch, ports).catch((error: unknown) =>
-    toFailure(error, { ...ports, route: 'gRPC Watch' }),
-  );
+  const failure = await follow(watch, ports).catch((error: unknown) => {
+    const rejection = toFailure(error, { ...ports, route: 'gRPC Watch' });
+    ports.meter.rejected(rejection.code);
+    return rejection;
+  });
   ticket.release();
   if (call.cancelled || stream.closed || stream.destroyed) return;
   call.emit('error', toServiceError(failure));
@@ -54,6 +57,7 @@ async function follow(watch: WatchCall, ports: Ports): Promise<MatrixError> {
   return stream.run({
     account,
     ticket,
+    meter: ports.meter,
     write: (result, onSent) => {
       const bytes = WatchResponse.encode(toWatchResponse(result));
       call.write(bytes, onSent);

@@ -12,7 +12,7 @@ import type { Ticket } from '../admission.ts';
 import { NOT_YET } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
-import type { RequestMeter, RequestMetrics } from '../request-metrics.ts';
+import { type Meter, NO_METER, type RequestMetrics } from '../request-metrics.ts';
 import { errorResponse } from './http-errors.ts';
 import { checkWriteHeaders } from './input/ignored-restrictions.ts';
 import { type OwnNames, originRejection } from './input/origin-check.ts';
@@ -61,8 +61,8 @@ interface FailureDetails {
 
 interface RouteMeters {
   readonly name: string;
-  /** The metrics that all protocols share. Only key-value routes have them. */
-  readonly shared: RequestMeter | undefined;
+  /** The metrics that all protocols share. The administrative routes do not count in them. */
+  readonly shared: Meter;
   /** Watches are not timed. */
   readonly seconds: Series | undefined;
   readonly byStatus: Map<number, Series>;
@@ -95,6 +95,7 @@ export class RouteRunner {
       return this.reject(route, new MatrixError('UNSUPPORTED', rejection), { status: 403 });
     }
     const startedAt = clock.now();
+    const meters = this.#metersOf(route);
     const details = {};
     let request: RouteRequest | undefined;
     let response: RouteResponse;
@@ -120,6 +121,7 @@ export class RouteRunner {
         headers: call.headers,
         body: call.body,
         context: { deadline, signal: call.abort.signal, budget, ticket, credential },
+        meter: meters.shared,
         audit: (more) => Object.assign(details, more),
       };
       response = await withinDeadline(Promise.resolve(route.handle(request)), {
@@ -141,10 +143,10 @@ export class RouteRunner {
       credential.auditChange({ action: nameOf(route), path: request.rawPath, details, result });
     }
     const elapsedMs = clock.now() - startedAt;
-    const meters = this.#metersOf(route);
     meters.seconds?.record(elapsedMs / 1000);
     this.#countStatus(meters, response.status);
-    meters.shared?.finished({
+    if (response.stream !== undefined) return response;
+    meters.shared.finished({
       code: response.code ?? 'OK',
       elapsedMs,
       // The URL holds the key.
@@ -163,7 +165,7 @@ export class RouteRunner {
     const response = this.#failure(route, error, options);
     const meters = this.#metersOf(route);
     this.#countStatus(meters, response.status);
-    meters.shared?.rejected(error.code);
+    meters.shared.rejected(error.code);
     return response;
   }
 
@@ -190,9 +192,10 @@ export class RouteRunner {
     if (meters === undefined) {
       const { observer, requests } = this.#options;
       const name = nameOf(route);
+      const operation = route.operation ?? route.countsAs;
       meters = {
         name,
-        shared: route.operation && requests.of('http')[route.operation],
+        shared: operation === undefined ? NO_METER : requests.of('http')[operation],
         seconds:
           route.kind === 'watch'
             ? undefined

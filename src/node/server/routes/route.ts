@@ -8,6 +8,7 @@ import type { ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { type KvOperation, OPERATIONS } from '../operations.ts';
+import type { CountedOperation, Meter } from '../request-metrics.ts';
 import type { Query } from './input/query.ts';
 
 /**
@@ -27,6 +28,8 @@ export interface Route {
   readonly kind: RouteKind;
   /** Set on key-value routes, whose requests count in the metrics that all protocols share. */
   readonly operation?: KvOperation;
+  /** Makes another route count in those metrics. */
+  readonly countsAs?: CountedOperation;
   readonly bodyBytesMax: number;
   /** For a route whose limit a setting can raise. It is called before a larger body is read. */
   lookUpBodyBytes?(caller: Caller): Promise<number>;
@@ -88,6 +91,8 @@ export interface RouteRequest {
   readonly headers: Headers;
   readonly body: Uint8Array;
   readonly context: KvContext;
+  /** A streamed response must count itself here, because only it knows how it ends. */
+  readonly meter: Meter;
   /** Adds details to the audit record of an administrative change. Never pass a secret. */
   audit(details: Readonly<Record<string, unknown>>): void;
 }

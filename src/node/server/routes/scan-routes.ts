@@ -67,6 +67,7 @@ export function scanRoutes(kv: KvService, clock: Clock): Route[] {
       ...DELETE,
       path: '/v1/range',
       permission: 'read-or-write',
+      countsAs: 'batch',
       summary:
         'Deletes keys, or counts them in a dry run: ?prefix=&start=&end=&all=&dryRun=&continue=',
       query: ['prefix', 'start', 'end', 'all', 'dryRun', 'continue'],

@@ -78,7 +78,12 @@ export function watchRoutes(options: {
 }): Route[] {
   const { kv, clock, observer } = options;
   const ports = { clock, observer, poller: new WatchPoller(kv, observer.metrics) };
-  const common = { path: '/v1/watch', permission: 'read', kind: 'watch' } as const;
+  const common = {
+    path: '/v1/watch',
+    permission: 'read',
+    kind: 'watch',
+    countsAs: 'watch',
+  } as const;
   return [
     {
       ...common,
@@ -102,7 +107,7 @@ export function watchRoutes(options: {
 
 async function watch(
   { encoding, ...parameters }: WatchParameters,
-  { headers, context }: RouteRequest,
+  { headers, context, meter }: RouteRequest,
   ports: WatchStreamPorts,
 ): Promise<RouteResponse> {
   // A browser that reconnects repeats the URL, whose token is older than the header.
@@ -114,6 +119,7 @@ async function watch(
   const run = async (body: BodyStream): Promise<string> => {
     const failure = await stream.run({
       ...body,
+      meter,
       write: (result, onSent) => {
         const json = JSON.stringify(resultToJson(result, encoding));
         const piece = utf8(format.result(json, result.token));

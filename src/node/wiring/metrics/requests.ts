@@ -4,7 +4,12 @@ import { ERROR_CODES } from '../../../lib/kernel/errors.ts';
 import { allOf, type MetricTable } from '../../../lib/telemetry/metric-table.ts';
 import type { RejectionReason } from '../../server/admission.ts';
 import { KV_OPERATIONS } from '../../server/operations.ts';
-import { ORDINARY_CODES, PROTOCOLS, REQUEST_SECONDS } from '../../server/request-metrics.ts';
+import {
+  ORDINARY_CODES,
+  PROTOCOLS,
+  REQUEST_SECONDS,
+  UNTIMED_OPERATIONS,
+} from '../../server/request-metrics.ts';
 import { SECONDS } from './buckets.ts';
 
 const ROUTE = 'the method and path pattern of a route';
@@ -12,10 +17,10 @@ const ROUTE = 'the method and path pattern of a route';
 export const REQUEST_METRICS: MetricTable = {
   matrixkv_requests_total: {
     type: 'counter',
-    help: `Key-value requests other than watches, counted once on the node that the client called. Every code is a server failure except ${ORDINARY_CODES.join(', ')}.`,
+    help: `Requests of the key-value API and the etcd API, counted once on the node that the client called. Every code is a server failure except ${ORDINARY_CODES.join(', ')}.`,
     labels: {
       protocol: PROTOCOLS,
-      operation: [...KV_OPERATIONS, 'unknown'],
+      operation: [...KV_OPERATIONS, ...UNTIMED_OPERATIONS, 'unknown'],
       code: ['OK', ...ERROR_CODES],
     },
   },

@@ -19,7 +19,6 @@ import { discardRequest, whenVerified } from '../../../server/grpc/call-authoriz
 import { OpenStreams } from '../../../server/grpc/open-streams.ts';
 import type { MessageLimit } from '../../../server/grpc/request-message.ts';
 import { UnaryRunner, type UnaryRunnerOptions } from '../../../server/grpc/unary-runner.ts';
-import type { KvOperation } from '../../../server/operations.ts';
 import type { RequestMetrics } from '../../../server/request-metrics.ts';
 import { notImplemented } from '../api/cluster-calls.ts';
 import { MISSING_METHODS } from '../api/methods.ts';
@@ -27,10 +26,11 @@ import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError } from '../etcd-error.ts';
 import { closeBeforeOutdated, endingWhenOutdated, refuseOutdated } from './grpc-reconnect.ts';
 import type { SinkQueue } from './grpc-sink.ts';
-import { requestCodeOf, statusOf } from './grpc-status.ts';
+import { statusOf } from './grpc-status.ts';
 import { serveStream } from './grpc-stream.ts';
-import { type Meter, serveUnary } from './grpc-unary.ts';
+import { serveUnary } from './grpc-unary.ts';
 import { CallOpener, type CallOpenerOptions, type OpenedCall, rejectExposed } from './open-call.ts';
+import { operationOf, requestCodeOf } from './request-meters.ts';
 
 export interface EtcdServicesOptions extends CallOpenerOptions, UnaryRunnerOptions {
   readonly methods: readonly EtcdMethod[];
@@ -47,17 +47,6 @@ interface Services extends EtcdServicesOptions {
   /** The connections whose limit on concurrent streams has been raised. */
   readonly widened: WeakSet<Http2Session>;
 }
-
-/** The methods that count in the request metrics. */
-const OPERATIONS: Readonly<Record<string, KvOperation>> = {
-  Range: 'get',
-  Put: 'put',
-  DeleteRange: 'delete',
-  Txn: 'batch',
-  LeaseGrant: 'grant',
-  LeaseRevoke: 'revoke',
-};
-const UNMETERED: Meter = { rejected: () => {}, finished: () => {} };
 
 /** Enough for `Authenticate`, which carries a token and a user name. */
 const PUBLIC_REQUEST_BYTES_MAX = TOKEN_LENGTH_MAX + 1024;
@@ -89,7 +78,10 @@ export function addEtcdServices(
     add(`/${one.service}/${one.method.name}`, guardOf(one, services));
   for (const [service, paths] of Object.entries(MISSING_METHODS)) {
     for (const name of Object.keys(paths))
-      add(`/${service}/${name}`, (call) => deny(call, notImplemented(name)));
+      add(`/${service}/${name}`, (call) => {
+        options.requests.of('grpc')[operationOf(name)].rejected('UNSUPPORTED');
+        return deny(call, notImplemented(name));
+      });
   }
   return {
     close: async () => {
@@ -115,8 +107,7 @@ function definitionOf(path: string): MethodDefinition<Uint8Array, Uint8Array> {
 
 function guardOf(method: EtcdMethod, services: Services): CallGuard {
   const { opener, streams, requests } = services;
-  const operation = OPERATIONS[method.method.name];
-  const meter = operation === undefined ? UNMETERED : requests.of('grpc')[operation];
+  const meter = requests.of('grpc')[operationOf(method.method.name)];
   const admit = (call: NewCall, opened: OpenedCall, credential: Credential): ServerListener => {
     const own = streams.add(call.stream);
     if (own === undefined) return discardRequest(call);
@@ -125,7 +116,7 @@ function guardOf(method: EtcdMethod, services: Services): CallGuard {
     const account = isUser ? own.of(opened.keyspace) : own.anonymous;
     const limit = limitOf(method, opened.keyspace);
     return method.kind === 'stream'
-      ? serveStream(call, { method, opened, account, limit, ports: services })
+      ? serveStream(call, { method, opened, account, limit, meter, ports: services })
       : serveUnary(call, { method, opened, account, limit, credential, meter, ports: services });
   };
   return (call) => {

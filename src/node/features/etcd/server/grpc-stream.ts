@@ -5,7 +5,7 @@ import { setMaxListeners } from 'node:events';
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import type { ServerListener } from '@grpc/grpc-js';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import type { NewCall } from '../../../../lib/wire/grpc/grpc-host.ts';
 import type { Method } from '../../../../lib/wire/protobuf/service.ts';
@@ -13,6 +13,7 @@ import type { Status } from '../../../../lib/wire/protobuf/status.ts';
 import type { Account, Ticket } from '../../../server/admission.ts';
 import { toFailure } from '../../../server/failure.ts';
 import { type MessageLimit, ProtocolError } from '../../../server/grpc/request-message.ts';
+import type { Meter } from '../../../server/request-metrics.ts';
 import { DISCONNECTED } from '../../../server/watch-poller.ts';
 import { LAST_READ_MS } from '../../../server/watch-stream.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
@@ -22,12 +23,14 @@ import { GrpcSink, type SinkQueue } from './grpc-sink.ts';
 import { NO_REQUEST, OK, statusOf } from './grpc-status.ts';
 import { ResponseWriter } from './grpc-writer.ts';
 import type { OpenedCall } from './open-call.ts';
+import { requestCodeOf, StreamMeter } from './request-meters.ts';
 
 export interface StreamOptions {
   readonly method: Extract<EtcdMethod, { kind: 'stream' }>;
   readonly opened: OpenedCall;
   readonly account: Account;
   readonly limit: MessageLimit;
+  readonly meter: Meter;
   readonly ports: {
     readonly clock: Clock;
     readonly observer: Observer;
@@ -57,10 +60,12 @@ async function run(
 ): Promise<void> {
   const { method, opened, account, limit, ports, abort, writer } = options;
   const { signal } = abort;
+  const meter = new StreamMeter({ clock: ports.clock, meter: options.meter, method });
   let hasEnded = false;
-  const end = (status: Status): void => {
+  const end = (status: Status, code?: ErrorCode): void => {
     if (hasEnded) return;
     hasEnded = true;
+    meter.end(code);
     writer.end(status);
     reader.close();
     sink.close();
@@ -68,9 +73,13 @@ async function run(
     abort.abort(DISCONNECTED);
   };
   const fail = (error: unknown): void => {
-    if (error instanceof ProtocolError) end(error.status);
-    else if (error instanceof EtcdError) end(statusOf(error));
-    else end(statusOf(toFailure(error, { ...ports, route: `gRPC ${call.path}` })));
+    if (error instanceof ProtocolError) {
+      end(error.status, 'INVALID_ARGUMENT');
+      return;
+    }
+    const route = `gRPC ${call.path}`;
+    const failure = error instanceof EtcdError ? error : toFailure(error, { ...ports, route });
+    end(statusOf(failure), requestCodeOf(failure));
   };
   const { clock, sinkQueues } = ports;
   const reader = new RequestReader(call, { account, limit, fail });
@@ -91,7 +100,7 @@ async function run(
     signal.throwIfAborted();
     ticket = account.enter(0);
     becomeWatcher(ticket, abort);
-    await method.run(requestsOf(reader, method.method), sink, { ...opened, signal });
+    await meter.run(requestsOf(reader, method.method), sink, { ...opened, signal });
     end(OK);
   } catch (error) {
     fail(error);

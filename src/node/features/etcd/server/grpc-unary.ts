@@ -13,16 +13,15 @@ import { discardRequest } from '../../../server/grpc/call-authorizer.ts';
 import type { MessageLimit } from '../../../server/grpc/request-message.ts';
 import { UnaryIntake } from '../../../server/grpc/unary-intake.ts';
 import type { Rpc, UnaryRunner } from '../../../server/grpc/unary-runner.ts';
-import type { RequestCode, RequestMeter } from '../../../server/request-metrics.ts';
+import type { Meter, RequestCode } from '../../../server/request-metrics.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { EtcdError, etcdError } from '../etcd-error.ts';
 import { LargeResponse } from '../large-response.ts';
 import { GrpcSink, type SinkQueue } from './grpc-sink.ts';
-import { NO_REQUEST, OK, requestCodeOf, statusOf } from './grpc-status.ts';
+import { NO_REQUEST, OK, statusOf } from './grpc-status.ts';
 import { ResponseWriter } from './grpc-writer.ts';
 import type { OpenedCall } from './open-call.ts';
-
-export type Meter = Pick<RequestMeter, 'rejected' | 'finished'>;
+import { requestCodeOf } from './request-meters.ts';
 
 export interface UnaryOptions {
   readonly method: Exclude<EtcdMethod, { kind: 'stream' }>;

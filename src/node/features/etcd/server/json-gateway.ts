@@ -3,8 +3,9 @@
 import { DEFAULT_REQUEST_LIMITS } from '../../../../lib/api/keyspace/request-limits.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import type { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { RequestCode } from '../../../server/request-metrics.ts';
 import {
   type BodyStream,
   type Caller,
@@ -24,6 +25,7 @@ import { splitRequests } from './json-requests.ts';
 import { JsonStream } from './json-stream.ts';
 import type { JsonTranscoder } from './json-transcoder.ts';
 import type { CallOpener } from './open-call.ts';
+import { operationOf, requestCodeOf, StreamMeter } from './request-meters.ts';
 
 export interface GatewayOptions {
   readonly clock: Clock;
@@ -73,6 +75,7 @@ function methodRoutes(etcdMethod: EtcdMethod, gateway: Gateway): Route[] {
     permission: isPublic ? 'none' : 'authenticated',
     summary: `${service}/${method.name}`,
     kind: kind === 'stream' ? 'watch' : kind,
+    countsAs: operationOf(method.name),
     keyspaceOf: (socket, headers) => gateway.opener.validKeyspaceOf(socket, headers),
     bodyBytesMax: isPublic ? PUBLIC_BODY_BYTES_MAX : BODY_BYTES_MAX,
     ...(lookUpRequestBytes && {
@@ -94,11 +97,12 @@ function methodRoutes(etcdMethod: EtcdMethod, gateway: Gateway): Route[] {
 }
 
 async function serve(
-  { socket, headers, body, context }: RouteRequest,
+  { socket, headers, body, context, meter }: RouteRequest,
   options: Gateway & { readonly etcdMethod: EtcdMethod },
 ): Promise<RouteResponse> {
   const { clock, observer, opener, etcdMethod } = options;
   const { method, lookUpRequestBytes } = etcdMethod;
+  const startedAt = clock.now();
   const credential = must(context.credential, 'A request has no credential');
   const signal = must(context.signal, 'A request has no signal');
   const call = { ...opener.open({ socket, headers, credential }), signal };
@@ -108,18 +112,25 @@ async function serve(
     lookUpRequestBytes !== undefined && body.length > SMALL_BODY_BYTES
       ? await lookUpRequestBytes(call.keyspace)
       : DEFAULT_REQUEST_LIMITS.maxRequestBytes;
-  const streamOf = (sent: BodyStream): JsonStream =>
-    new JsonStream({ clock, observer, transcoder, method, bytesMax, call, body: sent });
+  const streamOf = (sent: BodyStream, onEnd: (code?: ErrorCode) => void): JsonStream =>
+    new JsonStream({ clock, observer, transcoder, method, bytesMax, call, body: sent, onEnd });
   if (etcdMethod.kind === 'stream') {
     const requests = method.isRequestStream ? splitRequests(body) : [onlyRequest(body)];
-    return streamResponse((sent) => streamOf(sent).run(etcdMethod, requests), JSON_HEADERS);
+    const metered = new StreamMeter({ clock, meter, method: etcdMethod });
+    const onEnd = (code?: ErrorCode): void => metered.end(code);
+    return streamResponse((sent) => streamOf(sent, onEnd).run(metered, requests), JSON_HEADERS);
   }
   // The method's own codec has decoded it.
   const request = transcoder.decode(onlyRequest(body), { method, bytesMax }) as never;
   const { deadline, budget } = context;
   const response = await etcdMethod.run(request, { ...call, deadline, budget });
-  if (response instanceof LargeResponse)
-    return streamResponse((sent) => streamOf(sent).respond(response), JSON_HEADERS);
+  if (response instanceof LargeResponse) {
+    const onEnd = (code: RequestCode = 'OK'): void => {
+      const elapsedMs = clock.now() - startedAt;
+      meter.finished({ code, elapsedMs, receivedBytes: body.length, sentBytes: 0 });
+    };
+    return streamResponse((sent) => streamOf(sent, onEnd).respond(response), JSON_HEADERS);
+  }
   const [first = '', ...moreChunks] = await transcoder.encode(response, { method, clock, signal });
   return { ...rawResponse(first, JSON_HEADERS), moreChunks };
 }
@@ -137,6 +148,7 @@ function missingRoute([name, path]: readonly [string, string]): Route {
     permission: 'none',
     summary: `${name} is not implemented`,
     kind: 'read',
+    countsAs: operationOf(name),
     bodyBytesMax: PUBLIC_BODY_BYTES_MAX,
     query: 'any',
     errorResponse: (error, status) => errorResponse(translate(error, status), false),
@@ -145,12 +157,17 @@ function missingRoute([name, path]: readonly [string, string]): Route {
 }
 
 /** The origin check rejects a request with 403. */
-function translate(error: MatrixError, status: number | undefined): EtcdError {
-  return status === 403 ? new EtcdError(CODE.permissionDenied, error.text) : toEtcdError(error);
+function translate(error: MatrixError, status: number | undefined): EtcdError | MatrixError {
+  return status === 403 ? new EtcdError(CODE.permissionDenied, error.text) : error;
 }
 
-function errorResponse(error: EtcdError, isStream: boolean): RouteResponse {
+function errorResponse(failure: EtcdError | MatrixError, isStream: boolean): RouteResponse {
+  const error = toEtcdError(failure);
   const { status, body } = toJsonError(error, isStream);
   const challenge = status === 401 ? { 'www-authenticate': error.message } : {};
-  return { ...rawResponse(body, { ...JSON_HEADERS, ...challenge }), status };
+  return {
+    ...rawResponse(body, { ...JSON_HEADERS, ...challenge }),
+    status,
+    code: requestCodeOf(failure),
+  };
 }

@@ -4,15 +4,17 @@
 
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
+import type { ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import { Reservation } from '../../../server/budget/reservation.ts';
 import { toFailure } from '../../../server/failure.ts';
 import type { BodyStream } from '../../../server/routes/route.ts';
-import type { EtcdCall, EtcdMethod, ResponseSink } from '../etcd-call.ts';
+import type { EtcdCall, ResponseSink } from '../etcd-call.ts';
 import { EtcdError, etcdError, toEtcdError } from '../etcd-error.ts';
 import type { LargeResponse } from '../large-response.ts';
 import { toJsonError } from './json-errors.ts';
 import type { DecodeOptions, JsonTranscoder } from './json-transcoder.ts';
+import { requestCodeOf, type StreamMeter } from './request-meters.ts';
 import { type Pieces, sendParts } from './response-parts.ts';
 
 export interface JsonStreamOptions extends DecodeOptions {
@@ -21,6 +23,8 @@ export interface JsonStreamOptions extends DecodeOptions {
   readonly transcoder: JsonTranscoder;
   readonly call: EtcdCall;
   readonly body: BodyStream;
+  /** The code is absent after a success. */
+  readonly onEnd: (code?: ErrorCode) => void;
 }
 
 /** The sink is ready while the unsent responses are smaller. */
@@ -54,8 +58,8 @@ export class JsonStream implements ResponseSink<object> {
   }
 
   /** Takes the JSON of each request, and resolves with the end of the body. Never rejects. */
-  run(etcdMethod: EtcdMethod & { kind: 'stream' }, requests: Iterable<string>): Promise<string> {
-    return this.#serve((call) => etcdMethod.run(this.#decode(requests), this, call));
+  run(method: Pick<StreamMeter, 'run'>, requests: Iterable<string>): Promise<string> {
+    return this.#serve((call) => method.run(this.#decode(requests), this, call));
   }
 
   /** Like `run`, for the result of a unary method. */
@@ -68,7 +72,7 @@ export class JsonStream implements ResponseSink<object> {
   }
 
   async #serve(work: (call: EtcdCall) => Promise<void>): Promise<string> {
-    const { method, call, body } = this.#options;
+    const { method, call, body, onEnd } = this.#options;
     const stop = (): void => {
       this.#abort.abort(call.signal.reason);
       this.#onSent();
@@ -84,12 +88,13 @@ export class JsonStream implements ResponseSink<object> {
     await this.#sent;
     stop();
     failure = this.#failure ?? failure;
-    const error = failure === undefined ? undefined : this.#toEtcdError(failure);
+    const error = failure === undefined ? undefined : this.#toFailure(failure);
+    onEnd(call.signal.aborted ? 'CANCELLED' : error && requestCodeOf(error));
     if (this.#isIncomplete) body.abort();
     if (this.#isIncomplete || (this.#hasWritten && !method.isResponseStream)) return '';
     // If the client still listens, the abort comes from a shutdown.
     if (call.signal.aborted) return this.#endWith(etcdError('stopped'));
-    return error === undefined ? '' : this.#endWith(error);
+    return error === undefined ? '' : this.#endWith(toEtcdError(error));
   }
 
   ready(): Promise<void> | undefined {
@@ -183,10 +188,10 @@ export class JsonStream implements ResponseSink<object> {
   }
 
   /** It also logs an unexpected error. */
-  #toEtcdError(error: unknown): EtcdError {
+  #toFailure(error: unknown): EtcdError | MatrixError {
     if (error instanceof EtcdError) return error;
     const { clock, observer, method } = this.#options;
-    return toEtcdError(toFailure(error, { clock, observer, route: method.name }));
+    return toFailure(error, { clock, observer, route: method.name });
   }
 
   #endWith(error: EtcdError): string {

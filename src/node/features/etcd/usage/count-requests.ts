@@ -2,6 +2,7 @@
 // because only then may the node know that its keyspace exists.
 
 import type { EtcdMethod, UnaryEtcdCall } from '../etcd-call.ts';
+import { observeRequests } from '../observe-requests.ts';
 import type { UsageMeter } from './usage-meter.ts';
 
 export function countRequests(one: EtcdMethod, usage: UsageMeter): EtcdMethod {
@@ -12,7 +13,7 @@ export function countRequests(one: EtcdMethod, usage: UsageMeter): EtcdMethod {
       ...one,
       run: (requests, sink, call) =>
         one.run(
-          afterEach(requests, () => usage.addRequest(call.keyspace)),
+          observeRequests(requests, { onDone: () => usage.addRequest(call.keyspace) }),
           sink,
           call,
         ),
@@ -25,28 +26,4 @@ export function countRequests(one: EtcdMethod, usage: UsageMeter): EtcdMethod {
     return response;
   };
   return { ...one, run };
-}
-
-/** Not a generator, which would keep the last request in memory while it waits for the next. */
-function afterEach<Request>(
-  requests: AsyncIterable<Request>,
-  onDone: () => void,
-): AsyncIterable<Request> {
-  return {
-    [Symbol.asyncIterator]: () => {
-      const iterator = requests[Symbol.asyncIterator]();
-      let isFirst = true;
-      return {
-        next: () => {
-          if (!isFirst) onDone();
-          isFirst = false;
-          return iterator.next();
-        },
-        return: async () => {
-          onDone();
-          return (await iterator.return?.()) ?? { done: true, value: undefined };
-        },
-      };
-    },
-  };
 }

@@ -1,0 +1,36 @@
+// Reports the requests of a stream as its method takes them.
+
+export interface RequestListener {
+  onArrival?(): void;
+  /** The method asks for the next request, or for no more. */
+  onDone?(): void;
+}
+
+/** Not a generator, which would keep the last request in memory while it waits for the next. */
+export function observeRequests<Request>(
+  requests: AsyncIterable<Request>,
+  { onArrival, onDone }: RequestListener,
+): AsyncIterable<Request> {
+  return {
+    [Symbol.asyncIterator]: () => {
+      const iterator = requests[Symbol.asyncIterator]();
+      let isFirst = true;
+      return {
+        next: () => {
+          if (!isFirst) onDone?.();
+          isFirst = false;
+          const next = iterator.next();
+          if (onArrival === undefined) return next;
+          return next.then((result) => {
+            if (result.done !== true) onArrival();
+            return result;
+          });
+        },
+        return: async () => {
+          onDone?.();
+          return (await iterator.return?.()) ?? { done: true, value: undefined };
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,106 @@
+// Counts the calls of the etcd API in the request metrics, in the same way for gRPC and JSON.
+
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { CountedOperation, Meter, RequestCode } from '../../../server/request-metrics.ts';
+import type { EtcdCall, EtcdMethod, ResponseSink } from '../etcd-call.ts';
+import { CODE, type EtcdError } from '../etcd-error.ts';
+import { observeRequests } from '../observe-requests.ts';
+
+export interface StreamMeterOptions {
+  readonly clock: Clock;
+  readonly meter: Meter;
+  readonly method: Extract<EtcdMethod, { kind: 'stream' }>;
+}
+
+/** The closest native operation of each method. */
+const OPERATIONS: Readonly<Record<string, CountedOperation>> = {
+  Range: 'get',
+  RangeStream: 'get',
+  Put: 'put',
+  DeleteRange: 'delete',
+  Txn: 'batch',
+  Watch: 'watch',
+  LeaseGrant: 'grant',
+  LeaseRevoke: 'revoke',
+  LeaseKeepAlive: 'renew',
+  LeaseTimeToLive: 'showLease',
+  LeaseLeases: 'listLeases',
+  Lock: 'lock',
+  Unlock: 'delete',
+  Campaign: 'lock',
+  Proclaim: 'put',
+  Leader: 'showLock',
+  Observe: 'watch',
+  Resign: 'delete',
+};
+
+const REQUEST_CODES: Readonly<Record<number, ErrorCode>> = {
+  [CODE.notFound]: 'NOT_FOUND',
+  [CODE.permissionDenied]: 'PERMISSION_DENIED',
+  [CODE.resourceExhausted]: 'TOO_LARGE',
+  [CODE.failedPrecondition]: 'PRECONDITION_FAILED',
+  [CODE.unimplemented]: 'UNSUPPORTED',
+  [CODE.internal]: 'INTERNAL',
+  [CODE.unavailable]: 'UNAVAILABLE',
+  [CODE.unauthenticated]: 'UNAUTHENTICATED',
+};
+
+export function operationOf(methodName: string): CountedOperation {
+  return OPERATIONS[methodName] ?? 'maintenance';
+}
+
+export function requestCodeOf(error: EtcdError | MatrixError): ErrorCode {
+  if (error instanceof MatrixError) return error.code;
+  if (error.failure === 'noSpace') return 'DISK_FULL';
+  if (error.failure === 'tooManyRequests') return 'OVERLOADED';
+  return REQUEST_CODES[error.code] ?? 'INVALID_ARGUMENT';
+}
+
+/**
+ * A stream counts at its first response, and once more if it fails later. A stream of renewals
+ * counts at each one.
+ */
+export class StreamMeter {
+  readonly #options: StreamMeterOptions;
+  /** When the counted requests arrived that have no response yet. */
+  readonly #waiting: number[] = [];
+
+  constructor(options: StreamMeterOptions) {
+    this.#options = options;
+  }
+
+  /** Runs the method. */
+  run(requests: AsyncIterable<never>, sink: ResponseSink<object>, call: EtcdCall): Promise<void> {
+    const { clock, method } = this.#options;
+    const countsEach = operationOf(method.method.name) === 'renew';
+    let isFirst = true;
+    const onArrival = (): void => {
+      if (isFirst || countsEach) this.#waiting.push(clock.now());
+      isFirst = false;
+    };
+    const metered: ResponseSink<object> = {
+      ready: () => sink.ready(),
+      send: (response) => {
+        sink.send(response);
+        this.#finish('OK');
+      },
+      sendLarge: (message, own) => sink.sendLarge(message, own).then(() => this.#finish('OK')),
+      ...(sink.withBudget && { withBudget: sink.withBudget.bind(sink) }),
+    };
+    return method.run(observeRequests(requests, { onArrival }), metered, call);
+  }
+
+  /** An end without a failure counts only the requests that got no response. */
+  end(code: ErrorCode = 'CANCELLED'): void {
+    if (this.#waiting.length === 0 && code !== 'CANCELLED') this.#options.meter.rejected(code);
+    while (this.#waiting.length > 0) this.#finish(code);
+  }
+
+  #finish(code: RequestCode): void {
+    const { clock, meter } = this.#options;
+    const arrivedAt = this.#waiting.shift();
+    if (arrivedAt === undefined) return;
+    meter.finished({ code, elapsedMs: clock.now() - arrivedAt, receivedBytes: 0, sentBytes: 0 });
+  }
+}
