@@ -17,10 +17,11 @@ const LIMITS = {
 /** Writers that write down what they are told, and a log that puts entries where the test says. */
 class Rig {
   readonly said: string[] = [];
+  now = 0;
   #next: EntryId = { term: 0, index: 0 };
   readonly proposals = new Proposals({
     isAlone: () => false,
-    clock: new SystemClock(),
+    clock: Object.assign(new SystemClock(), { now: () => this.now }),
     metrics: NOOP_OBSERVER.metrics,
     shardId: 1,
     raft: {
@@ -138,4 +139,12 @@ test('afterPending() waits for the newest proposal, for any number of callers', 
   rig.proposals.expire(5000);
   assert.equal(calls, 20_001);
   assert.deepEqual(rig.said, ['a: five', 'b: TIMEOUT unknown']);
+});
+
+test('a write whose deadline has passed since the last tick is not proposed', () => {
+  const rig = new Rig();
+  rig.now = 500;
+  rig.write({ term: 2, index: 5 }, [rig.waiter('late', 500), rig.waiter('timely')]);
+  rig.proposals.settle({ term: 2, index: 5 }, [utf8('only')]);
+  assert.deepEqual(rig.said, ['late: TIMEOUT not-applied', 'timely: only']);
 });

@@ -123,6 +123,9 @@ export class Proposals {
   /** Proposes one turn's worth of the queue in as few entries as possible, or rejects it. */
   proposeQueued(): void {
     if (!this.areQueued) return;
+    // The ticks are too rare, and a long turn delays them.
+    this.#expireQueue(this.#options.clock.now());
+    if (this.#queue.length === 0) return;
     const queue = this.#takeForTurn();
     const { raft, limits, isAlone } = this.#options;
     const entries = splitIntoEntries(queue, limits.messageBytesMax / ENTRIES_PER_MESSAGE, isAlone);
