@@ -111,7 +111,8 @@ describe('npm run bench', { timeout: 1_800_000 }, () => {
     const [idle, quiet] = [objectsIn(tenants, 'idle'), objectsIn(tenants, 'quiet')];
     assert.deepEqual([idle.length, quiet.length], [2, 5]);
     for (const measurement of [...idle, ...quiet]) {
-      const { system, load, failures, lostLeases, failedPerSecond, ...figures } = measurement;
+      const { system, load, failures, lostLeases, failedPerSecond, errors, ...figures } =
+        measurement;
       const text = JSON.stringify(measurement);
       assert.deepEqual([failures, lostLeases], [0, 0], text);
       for (const figure of Object.values(figures)) assert.ok(Number(figure) > 0, text);

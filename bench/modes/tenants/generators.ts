@@ -41,6 +41,8 @@ export interface ControlPlaneFigures {
 export interface NoiseFigures {
   readonly servedPerSecond: number;
   readonly failedPerSecond: number;
+  /** How often each error has occurred. */
+  readonly errors: Readonly<Record<string, number>>;
 }
 
 /** Measures for the seconds of the generator's plan, and ends the generator. */

@@ -20,17 +20,18 @@ const IDLE_ROWS: readonly (readonly [string, Exclude<keyof IdleTenants, 'system'
   ['update p99 ms', 'updateP99Ms', formatNumber],
 ];
 
-const QUIET_COLUMNS: readonly (readonly [string, Exclude<keyof QuietTenant, 'load'>])[] = [
-  ['clients', 'clients'],
-  ['served/s', 'servedPerSecond'],
-  ['failed/s', 'failedPerSecond'],
-  ['quiet: read p99 ms', 'readP99Ms'],
-  ['update p99 ms', 'updateP99Ms'],
-  ['longest ms', 'longestMs'],
-];
+const QUIET_COLUMNS: readonly (readonly [string, Exclude<keyof QuietTenant, 'load' | 'errors'>])[] =
+  [
+    ['clients', 'clients'],
+    ['served/s', 'servedPerSecond'],
+    ['failed/s', 'failedPerSecond'],
+    ['quiet: read p99 ms', 'readP99Ms'],
+    ['update p99 ms', 'updateP99Ms'],
+    ['longest ms', 'longestMs'],
+  ];
 
 export function formatTenants({ tenants }: TenantsPlan, { idle, quiet }: TenantCosts): string {
-  return `${formatIdle(counted(tenants, 'idle tenant'), idle)}\n${formatQuiet(quiet)}`;
+  return `${formatIdle(counted(tenants, 'idle tenant'), idle)}\n${formatQuiet(quiet)}${formatErrors(quiet)}`;
 }
 
 function formatIdle(title: string, idle: readonly IdleTenants[]): string {
@@ -54,6 +55,19 @@ function formatQuiet(quiet: readonly QuietTenant[]): string {
   ]);
   const heads = QUIET_COLUMNS.map(([head]) => head);
   return formatTable(['saturating load', ...heads, 'failed calls', 'lost leases'], rows);
+}
+
+function formatErrors(quiet: readonly QuietTenant[]): string {
+  const all = quiet.flatMap(({ load, errors }) =>
+    Object.entries(errors).map(([text, count]) => ({ load, text, count })),
+  );
+  const rows = [...Map.groupBy(all, ({ load, text }) => `${load}: ${text}`)].map(([name, same]) => [
+    name,
+    String(sum(same.map(({ count }) => count))),
+  ]);
+  return rows.length === 0
+    ? ''
+    : `\n${formatTable(['error of the saturating load', 'calls'], rows)}`;
 }
 
 function totalOf(

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -39,7 +40,9 @@ func runNoise(plan noisePlan) error {
 	if err := plan.fill(clients[0]); err != nil {
 		return err
 	}
-	var served, failures atomic.Int64
+	var served atomic.Int64
+	var mutex sync.Mutex
+	failures := map[string]int{}
 	go inParallel(plan.Clients, func(index int) {
 		for client := clients[index%len(clients)]; ; {
 			_, err := client.Do(background, plan.request())
@@ -50,7 +53,9 @@ func runNoise(plan noisePlan) error {
 				}
 			}
 			if err != nil {
-				failures.Add(1)
+				mutex.Lock()
+				failures[err.Error()]++
+				mutex.Unlock()
 				time.Sleep(failurePause)
 			}
 		}
@@ -58,11 +63,20 @@ func runNoise(plan noisePlan) error {
 	time.Sleep(milliseconds(plan.Seconds * 1000 * noiseWarmupShare))
 	awaitStart()
 	served.Store(0)
-	failures.Store(0)
+	mutex.Lock()
+	clear(failures)
+	mutex.Unlock()
 	time.Sleep(milliseconds(plan.Seconds * 1000))
-	return json.NewEncoder(os.Stdout).Encode(figures{
+	mutex.Lock()
+	defer mutex.Unlock()
+	failed := 0
+	for _, count := range failures {
+		failed += count
+	}
+	return json.NewEncoder(os.Stdout).Encode(map[string]any{
 		"servedPerSecond": float64(served.Load()) / plan.Seconds,
-		"failedPerSecond": float64(failures.Load()) / plan.Seconds,
+		"failedPerSecond": float64(failed) / plan.Seconds,
+		"errors":          failures,
 	})
 }
 
