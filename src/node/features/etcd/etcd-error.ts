@@ -124,7 +124,16 @@ export function toEtcdError(error: EtcdError | MatrixError): EtcdError {
       return etcdError('invalidToken');
     case 'PERMISSION_DENIED':
       return etcdError('permissionDenied');
+    case 'TIMEOUT':
+      return etcdError(reasonOfTimeout(error.cause));
     default:
       return etcdError('noLeader');
   }
+}
+
+/** A slow leader, or one that a follower names, is not a missing one. */
+function reasonOfTimeout(cause: unknown): Failure {
+  if (!(cause instanceof MatrixError) || cause.code === 'TIMEOUT') return 'timeout';
+  if (cause.code === 'OVERLOADED') return 'tooManyRequests';
+  return cause.hint?.leader === undefined ? 'noLeader' : 'timeout';
 }
