@@ -7,9 +7,9 @@ import { type Clock, sleep } from '../lib/kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../lib/kernel/errors.ts';
 import { promised, unlessAborted } from '../lib/kernel/promised.ts';
 import type { Random } from '../lib/kernel/random.ts';
-import { Semaphore } from '../lib/kernel/semaphore.ts';
 import { type SessionStamp, WriteSession } from '../lib/kernel/write-session.ts';
 import type { Attempt } from '../lib/retry/attempt.ts';
+import { DeadlineQueue } from '../lib/retry/deadline-queue.ts';
 import { Retry, type RetryPolicy } from '../lib/retry/retry.ts';
 import { SharedTimers } from '../lib/retry/shared-timers.ts';
 import { MESSAGE_BYTES_MAX } from '../lib/wire/streams/frame-reader.ts';
@@ -48,11 +48,12 @@ export class Calls {
   /**
    * Provides backpressure: a program can start a million writes without overloading either side.
    */
-  readonly #semaphore: Semaphore;
+  readonly #slots: DeadlineQueue;
   readonly #tasks = new Set<Task>();
   /** Only timers of the same length can be shared, and those of polls are longer. */
   readonly #taskTimers: SharedTimers;
   #closing: Promise<void> | undefined;
+  #onIdle: (() => void) | undefined;
 
   constructor(context: CallContext) {
     const { clock, random, limits } = context;
@@ -64,7 +65,12 @@ export class Calls {
       outstandingMax: callsInFlight,
       spanMax: sessionSpan,
     });
-    this.#semaphore = new Semaphore({ clock, callsMax: callsInFlight });
+    this.#slots = new DeadlineQueue({
+      clock,
+      awaited: `one of ${callsInFlight} calls in flight to finish`,
+      hasCapacity: ({ running }) => running < callsInFlight,
+      onIdle: () => this.#onIdle?.(),
+    });
     this.#taskTimers = new SharedTimers(clock);
   }
 
@@ -75,11 +81,11 @@ export class Calls {
     const { timeoutMs = limits.timeoutMs, signal } = options;
     const deadline = deadlineAfter(clock, timeoutMs);
     const operation = { typed, deadline, signal };
-    const slot = this.#semaphore.acquire(deadline);
-    const response =
-      slot === undefined
-        ? this.#run(operation, isWrite)
-        : slot.then(() => this.#run(operation, isWrite));
+    const mayStart = this.#slots.mayStart(operation);
+    if (mayStart) this.#slots.acquire();
+    const response = mayStart
+      ? this.#run(operation, isWrite)
+      : this.#slots.wait(operation).then(() => this.#run(operation, isWrite), throwAsTimeout);
     if (signal === undefined) return response;
     // A call whose signal is already aborted is never sent.
     const outcome = isWrite && !signal.aborted ? 'unknown' : 'not-applied';
@@ -102,7 +108,10 @@ export class Calls {
 
   /** Rejects new calls, ends the tasks, and waits for the other calls in flight. */
   close(): Promise<void> {
-    this.#closing ??= this.#semaphore.idle().then(() => this.#context.nodes.close());
+    this.#closing ??= new Promise<void>((resolve) => {
+      this.#onIdle = resolve;
+      if (this.#slots.running === 0) resolve();
+    }).then(() => this.#context.nodes.close());
     const reason = closedError();
     for (const task of this.#tasks) task.end(reason);
     return this.#closing;
@@ -136,15 +145,21 @@ export class Calls {
       : new Retry(context, new NodeSearch(context, operation)).run();
     return result.then(
       (value) => {
-        this.#semaphore.release();
+        this.#slots.release();
         return readResponse(operation.typed, value);
       },
       (error: unknown) => {
-        this.#semaphore.release();
+        this.#slots.release();
         throw error;
       },
     );
   }
+}
+
+/** Programs expect TIMEOUT from a call that has run out of time, whatever has delayed it. */
+function throwAsTimeout(error: MatrixError): never {
+  if (error.code !== 'OVERLOADED') throw error;
+  throw new MatrixError('TIMEOUT', error.text, { outcome: 'not-applied', cause: error });
 }
 
 function closedError(): MatrixError {
@@ -260,9 +275,9 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   timeout(options: MatrixErrorOptions): MatrixError {
     const { cause } = options;
     const reason = cause instanceof MatrixError ? cause.text : this.#context.nodes.failureReason;
-    // A node that waits for a shard's leader looks the same from here as one that hangs.
+    // A busy node looks the same from here as one that hangs, or waits for the shard's leader.
     const hasTimedOut = cause instanceof MatrixError && cause.code === 'TIMEOUT';
-    const hint = hasTimedOut ? '. Either the shard has no quorum, or the node is unresponsive' : '';
+    const hint = hasTimedOut ? '. The node or the shard is overloaded or unreachable' : '';
     const text = `No node completed the call in time: ${reason}${hint}`;
     return new MatrixError('TIMEOUT', text, options);
   }

@@ -8,7 +8,6 @@ export class Semaphore {
   readonly #callsMax: number;
   readonly #waiting = new Set<() => void>();
   #calls = 0;
-  #onIdle: (() => void) | undefined;
 
   constructor(options: { readonly clock: Clock; readonly callsMax: number }) {
     this.#clock = options.clock;
@@ -47,14 +46,5 @@ export class Semaphore {
       return;
     }
     this.#calls -= 1;
-    if (this.#calls === 0) this.#onIdle?.();
-  }
-
-  /** Resolves when no call is in flight. */
-  async idle(): Promise<void> {
-    if (this.#calls === 0) return;
-    await new Promise<void>((resolve) => {
-      this.#onIdle = resolve;
-    });
   }
 }

@@ -11,12 +11,14 @@ import { unlessAborted } from '../../../lib/kernel/promised.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Attempt } from '../../../lib/retry/attempt.ts';
 import type { Retry, RetryPolicy } from '../../../lib/retry/retry.ts';
+import type { PeerResponse, ShardRequestInit } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { AddressBook } from '../../prophet/client/address-book.ts';
 import { replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
 import type { LocalStore } from '../store/local-store.ts';
-import type { Transport } from '../transport/transport.ts';
+import type { CallOptions, Transport } from '../transport/transport.ts';
 import type { CallContext } from './call-context.ts';
+import { ignoreCallFailure } from './fan-out.ts';
 import type { RouteCache } from './route-cache.ts';
 import type { RouteFinder } from './route-finder.ts';
 import type { RoutingLimits } from './routing-limits.ts';
@@ -78,6 +80,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
   #isOver = false;
   /** True if the last store that rejected the request knew no leader. */
   #isLeaderless = false;
+  /** A store that may lead has not responded yet, whatever the others have said since. */
+  #silence: MatrixError | undefined;
 
   constructor(context: RoutingContext, call: ShardCall<Request, Result>, request: CallContext) {
     this.request = request;
@@ -100,7 +104,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     if (meta === undefined) return undefined;
     const { stalled } = this.#context;
     if (this.#generation === 0 && stalled.isFull && stalled.has(meta.id))
-      this.#stall(meta.id, new MatrixError('UNAVAILABLE', 'It may have no quorum'));
+      this.#stall(meta.id, new MatrixError('UNAVAILABLE', 'Earlier calls still wait for it'));
     return this.#failure === undefined ? this.#likelyLeader(meta) : undefined;
   }
 
@@ -115,18 +119,18 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const isLocal = this.#context.localStore()?.storeId === storeId;
     if (!isLocal && this.#context.suspects.has(storeId)) this.request.budget?.unreserve();
     const { generation } = meta.epoch;
+    const { signal, awaitsAttempts } = this.request;
     this.#generation = Math.max(this.#generation, generation);
     const sent = isLocal
       ? this.#context.operations.run(
           operation,
-          { ...request, shardId: meta.id, generation },
+          { ...request, shardId: meta.id, generation, signal },
           attempt.deadline,
         )
       : this.#callPeer({ meta, storeId }, attempt);
     const result = operation.dependsOnRange
       ? sent.then((one) => this.#checkCurrent(one, meta))
       : sent;
-    const { signal, awaitsAttempts } = this.request;
     if (signal === undefined || awaitsAttempts === true) return result;
     const code = this.isWrite ? 'OUTCOME_UNKNOWN' : 'UNAVAILABLE';
     const gone = () => new MatrixError(code, 'The caller cancelled the request', { retry: 'no' });
@@ -138,6 +142,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { code, hint } = error;
     this.#attempts += 1;
     this.#isLeaderless = code === 'NOT_LEADER' && hint?.leader === undefined;
+    if (this.#isLeaderless) this.#silence = undefined;
+    else if (code === 'TIMEOUT') this.#silence = error;
     if (code === 'TIMEOUT') this.request.budget?.unreserve();
     const isUpdated = finder.learn(meta.id, hint);
     // The store is unreachable, so prefer other stores for a while.
@@ -176,8 +182,12 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { clock, finder, limits } = this.#context;
     // If every store rejected the request, the route is stale or there is no leader yet. Prophet
     // may have a newer route.
-    const { code, hint, retryAfterMs = 0 } = retry.lastError ?? {};
+    const { lastError } = retry;
+    const { code, hint, retryAfterMs = 0 } = lastError ?? {};
     const isOverloaded = code === 'OVERLOADED';
+    // The leader has found that the call cannot finish in time.
+    if (lastError?.code === 'OVERLOADED' && clock.now() + retryAfterMs >= this.request.deadline)
+      retry.end(lastError);
     // Try the store's hint first, because the wrong route may have come from Prophet.
     const isCorrected = code === 'EPOCH_NOT_MATCH' && finder.correct(this.#key, hint);
     if (!isOverloaded && !isCorrected) finder.refresh(this.#key);
@@ -195,9 +205,14 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
   }
 
   timeout(options: MatrixErrorOptions): MatrixError {
-    const { cause } = options;
+    const isBusy = (error: unknown): boolean =>
+      error instanceof MatrixError && (error.code === 'OVERLOADED' || error.code === 'TIMEOUT');
+    const cause = isBusy(options.cause) ? options.cause : (this.#silence ?? options.cause);
     const reason = cause instanceof MatrixError ? `: ${cause.message}` : '';
-    return new MatrixError('TIMEOUT', `Timed out waiting for the shard's leader${reason}`, options);
+    return new MatrixError('TIMEOUT', `Timed out waiting for the shard's leader${reason}`, {
+      ...options,
+      cause,
+    });
   }
 
   #isLate(): boolean {
@@ -289,11 +304,12 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const shard = { shardId: meta.id, generation: meta.epoch.generation };
     const value = toShardRequest(operation, request, shard);
     const options = { toStoreId: storeId, deadline: attempt.deadline, attempt };
-    const { response } = await transport.call(
-      address,
-      { request: { case: 'shard', value } },
-      options,
-    );
+    const send = (one: ShardRequestInit, how: CallOptions): Promise<PeerResponse> =>
+      transport.call(address, { request: { case: 'shard', value: one } }, how);
+    const { signal } = this.request;
+    const { response } = await (signal !== undefined && operation.isCancellable?.(request) === true
+      ? this.#sendCancellable(send, { value, options, signal })
+      : send(value, options));
     if (response.case === 'error') throw fromErrorMessage(response.value);
     const result =
       response.case === 'shard'
@@ -313,6 +329,25 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     });
     this.#reportPlace(meta, storeId);
     return result;
+  }
+
+  /** A cancellation that is lost only leaves the leader with needless work. */
+  #sendCancellable(
+    send: (request: ShardRequestInit, options: CallOptions) => Promise<PeerResponse>,
+    {
+      value,
+      options,
+      signal,
+    }: { value: ShardRequestInit; options: CallOptions; signal: AbortSignal },
+  ): Promise<PeerResponse> {
+    const { random } = this.#context;
+    const callId = 1 + random.below(2 ** 20) * 2 ** 32 + random.below(2 ** 32);
+    const { toStoreId, deadline } = options;
+    const cancel = (): void =>
+      void send({ callId }, { toStoreId, deadline }).catch(ignoreCallFailure);
+    signal.addEventListener('abort', cancel);
+    const end = (): void => signal.removeEventListener('abort', cancel);
+    return send({ ...value, callId }, options).finally(end);
   }
 
   #reportPlace({ start, end }: ShardMeta, storeId: StoreId): void {

@@ -4,6 +4,7 @@
 import { must } from '../../../lib/kernel/assert.ts';
 import type { ReadBudget } from '../../../lib/kernel/budget.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
+import type { QueuedCall } from '../../../lib/retry/deadline-queue.ts';
 import type {
   ShardRequest,
   ShardRequestInit,
@@ -17,6 +18,9 @@ import type { IncomingCall } from '../transport/transport.ts';
 type Name = NonNullable<ShardRequest['operation']['case']>;
 type ValueOf<Oneof, Case> = Oneof extends { case: Case; value: infer Value } ? Value : never;
 
+/** Work that still waits for its turn is dropped once the caller has cancelled it. */
+export type Cancellable = Pick<QueuedCall, 'signal'>;
+
 /** `Leader` is the object that runs the operation on the leader's node. */
 export interface Operation<Request, Result, Leader = unknown> {
   /** Its field of `ShardRequest` in peer.proto. */
@@ -29,7 +33,11 @@ export interface Operation<Request, Result, Leader = unknown> {
    * Can fail with NOT_LEADER (with the leader), EPOCH_NOT_MATCH or SHARD_NOT_FOUND (with the
    * overlapping local shards), OVERLOADED, TIMEOUT, OUTCOME_UNKNOWN or SESSION_EXPIRED.
    */
-  run(leader: Leader, request: Request & ShardAddress, deadline: number): Promise<Result>;
+  run(
+    leader: Leader,
+    request: Request & ShardAddress & Cancellable,
+    deadline: number,
+  ): Promise<Result>;
   encodeRequest(request: Request, address: ShardAddress): EncodedRequest<unknown>;
   /** Throws INVALID_ARGUMENT for a malformed request. */
   decodeRequest(value: unknown, call: IncomingOperation<Leader>): Request;
@@ -38,6 +46,8 @@ export interface Operation<Request, Result, Leader = unknown> {
   decodeResult(result: ShardResponse['result'], request: Request): Result | undefined;
   /** For another node, it runs only once the response budget has memory for its result. */
   readonly isBudgeted?: boolean;
+  /** It may wait long for its turn at the leader, so a cancellation is sent there too. */
+  isCancellable?(request: Request): boolean;
   /** True for a rejection that an attempt at a newer generation may not get. */
   dependsOnRange?(result: Result): boolean;
   /** Every request adds to the log, even one for which `isWrite` is false. */
@@ -88,13 +98,16 @@ export class OperationTable {
     { readonly operation: Operation<object, unknown>; readonly leader: unknown }
   >();
 
+  /** The signals of other nodes' requests in progress, by their ids. */
+  readonly #signals = new Map<number, { aborted: boolean }>();
+
   add<Leader>(leader: Leader, operations: readonly Operation<object, unknown, Leader>[]): void {
     for (const operation of operations) this.#byName.set(operation.name, { operation, leader });
   }
 
   run<Request, Result>(
     operation: Operation<Request, Result>,
-    request: Request & ShardAddress,
+    request: Request & ShardAddress & Cancellable,
     deadline: number,
   ): Promise<Result> {
     const { leader } = must(this.#byName.get(operation.name), 'An operation must be registered');
@@ -104,7 +117,12 @@ export class OperationTable {
 
   /** Executes or rejects another node's request. It never forwards it. */
   async handle(message: ShardRequest, call: IncomingCall): Promise<ShardResponseInit> {
-    const { shardId, generation, operation: wanted } = message;
+    const { shardId, generation, operation: wanted, callId } = message;
+    if (callId !== 0 && wanted.case === undefined) {
+      const signal = this.#signals.get(callId);
+      if (signal !== undefined) signal.aborted = true;
+      return {};
+    }
     const { operation, leader } = this.#byName.get(wanted.case) ?? {};
     if (operation === undefined) {
       const text = 'This node does not support the requested operation';
@@ -112,11 +130,17 @@ export class OperationTable {
     }
     const { budget, deadline } = call;
     const request = operation.decodeRequest(wanted.value, { message, budget, leader });
-    const addressed = { ...request, shardId, generation };
+    const signal = callId === 0 ? undefined : { aborted: false };
+    const addressed = { ...request, shardId, generation, signal };
     this.listener?.record(operation, addressed);
     const run = (): Promise<unknown> => operation.run(leader, addressed, deadline);
-    const result = await (operation.isBudgeted && budget ? budget.run(run, call) : run());
-    return { result: operation.encodeResult(result, request) };
+    if (signal !== undefined) this.#signals.set(callId, signal);
+    try {
+      const result = await (operation.isBudgeted && budget ? budget.run(run, call) : run());
+      return { result: operation.encodeResult(result, request) };
+    } finally {
+      if (signal !== undefined) this.#signals.delete(callId);
+    }
   }
 }
 

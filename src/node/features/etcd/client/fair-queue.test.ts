@@ -73,7 +73,8 @@ test('a waiting call that is cancelled, late or one too many never runs', async 
   await endOldest();
   await endOldest();
   const codes = await Promise.all(results);
-  assert.deepEqual(codes.slice(0, 4), ['ok', 'UNAVAILABLE', 'ok', 'TIMEOUT']);
-  assert.deepEqual(codes.slice(-4), ['TIMEOUT', 'OVERLOADED', 'ok', 'ok']);
+  assert.deepEqual(codes.slice(0, 4), ['ok', 'UNAVAILABLE', 'TIMEOUT', 'TIMEOUT']);
+  // The newest call takes the turn of a cancelled one.
+  assert.deepEqual(codes.slice(-4), ['ok', 'OVERLOADED', 'ok', 'ok']);
   assert.equal(names(), '');
 });

@@ -1,15 +1,13 @@
-// Limits the work that each keyspace has in flight on a node. Further calls wait in order, which
+// Limits the work that each keyspace has in flight on a node. Further calls wait, which
 // slows a busy keyspace's clients down to the speed at which it is served.
 //
 // A keyspace may start a call while it holds less of the capacity than is free, so one busy
-// keyspace gets half, and each of two gets a third. Invariant: a keyspace with waiting calls has
-// running ones, whose end starts the next.
+// keyspace gets half, and each of two gets a third.
 
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
-import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { cancelled, MatrixError } from '../../../../lib/kernel/errors.ts';
-import { promised } from '../../../../lib/kernel/promised.ts';
+import { DeadlineQueue, type QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
 import { SharedTimers } from '../../../../lib/retry/shared-timers.ts';
 
 export interface FairQueueOptions {
@@ -20,15 +18,8 @@ export interface FairQueueOptions {
   readonly contendedMax?: number;
 }
 
-export interface QueuedCall extends WaitLimit {
+export interface KeyspaceQueuedCall extends QueuedCall {
   readonly keyspace: string;
-}
-
-interface Tenant {
-  /** The weight of its running calls. */
-  held: number;
-  /** Starts each waiting call, oldest first. */
-  waiting: Set<() => void> | undefined;
 }
 
 /** The share of the capacity that a keyspace may hold even if nothing is free. */
@@ -40,7 +31,7 @@ const WAITING_MAX = 16_384;
 
 export class FairQueue {
   readonly #options: FairQueueOptions;
-  readonly #tenants = new Map<string, Tenant>();
+  readonly #tenants = new Map<string, DeadlineQueue>();
   readonly #waiting = new SharedLimit(WAITING_MAX);
   readonly #timers: SharedTimers;
   #held = 0;
@@ -53,79 +44,39 @@ export class FairQueue {
   }
 
   /** A call that gets no turn fails with TIMEOUT, UNAVAILABLE or OVERLOADED, and has no effect. */
-  run<Result>(call: QueuedCall, work: () => Promise<Result>, weight = 1): Promise<Result> {
+  run<Result>(call: KeyspaceQueuedCall, work: () => Promise<Result>, weight = 1): Promise<Result> {
     const { keyspace } = call;
+    if (call.signal?.aborted === true) return Promise.reject(cancelled());
     const tenant = this.#tenants.get(keyspace) ?? this.#add(keyspace);
     if (keyspace !== (this.#lastKeyspace ?? keyspace))
       this.#contendedUntil = this.#options.clock.now() + CONTENDED_MS;
     this.#lastKeyspace = keyspace;
-    const start = (): Promise<Result> => {
-      this.#hold(tenant, weight);
-      const end = (): void => {
-        this.#hold(tenant, -weight);
-        this.#startWaiting(tenant);
-        if (tenant.held === 0) this.#tenants.delete(keyspace);
-      };
-      const result = promised(work);
-      result.then(end, end);
-      return result;
-    };
-    const isNext = (tenant.waiting?.size ?? 0) === 0;
-    return isNext && this.#mayStart(tenant) ? start() : this.#wait(call, tenant, start);
+    if (tenant.mayStart(call, weight)) return tenant.run(call, work, weight);
+    if (!this.#waiting.take(keyspace, 1))
+      return Promise.reject(new MatrixError('OVERLOADED', 'Too many calls are waiting'));
+    const leave = (): void => this.#waiting.release(keyspace, 1);
+    return tenant.run(call, work, weight).finally(leave);
   }
 
-  #add(keyspace: string): Tenant {
-    const tenant = { held: 0, waiting: undefined };
+  #add(keyspace: string): DeadlineQueue {
+    const tenant = new DeadlineQueue({
+      clock: this.#options.clock,
+      timers: this.#timers,
+      awaited: `earlier calls of keyspace ${keyspace}`,
+      hasCapacity: ({ runningWeight }) => this.#mayStart(runningWeight),
+      onWeight: (change) => {
+        this.#held += change;
+      },
+      onIdle: () => this.#tenants.delete(keyspace),
+    });
     this.#tenants.set(keyspace, tenant);
     return tenant;
   }
 
-  #hold(tenant: Tenant, weight: number): void {
-    tenant.held += weight;
-    this.#held += weight;
-  }
-
   /** The last call may exceed the share, so a call of any weight can run. */
-  #mayStart({ held }: Tenant): boolean {
+  #mayStart(held: number): boolean {
     const { clock, capacity, contendedMax = capacity } = this.#options;
     if (held >= contendedMax && clock.now() < this.#contendedUntil) return false;
     return held < Math.max(capacity - this.#held, capacity * GUARANTEED_SHARE);
-  }
-
-  #startWaiting(tenant: Tenant): void {
-    if (tenant.waiting === undefined) return;
-    for (const go of tenant.waiting) {
-      if (!this.#mayStart(tenant)) return;
-      go();
-    }
-  }
-
-  #wait<Result>(call: QueuedCall, tenant: Tenant, start: () => Promise<Result>): Promise<Result> {
-    const { keyspace, deadline, signal } = call;
-    const { clock } = this.#options;
-    if (signal?.aborted === true) return Promise.reject(cancelled());
-    if (!this.#waiting.take(keyspace, 1))
-      return Promise.reject(new MatrixError('OVERLOADED', 'Too many calls are waiting'));
-    tenant.waiting ??= new Set();
-    const { waiting } = tenant;
-    return new Promise((resolve, reject) => {
-      const leave = (): void => {
-        timer.cancel();
-        waiting.delete(go);
-        this.#waiting.release(keyspace, 1);
-      };
-      const go = (): void => {
-        leave();
-        // A listener for each call would cost more than a cancelled one that waits for its turn.
-        if (signal?.aborted === true) reject(cancelled());
-        else start().then(resolve, reject);
-      };
-      const timer = this.#timers.after(Math.max(0, deadline - clock.now()), () => {
-        leave();
-        const text = `Timed out waiting for earlier calls of keyspace ${keyspace}`;
-        reject(new MatrixError('TIMEOUT', text, { outcome: 'not-applied' }));
-      });
-      waiting.add(go);
-    });
   }
 }

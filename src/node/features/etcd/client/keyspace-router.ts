@@ -124,10 +124,12 @@ export class KeyspaceRouter {
     const run = (): Promise<KeyspaceResponse> => this.#attempts(call, context).run();
     const queue = this.#queueOf(context, call.case === 'describe');
     const weight = weightOf(call.case === 'evaluate' ? call.value.length : 0, operations);
+    // A range with a position belongs to a request that has waited for its turn already.
+    const isContinued = call.case === 'range' && call.value.position !== undefined;
     // `Feeds` limits the reads of watches.
     const response = await (call.case === 'history'
       ? promised(run)
-      : queue.run(context, run, weight));
+      : queue.run(isContinued ? { ...context, isContinued } : context, run, weight));
     return this.#open(response, type, context);
   }
 

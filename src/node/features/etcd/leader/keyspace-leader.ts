@@ -10,7 +10,6 @@ import {
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
-import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
 import {
   type KeyspaceCommand,
   KeyspaceOutcome,
@@ -33,6 +32,7 @@ import { decodeTransaction } from '../state/transaction.ts';
 import type { ThreadShare } from '../thread-share.ts';
 import { estimateCost } from './command-cost.ts';
 import { isAdmittedMarker } from './compaction-marker.ts';
+import { CostlyCalls } from './costly-calls.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { KeyspaceReads, positionOf } from './keyspace-reads.ts';
 import {
@@ -65,8 +65,6 @@ type Proposed = Pick<KeyspaceCommand, 'action'> &
 const HOUSEKEEPING_MS = 10_000;
 /** From this size on, a retry waits for its earlier attempt instead of appending a copy. */
 const LARGE_COMMAND_BYTES = 1024;
-/** The cost of about one turn's slice, and how many such commands a keyspace has in its log. */
-const COSTLY = { total: 4 * 1024 * 1024, callsMax: 2 };
 
 export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
@@ -75,7 +73,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   readonly #shards: ShardAccess<KeyspaceMachine>;
   readonly #reads: KeyspaceReads;
   /** Keeps a backlog of costly commands out of the log, where all others would wait for it. */
-  readonly #costly = new WeakMap<Leader, Semaphore>();
+  readonly #costly: CostlyCalls;
   readonly #housekeeping = new WeakMap<Leader, Housekeeping>();
   /** The shards with a housekeeping command in flight. */
   readonly #working = new Set<ShardId>();
@@ -85,6 +83,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     this.kind = options.kind;
     this.addresses = options.addresses;
     this.#options = options;
+    this.#costly = new CostlyCalls(options.clock, 'writes');
     this.#shards = new ShardAccess(options.kind, options);
     const housekeepingOf = (leader: Leader): Housekeeping => this.#housekeepingOf(leader);
     this.#reads = new KeyspaceReads({ ...options, shards: this.#shards, housekeepingOf });
@@ -192,12 +191,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       this.#options.clusterVersion() >= COMPACTION_MARKER_VERSION;
     const command = { session, action, isExempt };
     const cost = estimateCost(transaction, index);
-    if (cost.total < COSTLY.total) return await this.#propose(command, call, cost.copiedBytes);
-    const { clock } = this.#options;
-    const costly = this.#costly.get(leader) ?? new Semaphore({ clock, callsMax: COSTLY.callsMax });
-    this.#costly.set(leader, costly);
-    await costly.acquire(call.deadline);
-    return await this.#propose(command, call, cost.copiedBytes).finally(() => costly.release());
+    const propose = (): Promise<KeyspaceResponse> => this.#propose(command, call, cost.copiedBytes);
+    return await this.#costly.run({ leader, call, cost: cost.total }, propose);
   }
 
   async #propose(command: Proposed, call: Call, copiedBytes = 0): Promise<KeyspaceResponse> {

@@ -16,6 +16,11 @@ export const KEYSPACE = operation('keyspace');
 /** For large results. Never for a write, because a call runs again if its result does not fit. */
 export const KEYSPACE_READ = operation('keyspaceRead');
 
+function mayBeCostly({ case: type, value }: KeyspaceCall['call']): boolean {
+  if (type === 'range') return (value.request?.rangeEnd.length ?? 0) > 0;
+  return type === 'evaluate' || (type === 'command' && value.action.case === 'txn');
+}
+
 function operation(
   name: Name,
 ): ShardOperation<Name, KeyspaceLeader, KeyspaceCall, KeyspaceResponse> {
@@ -25,6 +30,7 @@ function operation(
     isBudgeted,
     keyOf: ({ range }) => range.start,
     isWrite: ({ call }) => call.case === 'command',
+    isCancellable: ({ call }) => mayBeCostly(call),
     run: (leader, request, deadline) => leader.run(request, deadline),
     encodeRequest: ({ name, call }) => ({ value: { name, call } }),
     decodeRequest: (request, { budget, leader }) => {

@@ -2,7 +2,7 @@
 // share of the thread. Commands are applied between them, so it reads at one position.
 
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
-import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { cancelled, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import { TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type {
@@ -16,8 +16,10 @@ import { etcdError, failureOf } from '../etcd-error.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { checkRevision, planTransaction } from '../state/plan-transaction.ts';
 import { after, isBefore, type Position } from '../state/positions.ts';
-import { parseTransaction } from '../state/transaction.ts';
+import { decodeTransaction, parseTransaction } from '../state/transaction.ts';
 import type { ThreadShare } from '../thread-share.ts';
+import { estimateContinuations, estimateCost, estimateRangeCost } from './command-cost.ts';
+import { CostlyCalls, type WeighedCall } from './costly-calls.ts';
 import { readHistoryPage } from './history-page.ts';
 import type { Housekeeping } from './housekeeping.ts';
 import { type Call, hasReached, type Leader, type Result, respond } from './leader-call.ts';
@@ -36,15 +38,17 @@ const SORT_BYTES_MAX = 200 * 1024 * 1024;
 export class KeyspaceReads {
   readonly #options: KeyspaceReadsOptions;
   readonly #sortMemory = new SharedLimit(SORT_BYTES_MAX);
+  readonly #costly: CostlyCalls;
 
   constructor(options: KeyspaceReadsOptions) {
     this.#options = options;
+    this.#costly = new CostlyCalls(options.clock, 'reads');
   }
 
   async run(call: Call): Promise<KeyspaceResponse> {
     const { shards, thread } = this.#options;
     const start = (leader: Leader): Promise<KeyspaceResponse> =>
-      thread.run(call.name, this.#steps(leader, call));
+      this.#costly.run(weigh(leader, call), () => thread.run(call.name, this.#steps(leader, call)));
     const leader = shards.leaderAt(call);
     const position = positionOf(call);
     // Applied changes are committed, so a read of a position that is applied needs no quorum.
@@ -57,6 +61,7 @@ export class KeyspaceReads {
   *#steps(leader: Leader, call: Call): Steps<KeyspaceResponse> {
     const { clock, shards } = this.#options;
     const { budget } = call;
+    if (call.signal?.aborted === true) throw cancelled();
     if (clock.now() > call.deadline)
       throw new MatrixError(
         'TIMEOUT',
@@ -181,6 +186,20 @@ export class KeyspaceReads {
 export function positionOf({ call: { case: type, value } }: Call): Position | undefined {
   if (type === 'range') return value.position;
   return type === 'history' ? after(value.lastRevision || (value.from?.revision ?? 0)) : undefined;
+}
+
+function weigh(leader: Leader, call: Call): WeighedCall {
+  const { index } = leader.machine.revisions;
+  const { case: type, value } = call.call;
+  if (type !== 'range') {
+    const cost = type === 'evaluate' ? estimateCost(decodeTransaction(value), index).total : 0;
+    return { leader, call, cost };
+  }
+  const cost = estimateRangeCost(value, index);
+  if (cost === 0) return { leader, call, cost };
+  const isContinued = value.offset > 0 || value.isRestarted;
+  const continuations = estimateContinuations(value, index);
+  return { leader, call: { ...call, isContinued, continuations }, cost };
 }
 
 /** The records of a replica that is removed or replaced disappear. */

@@ -5,6 +5,7 @@ import type {
   KeyspaceRequest,
   KeyspaceResponse,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { Cancellable } from '../../../core/routing/shard-operation.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import type { Address, ShardAddress } from '../../../core/store/shard-access.ts';
 import { ITEM_BYTES, LEASE_ID_BYTES } from '../etcd-limits.ts';
@@ -12,7 +13,7 @@ import { sizeOfKey } from '../events.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Position } from '../state/positions.ts';
 
-export interface KeyspaceCall extends KeyspaceRequest, Pick<Address, 'range'> {
+export interface KeyspaceCall extends KeyspaceRequest, Pick<Address, 'range'>, Cancellable {
   /** Each result is counted immediately, because one turn may release thousands of reads. */
   readonly budget?: ReadBudget | undefined;
 }

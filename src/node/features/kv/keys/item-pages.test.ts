@@ -1,21 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ScanItem } from '../../../../lib/api/kv/kv-types.ts';
-import {
-  compareBytes,
-  EMPTY,
-  type KeyRange,
-  rangeContains,
-  utf8,
-} from '../../../../lib/kernel/bytes.ts';
+import { compareBytes, EMPTY, rangeContains, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { between, type Random, SeededRandom } from '../../../../lib/kernel/random.ts';
 import type { Engine, ScanPage, WriteOperation } from '../../../core/storage/engine.ts';
 import { dataKey } from '../../../core/storage/keys.ts';
 import { MemoryEngine } from '../../../core/storage/testing/memory-engine.ts';
+import { ManualClock } from '../../../server/testing/memory-services.ts';
 import { decodeValue, encodeValue } from '../state/record.ts';
 import { ItemPages, type WantedPage } from './item-pages.ts';
 
-const ALL: KeyRange = { start: EMPTY, end: EMPTY };
+const ALL = { start: EMPTY, end: EMPTY, call: { deadline: 10_000 } };
 
 /**
  * Pages over an engine that counts how often it is scanned, and what they have to say at the
@@ -29,13 +24,16 @@ class Rig {
 
   constructor() {
     const engine = this.#engine;
-    this.#pages = new ItemPages({
-      scan: (options) => {
-        this.scans += 1;
-        return engine.scan(options);
+    this.#pages = new ItemPages(
+      {
+        scan: (options) => {
+          this.scans += 1;
+          return engine.scan(options);
+        },
+        snapshot: (ranges) => engine.snapshot(ranges),
       },
-      snapshot: (ranges) => engine.snapshot(ranges),
-    });
+      new ManualClock(),
+    );
   }
 
   /** `undefined` deletes. */
@@ -79,7 +77,7 @@ function describe({ entries, hasMore }: ScanPage<ScanItem>): string {
 function drawPage(random: Random): WantedPage {
   const [start, end] = [drawName(random), random.below(10) < 3 ? '' : drawName(random)];
   const reverse = random.below(10) === 0;
-  return { start: utf8(start), end: utf8(end), limit: between(random, 1, 12), reverse };
+  return { ...ALL, start: utf8(start), end: utf8(end), limit: between(random, 1, 12), reverse };
 }
 
 function drawName(random: Random): string {
@@ -133,10 +131,13 @@ test('concurrent page reads are limited, and queued ones reflect the time of the
 });
 
 test('a failed page read frees its slot for the next one', async () => {
-  const pages = new ItemPages({
-    snapshot: (ranges) => new MemoryEngine().snapshot(ranges),
-    scan: () => Promise.reject(new Error('Unreadable')),
-  });
+  const pages = new ItemPages(
+    {
+      snapshot: (ranges) => new MemoryEngine().snapshot(ranges),
+      scan: () => Promise.reject(new Error('Unreadable')),
+    },
+    new ManualClock(),
+  );
   const fail = () =>
     assert.rejects(pages.read({ ...ALL, limit: 1, reverse: false }, decodeValue), /Unreadable/);
   await Promise.all(Array.from({ length: 10 }, fail));
@@ -146,11 +147,17 @@ test('a failed page read frees its slot for the next one', async () => {
 test('lesson 18: queued page reads are bounded, and are skipped after their deadline', async () => {
   const rig = new Rig();
   const read = () =>
-    rig.read({ isLate: () => true }).then(
+    rig.read({ call: { deadline: 0 } }).then(
       () => 'read',
-      (error) => error.code,
+      (error) => error.text,
     );
   const ends = await Promise.all(Array.from({ length: 4 + 4096 + 1 }, read));
-  assert.deepEqual(ends, [...Array(4).fill('read'), ...Array(4096).fill('TIMEOUT'), 'OVERLOADED']);
+  const late =
+    'The call would not finish before its deadline, because it must wait for earlier scans of the store';
+  assert.deepEqual(ends, [
+    ...Array(4).fill('read'),
+    ...Array(4096).fill(late),
+    'Too many scans are waiting for the disk (limit 4096)',
+  ]);
   assert.equal(rig.scans, 4);
 });

@@ -4,7 +4,10 @@
 import type { GetResult, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { type KeyRange, keyAfter } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { DeadlineQueue, type QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
+import { SharedTimers } from '../../../../lib/retry/shared-timers.ts';
 import type {
   Engine,
   EngineSnapshot,
@@ -20,8 +23,8 @@ import { type KnownRange, ScanCache } from './scan-cache.ts';
 export interface WantedPage extends KeyRange {
   readonly limit: number;
   readonly reverse: boolean;
-  /** Checked after queueing, to skip the read if the caller's deadline has passed. */
-  readonly isLate?: () => boolean;
+  /** Limits the wait for the disk. */
+  readonly call: QueuedCall;
   /** Checked after queueing, to skip the read if the caller's memory budget is exhausted. */
   readonly budget?: ReadBudget | undefined;
 }
@@ -48,12 +51,16 @@ export class ItemPages {
   readonly #engine: Pick<Engine, 'scan' | 'snapshot'>;
   readonly #cache = new ScanCache();
   #fetched = 0;
-  #scans = 0;
-  /** Oldest first. */
-  readonly #waiting: (() => void)[] = [];
+  readonly #scans: DeadlineQueue;
 
-  constructor(engine: Pick<Engine, 'scan' | 'snapshot'>) {
+  constructor(engine: Pick<Engine, 'scan' | 'snapshot'>, clock: Clock) {
     this.#engine = engine;
+    this.#scans = new DeadlineQueue({
+      clock,
+      timers: new SharedTimers(clock),
+      awaited: 'earlier scans of the store',
+      hasCapacity: ({ running }) => running < SCANS_MAX,
+    });
   }
 
   /** Reports completed writes. Must be called before any reader can see them. */
@@ -103,28 +110,18 @@ export class ItemPages {
     }
   }
 
-  async #scanQueued({ isLate, budget }: WantedPage, options: ScanOptions): Promise<ScanPage> {
-    if (this.#waiting.length >= WAITING_MAX) {
+  async #scanQueued({ call, budget }: WantedPage, options: ScanOptions): Promise<ScanPage> {
+    if (this.#scans.waiting >= WAITING_MAX) {
       throw new MatrixError(
         'OVERLOADED',
         `Too many scans are waiting for the disk (limit ${WAITING_MAX})`,
       );
     }
-    const mustWait = this.#scans >= SCANS_MAX;
-    if (mustWait) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    else this.#scans += 1;
-    try {
-      if (mustWait && isLate?.() === true) {
-        const text = 'Scan was not started before its deadline';
-        throw new MatrixError('TIMEOUT', text, { outcome: 'not-applied' });
-      }
+    const mustWait = !this.#scans.mayStart(call);
+    return await this.#scans.run(call, () => {
       if (mustWait) budget?.check();
-      return await this.#engine.scan(options);
-    } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#scans -= 1;
-      else next();
-    }
+      return this.#engine.scan(options);
+    });
   }
 }
 

@@ -117,6 +117,7 @@ export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, Bat
 /** The range must be within one shard. */
 export const SCAN: ShardOperation<'scan', KeyLeader, Scan, ShardPage> = {
   name: 'scan',
+  isCancellable: () => true,
   keyOf: ({ key }) => key,
   isWrite: () => false,
   isBudgeted: true,
@@ -141,6 +142,7 @@ export const SCAN: ShardOperation<'scan', KeyLeader, Scan, ShardPage> = {
 
 export const COUNT: ShardOperation<'count', KeyLeader, Unsent<ShardCount>, CountResult> = {
   name: 'count',
+  isCancellable: () => true,
   keyOf: ({ range }) => range.start,
   isWrite: () => false,
   run: ({ reads }, request, deadline) => reads.count(request, deadline),
@@ -157,6 +159,7 @@ export const DELETE_RANGE: ShardOperation<
   CountResult
 > = {
   name: 'deleteRange',
+  isCancellable: () => true,
   keyOf: ({ range }) => range.start,
   isWrite: () => true,
   run: ({ rangeDeletes }, request, deadline) => rangeDeletes.run(request, deadline),

@@ -4,15 +4,15 @@ import type { CountResult } from '../../../../lib/api/kv/kv-types.ts';
 import { reusedStamp } from '../../../../lib/api/kv/reused-stamps.ts';
 import { EMPTY, type KeyRange, rangeContains } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
 import type { SessionStamp } from '../../../../lib/kernel/write-session.ts';
+import { DeadlineQueue, type QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
 import type { ShardAddress } from '../../../core/store/shard-access.ts';
 import type { KvReplica, KvShards } from '../kv-shards.ts';
 import type { DeleteKeysCommand, ListedKey } from '../state/delete-keys.ts';
 import type { ReadRequests } from './read-requests.ts';
 import type { WriteRequests } from './write-requests.ts';
 
-export interface ShardRangeDelete extends ShardAddress {
+export interface ShardRangeDelete extends ShardAddress, Pick<QueuedCall, 'signal'> {
   readonly range: KeyRange;
   readonly session: SessionStamp;
 }
@@ -36,32 +36,36 @@ const CALLS_MAX = 16;
 
 export class RangeDeletes {
   readonly #options: RangeDeletesOptions;
-  readonly #calls: Semaphore;
+  readonly #calls: DeadlineQueue;
 
   constructor(options: RangeDeletesOptions) {
     this.#options = options;
-    this.#calls = new Semaphore({ clock: options.clock, callsMax: CALLS_MAX });
+    this.#calls = new DeadlineQueue({
+      clock: options.clock,
+      awaited: 'earlier range deletes of the store',
+      hasCapacity: ({ running }) => running < CALLS_MAX,
+    });
+  }
+
+  run(request: ShardRangeDelete, deadline: number): Promise<CountResult> {
+    const call = { deadline, signal: request.signal };
+    return this.#calls.run(call, () => this.#delete(request, deadline));
   }
 
   /** Proposes even an empty list, because a retry must get the result of the first attempt. */
-  async run(request: ShardRangeDelete, deadline: number): Promise<CountResult> {
+  async #delete(request: ShardRangeDelete, deadline: number): Promise<CountResult> {
     const { shardId, generation, session, range } = request;
-    await this.#calls.acquire(deadline);
-    try {
-      const list = await this.#list(request, deadline);
-      const command = {
-        type: 'delete-keys',
-        generation,
-        session,
-        key: range.start,
-        ...list,
-      } as const;
-      const result = await this.#options.writes.deleteKeys({ shardId, command }, deadline);
-      if (result.next !== undefined && !rangeContains(range, result.next)) throw reusedStamp();
-      return result;
-    } finally {
-      this.#calls.release();
-    }
+    const list = await this.#list(request, deadline);
+    const command = {
+      type: 'delete-keys',
+      generation,
+      session,
+      key: range.start,
+      ...list,
+    } as const;
+    const result = await this.#options.writes.deleteKeys({ shardId, command }, deadline);
+    if (result.next !== undefined && !rangeContains(range, result.next)) throw reusedStamp();
+    return result;
   }
 
   async #list(request: ShardRangeDelete, deadline: number): Promise<KeyList> {
@@ -83,7 +87,8 @@ export class RangeDeletes {
         reverse: false,
         keysOnly: false,
       };
-      const { items, next } = await reads.scan({ shardId, generation, scan }, deadline, onRead);
+      const page = { shardId, generation, scan, isContinued: true };
+      const { items, next } = await reads.scan(page, deadline, onRead);
       for (const { key, value, ttlMs } of items) {
         keyBytes += key.length;
         if (keyBytes > KEY_BYTES_MAX) return { writes, lastVersion, next: key };

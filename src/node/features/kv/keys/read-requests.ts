@@ -19,6 +19,7 @@ import {
 } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { NATIVE_END, nativeRange } from '../../../../lib/kernel/native-range.ts';
+import { DeadlineQueue, type QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
 import type { EngineSnapshot, ScanPage, WriteOperation } from '../../../core/storage/engine.ts';
 import { dataKey, dataRange } from '../../../core/storage/keys.ts';
 import { pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
@@ -45,7 +46,7 @@ export interface ShardGet extends ShardAddress {
   readonly budget?: ReadBudget | undefined;
 }
 
-export interface ShardScan extends ShardAddress {
+export interface ShardScan extends ShardAddress, Omit<QueuedCall, 'deadline'> {
   readonly scan: ScanRequest;
   readonly budget?: ReadBudget | undefined;
 }
@@ -55,7 +56,7 @@ export interface ShardPage extends ScanResult {
   readonly endsAtLock?: true;
 }
 
-export interface ShardCount extends ShardAddress {
+export interface ShardCount extends ShardAddress, Pick<QueuedCall, 'signal'> {
   readonly range: KeyRange;
   /** Set by the restore of this backup, which counts keys that clients cannot read yet. */
   readonly backupId?: string | undefined;
@@ -81,15 +82,23 @@ interface Unlocked extends KeyRange {
 /** A read has the age of its transaction, or gets one at its first wait. */
 export type Aged<Request> = Request & { readonly age?: Age | undefined };
 
+/** More would only slow each other down, until none finishes in time. */
+const COUNTS_MAX = 4;
 const NO_ITEMS: ScanPage<never> = { entries: [], hasMore: false };
 
 export class ReadRequests {
   readonly #options: ReadRequestsOptions;
   readonly #pages: ItemPages;
+  readonly #counts: DeadlineQueue;
 
   constructor(options: ReadRequestsOptions) {
     this.#options = options;
-    this.#pages = new ItemPages(options.engine);
+    this.#pages = new ItemPages(options.engine, options.clock);
+    this.#counts = new DeadlineQueue({
+      clock: options.clock,
+      awaited: 'earlier counts of the store',
+      hasCapacity: ({ running }) => running < COUNTS_MAX,
+    });
   }
 
   /** Reports completed writes. Must be called before any reader can see them. */
@@ -185,8 +194,8 @@ export class ReadRequests {
       async (replica) => {
         const { lock, ...readable } = unlockedPart(replica, scan);
         onRead?.(replica);
-        const isLate = (): boolean => this.#options.clock.now() >= deadline;
-        const wanted = { ...readable, limit, reverse, isLate, budget };
+        const call = { deadline, signal: request.signal, isContinued: request.isContinued };
+        const wanted = { ...readable, limit, reverse, call, budget };
         const decode = this.#decode.bind(this, shardId);
         // LevelDB would step over the tombstones of this shard, and of all empty ones that follow.
         const isEmpty = replica.machine.exactKeys === 0;
@@ -207,9 +216,13 @@ export class ReadRequests {
   async scanPinned(
     { shardId, snapshot, clock }: Pinned,
     { scan, budget }: Pick<ShardScan, 'scan' | 'budget'>,
+    deadline: number,
   ): Promise<ScanResult> {
     const decode = this.#decode.bind(this, shardId);
-    const page = await this.#pages.readSnapshot({ ...scan, budget, snapshot }, decode);
+    const page = await this.#pages.readSnapshot(
+      { ...scan, budget, snapshot, call: { deadline } },
+      decode,
+    );
     const items = itemsOf(page.entries, scan, clock);
     const next = nextStart({ scan, read: scan, hasMore: page.hasMore, last: items.at(-1)?.key });
     return claimPage({ items, ...(next && { next }) }, budget);
@@ -223,7 +236,7 @@ export class ReadRequests {
       { deadline, wantsEngine: true },
       async (replica) => {
         const { lock, ...range } = unlockedPart(replica, scan);
-        const { count, last } = await this.#countIn(replica, { ...request, range });
+        const { count, last } = await this.#countIn(replica, { ...request, range }, deadline);
         if (count === 0 && lock !== undefined) {
           const again = (next: ShardCount): Promise<CountResult> => this.count(next, deadline);
           return await this.#readAgain({ lock, request, deadline }, again);
@@ -234,14 +247,19 @@ export class ReadRequests {
     );
   }
 
-  async #countIn(replica: KvReplica, { range, backupId }: ShardCount): Promise<KeyCount> {
+  async #countIn(
+    replica: KvReplica,
+    { range, backupId, signal }: ShardCount,
+    deadline: number,
+  ): Promise<KeyCount> {
     const { engine, clock } = this.#options;
     // A restore verifies what is on disk.
     const count = backupId === undefined ? replica.machine.exactKeys : undefined;
     const shard = nativeRange(replica.meta);
     if (count === 0 || (count !== undefined && rangeCovers(range, shard))) return { count };
     const snapshot = engine.snapshot([dataRange(shard)]);
-    return await countKeys({ engine, clock, snapshot, range }).finally(() => snapshot.close());
+    const run = (): Promise<KeyCount> => countKeys({ engine, clock, snapshot, range });
+    return await this.#counts.run({ deadline, signal }, run).finally(() => snapshot.close());
   }
 
   #decode(shardId: ShardId, key: Uint8Array, record: Uint8Array): StoredValue {

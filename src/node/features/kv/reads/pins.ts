@@ -151,13 +151,16 @@ export class Pins {
     return [...this.#open.values()].find(({ memtable }) => memtable.number === number)?.memtable;
   }
 
-  async #scan({ snapshotId, mark, budget }: PinCall, scan: ShardScan['scan']): Promise<ScanResult> {
+  async #scan(
+    { snapshotId, mark, budget, deadline }: PinCall,
+    scan: ShardScan['scan'],
+  ): Promise<ScanResult> {
     const isWanted = (pin: Pin): boolean =>
       pin.shardId === mark?.shardId && pin.version === mark.version && rangeCovers(pin, scan);
     const open = this.#open.get(snapshotId);
     const pin = open?.pins.find(isWanted);
     if (open === undefined || pin === undefined || isEmptyRange(scan)) throw this.#gone(snapshotId);
-    const read = this.#options.reads.scanPinned(pin, { scan, budget });
+    const read = this.#options.reads.scanPinned(pin, { scan, budget }, deadline);
     open.reads.add(read);
     try {
       return await read;

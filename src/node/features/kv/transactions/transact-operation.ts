@@ -51,6 +51,7 @@ export const TRANSACT: ShardOperation<'transact', TransactLeader, Transact, Comm
   keyOf: ({ command }) => routingKeyOf({ ...command, generation: 0 }),
   isWrite: ({ command }) => DECIDING.has(command.type),
   isLogged: true,
+  isCancellable: ({ command }) => command.type === 'batch',
   keysOf: ({ command }) => {
     const addressed = { ...command, generation: 0 };
     const keys = entriesOf(addressed).map(({ key }) => key);
