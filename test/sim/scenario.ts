@@ -44,6 +44,8 @@ export interface Scene
   readonly oneByOne?: boolean;
   /** See ClusterSettings. */
   readonly releases?: ClusterSettings['releases'];
+  /** See ClusterSettings. */
+  readonly limits?: ClusterSettings['limits'];
   readonly keys?: number;
   readonly clients?: number;
   /** Longest pause of a client between two calls. */
@@ -148,7 +150,7 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
       releases: scene.releases ?? 'current',
       ...(scene.auth === true && AUTH.settings),
       awaitsRestore: scene.restores ?? false,
-      limits: watches?.limits,
+      limits: { ...watches?.limits, ...scene.limits },
     }),
     actors: [
       ...(await actorsOf(seed, scene, { watches, keyspaces, counters })),

@@ -162,7 +162,7 @@ test('the next replica of a shard waits until the removed one is completely dele
   for (const storeId of [1, 2, 3]) await cluster.add(storeId);
   const meta = await cluster.bootstrap([1, 2, 3]);
   await cluster.fill(KEYS, 'v');
-  await cluster.run(1000);
+  await cluster.flushed();
   const { node } = await cluster.leaderOf(1);
   const away = [1, 2, 3].find((id) => id !== node.storeId) ?? 0;
   const removed = cluster.nodes.get(away);

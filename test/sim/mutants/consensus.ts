@@ -177,4 +177,40 @@ export const CONSENSUS: readonly Mutant[] = [
     check: /^not-linearizable/,
     runsMax: 18,
   },
+  {
+    name: 'backlog-unbounded',
+    text: 'A leader sends entries to a follower however many it has not applied',
+    edits: [
+      {
+        file: 'node/core/raft/progress.ts',
+        replace: ' + (this.#report.backlog?.bytes ?? 0)',
+        by: '',
+      },
+    ],
+    scenario: 'slow-follower',
+    check: /unapplied entries/,
+    runsMax: 2,
+  },
+  {
+    name: 'backlog-caught-up',
+    text: 'A follower counts as caught up once it has stored the entries',
+    edits: [
+      {
+        file: 'node/core/raft/progress.ts',
+        replace: ' && !this.lagsBehind(expected.applied)',
+        by: '',
+      },
+    ],
+    scenario: 'slow-follower',
+    check: /counts as caught up/,
+    runsMax: 2,
+  },
+  {
+    name: 'backlog-leads',
+    text: 'A replica with a backlog keeps the leadership that it has won',
+    edits: [{ file: 'node/core/raft/leader.ts', replace: 'this.#yieldIfBehind();', by: '' }],
+    scenario: 'slow-follower',
+    check: /after the failover/,
+    runsMax: 4,
+  },
 ];

@@ -19,6 +19,7 @@ import { RACE_SCENARIOS } from './race-scenarios.ts';
 import { READ_SCENARIOS } from './read-scenarios.ts';
 import { watchSafety } from './safety-watch.ts';
 import { watchSleeper } from './sleeper.ts';
+import { SLOW_FOLLOWER } from './slow-follower.ts';
 import { watchSuccessors } from './successors.ts';
 import type { TargetedScenario } from './targeted-scenario.ts';
 import { WATCH_SCENARIOS } from './watch-scenarios.ts';
@@ -548,6 +549,7 @@ const SCENARIOS = {
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 300,
   },
+  'slow-follower': SLOW_FOLLOWER,
   ...READ_SCENARIOS,
   ...WATCH_SCENARIOS,
   ...MERGE_SCENARIOS,

@@ -120,6 +120,7 @@ export class Follower {
 
   /** Sends a response that confirms nothing, for the sake of its `FollowerReport`. */
   #report(to: ReplicaId): void {
+    this.#hasReportedBacklog = this.#core.log.hasBacklog;
     this.#core.send({ ...this.#core.header(to), type: 'heartbeat-response', readSequence: 0 });
   }
 

@@ -28,6 +28,11 @@ const sequence = fc
     return { previous, entries };
   });
 
+const REPORT = {
+  backlog: record({ applied: number, bytes: number }),
+  isStopping: fc.constant(true),
+};
+
 /** One arbitrary for each kind: the record's type makes the compiler ask for a new kind's. */
 const BODIES: { [Type in SentMessage['type']]: fc.Arbitrary<object> } = {
   'pre-vote': record({ last: id }),
@@ -36,7 +41,7 @@ const BODIES: { [Type in SentMessage['type']]: fc.Arbitrary<object> } = {
   'vote-response': record({ granted: fc.boolean() }),
   append: fc.tuple(sequence, number).map(([parts, commit]) => ({ ...parts, commit })),
   'append-response': fc.record(
-    { index: number, hint: id },
+    { index: number, hint: id, ...REPORT },
     { requiredKeys: ['index'], noNullPrototype: true },
   ),
   heartbeat: fc.record(
@@ -44,7 +49,7 @@ const BODIES: { [Type in SentMessage['type']]: fc.Arbitrary<object> } = {
     { requiredKeys: ['commit', 'readSequence'], noNullPrototype: true },
   ),
   'heartbeat-response': fc.record(
-    { readSequence: number, isAsleep: fc.constant(true) },
+    { readSequence: number, isAsleep: fc.constant(true), ...REPORT },
     { requiredKeys: ['readSequence'], noNullPrototype: true },
   ),
   'timeout-now': fc.constant({}),

@@ -84,6 +84,7 @@ export class GoldenGroup {
       ['wake', (command) => this.#wake(command)],
       ['broadcast', (command) => this.#first(command).raft.broadcastHeartbeat()],
       ['lost', (command) => this.#first(command).raft.leaderLost()],
+      ['stop', (command) => this.#first(command).raft.prepareStop()],
       ['compact', (command) => this.#first(command).compact(this.#second(command))],
       ['transfer', (command) => this.#transfer(command)],
       [
@@ -104,6 +105,7 @@ export class GoldenGroup {
     const limits: RaftLimits = {
       ...LIMITS,
       inflightMessagesMax: Number(options.get('inflight') ?? LIMITS.inflightMessagesMax),
+      inflightBytesMax: Number(options.get('inflight-bytes') ?? LIMITS.inflightBytesMax),
       messageBytesMax: Number(options.get('message-bytes') ?? LIMITS.messageBytesMax),
       applyBytesMax: Number(options.get('apply-bytes') ?? LIMITS.applyBytesMax),
       uncommittedBytesMax: Number(options.get('uncommitted') ?? LIMITS.uncommittedBytesMax),
