@@ -93,7 +93,6 @@ export class Node {
   readonly #addresses: AddressRefresh;
   readonly #health: NodeHealth;
   readonly #onCall: TransportHandlers['onCall'];
-  #isLeaving = false;
   #isStopped = false;
 
   constructor(ports: NodePorts, config: NodeConfig, ident: Ident) {
@@ -369,11 +368,9 @@ export class Node {
 
   /**
    * Prepares a shutdown: fails readiness and transfers every leadership to an up-to-date follower
-   * while the node still serves. Idempotent.
+   * while the node still serves. A further call transfers those that it has won since.
    */
   async leave(): Promise<void> {
-    if (this.#isLeaving) return;
-    this.#isLeaving = true;
     this.#health.stopping();
     await this.#storage.handOver();
   }
@@ -381,6 +378,7 @@ export class Node {
   /** Leaves, then stops all components. The engine is closed by its owner. Idempotent. */
   async stop(): Promise<void> {
     if (this.#isStopped) return;
+    await this.router.drain();
     await this.leave();
     this.#isStopped = true;
     for (const part of [this.kv, this.etcd, this.#storage.disk, this.#data]) part.close();

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { startFeatures } from './feature-cluster.ts';
 import type { NodeCluster } from './node-cluster.ts';
 
@@ -96,4 +97,39 @@ test('nodes that stop together do not wait for each other', async () => {
   const startedAt = cluster.scheduler.now();
   await cluster.settle(Promise.all([...cluster.members.values()].map(({ node }) => node.leave())));
   assert.ok(cluster.scheduler.now() - startedAt <= 2 * PROMPT_MS);
+});
+
+test('a stopping node finishes the transaction that it coordinates, and starts no other', async () => {
+  const { cluster, begin } = await startFeatures();
+  const writes = ['a', 'b', 'c'].map(
+    (key) => ({ type: 'put', key: utf8(key), value: utf8(key) }) as const,
+  );
+  const batch = () => begin((kv, context) => kv.batch(writes, context));
+  await cluster.settle(batch());
+  await cluster.run(100);
+  const running = batch();
+  // The locks are being written.
+  await cluster.run(0.5);
+  const stopped = cluster.member('n4').node.stop();
+  await cluster.run(0.1);
+  await assert.rejects(cluster.settle(batch()), { code: 'UNAVAILABLE', outcome: 'not-applied' });
+  await cluster.settle(stopped);
+  await writePromptly(cluster, 'n1');
+  await cluster.settle(running);
+});
+
+test('a node transfers a leadership that it has won since it began to stop', async () => {
+  const { cluster, lead } = await startFeatures();
+  await lead('n2', 'a');
+  await cluster.run(10);
+  const { node } = cluster.member('n1');
+  await cluster.settle(node.leave());
+  // Only n1 can succeed n2, because n3 misses an entry.
+  cluster.isCut = ({ from, to }) => from === 'n2' && to === 'n3';
+  assert.equal(await cluster.write('n2', 'a', 'value'), 'done');
+  cluster.isCut = ({ from, to }) => from === 'n2' || to === 'n2';
+  await cluster.run(4000);
+  assert.notEqual(await ledBy(cluster, 'n1'), 0);
+  await cluster.settle(node.stop());
+  assert.equal(await ledBy(cluster, 'n1'), 0);
 });

@@ -3,7 +3,7 @@
 // forwarding loops are impossible.
 
 import type { KeyRange } from '../../../lib/kernel/bytes.ts';
-import type { Clock } from '../../../lib/kernel/clock.ts';
+import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
@@ -50,6 +50,9 @@ export interface PlaceService {
   ): Promise<readonly Place[]>;
 }
 
+const DRAIN_MS = 1000;
+const DRAIN_STEP_MS = 5;
+
 export class Router implements PlaceService {
   /** Each feature adds the operations that it sends. */
   readonly operations = new OperationTable();
@@ -58,6 +61,7 @@ export class Router implements PlaceService {
   readonly #context: RoutingContext;
   readonly #prophet: Pick<ProphetService, 'routes'>;
   #inFlight = 0;
+  #isDraining = false;
 
   constructor(options: RouterOptions) {
     const { clock, random, observer, localStore, transport, addressBook, prophet } = options;
@@ -120,6 +124,10 @@ export class Router implements PlaceService {
 
   /** Counts a client's request against the limit on requests in flight. */
   admit<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (this.#isDraining) {
+      const text = 'The node is stopping';
+      return Promise.reject(new MatrixError('UNAVAILABLE', text, { retry: 'elsewhere' }));
+    }
     if (this.#inFlight >= this.#context.limits.requestsInFlight) {
       const text = `Too many requests: ${this.#inFlight} are in flight on this node`;
       return Promise.reject(new MatrixError('OVERLOADED', text));
@@ -131,6 +139,17 @@ export class Router implements PlaceService {
     const result = promised(work);
     result.then(end, end);
     return result;
+  }
+
+  /**
+   * Rejects new requests, and waits briefly for those in flight. An interrupted transaction would
+   * block its keys until its locks time out.
+   */
+  async drain(): Promise<void> {
+    const { clock } = this.#context;
+    const deadline = clock.now() + DRAIN_MS;
+    this.#isDraining = true;
+    while (this.#inFlight > 0 && clock.now() < deadline) await sleep(clock, DRAIN_STEP_MS);
   }
 
   /** Runs the attempts of a write under one stamp, so that it is applied at most once. */
