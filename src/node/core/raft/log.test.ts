@@ -80,8 +80,8 @@ test('takeCommitted() and read() return at least one entry, and then respect the
   assert.equal(ids(log.takeCommitted(1)), '1/11');
   assert.equal(ids(log.takeCommitted(1)), '1/12');
   assert.equal(ids(log.read(11, 1)), '1/11');
-  assert.equal(ids(log.read(11, 520)), '1/11 1/12');
-  assert.equal(ids(log.read(15, 520)), '');
+  assert.equal(ids(log.read(11, 1040)), '1/11 1/12');
+  assert.equal(ids(log.read(15, 1040)), '');
 });
 
 test('commitTo() never decreases the commit index or moves it past the log', () => {

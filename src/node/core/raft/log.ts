@@ -7,10 +7,11 @@ import type { Entry } from './messages.ts';
 
 /**
  * Memory charged per entry in addition to its data, so that byte limits also bound many small
- * entries. The objects of an entry take 170 to 270 bytes of heap, and as much again while the
- * WAL has it.
+ * entries: its key and header, and its objects in the log and in the WAL's index.
  */
-const ENTRY_OVERHEAD_BYTES = 256;
+const ENTRY_OVERHEAD_BYTES = 512;
+/** A larger entry also leaves a part of its slab unused, or needs a buffer of its own. */
+const BUFFER_OVERHEAD_BYTES_MAX = 448;
 
 export interface LogMarks {
   readonly truncated: EntryId;
@@ -304,8 +305,8 @@ export class Log {
   }
 }
 
-function entrySize(entry: { readonly data: Uint8Array }): number {
-  return entry.data.length + ENTRY_OVERHEAD_BYTES;
+function entrySize({ data: { length } }: Entry): number {
+  return length + ENTRY_OVERHEAD_BYTES + Math.min(length >>> 1, BUFFER_OVERHEAD_BYTES_MAX);
 }
 
 export function sizeOf(entries: readonly Entry[]): number {

@@ -60,8 +60,8 @@ test('the log of a keyspace is kept until the receiver of its snapshot has caugh
 
 test('a receiver that never catches up holds at most a quarter of the size of the keyspace', async () => {
   const { replica, index, write, truncated } = await sending();
-  await write(150);
+  await write(100);
   assert.equal(truncated(), index);
-  await write(110);
+  await write(70);
   assert.ok(replica.logBytes <= 5 * WINDOW_BYTES);
 });

@@ -11,6 +11,7 @@ import {
   rangesOverlap,
 } from '../../../lib/kernel/bytes.ts';
 import type { EngineEntry, ScanOptions, ScanPage } from './engine.ts';
+import { isLogKey } from './keys.ts';
 import { PageBuilder } from './page-builder.ts';
 import type { SortedMap } from './sorted-map.ts';
 
@@ -97,7 +98,9 @@ function* merge(
 
 function* copies(entries: Iterable<EngineEntry>): Generator<EngineEntry> {
   for (const { key, value } of entries) {
-    yield { key: Buffer.from(key), value: value === DELETED ? DELETED : Buffer.from(value) };
+    // A log entry never changes, and the Raft log that loads it would keep the copy for long.
+    const isShared = value === DELETED || isLogKey(key);
+    yield { key: Buffer.from(key), value: isShared ? value : Buffer.from(value) };
   }
 }
 
