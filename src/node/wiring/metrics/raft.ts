@@ -45,7 +45,7 @@ export const RAFT_METRICS: MetricTable = {
   },
   matrixkv_raft_follower_lag_entries: {
     type: 'gauge',
-    help: 'Most committed entries that a follower in the state replicate lacks, over all leaders on this node.',
+    help: 'Most committed entries that a follower in the state replicate has not stored or not applied, over all leaders on this node.',
   },
   matrixkv_raft_log_bytes: {
     type: 'gauge',
