@@ -25,7 +25,7 @@ export const TRANSACTION_METRICS: MetricTable = {
   },
   matrixkv_read_snapshots: {
     type: 'gauge',
-    help: 'Snapshots that clients have open on this store. The limit is 64.',
+    help: 'Snapshots that clients have open on this store. The limit is 64, plus 16 for other users.',
   },
   matrixkv_lock_aborts_total: {
     type: 'counter',
