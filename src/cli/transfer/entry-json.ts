@@ -2,6 +2,7 @@
 // rejected, because they indicate another format, whose base64 would be imported as text.
 
 import { isUtf8 } from 'node:buffer';
+import { HIGHEST_REQUEST_LIMITS } from '../../lib/api/keyspace/request-limits.ts';
 import { KEY_BYTES_MAX, TTL_MS_MAX, VALUE_BYTES_CEILING } from '../../lib/api/kv/kv-limits.ts';
 import type { Entry } from '../../lib/backup/api/entries.ts';
 import { EMPTY, utf8, view } from '../../lib/kernel/bytes.ts';
@@ -29,8 +30,9 @@ export interface ReaderOptions {
   readonly emit: (entry: SourceEntry) => void;
 }
 
+const VALUE_BYTES_MAX = Math.max(VALUE_BYTES_CEILING, HIGHEST_REQUEST_LIMITS.maxRequestBytes);
 /** Holds the largest key and value, even if each byte is escaped as \u00XX. */
-export const ENTRY_JSON_BYTES_MAX = 6 * (KEY_BYTES_MAX + VALUE_BYTES_CEILING) + 1024;
+export const ENTRY_JSON_BYTES_MAX = 6 * (KEY_BYTES_MAX + VALUE_BYTES_MAX) + 1024;
 
 const MATRIXKV_FIELDS = ['key', 'value', 'encoding', 'version', 'ttlMs', 'leased'];
 /** `mkv scan --keyspace` prints them, and an import ignores them like the version. */

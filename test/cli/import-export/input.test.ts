@@ -113,7 +113,7 @@ test('a line is rejected as soon as it passes the limit', () => {
   for (let chunks = 1; chunks * chunk.length <= ENTRY_JSON_BYTES_MAX; chunks += 1) {
     reader.push(chunk);
   }
-  assert.throws(() => reader.push(chunk), /longer than 48 MiB/);
+  assert.throws(() => reader.push(chunk), /longer than 60 MiB/);
 });
 
 test('an incomplete or malformed document is rejected', async () => {
