@@ -17,7 +17,7 @@ import {
   policyOf,
   watchAll,
 } from './content.ts';
-import { etcdOf, KEYSPACES_FILE, keyspacesOf, LEASE_ID } from './keyspace-content.ts';
+import { etcdOf, KEYSPACES_FILE, keyspacesOf, LEASE_ID, putMany } from './keyspace-content.ts';
 
 const TALLY = join('node0', 'db', 'TALLY');
 
@@ -100,7 +100,7 @@ async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
   assert.deepEqual([header.revision, kvs], [String(revision + 1), undefined]);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
@@ -111,6 +111,7 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]) {
       assert.deepEqual(await (await fetch(`${cluster.url(0)}/v1/restore`)).json(), restore);
       if (format >= 8) await assertLeaseAndHistory(cluster, format);
       if (format >= 10) await assertKeyspaces(cluster);
+      if (format >= 15) await putMany(cluster.url(0));
       if (format >= 14) {
         // The key is in a range that an unfinished transaction had locked.
         const put = await fetch(`${cluster.url(0)}/v1/kv/x-undecided-2`, {

@@ -49,6 +49,19 @@ export async function writeKeyspaces(url: string): Promise<void> {
   await send(`${url}/v1/keyspaces/restored/open?source=sample`, {});
 }
 
+/** Leaves a log entry that only the raised limit allows. */
+export async function raiseLimits(url: string): Promise<void> {
+  const body = JSON.stringify({ maxRequestBytes: 2 ** 22, maxTxnOps: 200 });
+  await send(`${url}/v1/keyspaces/restored/configure`, { body });
+  await putMany(url);
+}
+
+/** One transaction of 200 puts. */
+export async function putMany(url: string): Promise<void> {
+  const success = Array.from({ length: 200 }, (_, at) => ({ request_put: pair(`${at}`, 'v') }));
+  await etcdOf(url, 'restored')('kv/txn', { success });
+}
+
 /** The status of each keyspace, its keys at every revision that it retains, and its leases. */
 export async function keyspacesOf(url: string): Promise<object[]> {
   const listed = await send(`${url}/v1/keyspaces`, { method: 'GET' });

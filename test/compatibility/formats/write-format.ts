@@ -29,7 +29,7 @@ import {
   policyOf,
   watchAll,
 } from './content.ts';
-import { KEYSPACES_FILE, keyspacesOf, writeKeyspaces } from './keyspace-content.ts';
+import { KEYSPACES_FILE, keyspacesOf, raiseLimits, writeKeyspaces } from './keyspace-content.ts';
 
 interface Spilled {
   readonly shardId: number;
@@ -346,6 +346,7 @@ try {
   if (Number(format) >= 9) await merge(cluster.url(0));
   if (Number(format) >= 8) await writeLifetimes(cluster.url(0), cluster.directory);
   if (Number(format) >= 10) await writeKeyspaces(cluster.url(0));
+  if (Number(format) >= 15) await raiseLimits(cluster.url(0));
   const expected = [...(await contentOf(cluster.url(0)))];
   const shardIds = await settledShardIds(cluster.url(0));
   if (Number(format) >= 10) {
