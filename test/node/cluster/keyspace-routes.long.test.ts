@@ -100,6 +100,7 @@ test('loaded content is read back unchanged, with any key and any lease id', asy
 test('the routes reject invalid input with its reason', async () => {
   const lease = { id: 1n, ttlSeconds: 1 };
   const leases = Array.from({ length: KEYSPACE_LOAD_ITEMS_MAX + 1 }, () => lease);
+  const large = keyOf(utf8('k'), new Uint8Array(KEYSPACE_LOAD_BYTES_MAX));
   const cases: readonly [string, string | Uint8Array | undefined, number, RegExp][] = [
     ['', '{"name":"A"}', 400, /lowercase/],
     ['', '{"name":"c","quota":1}', 400, /Unknown field/],
@@ -111,7 +112,8 @@ test('the routes reject invalid input with its reason', async () => {
     ['/c/open', '', 400, /source is missing/],
     ['/c/load?source=s', '\0\0\0\u0001', 400, /truncated/],
     ['/c/load?source=s', encodeKeyspaceContent({ leases, keys: [] }), 400, /2001 items/],
-    ['/c/load?source=s', new Uint8Array(2 * KEYSPACE_LOAD_BYTES_MAX), 413, /TOO_LARGE/],
+    ['/c/load?source=s', encodeKeyspaceContent({ leases: [], keys: [large, large] }), 413, /TOO_L/],
+    ['/c/load?source=s', new Uint8Array(11 * 2 ** 20), 413, /TOO_LARGE/],
   ];
   for (const [path, body, status, reason] of cases) {
     const init = body === undefined ? {} : { method: 'POST', body: Buffer.from(body) };
