@@ -113,6 +113,7 @@ const TRANSACTION_STEPS: readonly Uint8Array[] = (
       ],
     },
     { type: 'lock-range', ...step, key: utf8('l'), end: utf8('m') },
+    { type: 'lock-ranges', ...step, ranges: [{ start: utf8('k'), end: utf8('n') }] },
     { type: 'abort', ...step },
     { type: 'resolve', ...step, key: utf8('l'), version: 5 },
     { type: 'forget', ...step },

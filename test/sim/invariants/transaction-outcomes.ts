@@ -25,6 +25,7 @@ import {
 import {
   decodeTransactionCommand,
   isTransactionCommand,
+  rangesOf,
   type TransactionCommand,
 } from '../../../src/node/features/kv/state/transactions/transaction-commands.ts';
 import { dataOf, type WriteSeen } from './stored-machine.ts';
@@ -98,7 +99,8 @@ function follow(
       }
       return undefined;
     case 'lock-range':
-      ranges.add(toMapKey(command.key));
+    case 'lock-ranges':
+      for (const { start } of rangesOf(command)) ranges.add(toMapKey(start));
       return undefined;
     case 'commit': {
       // If a range check fails before any lock is taken, the results carry the primary key.

@@ -4,8 +4,10 @@
 import { Client } from '../../../src/client/client.ts';
 import type { Item } from '../../../src/client/item.ts';
 import type { Transaction } from '../../../src/client/transaction.ts';
+import { READ_RANGES_MAX } from '../../../src/lib/api/kv/reads.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { promised } from '../../../src/lib/kernel/promised.ts';
+import { checkOfPage } from '../../../src/lib/wire/range-digest.ts';
 import { collect } from '../../harness/collect.ts';
 import { violated } from '../invariants/violation.ts';
 import { FAST, Race, SLOW, scanOf } from '../reads/race.ts';
@@ -27,6 +29,8 @@ const LATE_MS_MAX = 700;
 /** Keeps a contended key locked nearly all the time. */
 const SLOW_COMMIT_MS = 150;
 const CONTENDED_MS_MAX = 1_500;
+/** Each locks 32 ranges in a shard, of the 1,024 that its leader admits. */
+const FILLING_TRANSACTIONS = 32;
 const IDLE = { keys: 1, clients: 1, pauseMsMax: 300 };
 
 export const RACE_SCENARIOS = {
@@ -77,6 +81,8 @@ export const RACE_SCENARIOS = {
   'invalid-calls': scripted([reuseStamp, scanWithNegativeLimit]),
   /** Transactions lock the same ranges, and abort each other. */
   'range-conflicts': scripted([contendForRanges], { onBegin: forbidLockTimeouts }),
+  /** Transactions that share no key need more range locks than their shards have. */
+  'full-lock-tables': scripted([fillLockTables], { onBegin: forbidLockTimeouts }),
   /** A node has a release that cannot decode a large batch. */
   'early-large-batch': {
     scene: { ...IDLE, releases: 'reverted', actors: [sendLargeBatch], faultsMs: 3_000 },
@@ -352,6 +358,33 @@ async function contendForRanges({ context }: Race): Promise<void> {
       await client.transaction((tx) => toggle(tx, `booking ${round}`));
   });
   await Promise.all(guests);
+}
+
+/** Half of the transactions fill the first shard, and the others the second. */
+async function fillLockTables(race: Race): Promise<void> {
+  const { context } = race;
+  const full = Promise.withResolvers<void>();
+  const calls = new Map<string, number>();
+  let waiting = 0;
+  context.world.delayCalls(({ from, type }) => {
+    if (type !== 'lock-ranges') return undefined;
+    // The two commands of a transaction follow each other, the one for the first shard first.
+    const count = (calls.get(from) ?? 0) + 1;
+    calls.set(from, count);
+    if (count % 2 === Number(from === FAST.node)) return undefined;
+    waiting += 1;
+    if (waiting === 2 * FILLING_TRANSACTIONS) void race.sleep(50).then(full.resolve);
+    return full.promise;
+  });
+  const commits = Array.from({ length: 2 * FILLING_TRANSACTIONS }, (_, id) => {
+    const ranges = Array.from({ length: READ_RANGES_MAX }, (_, at) =>
+      checkOfPage(scanOf(`~${at % 2 === 0 ? 'a' : 'b'}/${id}/${at}`).request, { items: [] }),
+    );
+    const batch = { writes: [toWrite(race.calls.newValue(`~c/${id}`))], ranges };
+    return callNode(context, (kv, call) => kv.commit(batch, call), id % 2 === 0 ? FAST : SLOW);
+  });
+  if ((await Promise.all(commits)).some(({ type }) => type !== 'ok'))
+    violated('Transactions that share no key blocked each other');
 }
 
 async function scanOnNewDisk(race: Race): Promise<void> {

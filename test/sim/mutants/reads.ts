@@ -266,7 +266,7 @@ export const READS: readonly Mutant[] = [
     edits: [
       {
         file: TABLE,
-        replace: 'this.#ranges.some((range) => rangeContains(range, key))',
+        replace: 'this.#byRange.at(key) !== undefined',
         by: 'false',
       },
     ],

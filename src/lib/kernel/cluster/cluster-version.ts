@@ -46,6 +46,9 @@ export const REQUEST_LIMITS_VERSION = 14;
 /** A full keyspace admits the write that kube-apiserver sends before a compaction. */
 export const COMPACTION_MARKER_VERSION = 14;
 
+/** A transaction locks all its ranges in a shard with one command. */
+export const ATOMIC_RANGE_LOCKS_VERSION = 14;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 14;
 

@@ -67,6 +67,7 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
   readonly #journals: ChangeJournals;
   readonly #cleaner: TransactionCleaner;
   readonly #lockWaits: LockWaits;
+  readonly #lockAdmission: LockAdmission;
   readonly #expirer: Expirer;
   readonly #keeper: HistoryKeeper;
   readonly #recounter: Recounter;
@@ -87,9 +88,14 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     });
     const priorityTime = (): number => routing?.priority.now() ?? 0;
     const lockWaits = new LockWaits({ ...context, cleaner, priorityTime });
-    const lockAdmission = new LockAdmission({ cleaner, rangeOf: (key) => routing?.known(key) });
+    const lockAdmission = new LockAdmission({
+      ...context,
+      cleaner,
+      rangeOf: (key) => routing?.known(key),
+    });
     this.#cleaner = cleaner;
     this.#lockWaits = lockWaits;
+    this.#lockAdmission = lockAdmission;
 
     // Requests.
     this.splitter = new Splitter(context);
@@ -149,6 +155,7 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     switch (event.type) {
       case 'transactions-changed':
         this.#lockWaits.locksChanged(shardId);
+        this.#lockAdmission.wake(shardId);
         this.#cleaner.update(shardId);
         return;
       case 'timers-changed':
@@ -161,6 +168,7 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
 
   onChanged(shardId: ShardId): void {
     this.#lockWaits.forget(shardId);
+    this.#lockAdmission.wake(shardId);
     this.#cleaner.update(shardId);
     this.#expirer.update(shardId);
     this.histories.wake(shardId);
@@ -169,6 +177,7 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
   onDropped(shardId: ShardId): void {
     const parts = [this.splitter, this.#lockWaits, this.#cleaner, this.#expirer, this.#keeper];
     for (const part of parts) part.forget(shardId);
+    this.#lockAdmission.wake(shardId);
     this.histories.wake(shardId);
   }
 
@@ -190,6 +199,7 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     this.#expirer.stop();
     this.histories.stop();
     this.#lockWaits.stop(error);
+    this.#lockAdmission.stop(error);
     for (const part of [this.holds, this.pins, this.#journals]) part.clear();
   }
 }

@@ -126,6 +126,7 @@ export class KvRouter implements KvService, PlaceService {
       priority,
       known,
       session: router.session,
+      locksRangesAtOnce: () => this.#gate.has('lockRanges'),
       send: (command, context) => router.attempts(TRANSACT, { command, priority }, context),
       scan: (request, context, age) => this.#ranges.scan(request, context, age),
     };

@@ -1,6 +1,7 @@
 // The cluster versions that the key-value calls need, for the router's `VersionGate` (ADR 0040).
 
 import {
+  ATOMIC_RANGE_LOCKS_VERSION,
   CONSISTENT_READ_VERSION,
   MERGE_VERSION,
   TRANSACTION_VERSION,
@@ -18,6 +19,7 @@ export const FEATURES = {
   inspection: { subject: 'Listing or showing leases', version: UPDATE_VERSION },
   largeBatch: { subject: 'A batch of more than 1024 entries', version: CONSISTENT_READ_VERSION },
   read: { subject: 'A consistent read, snapshot or range check', version: CONSISTENT_READ_VERSION },
+  lockRanges: { subject: 'Locking ranges at once', version: ATOMIC_RANGE_LOCKS_VERSION },
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -37,10 +37,7 @@ import {
   type ShardCommand,
 } from '../state/shard-command.ts';
 import type { Age, Transaction } from '../state/transactions/transaction.ts';
-import type {
-  LockRangeCommand,
-  PrepareCommand,
-} from '../state/transactions/transaction-commands.ts';
+import type { LockingCommand } from '../state/transactions/transaction-commands.ts';
 import { touchPadding } from '../state/updates/updates.ts';
 import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
 import type { LockWaits } from '../transactions/lock-waits.ts';
@@ -175,15 +172,15 @@ export class WriteRequests {
         resolve(held.then((next) => this.#execute(next, deadline, read, hasReserved)));
         return;
       }
+      if (isLocking(command) && !lockAdmission.hasRoom(replica, command)) {
+        const retry = (): Promise<Result> => this.#execute(request, deadline, read, hasReserved);
+        resolve(lockAdmission.wait({ shardId, command }, { deadline, retry }));
+        return;
+      }
       const padded = this.#padTouch(replica, command);
       if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
       else admission.check(replica, entriesOf(padded));
-      const ended = isLocking(command)
-        ? lockAdmission.admit(replica, {
-            transaction: command.transaction,
-            writes: entriesOf(command),
-          })
-        : undefined;
+      const ended = isLocking(command) ? lockAdmission.take(shardId, command) : undefined;
       this.#propose(replica, padded, {
         deadline,
         resolve: (bytes) => {
@@ -323,8 +320,9 @@ export class WriteRequests {
   }
 }
 
-function isLocking(command: ShardCommand): command is LockRangeCommand | PrepareCommand {
-  return command.type === 'prepare' || command.type === 'lock-range';
+function isLocking(command: ShardCommand): command is LockingCommand {
+  const { type } = command;
+  return type === 'prepare' || type === 'lock-range' || type === 'lock-ranges';
 }
 
 function transactionOf(command: ShardCommand): Transaction | undefined {

@@ -40,8 +40,9 @@ import {
   decodeTransactionCommand,
   encodeTransactionCommand,
   isTransactionCommand,
-  type LockRangeCommand,
+  type LockingCommand,
   type PrepareCommand,
+  rangesOf,
 } from './transactions/transaction-commands.ts';
 
 /** A command that its session stamp makes exactly-once. */
@@ -60,7 +61,7 @@ export interface LeasedKeys {
 
 export type ShardCommand =
   | StampedCommand
-  | LockRangeCommand
+  | LockingCommand
   | CleanupCommand
   | ExpiryCommand
   | HistoryCommand
@@ -89,9 +90,10 @@ export function entriesOf(command: ShardCommand): readonly BatchEntry[] {
   return command.type === 'put' || command.type === 'delete' ? [command] : [];
 }
 
-/** The keys or the range on which the command waits for the locks of others. */
+/** The keys or the ranges on which the command waits for the locks of others. */
 export function claimsOf(command: ShardCommand): readonly Claim[] {
-  return command.type === 'lock-range' ? [command] : entriesOf(command);
+  if (command.type !== 'lock-range' && command.type !== 'lock-ranges') return entriesOf(command);
+  return rangesOf(command).map(({ start, end }) => ({ key: start, end }));
 }
 
 /** Undefined for a plain write, which is younger than all transactions until it first waits. */
@@ -110,6 +112,8 @@ export function routingKeyOf(command: ShardCommand): Uint8Array {
       return primaryKeyOf(command.writes);
     case 'prepare':
       return command.writes[0]?.key ?? EMPTY;
+    case 'lock-ranges':
+      return command.ranges[0]?.start ?? EMPTY;
     case 'expire':
       return command.keys[0] ?? EMPTY;
     default:

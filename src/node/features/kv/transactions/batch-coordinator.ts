@@ -60,6 +60,8 @@ const LOCK_TIMEOUT_MS = 1000;
 const LOCK_TIMEOUT_MS_MAX = 4000;
 /** A large batch takes longer to apply. */
 const ENTRIES_PER_LOCK_MS = 8;
+/** The locked ranges are scanned one after another. */
+const LOCK_MS_PER_RANGE = 16;
 const BACKOFF = { firstMs: 2, maxMs: 100 };
 
 export class BatchCoordinator implements Attempts<BatchResult> {
@@ -105,7 +107,8 @@ export class BatchCoordinator implements Attempts<BatchResult> {
       if (result.type !== 'keys-apart') return result;
     }
     const startedAt = given ?? priority.now();
-    const sizeMs = Math.floor(writes.length / ENTRIES_PER_LOCK_MS);
+    const sizeMs =
+      Math.floor(writes.length / ENTRIES_PER_LOCK_MS) + ranges.length * LOCK_MS_PER_RANGE;
     for (let round = 0; ; round += 1) {
       const lockTimeoutMs = Math.min(LOCK_TIMEOUT_MS * 2 ** round, LOCK_TIMEOUT_MS_MAX) + sizeMs;
       const result = await this.#transact({ startedAt, lockTimeoutMs });

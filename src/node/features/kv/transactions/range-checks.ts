@@ -11,6 +11,7 @@ import {
   equalBytes,
   type KeyRange,
   keyAfter,
+  toMapKey,
 } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { nativeEnd } from '../../../../lib/kernel/native-range.ts';
@@ -22,8 +23,8 @@ import {
   type PreparedKey,
   TRANSACTION_RANGE_LOCKS_MAX,
 } from '../state/transactions/transaction-commands.ts';
-import { unexpected } from './transact-operation.ts';
-import type { TransactionContext } from './transaction-context.ts';
+import { type Unaddressed, unexpected } from './transact-operation.ts';
+import { groupByShard, type TransactionContext } from './transaction-context.ts';
 
 interface RangeAttempt extends Commit {
   readonly transaction: Transaction;
@@ -69,19 +70,26 @@ function lock(
 ): Promise<void> {
   const { transaction, call, sent } = attempt;
   const parts = ranges.flatMap((range) => [...cutAtShards(context, range)]);
-  if (sent.length + parts.length > TRANSACTION_RANGE_LOCKS_MAX) {
+  const listed = new Set(sent.map(toMapKey));
+  const added = parts.map(({ start }) => start).filter((key) => !listed.has(toMapKey(key)));
+  if (sent.length + added.length > TRANSACTION_RANGE_LOCKS_MAX) {
     const text = `The ranges of a batch may span at most ${TRANSACTION_RANGE_LOCKS_MAX} shards`;
     throw new MatrixError('TOO_LARGE', text);
   }
-  sent.push(...parts.map(({ start }) => start));
-  return visitAll(parts, async ({ start, end }) => {
-    const result = await context
-      .send({ type: 'lock-range', transaction, key: start, end }, call)
-      .run();
+  sent.push(...added);
+  const send = async (command: Unaddressed, locked: readonly KeyRange[]): Promise<void> => {
+    const result = await context.send(command, call).run();
     // The cache now has the shard's current range.
-    if (result.type === 'keys-apart') await lock(context, attempt, [{ start, end }]);
+    if (result.type === 'keys-apart') await lock(context, attempt, locked);
     else if (result.type !== 'done') throw unexpected(result);
-  });
+  };
+  const keyed = parts.map((part) => ({ ...part, key: part.start }));
+  if (!context.locksRangesAtOnce())
+    return visitAll(keyed, (part) => send({ type: 'lock-range', transaction, ...part }, [part]));
+  // All at once, so that a transaction does not fill a shard's table with a part of its locks.
+  return visitAll(groupByShard(context, keyed), (group) =>
+    send({ type: 'lock-ranges', transaction, ranges: group }, group),
+  );
 }
 
 /** A part may still span shards, because routes can be stale or unknown. */

@@ -9,21 +9,23 @@ import { type Age, type Claim, isOlder, overlapsClaim } from '../state/transacti
 /** Lasts from the first wait of a request until its result. */
 export interface Reservation {
   readonly age: Age;
-  /** Keys, or one range. */
+  /** Keys or ranges. */
   readonly entries: readonly Claim[];
 }
 
 export class Reservations {
   readonly #all = new Set<Reservation>();
   readonly #byKey = new BytesMap<Set<Reservation>>();
-  readonly #ranges = new Map<Reservation, KeyRange>();
+  readonly #ranges = new Map<Reservation, readonly KeyRange[]>();
 
   add(reservation: Reservation): void {
     this.#all.add(reservation);
+    const ranges: KeyRange[] = [];
     for (const { key, end } of reservation.entries) {
-      if (end !== undefined) this.#ranges.set(reservation, { start: key, end });
+      if (end !== undefined) ranges.push({ start: key, end });
       else this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Reservation>()).add(reservation));
     }
+    if (ranges.length > 0) this.#ranges.set(reservation, ranges);
   }
 
   delete(reservation: Reservation): void {
@@ -47,8 +49,8 @@ export class Reservations {
   }
 
   *#overlapping(claims: readonly Claim[]): Generator<Reservation> {
-    for (const [other, range] of this.#ranges) {
-      if (claims.some((claim) => overlapsClaim(range, claim))) yield other;
+    for (const [other, ranges] of this.#ranges) {
+      if (ranges.some((range) => claims.some((claim) => overlapsClaim(range, claim)))) yield other;
     }
     for (const { key, end } of claims) {
       yield* this.#byKey.get(key) ?? [];

@@ -3,12 +3,12 @@
 // All work follows from replicated state, so the next leader continues it. Time decides only when
 // the primary is asked, and never the outcome.
 
-import { bytesOf } from '../../../../lib/api/kv/batches.ts';
 import type { Timer } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { KvShards } from '../kv-shards.ts';
+import { type LockUsage, NO_LOCKS, usageOf } from '../state/transactions/lock-usage.ts';
 import {
   type CommitRecord,
   type Locks,
@@ -26,16 +26,15 @@ export interface TransactionCleanerOptions
   onStuck(shardId: ShardId): void;
 }
 
-export interface StuckLocks {
+export interface StuckLocks extends LockUsage {
   readonly locks: readonly Locks[];
-  readonly bytes: number;
 }
 
 interface Job {
   /** Infinity while it runs. */
   dueAt: number;
-  /** The time of its first run. */
-  startedAt?: number;
+  /** The time of its first run since the last success. */
+  startedAt?: number | undefined;
   isStuck?: boolean;
   record: Locks | CommitRecord;
 }
@@ -44,7 +43,7 @@ interface Job {
 const CHECK_MS = 250;
 /** A lock is stuck if it still exists this long after its primary was asked for the outcome. */
 const STUCK_MS = 1000;
-const NONE_STUCK: StuckLocks = { locks: [], bytes: 0 };
+const NONE_STUCK: StuckLocks = { ...NO_LOCKS, locks: [] };
 
 export class TransactionCleaner {
   readonly #options: TransactionCleanerOptions;
@@ -121,9 +120,8 @@ export class TransactionCleaner {
       job.isStuck = true;
       locks.push(job.record);
     }
-    const bytes = locks.reduce((sum, { writes }) => sum + bytesOf(writes), 0);
     if (locks.length === 0) this.#stuck.delete(shardId);
-    else this.#stuck.set(shardId, { locks, bytes });
+    else this.#stuck.set(shardId, { ...usageOf(locks), locks });
     if (isNew) this.#options.onStuck(shardId);
   }
 
@@ -139,7 +137,13 @@ export class TransactionCleaner {
     const repeatLater = (): void => {
       job.dueAt = clock.now() + CHECK_MS;
     };
-    run(resolver, job.record).then(repeatLater, (error: unknown) => {
+    // A late command may have locked again, but a primary that responds has no stuck locks.
+    const succeeded = (): void => {
+      job.startedAt = undefined;
+      job.isStuck = false;
+      repeatLater();
+    };
+    run(resolver, job.record).then(succeeded, (error: unknown) => {
       if (error instanceof MatrixError) repeatLater();
       else failed(error);
     });

@@ -10,7 +10,7 @@ import {
 import type { BatchEntry, BatchedResult } from '../../../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../../../lib/api/kv/lease-id.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
-import { equalBytes } from '../../../../../lib/kernel/bytes.ts';
+import { equalBytes, type KeyRange } from '../../../../../lib/kernel/bytes.ts';
 import {
   COMMAND_VERSION,
   encodeHeader,
@@ -75,10 +75,20 @@ export interface LockRangeCommand {
   readonly end: Uint8Array;
 }
 
+/** Locks all of the ranges or none, and replaces `lock-range` from cluster version 14 on. */
+export interface LockRangesCommand {
+  readonly type: 'lock-ranges';
+  readonly generation: number;
+  readonly transaction: Transaction;
+  readonly ranges: readonly KeyRange[];
+}
+
 /** The range locks of one transaction, in all shards. Its commit lists each like a check. */
 export const TRANSACTION_RANGE_LOCKS_MAX = 1024;
 
-export type TransactionCommand = PrepareCommand | LockRangeCommand | CommitCommand | CleanupCommand;
+export type LockingCommand = PrepareCommand | LockRangeCommand | LockRangesCommand;
+
+export type TransactionCommand = LockingCommand | CommitCommand | CleanupCommand;
 
 /** Must differ from the kinds of the other commands of a shard. */
 const KIND = 6;
@@ -90,11 +100,18 @@ const TYPES: readonly TransactionCommand['type'][] = [
   'resolve',
   'forget',
   'lock-range',
+  'lock-ranges',
 ];
 const ROLE = { write: 0, check: 1, leasedPut: 2, increment: 3 } as const;
 const OVERHEAD_BYTES = 256;
 /** Far beyond any real counter, and low enough that incrementing it stays exact. */
 const VERSION_MAX = Number.MAX_SAFE_INTEGER - 2 ** 40;
+
+/** The ranges that the command locks. */
+export function rangesOf(command: LockingCommand): readonly KeyRange[] {
+  if (command.type === 'lock-range') return [{ start: command.key, end: command.end }];
+  return command.type === 'lock-ranges' ? command.ranges : [];
+}
 
 export function isTransactionCommand(bytes: Uint8Array): boolean {
   return bytes[0] === COMMAND_VERSION && bytes[1] === KIND;
@@ -115,6 +132,7 @@ export function encodeTransactionCommand(command: TransactionCommand): Uint8Arra
   if (command.type === 'commit') writePrepared(writer.u64(command.versionFloor), command.prepared);
   if (command.type === 'resolve') writer.bytes(command.key).u64(command.version);
   if (command.type === 'lock-range') writer.bytes(command.key).bytes(command.end);
+  if (command.type === 'lock-ranges') writeRanges(writer, command.ranges);
   return writer.finish();
 }
 
@@ -143,6 +161,8 @@ function readCommand(reader: ByteReader, type: TransactionCommand['type']): Tran
       key: reader.bytes(),
       end: reader.bytes(),
     };
+  if (type === 'lock-ranges')
+    return { type, transaction, generation: reader.u64(), ranges: readRanges(reader) };
   const header = { transaction, ...readHeader(reader) };
   if (type === 'prepare') return { type, ...header, writes: readWrites(reader) };
   const writes = readWrites(reader, 0);
@@ -163,6 +183,18 @@ function checkPrimary(
   if (key === undefined || !equalBytes(key, primaryKey)) {
     throw new DecodeError('The lease or first key of a commit must be the primary key');
   }
+}
+
+function writeRanges(writer: ByteWriter, ranges: readonly KeyRange[]): void {
+  writer.u32(ranges.length);
+  for (const { start, end } of ranges) writer.bytes(start).bytes(end);
+}
+
+function readRanges(reader: ByteReader): readonly KeyRange[] {
+  const length = reader.u32();
+  if (length === 0 || length > TRANSACTION_RANGE_LOCKS_MAX)
+    throw new DecodeError(`A transaction cannot lock ${length} ranges`);
+  return Array.from({ length }, () => ({ start: reader.bytes(), end: reader.bytes() }));
 }
 
 function readVersion(reader: ByteReader): number {

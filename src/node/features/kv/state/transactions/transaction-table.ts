@@ -4,8 +4,10 @@
 // and primary key is in the shard.
 
 import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
+import { RangeList } from '../../../../../lib/collections/range-list.ts';
 import {
   compareBytes,
+  earlierEnd,
   equalBytes,
   intersectRanges,
   isEmptyRange,
@@ -19,13 +21,8 @@ import { isReserved, nativeRange } from '../../../../../lib/kernel/native-range.
 import type { ShardMeta } from '../../../../core/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
 import type { EngineEntry } from '../../../../core/storage/engine.ts';
-import {
-  type Claim,
-  type CommitRecord,
-  type Locks,
-  overlapsClaim,
-  type Transaction,
-} from './transaction.ts';
+import type { LockUsage } from './lock-usage.ts';
+import type { Claim, CommitRecord, Locks, Transaction } from './transaction.ts';
 import { COMMITS, LOCKS, TransactionRecords } from './transaction-records.ts';
 
 /** A lock of a key or of a range. */
@@ -40,14 +37,19 @@ export interface Lock extends AnyLock {
 /** Separate limits for locks and for commit records. The last record may exceed the size. */
 export const TRANSACTIONS_MAX = 4096;
 export const TRANSACTION_BYTES_MAX = 16 * 1024 * 1024;
-/** Every write is compared with each of them. */
-const RANGE_LOCKS_MAX = 256;
+/**
+ * By command, because replicas below cluster version 14 have the lower limit. With more, the scans
+ * of their holders would compete until the locks time out. The last command may exceed it.
+ */
+export const RANGE_LOCKS_MAX = { 'lock-range': 256, 'lock-ranges': 2048 } as const;
 
 export class TransactionTable {
   readonly #locks: TransactionRecords<Locks>;
   readonly #commits: TransactionRecords<CommitRecord>;
   readonly #byKey = new BytesMap<Lock>();
-  #ranges: (AnyLock & KeyRange)[] = [];
+  /** Overlapping ranges of one transaction are joined here, but counted separately. */
+  readonly #byRange = new RangeList<AnyLock & KeyRange>();
+  #ranges = 0;
   #hasChanged = false;
 
   constructor(shardId: ShardId) {
@@ -60,12 +62,8 @@ export class TransactionTable {
     return size >= TRANSACTIONS_MAX || bytes >= TRANSACTION_BYTES_MAX;
   }
 
-  get hasRoomForRange(): boolean {
-    return this.#ranges.length < RANGE_LOCKS_MAX && !this.isFull('locks');
-  }
-
-  get lockUsage(): { readonly count: number; readonly bytes: number } {
-    return { count: this.#locks.size, bytes: this.#locks.bytes };
+  get lockUsage(): LockUsage {
+    return { count: this.#locks.size, bytes: this.#locks.bytes, ranges: this.#ranges };
   }
 
   allLocks(): readonly Locks[] {
@@ -86,7 +84,7 @@ export class TransactionTable {
 
   isLocked(key: Uint8Array): boolean {
     if (this.#byKey.get(key) !== undefined) return true;
-    return this.#ranges.length > 0 && this.#ranges.some((range) => rangeContains(range, key));
+    return this.#ranges > 0 && this.#byRange.at(key) !== undefined;
   }
 
   /** The locks on these keys, except those of `own`. Undefined if there are none. */
@@ -95,14 +93,17 @@ export class TransactionTable {
     own: Transaction | undefined,
   ): readonly AnyLock[] | undefined {
     if (this.#locks.size === 0) return undefined;
-    const locks: AnyLock[] = this.#ranges.filter((range) =>
-      claims.some((claim) => overlapsClaim(range, claim)),
-    );
+    const locks: AnyLock[] = [];
+    const ranges: KeyRange[] = [];
     for (const { key, end } of claims) {
-      const lock = this.#byKey.get(key);
+      // Only one transaction can have both.
+      const lock = this.#byKey.get(key) ?? (this.#ranges > 0 ? this.#byRange.at(key) : undefined);
       if (lock !== undefined) locks.push(lock);
-      if (end === undefined) continue;
-      locks.push(...this.#holdersOf((write) => rangeContains({ start: key, end }, write.key)));
+      if (end !== undefined) ranges.push({ start: key, end });
+    }
+    if (ranges.length > 0) {
+      for (const range of ranges) locks.push(...this.#byRange.overlapping(range));
+      locks.push(...this.#holdersOf(({ key }) => ranges.some((one) => rangeContains(one, key))));
     }
     const others = locks.filter(({ transaction }) => !own || !equalBytes(own.id, transaction.id));
     return others.length === 0 ? undefined : others;
@@ -159,8 +160,10 @@ export class TransactionTable {
     const locks = this.#locks.get(transaction);
     if (locks === undefined) return undefined;
     for (const { key } of locks.writes) this.#byKey.delete(key);
-    if (locks.ranges !== undefined)
-      this.#ranges = this.#ranges.filter((range) => range.transaction !== locks.transaction);
+    for (const range of locks.ranges ?? []) {
+      if (!isEmptyRange(range)) this.#byRange.replace(range, []);
+      this.#ranges -= 1;
+    }
     this.#locks.delete(transaction);
     this.#hasChanged = true;
     return locks;
@@ -204,7 +207,8 @@ export class TransactionTable {
     this.#locks.load(records);
     this.#commits.load(records);
     this.#byKey.clear();
-    this.#ranges = [];
+    this.#byRange.removeAll(() => true);
+    this.#ranges = 0;
     for (const locks of this.allLocks()) this.#index(locks);
   }
 
@@ -214,9 +218,21 @@ export class TransactionTable {
   }
 
   #index({ transaction, writes, ranges = [] }: Locks): void {
-    for (const range of ranges) this.#ranges.push({ ...range, transaction });
+    for (const range of ranges) {
+      if (isEmptyRange(range)) continue;
+      const joined = this.#byRange.overlapping(range).reduce(join, range);
+      this.#byRange.replace(joined, [{ start: joined.start, end: joined.end, transaction }]);
+    }
+    this.#ranges += ranges.length;
     for (const write of writes) this.#byKey.set(write.key, { transaction, write });
   }
+}
+
+function join(a: KeyRange, b: KeyRange): KeyRange {
+  return {
+    start: compareBytes(a.start, b.start) <= 0 ? a.start : b.start,
+    end: equalBytes(earlierEnd(a.end, b.end), a.end) ? b.end : a.end,
+  };
 }
 
 /** Undefined if nothing in the shard is locked. */

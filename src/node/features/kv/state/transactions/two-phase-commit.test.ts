@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
-import { utf8 } from '../../../../../lib/kernel/bytes.ts';
+import { type KeyRange, utf8 } from '../../../../../lib/kernel/bytes.ts';
 import { SESSIONS_MAX } from '../../../machine/session-records.ts';
 import { contentOf, MachineRig, putOf, stampOf } from '../../testing/machine-harness.ts';
 import { transactionIdOf } from './transaction.ts';
 import { TRANSACTIONS_MAX } from './transaction-table.ts';
 
 const put = (key: string): BatchEntry => ({ type: 'put', key: utf8(key), value: utf8('new') });
+const range = (start: string, end: string): KeyRange => ({ start: utf8(start), end: utf8(end) });
 
 /** The commands of a transaction that node 1 coordinates for client 2. */
 function transactionOf(number: number) {
@@ -34,6 +35,9 @@ function transactionOf(number: number) {
       writes: [put('a')],
       prepared: [{ ...other, existed: false, version: 0 }],
     },
+    lock: (...ranges: readonly KeyRange[]) => ({ type: 'lock-ranges', ...step, ranges }) as const,
+    lockOne: ({ start, end }: KeyRange) =>
+      ({ type: 'lock-range', ...step, key: start, end }) as const,
     abort: { type: 'abort', ...step } as const,
     forget: { type: 'forget', ...step } as const,
     resolve: (version: number) => ({ type: 'resolve', ...step, key: utf8('x'), version }) as const,
@@ -122,6 +126,30 @@ test('the stored state does not depend on when a replica flushes', async () => {
   for (const command of commands) await eager.one(command);
   await lazy.turn(...commands);
   assert.deepEqual(await contentOf(eager.engine), await contentOf(lazy.engine));
+});
+
+test('ranges are locked together or not at all, also if they overlap', async () => {
+  const before = new MachineRig();
+  await before.turn(FIRST.lock(range('d', 'f'), range('b', 'e'), range('h', '')));
+  const rig = await before.reopened();
+  const lockedKeys = () =>
+    [...'abcdefghi'].filter((key) => rig.machine.transactions.isLocked(utf8(key))).join('');
+  const second = SECOND.lock(range('a', 'b'), range('g', 'i'));
+  assert.equal((await rig.one(second)).type, 'locked');
+  assert.equal(lockedKeys(), 'bcdehi');
+  await rig.turn(FIRST.resolve(0), second);
+  assert.equal(lockedKeys(), 'agh');
+});
+
+test('the command of cluster version 13 keeps its limit of 256 range locks', async () => {
+  const rig = new MachineRig();
+  const ranges = Array.from({ length: 256 }, (_, at) => range(`b${at}/`, `b${at}0`));
+  const last = range('c', 'd');
+  const results = await rig.turn(FIRST.lock(...ranges), SECOND.lockOne(last), SECOND.lock(last));
+  assert.deepEqual(
+    results.map(({ type }) => type),
+    ['done', 'transactions-full', 'done'],
+  );
 });
 
 test('a shard with too many locks takes more only after a resolve', async () => {

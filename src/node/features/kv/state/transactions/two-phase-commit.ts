@@ -16,16 +16,18 @@ import { nativeRange } from '../../../../../lib/kernel/native-range.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
 import type { SessionTable } from '../../../machine/sessions.ts';
 import { type CommandResult, encodeResult } from '../results.ts';
-import { entriesOf, type StampedCommand } from '../shard-command.ts';
+import { claimsOf, entriesOf, type StampedCommand } from '../shard-command.ts';
 import { isApplicable, resultOfKey, type ShardValues } from '../shard-values.ts';
 import { NOT_COMMITTED, stampOf, type Transaction } from './transaction.ts';
-import type {
-  CleanupCommand,
-  CommitCommand,
-  LockRangeCommand,
-  PrepareCommand,
+import {
+  type CleanupCommand,
+  type CommitCommand,
+  type LockRangeCommand,
+  type LockRangesCommand,
+  type PrepareCommand,
+  rangesOf,
 } from './transaction-commands.ts';
-import type { TransactionTable } from './transaction-table.ts';
+import { RANGE_LOCKS_MAX, type TransactionTable } from './transaction-table.ts';
 
 export interface TwoPhaseCommitOptions {
   readonly values: ShardValues;
@@ -67,13 +69,16 @@ export class TwoPhaseCommit {
   }
 
   /** It needs no session: a late duplicate changes no key, and its lock times out. */
-  lockRange(command: LockRangeCommand): CommandResult {
+  lockRanges(command: LockRangeCommand | LockRangesCommand): CommandResult {
     const { values, table, range: shard } = this.#options;
-    const { transaction, key: start, end } = command;
-    if (!rangeCovers(nativeRange(shard()), { start, end })) return { type: 'keys-apart' };
-    if (table.conflictsOf([command], transaction) !== undefined) return { type: 'locked' };
-    if (!table.hasRoomForRange) return { type: 'transactions-full' };
-    table.lock({ transaction, writes: [], ranges: [{ start, end }] });
+    const { type, transaction } = command;
+    const ranges = rangesOf(command);
+    const own = nativeRange(shard());
+    if (!ranges.every((range) => rangeCovers(own, range))) return { type: 'keys-apart' };
+    if (table.conflictsOf(claimsOf(command), transaction) !== undefined) return { type: 'locked' };
+    if (table.lockUsage.ranges >= RANGE_LOCKS_MAX[type] || table.isFull('locks'))
+      return { type: 'transactions-full' };
+    table.lock({ transaction, writes: [], ranges });
     values.nextVersion();
     return { type: 'done' };
   }

@@ -1,0 +1,30 @@
+// Transactions that share no key may queue for a limited resource, but never block each other.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { PROMPT_MS, start, times } from './lock-cluster.ts';
+
+for (const [supportedVersion, clients] of [
+  [13, 12],
+  [14, 30],
+] as const) {
+  test(`at cluster version ${supportedVersion}, transactions with 40 ranges take turns`, async () => {
+    const { transact, measure } = await start({ supportedVersion });
+    assert.ok((await measure(times(clients, () => transact({ ranges: 40 })))) < PROMPT_MS);
+  });
+}
+
+test('a full lock table is named in the error, and stuck range locks leave room', async () => {
+  const { cluster, transact, measure, cutFirstShard } = await start();
+  await cutFirstShard();
+  times(16, () => transact({ primary: 'a' }));
+  await cluster.run(200);
+  await assert.rejects(cluster.settle(transact({ timeoutMs: 1000 })), (error: MatrixError) => {
+    assert.match(error.message, /too many transactions/);
+    assert.doesNotMatch(error.message, /quorum/);
+    return true;
+  });
+  await cluster.run(2500);
+  assert.ok((await measure([transact({})])) < PROMPT_MS);
+});
