@@ -1,7 +1,7 @@
 // Runs one call for each of many shards or keys, with bounded concurrency.
 
 /** Bounds the calls and session stamps that one request has in flight. */
-const AT_ONCE = 64;
+export const AT_ONCE = 64;
 
 /** After a failure, it rejects once no visit is running. */
 export async function visitAll<Item>(

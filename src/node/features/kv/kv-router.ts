@@ -57,6 +57,7 @@ import { Snapshots } from './reads/snapshots.ts';
 import { SPLIT, type SplitOutcome } from './resizing/split-operation.ts';
 import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
 import { LockResolver } from './transactions/lock-resolver.ts';
+import { PrepareSession } from './transactions/prepare-session.ts';
 import { PriorityClock } from './transactions/priority-clock.ts';
 import { TRANSACT, type Unaddressed } from './transactions/transact-operation.ts';
 import type { TransactionContext } from './transactions/transaction-context.ts';
@@ -126,6 +127,7 @@ export class KvRouter implements KvService, PlaceService {
       priority,
       known,
       session: router.session,
+      prepares: new PrepareSession(router.openSession()),
       locksRangesAtOnce: () => this.#gate.has('lockRanges'),
       send: (command, context) => router.attempts(TRANSACT, { command, priority }, context),
       scan: (request, context, age) => this.#ranges.scan(request, context, age),

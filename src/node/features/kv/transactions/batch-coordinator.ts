@@ -166,7 +166,7 @@ export class BatchCoordinator implements Attempts<BatchResult> {
         own,
       );
       own = primary;
-      await visitAll(others, (group) => this.#prepare(group, progress));
+      await this.#context.prepares.visitAll(others, (group) => this.#prepare(group, progress));
       const { transaction, versionFloor } = progress;
       const prepared = progress.prepared.toSorted((a, b) => a.position - b.position);
       const fields = { session, transaction, versionFloor, prepared };
@@ -176,14 +176,14 @@ export class BatchCoordinator implements Attempts<BatchResult> {
   }
 
   async #prepare(group: readonly Placed[], progress: Progress): Promise<void> {
-    const { session, send } = this.#context;
+    const { prepares, send } = this.#context;
     const command = {
       type: 'prepare',
       transaction: progress.transaction,
       writes: group.map(writeOf),
     } as const;
     progress.sent.push(...group.map(({ key }) => key));
-    const result = await session.write((stamp) =>
+    const result = await prepares.session.write((stamp) =>
       send({ ...command, session: stamp }, this.#batch.call),
     );
     // A prepare may be repeated under a new stamp, because the old one can never take effect again.

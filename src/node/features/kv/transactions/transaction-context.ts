@@ -10,6 +10,7 @@ import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import type { CommandResult } from '../state/results.ts';
 import type { Age } from '../state/transactions/transaction.ts';
+import type { PrepareSession } from './prepare-session.ts';
 import type { PriorityClock } from './priority-clock.ts';
 import type { Unaddressed } from './transact-operation.ts';
 
@@ -20,6 +21,7 @@ export interface TransactionContext {
   readonly priority: PriorityClock;
   /** The node's own session. */
   readonly session: WriteSession;
+  readonly prepares: PrepareSession;
   /** Whether the cluster version has the command `lock-ranges`. */
   locksRangesAtOnce(): boolean;
   /** The key's shard if its route is cached. The route may be stale. */
