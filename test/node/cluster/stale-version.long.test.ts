@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 import type { TestMember } from './node-cluster.ts';
@@ -90,3 +91,18 @@ for (const [node, storedVersion] of [
     );
   });
 }
+
+test('a peer with an outdated release does not pass for an old cluster', async (t) => {
+  const { cluster, call } = await startFeatures();
+  const { node, transport } = cluster.member('n4');
+  const rejection = new MatrixError('UNSUPPORTED', 'The node supports only versions up to 7');
+  const send = transport.call.bind(transport);
+  t.mock.method(transport, 'call', (...args: Parameters<typeof send>) =>
+    args[1].request?.case === 'shard' ? Promise.reject(rejection) : send(...args),
+  );
+  const calls: Call<unknown>[] = [
+    (kv, context) => kv.read({ keys: KEYS, ranges: [], noWait: true }, context),
+    (_, context) => node.etcd.keyspaces.list(context),
+  ];
+  for (const work of calls) await assert.rejects(call(work), { code: 'UNAVAILABLE' });
+});

@@ -45,6 +45,13 @@ export class VersionGate<Feature extends string> {
     return this.#options.clusterVersion() >= this.#features[feature].version;
   }
 
+  /** Keeps the UNSUPPORTED of a peer that missed the upgrade from passing for an old cluster. */
+  errorOf(feature: Feature, error: unknown): unknown {
+    const isUnsupported = error instanceof MatrixError && error.code === 'UNSUPPORTED';
+    if (!isUnsupported || !this.has(feature)) return error;
+    return new MatrixError('UNAVAILABLE', error.text, { outcome: 'not-applied', cause: error });
+  }
+
   async #await(feature: Feature, { deadline }: CallContext): Promise<void> {
     const { clock } = this.#options;
     const untilMs = this.#partOf(deadline);

@@ -270,8 +270,13 @@ export class KvRouter implements KvService, PlaceService {
     const { keys, ranges, snapshot, noWait } = request;
     if (noWait === true && !this.#gate.has('read'))
       await this.#require('read', keys[0] ?? ranges[0]?.start ?? EMPTY, context);
-    if (snapshot === undefined)
-      return await this.#gate.run(GATES.read, context, () => this.#reads.read(request, context));
+    if (snapshot === undefined) {
+      try {
+        return await this.#gate.run(GATES.read, context, () => this.#reads.read(request, context));
+      } catch (error) {
+        throw this.#gate.errorOf(GATES.read, error);
+      }
+    }
     const read = () => this.#snapshots.read({ ...request, snapshot }, context);
     return await withinBudget(context, () => this.#gated(GATES.read, context, read));
   }

@@ -95,7 +95,8 @@ export class KeyspaceAdmin implements KeyspaceService {
         if (status !== undefined) found.push(status);
         keyspace = `${value.name}\0`;
       }
-    } catch (error) {
+    } catch (thrown) {
+      const error = this.#gate.errorOf('keyspace', thrown);
       // A cluster with a store of an older release has no keyspaces.
       if (error instanceof MatrixError && error.code === 'UNSUPPORTED') return [];
       throw error;
