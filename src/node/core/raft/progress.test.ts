@@ -180,3 +180,12 @@ test('a follower that committed entries its leader lacks gets few appends per he
     assert.ok(appends < 5, `${appends} appends`);
   }
 });
+
+test('a follower lags behind what it has not applied, or not even stored', () => {
+  const progress = replicating();
+  assert.deepEqual([progress.lagsBehind(10), progress.lagsBehind(11)], [false, true]);
+  assert.equal(progress.status({ match: 0, applied: 11 }).isCaughtUp, false);
+  progress.reported({ backlog: { applied: 7, bytes: 1 } });
+  assert.deepEqual([progress.lagsBehind(7), progress.lagsBehind(8)], [false, true]);
+  assert.equal(progress.status({ match: 0, applied: 7 }).applied, 7);
+});

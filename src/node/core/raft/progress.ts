@@ -87,9 +87,14 @@ export class Progress {
     return this.#report.backlog !== undefined;
   }
 
-  /** True if the follower has a backlog that starts at or before `index`. */
+  /** True if the follower is known not to have applied `index`. */
   lagsBehind(index: LogIndex): boolean {
-    return (this.#report.backlog?.applied ?? index) < index;
+    const isUnknown = this.#state === 'probe' && this.#applied === 0;
+    return !isUnknown && this.#applied < index;
+  }
+
+  get #applied(): LogIndex {
+    return this.#report.backlog?.applied ?? this.#match;
   }
 
   get match(): LogIndex {
@@ -251,7 +256,7 @@ export class Progress {
     const isStored = this.#state === 'replicate' && this.#match >= expected.match;
     return {
       match: this.#match,
-      applied: this.#report.backlog?.applied ?? this.#match,
+      applied: this.#applied,
       next: this.#next,
       state: this.#state,
       isRecentlyActive: this.isRecentlyActive,

@@ -213,7 +213,7 @@ export class Raft {
     return isReady ? this.#core.log.commit : undefined;
   }
 
-  /** True for another voter that is reachable, is not stopping, and has no long backlog. */
+  /** True for another voter that is reachable, is not stopping, and is not far behind. */
   mayTransferTo(to: ReplicaId): boolean {
     return this.#role.role === 'leader' && this.#role.replication.mayLead(to);
   }
