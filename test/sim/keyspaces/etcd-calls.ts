@@ -31,7 +31,11 @@ export interface EtcdClient extends Omit<ActorContext, 'history'> {
 /** `fail` promises that nothing was applied. `failure` is set if the keyspace has refused. */
 export type Ending<Result> =
   | { readonly type: 'ok'; readonly result: Result }
-  | { readonly type: 'fail' | 'unknown'; readonly failure?: Failure | undefined };
+  | {
+      readonly type: 'fail' | 'unknown';
+      readonly failure?: Failure | undefined;
+      readonly transient?: Failure;
+    };
 
 export interface EtcdStream<Init> {
   send(request: Init): void;
@@ -209,5 +213,5 @@ function endingOf(error: unknown): Exclude<Ending<never>, { type: 'ok' }> {
   const { failure } = toEtcdError(error);
   if (failure === undefined) throw error;
   if (!TRANSIENT.includes(failure)) return { type: 'fail', failure };
-  return { type: failure === 'timeout' ? 'unknown' : 'fail' };
+  return { type: failure === 'timeout' ? 'unknown' : 'fail', transient: failure };
 }

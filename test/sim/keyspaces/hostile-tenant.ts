@@ -77,8 +77,8 @@ export class HostileTenant implements Actor {
 
   async #run(): Promise<void> {
     const { random, scheduler, world } = this.#context;
-    const hostile = await this.#create('hostile');
-    const quiet = await this.#create('quiet');
+    const hostile = await createKeyspace(this.#context, 'hostile');
+    const quiet = await createKeyspace(this.#context, 'quiet');
     await fill(hostile);
     for (const key of LARGE_KEYS) await callEtcd(hostile, put, { key, value: LARGE_VALUE });
     let isOver = false;
@@ -101,16 +101,14 @@ export class HostileTenant implements Actor {
     await administer(hostile, (all, limit) => all.delete(hostile.keyspace, limit));
     this.#isDone = true;
   }
+}
 
-  async #create(keyspace: string): Promise<EtcdClient> {
-    const { clock, random } = this.#context;
-    const client = { ...this.#context, random: fork(random), keyspace, timeoutMs: TIMEOUT_MS };
-    for (; ; await sleep(clock, 200)) {
-      const created = await administer(client, (all, limit) =>
-        all.create({ name: keyspace }, limit),
-      );
-      if (created.type === 'ok' || created.failure === 'keyspaceExists') return client;
-    }
+export async function createKeyspace(context: ActorContext, keyspace: string): Promise<EtcdClient> {
+  const { clock, random } = context;
+  const client = { ...context, random: fork(random), keyspace, timeoutMs: TIMEOUT_MS };
+  for (; ; await sleep(clock, 200)) {
+    const created = await administer(client, (all, limit) => all.create({ name: keyspace }, limit));
+    if (created.type === 'ok' || created.failure === 'keyspaceExists') return client;
   }
 }
 

@@ -1,9 +1,10 @@
-// Gives the work of keyspaces a duration, because simulated code takes no time. A process is paused
-// for as long as its last event would have held the thread.
+// Gives the work of keyspaces and native puts a duration, because simulated code takes no time. A
+// process is paused for as long as its last event would have held the thread.
 
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { KeyIndex } from '../../../src/node/features/etcd/state/keys/key-index.ts';
 import { Revisions } from '../../../src/node/features/etcd/state/revisions.ts';
+import { ShardValues } from '../../../src/node/features/kv/state/shard-values.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import { SimulatedClock } from '../world/simulated-clock.ts';
 
@@ -14,14 +15,19 @@ const KEY_MS = 0.000_5;
 
 const { add, valueOf: read } = Revisions.prototype;
 const { latestOf } = KeyIndex.prototype;
+const { put } = ShardValues.prototype;
 
 /** Calls `onHeld` with the duration of each event that does such work, until `stopCharging`. */
-export function chargeThreadTime(scheduler: Scheduler, onHeld: (ms: number) => void): void {
+export function chargeThreadTime(
+  scheduler: Scheduler,
+  onHeld: (ms: number) => void,
+  slowdown = 1,
+): void {
   const held = new Map<SimulatedClock, number>();
   const charge = (ms: number): void => {
     const clock = must(SimulatedClock.running, 'A process does the work');
     const before = held.get(clock);
-    held.set(clock, (before ?? 0) + ms);
+    held.set(clock, (before ?? 0) + ms * slowdown);
     if (before !== undefined) return;
     clock.pause();
     // By then the event's promise jobs have run too.
@@ -40,6 +46,10 @@ export function chargeThreadTime(scheduler: Scheduler, onHeld: (ms: number) => v
     charge(RECORD_MS + args[0].valueBytes * BYTE_MS);
     return read.apply(this, args);
   };
+  ShardValues.prototype.put = function (this: ShardValues, ...args) {
+    charge(RECORD_MS);
+    put.apply(this, args);
+  };
   KeyIndex.prototype.latestOf = function (this: KeyIndex, keyId) {
     charge(KEY_MS);
     return latestOf.call(this, keyId);
@@ -49,4 +59,5 @@ export function chargeThreadTime(scheduler: Scheduler, onHeld: (ms: number) => v
 export function stopCharging(): void {
   Object.assign(Revisions.prototype, { add, valueOf: read });
   Object.assign(KeyIndex.prototype, { latestOf });
+  Object.assign(ShardValues.prototype, { put });
 }

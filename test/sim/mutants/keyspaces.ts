@@ -183,6 +183,39 @@ export const KEYSPACES: readonly Mutant[] = [
     runsMax: 8,
   },
   {
+    name: 'late-calls-started',
+    text: 'An overloaded queue starts its oldest call, however little time that has left',
+    edits: [
+      {
+        file: 'lib/retry/deadline-queue.ts',
+        replace: '(hasCancelled ? this.#newest : this.#choose(now));',
+        by: 'this.#oldest;',
+      },
+      {
+        file: 'lib/retry/deadline-queue.ts',
+        replace: 'if (serial === undefined || isContinued === true) return true;',
+        by: 'return true;',
+      },
+    ],
+    scenario: 'overloaded-tenant',
+    check: /An overloaded keyspace (completes|applies)/,
+    runsMax: 3,
+  },
+  {
+    name: 'overload-as-no-leader',
+    text: 'A call that a busy leader has not served is reported as `no leader`',
+    edits: [
+      {
+        file: 'node/features/etcd/etcd-error.ts',
+        replace: "case 'OVERLOADED':",
+        by: "case 'OVERLOADED': return etcdError('noLeader');",
+      },
+    ],
+    scenario: 'overloaded-tenant',
+    check: /A busy keyspace reports no leader/,
+    runsMax: 3,
+  },
+  {
     name: 'spilled-records-loaded',
     text: 'A restart loads the records of a command that is not applied yet',
     edits: [

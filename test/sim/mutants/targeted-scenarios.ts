@@ -7,6 +7,7 @@ import { COUNTER_PREFIXES } from '../counters/counter-clients.ts';
 import { NOTHING_LOST } from '../faults/fault-plan.ts';
 import type { PlannedFault } from '../faults/faults.ts';
 import { HostileTenant } from '../keyspaces/hostile-tenant.ts';
+import { OverloadedTenant } from '../keyspaces/overloaded-tenant.ts';
 import { once, simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
 import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
@@ -520,6 +521,19 @@ const SCENARIOS = {
     },
     strikes: [[]],
     gapMsMax: 4_000,
+  },
+  /** A keyspace gets ten times the costly calls that it can serve. Nothing fails. */
+  'overloaded-tenant': {
+    scene: {
+      keys: 1,
+      clients: 1,
+      pauseMsMax: 200,
+      oneByOne: true,
+      actors: [(context) => new OverloadedTenant(context)],
+      faultsMs: 12_000,
+    },
+    strikes: [[]],
+    gapMsMax: 12_000,
   },
   /** Replicas restart while they are within a command, of which they have written a part. */
   'sliced-commands': {
