@@ -93,6 +93,8 @@ async function copy(direction: Direction, hook: Hook = (call) => call()): Promis
         hook(() => Reflect.apply(keyspaces[method], keyspaces, args)),
   });
   const send = async (method: never, request: never): Promise<object> => {
+    // These calls go below gRPC, which would reject the probe for the limit on requests.
+    if (Object(request).key?.length > 2 ** 21) throw new MatrixError('TOO_LARGE', 'Too large');
     const response = await begin<never, { header: object }>(method, request, {
       keyspace: etcdName,
     }).catch((error: unknown) => {
