@@ -5,6 +5,7 @@ import { BACKUPS } from './backups.ts';
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
+import { GREEDY_READERS } from './greedy-readers.ts';
 import { KEYSPACES } from './keyspaces.ts';
 import { LIFETIMES } from './lifetimes.ts';
 import { MEMBERS } from './members.ts';
@@ -37,6 +38,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...KEYSPACES,
   ...UPDATES,
   ...READS,
+  ...GREEDY_READERS,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {
