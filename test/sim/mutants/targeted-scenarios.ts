@@ -11,7 +11,7 @@ import { OverloadedTenant } from '../keyspaces/overloaded-tenant.ts';
 import { once, simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
 import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
-import { GREEDY_READER_SCENARIOS } from './greedy-readers.ts';
+import { GREEDY_READER_SCENARIOS } from './greedy-reader-scenarios.ts';
 import { splitBeforeResolves } from './late-splitter.ts';
 import { forbidLockTimeouts } from './lock-timeouts.ts';
 import { runLoneFounder } from './lone-founder.ts';
