@@ -187,6 +187,6 @@ function wake(queue: Queue | undefined, error?: MatrixError): void {
  * no key, because the caller may have no permission for it.
  */
 export function stuckError(subject: string): MatrixError {
-  const text = `${subject} that cannot finish: the shard of its first key does not respond, and may have no quorum`;
+  const text = `${subject} that cannot finish: the shard of its first key does not respond, because it is overloaded or has no quorum`;
   return new MatrixError('OVERLOADED', text, { hint: { isStuck: true } });
 }
