@@ -6,7 +6,7 @@ import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { PROMPT_MS, put, start, times } from './lock-cluster.ts';
 
 for (const [supportedVersion, clients] of [
-  [13, 12],
+  [13, 24],
   [14, 30],
 ] as const) {
   test(`at cluster version ${supportedVersion}, transactions with 40 ranges take turns`, async () => {
