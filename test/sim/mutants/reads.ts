@@ -313,6 +313,20 @@ export const READS: readonly Mutant[] = [
     runsMax: 6,
   },
   {
+    name: 'older-waits-for-room',
+    text: 'Transactions fill one shard each, and wait for room in the other',
+    edits: [
+      {
+        file: 'node/features/kv/transactions/lock-admission.ts',
+        replace: 'this.#usedBefore(replica, transaction)',
+        by: 'used',
+      },
+    ],
+    scenario: 'full-lock-tables',
+    check: /lock timed out/,
+    runsMax: 4,
+  },
+  {
     name: 'check-omits-tail',
     text: 'A range check ends at the last item of a complete scan',
     edits: [
