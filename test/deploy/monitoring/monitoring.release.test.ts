@@ -262,7 +262,7 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     await world.discoverNeglected(false);
   });
 
-  test('a keyspace near its quota fires an alert', async () => {
+  test('a keyspace near its quota fires an alert, and a full one another', async () => {
     const { nodes } = world;
     await nodes.stop(3);
     await Promise.all([1, 2, 3].map((index) => nodes.start(index)));
@@ -279,6 +279,9 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     await untilFiring([
       /^MatrixKVKeyspaceFilling warning: Keyspace default of cluster kv\/demo uses 95% /,
     ]);
+    await post('/v1/keyspaces/default/configure', { quotaBytes: 90_000 });
+    await untilFiring([/^MatrixKVKeyspaceFull critical: Keyspace default of .* limit "quota"/]);
+    await untilShown({ Status: 'Keyspace full (red)' });
     await post('/v1/keyspaces/default/configure', { quotaBytes: 1_000_000 });
 
     await post('/v1/keyspaces', { name: 'large' });
