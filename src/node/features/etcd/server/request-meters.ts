@@ -63,20 +63,21 @@ export function requestCodeOf(error: EtcdError | MatrixError): ErrorCode {
  */
 export class StreamMeter {
   readonly #options: StreamMeterOptions;
+  readonly #renews: boolean;
   /** When the counted requests arrived that have no response yet. */
   readonly #waiting: number[] = [];
 
   constructor(options: StreamMeterOptions) {
     this.#options = options;
+    this.#renews = operationOf(options.method.method.name) === 'renew';
   }
 
   /** Runs the method. */
   run(requests: AsyncIterable<never>, sink: ResponseSink<object>, call: EtcdCall): Promise<void> {
     const { clock, method } = this.#options;
-    const countsEach = operationOf(method.method.name) === 'renew';
     let isFirst = true;
     const onArrival = (): void => {
-      if (isFirst || countsEach) this.#waiting.push(clock.now());
+      if (isFirst || this.#renews) this.#waiting.push(clock.now());
       isFirst = false;
     };
     const metered: ResponseSink<object> = {
@@ -94,7 +95,9 @@ export class StreamMeter {
   /** An end without a failure counts only the requests that got no response. */
   end(code: ErrorCode = 'CANCELLED'): void {
     if (this.#waiting.length === 0 && code !== 'CANCELLED') this.#options.meter.rejected(code);
-    while (this.#waiting.length > 0) this.#finish(code);
+    // Like a unary call, a renewal has failed if its client gives up. Patroni sends no deadline.
+    const unanswered = this.#renews && code === 'CANCELLED' ? 'UNAVAILABLE' : code;
+    while (this.#waiting.length > 0) this.#finish(unanswered);
   }
 
   #finish(code: RequestCode): void {
