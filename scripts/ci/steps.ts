@@ -73,6 +73,7 @@ const RELEASE: readonly Step[] = [
     name: 'soak',
     command: 'for target in model node; do npm run soak -- $target --megabytes 500; done',
   },
+  { name: 'leaks', command: 'npm run leaks' },
   ...globSync('test/compatibility/etcd/*.test.ts', { cwd: join(import.meta.dirname, '../..') })
     .toSorted()
     .map((file) => {
