@@ -39,7 +39,7 @@ async function start(config: Partial<NodeConfig> = {}) {
     return { sent: [...sent], tookMs: clock.now() - startedAt };
   };
   await read();
-  return { ...features, read };
+  return { ...features, read, sent };
 }
 
 test('one call to one store confirms the reads of all shards', async () => {
@@ -58,11 +58,16 @@ test('shards hibernate although they serve gets and scans', async () => {
 });
 
 test('a store that does not respond delays one round, and is then avoided', async () => {
-  const { cluster, read } = await start();
-  const preferred = (await read()).sent[0]?.slice(0, 2);
-  const other = preferred === 'n2' ? 'n3' : 'n2';
-  cluster.isCut = ({ from, to }) => [from, to].includes(preferred ?? '');
+  const { cluster, read, sent } = await start();
+  await read();
+  // Both stores are equally fast, so either may be asked first.
+  let preferred: string | undefined;
+  cluster.isCut = ({ from, to }) => {
+    preferred ??= sent[0]?.slice(0, 2);
+    return from === preferred || to === preferred;
+  };
   const late = await read();
+  const other = preferred === 'n2' ? 'n3' : 'n2';
   assert.deepEqual(late.sent, [`${preferred}: 3 shards`, `${other}: 3 shards`]);
   assert.ok(late.tookMs < 150);
   const next = await read();
