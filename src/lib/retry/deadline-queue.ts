@@ -76,6 +76,7 @@ export class DeadlineQueue {
   #finishedWeight = 0;
   #busyMs = 0;
   #measuredAt = 0;
+  #cancelledAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: DeadlineQueueOptions) {
     this.#options = options;
@@ -159,12 +160,14 @@ export class DeadlineQueue {
   }
 
   #startWaiting(now: number): void {
-    // Some callers cancel long before their deadlines. The next oldest is then about to cancel too.
-    let hasCancelled = false;
     while (this.#options.hasCapacity(this)) {
       // A listener for each call would cost more than a cancelled one that waits for its turn.
-      for (; this.#oldest?.call.signal?.aborted === true; hasCancelled = true)
+      while (this.#oldest?.call.signal?.aborted === true) {
         this.#reject(this.#oldest, cancelled());
+        this.#cancelledAt = now;
+      }
+      // Some callers cancel long before their deadlines. The next oldest is about to cancel too.
+      const hasCancelled = now - this.#cancelledAt <= this.#roundMs;
       const [continued] = this.#continued;
       const next = continued ?? (hasCancelled ? this.#newest : this.#choose(now));
       if (next === undefined) return;
@@ -185,16 +188,16 @@ export class DeadlineQueue {
   /** Only the clock makes it reject a call, because a failover spoils the predictions. */
   #choose(now: number): Waiter | undefined {
     const isOverdue = ({ call, reserveMs }: Waiter): boolean => call.deadline - now < reserveMs;
-    const spareMs = ({
-      call: { deadline, continuations = 0 },
-      weight,
-      reserveMs,
-    }: Waiter): number =>
-      deadline - now - Math.max(reserveMs, MARGIN * (1 + continuations) * this.#predictMs(weight));
+    const spareMs = ({ call, weight }: Waiter): number => {
+      // The first call of a batch takes as long as the last.
+      const callMs = Math.max(this.#predictMs(weight), this.#roundMs);
+      return call.deadline - now - MARGIN * callMs * (1 + (call.continuations ?? 0));
+    };
     for (;;) {
       const [oldest, newest] = [this.#oldest, this.#newest];
-      if (oldest === undefined || newest === undefined || spareMs(oldest) >= 0) return oldest;
-      if (spareMs(newest) >= this.#waitingWeight * this.#msPerWeight) return oldest;
+      if (oldest === undefined || newest === undefined) return undefined;
+      const drainsInTime = spareMs(newest) >= this.#waitingWeight * this.#msPerWeight;
+      if (drainsInTime || (spareMs(oldest) >= 0 && !isOverdue(oldest))) return oldest;
       if (!isOverdue(oldest) || isOverdue(newest)) return newest;
       this.#reject(oldest, this.#overloaded(oldest.call));
     }
@@ -212,8 +215,12 @@ export class DeadlineQueue {
 
   /** How long a call would take if it started now. Light calls say little about a heavy one. */
   #predictMs(weight: number): number {
-    const known = this.#finishedWeight;
-    return (Math.min(this.#runningWeight, known) + Math.min(weight, known)) * this.#msPerWeight;
+    return (this.#runningWeight + Math.min(weight, this.#finishedWeight)) * this.#msPerWeight;
+  }
+
+  /** How long recent calls have run. */
+  get #roundMs(): number {
+    return this.#busyMs / AVERAGED_ROUNDS;
   }
 
   get #msPerWeight(): number {

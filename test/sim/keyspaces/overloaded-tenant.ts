@@ -18,7 +18,7 @@ import { InvariantViolation, violated } from '../invariants/violation.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { administer, callEtcd, type Ending, type EtcdClient } from './etcd-calls.ts';
 import { createKeyspace } from './hostile-tenant.ts';
-import { chargeThreadTime, stopCharging } from './thread-time.ts';
+import { chargeThreadTime, showThreadTime, stopCharging } from './thread-time.ts';
 
 const { range, txn } = KV.methods;
 const KEYS = 100;
@@ -72,6 +72,7 @@ export class OverloadedTenant implements Actor {
     const before = revisionOf(await callEtcd(client, txn, { success }));
     let isOver = false;
     chargeThreadTime(client.scheduler, () => {}, SLOWDOWN);
+    showThreadTime();
     const flood = async (): Promise<void> => {
       const writes = await overload(client, (one) => callEtcd(one, txn, COMPARE));
       const late = revisionOf(await callEtcd(client, range, { key: VALUE })) - before - writes;

@@ -16,6 +16,9 @@ const KEY_MS = 0.000_5;
 const { add, valueOf: read } = Revisions.prototype;
 const { latestOf } = KeyIndex.prototype;
 const { put } = ShardValues.prototype;
+const { now } = SimulatedClock.prototype;
+/** What the current event of each process has cost so far. */
+const held = new Map<SimulatedClock, number>();
 
 /** Calls `onHeld` with the duration of each event that does such work, until `stopCharging`. */
 export function chargeThreadTime(
@@ -23,7 +26,6 @@ export function chargeThreadTime(
   onHeld: (ms: number) => void,
   slowdown = 1,
 ): void {
-  const held = new Map<SimulatedClock, number>();
   const charge = (ms: number): void => {
     const clock = must(SimulatedClock.running, 'A process does the work');
     const before = held.get(clock);
@@ -56,7 +58,16 @@ export function chargeThreadTime(
   };
 }
 
+/** Lets a process see the time that it is charged during the event, instead of after it. */
+export function showThreadTime(): void {
+  SimulatedClock.prototype.now = function (this: SimulatedClock) {
+    return now.call(this) + (held.get(this) ?? 0);
+  };
+}
+
 export function stopCharging(): void {
+  held.clear();
+  Object.assign(SimulatedClock.prototype, { now });
   Object.assign(Revisions.prototype, { add, valueOf: read });
   Object.assign(KeyIndex.prototype, { latestOf });
   Object.assign(ShardValues.prototype, { put });
