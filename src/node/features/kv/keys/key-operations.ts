@@ -70,7 +70,7 @@ export const PUT: ShardOperation<'put', KeyLeader, Write<'put'>, WriteResult> = 
   keyOf: ({ key }) => key,
   isWrite: () => true,
   run: ({ writes }, command, deadline) =>
-    writes.write({ shardId: command.shardId, command }, deadline),
+    writes.write({ shardId: command.shardId, command, signal: command.signal }, deadline),
   encodeRequest: (put) => ({ value: toPutRequest(put), session: put.session }),
   decodeRequest: (put, { message }) => ({
     type: 'put',
@@ -86,7 +86,7 @@ export const DELETE: ShardOperation<'delete', KeyLeader, Write<'delete'>, WriteR
   keyOf: ({ key }) => key,
   isWrite: () => true,
   run: ({ writes }, command, deadline) =>
-    writes.write({ shardId: command.shardId, command }, deadline),
+    writes.write({ shardId: command.shardId, command, signal: command.signal }, deadline),
   encodeRequest: (write) => ({ value: toDeleteRequest(write), session: write.session }),
   decodeRequest: (write, { message }) => ({ type: 'delete', ...decodeWrite(write, message) }),
   encodeResult: (value) => ({ case: 'delete', value }),
@@ -99,7 +99,7 @@ export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, Bat
   keyOf: ({ writes }) => writes[0]?.key ?? EMPTY,
   isWrite: () => true,
   run: ({ writes }, command, deadline) =>
-    writes.writeBatch({ shardId: command.shardId, command }, deadline),
+    writes.writeBatch({ shardId: command.shardId, command, signal: command.signal }, deadline),
   encodeRequest: ({ writes, session }) => ({ value: toBatchRequest(writes), session }),
   decodeRequest: (batch, { message }) => {
     const writes = fromBatchRequest(batch);

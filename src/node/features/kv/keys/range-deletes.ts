@@ -54,7 +54,7 @@ export class RangeDeletes {
 
   /** Proposes even an empty list, because a retry must get the result of the first attempt. */
   async #delete(request: ShardRangeDelete, deadline: number): Promise<CountResult> {
-    const { shardId, generation, session, range } = request;
+    const { shardId, generation, session, range, signal } = request;
     const list = await this.#list(request, deadline);
     const command = {
       type: 'delete-keys',
@@ -63,7 +63,10 @@ export class RangeDeletes {
       key: range.start,
       ...list,
     } as const;
-    const result = await this.#options.writes.deleteKeys({ shardId, command }, deadline);
+    const result = await this.#options.writes.deleteKeys(
+      { shardId, command, signal, isContinued: true },
+      deadline,
+    );
     if (result.next !== undefined && !rangeContains(range, result.next)) throw reusedStamp();
     return result;
   }

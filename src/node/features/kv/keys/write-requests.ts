@@ -17,6 +17,7 @@ import { EMPTY, rangeContains, toMapKey } from '../../../../lib/kernel/bytes.ts'
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import type { Series } from '../../../../lib/kernel/observer.ts';
+import type { QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
 import type { LogLimits } from '../../../core/shard/log-compaction.ts';
 import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import type { Waiter } from '../../../core/shard/proposals.ts';
@@ -42,8 +43,9 @@ import { touchPadding } from '../state/updates/updates.ts';
 import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
 import type { LockWaits } from '../transactions/lock-waits.ts';
 import type { WriteAdmission } from './write-admission.ts';
+import { costOf, WriteTurns } from './write-turns.ts';
 
-export interface ShardWrite<Command = WriteCommand> {
+export interface ShardWrite<Command = WriteCommand> extends Omit<QueuedCall, 'deadline'> {
   readonly shardId: ShardId;
   readonly command: Command;
   /** Set from its first wait on. */
@@ -60,7 +62,7 @@ export interface WriteHolds {
 }
 
 export interface WriteRequestsOptions
-  extends Pick<StoreContext, 'host' | 'observer' | 'enqueue' | 'flushed'> {
+  extends Pick<StoreContext, 'host' | 'clock' | 'observer' | 'enqueue' | 'flushed'> {
   readonly limits: Pick<LogLimits, 'messageBytesMax'>;
   readonly admission: WriteAdmission;
   readonly holds: WriteHolds;
@@ -95,10 +97,12 @@ const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
 
 export class WriteRequests {
   readonly #options: WriteRequestsOptions;
+  readonly #turns: WriteTurns;
   readonly #proposals: Readonly<Record<'applied' | 'refused' | 'unknown', Series>>;
 
   constructor(options: WriteRequestsOptions) {
     this.#options = options;
+    this.#turns = new WriteTurns(options.clock);
     const series = (result: string): Series =>
       options.observer.metrics.series('matrixkv_shard_proposals_total', { result });
     this.#proposals = {
@@ -148,6 +152,7 @@ export class WriteRequests {
     deadline: number,
     read: (result: CommandResult, replica: KvReplica) => Result | undefined,
     hasReserved = false,
+    hasTurn = false,
   ): Promise<Result> {
     const { shardId, command } = request;
     const { shards, admission, lockAdmission, lockWaits, holds, enqueue } = this.#options;
@@ -177,14 +182,29 @@ export class WriteRequests {
         resolve(lockAdmission.wait({ shardId, command }, { deadline, retry }));
         return;
       }
+      const cost = costOf(command);
+      const turns = cost === undefined ? undefined : this.#turns.queueOf(replica);
+      const call = { deadline, signal: request.signal, isContinued: request.isContinued };
+      if (!hasTurn && turns?.mayStart(call, cost) === false) {
+        const inTurn = (): Promise<Result> => {
+          // It checks everything again, and takes a turn of its own only if it proposes.
+          const result = this.#execute(request, deadline, read, hasReserved, true);
+          turns.withdraw(cost);
+          return result;
+        };
+        resolve(turns.wait(call, cost).then(inTurn));
+        return;
+      }
       const padded = this.#padTouch(replica, command);
       if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
       else admission.check(replica, entriesOf(padded));
       const ended = isLocking(command) ? lockAdmission.take(shardId, command) : undefined;
+      turns?.acquire(cost);
       this.#propose(replica, padded, {
         deadline,
         resolve: (bytes) => {
           ended?.();
+          turns?.release(cost);
           this.#count('applied');
           settleInTurn({ resolve, reject }, () => {
             const result = decodeResult(bytes);
@@ -198,6 +218,7 @@ export class WriteRequests {
         },
         reject: (error) => {
           ended?.();
+          turns?.release(cost);
           this.#count(error.outcome === 'unknown' ? 'unknown' : 'refused');
           reject(error);
         },

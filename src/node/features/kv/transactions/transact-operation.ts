@@ -5,7 +5,11 @@ import { DecodeError, tryDecode } from '../../../../lib/kernel/byte-codec.ts';
 import { equalBytes } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
-import { checkedKey, type ShardOperation } from '../../../core/routing/shard-operation.ts';
+import {
+  type Cancellable,
+  checkedKey,
+  type ShardOperation,
+} from '../../../core/routing/shard-operation.ts';
 import { type CommandResult, decodeRemoteResult, encodeResult } from '../state/results.ts';
 import {
   decodeShardCommand,
@@ -40,7 +44,7 @@ export interface TransactLeader {
   readonly priority: PriorityClock;
   readonly writes: {
     transact(
-      request: { shardId: ShardId; command: ShardCommand },
+      request: { shardId: ShardId; command: ShardCommand } & Cancellable,
       deadline: number,
     ): Promise<CommandResult>;
   };
@@ -60,8 +64,8 @@ export const TRANSACT: ShardOperation<'transact', TransactLeader, Transact, Comm
     return [keys.some((one) => equalBytes(one, key)) ? key : withoutSecret(key), ...keys];
   },
   dependsOnRange: ({ type }) => type === 'keys-apart',
-  run: ({ writes }, { shardId, generation, command }, deadline) =>
-    writes.transact({ shardId, command: { ...command, generation } }, deadline),
+  run: ({ writes }, { shardId, generation, command, signal }, deadline) =>
+    writes.transact({ shardId, command: { ...command, generation }, signal }, deadline),
   encodeRequest: ({ command, priority }, { generation }) => ({
     value: {
       command: encodeShardCommand({ ...command, generation }),
