@@ -65,6 +65,7 @@ suite('The operator on a control plane', { skip: kube.skip, concurrency: 4 }, ()
   scenario('PVCs are annotated against pruning, also while paused', protectClaimsFromPruning);
   scenario('a new size reaches the StatefulSet, and its pods stay', recreateStatefulSet);
   scenario('a template that unmounts the data is rejected', rejectHarmfulTemplate);
+  scenario('an unready pod is evicted only while the others are healthy', evictUnreadyPod);
   testScaling();
   testMembers();
   testDeletion();
@@ -96,6 +97,27 @@ test('the operator works with a CRD that lacks its newest status fields', {
   await s.runCluster();
   await s.untilEqual(async () => s.events.includes('OutdatedCRD'), true);
 });
+
+/** No disruption controller runs here, so the test writes the budget's status. */
+async function evictUnreadyPod(s: Scenario): Promise<void> {
+  await s.runCluster();
+  const metadata = { name: 'demo-data-0' };
+  const path = `/api/v1/namespaces/${s.namespace}/pods/demo-data-0`;
+  await post(plane().server, `${path}/binding`, { metadata, target: { name: 'worker' } });
+  const conditions = [{ type: 'Ready', status: 'False' }];
+  await s.patch(POD, 'demo-data-0/status', { status: { conditions } });
+  const evictWith = async (currentHealthy: number): Promise<number> => {
+    const { generation } = (await s.get(KINDS.disruptionBudget, 'demo-data')).metadata;
+    const status = { observedGeneration: generation, currentHealthy, desiredHealthy: 3 };
+    await s.patch(KINDS.disruptionBudget, 'demo-data/status', { status });
+    const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata };
+    return (await plane().server.call({ method: 'POST', path: `${path}/eviction`, body })).status;
+  };
+  assert.deepEqual([await evictWith(2), await evictWith(3)], [429, 201]);
+  const readRecord = async () =>
+    (await s.get(PVC, 'data-demo-data-0')).metadata.annotations?.['matrixkv.io/evicted'];
+  await s.untilEqual(readRecord, 'true');
+}
 
 function testScaling(): void {
   scenario('kubectl scale deletes no PVC while no operator runs', async (s) => {
