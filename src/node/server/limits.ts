@@ -21,6 +21,7 @@ import {
 import type { BatchEntry, Lifetime } from '../../lib/api/kv/kv-types.ts';
 import { isSameLease } from '../../lib/api/kv/lease-id.ts';
 import type { WatchRequest } from '../../lib/api/kv/watch-types.ts';
+import { withReserve } from '../../lib/collections/shared-limit.ts';
 import { assert } from '../../lib/kernel/assert.ts';
 import { isEmptyRange, type KeyRange } from '../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
@@ -105,6 +106,11 @@ export interface LimitsConfig {
 /** The memory size that the budgets are derived from. */
 export function budgetMemoryBytes(memoryBytes: number | undefined): number {
   return Math.min(memoryBytes ?? MEMORY_BYTES_DEFAULT, MEMORY_BYTES_MAX);
+}
+
+/** With authentication, admission control keeps a reserve for the other users. */
+export function admittedRequestsMax(config: LimitsConfig & { readonly auth?: object }): number {
+  return config.auth ? withReserve(config.requestsMax) : config.requestsMax;
 }
 
 export function serverLimits(config: LimitsConfig): ServerLimits {

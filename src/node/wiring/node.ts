@@ -5,7 +5,6 @@ import { AccessControl } from '../../lib/auth/access-control.ts';
 import type { PolicyService } from '../../lib/auth/policy-service.ts';
 import type { RestoreService } from '../../lib/backup/api/restore-service.ts';
 import type { SnapshotService } from '../../lib/backup/api/snapshot-service.ts';
-import { withReserve } from '../../lib/collections/shared-limit.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { ClusterFacts } from '../../lib/kernel/cluster/membership.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
@@ -41,7 +40,7 @@ import { AuthReports } from '../server/auth/auth-reports.ts';
 import { PolicyAdmin } from '../server/auth/policy-admin.ts';
 import { PolicyCache } from '../server/auth/policy-cache.ts';
 import { type ClientStreamOptions, clientStreams } from '../server/grpc/client-stream.ts';
-import { serverLimits } from '../server/limits.ts';
+import { admittedRequestsMax, serverLimits } from '../server/limits.ts';
 import { RequestMetrics } from '../server/request-metrics.ts';
 import { DataRole } from './data-role.ts';
 import type { NodeConfig } from './node-config.ts';
@@ -202,11 +201,9 @@ export class Node {
     // The core: the way to the leader of a shard.
     const limits = serverLimits(config);
     const stalledBytes = limits.bodyBytesInFlightMax / 2;
-    // The reserve that admission control keeps for other users must pass the router too.
-    const requestsInFlight = config.auth ? withReserve(config.requestsMax) : config.requestsMax;
     const router = new Router({
       ...cluster,
-      limits: { requestsInFlight, stalledBytes },
+      limits: { requestsInFlight: admittedRequestsMax(config), stalledBytes },
     });
     this.router = router;
 
