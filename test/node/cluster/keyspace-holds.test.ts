@@ -112,6 +112,23 @@ test('a reader loses its hold before that costs writers their quota', async () =
   await assert.rejects(read({ revision, lastKey: utf8('b') }), /compacted/);
 });
 
+test('a reader keeps its hold if live keys are what nearly fills the quota', async () => {
+  const target = { keyspace: 'tight' };
+  await create('tight', { quotaBytes: 3.2e6 });
+  for (const key of KEYS.slice(0, 3)) await put(key, new Uint8Array(1e6), target);
+  const { node, clock } = cluster.member('n4');
+  const read = (after?: { revision: number; lastKey: Uint8Array }) =>
+    cluster.settle(
+      node.etcd.keyspaces.read({ name: 'tight', after }, { deadline: clock.now() + 9000 }),
+    );
+  const { revision } = await read();
+  for (let round = 0; round < 2; round += 1) {
+    await call(compact, { revision: await put('z', new Uint8Array(1000), target) }, target);
+    await cluster.run(3000);
+  }
+  assert.equal((await read({ revision, lastKey: utf8('b') })).revision, revision);
+});
+
 test('a reader without an id gets a hold, which no other such reader ends', async () => {
   await fill(KEYS.slice(0, 3));
   const { node, clock } = cluster.member('n4');

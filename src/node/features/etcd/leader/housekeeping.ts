@@ -50,7 +50,7 @@ const TRIM_DELAY_MS = 2000;
 const HOLD_MS = 60_000;
 /** Beyond this, the reader that has paused longest loses its hold. */
 const HOLDS_MAX = 4096;
-/** From this used part of the quota or the index memory, no hold delays a trim. */
+/** Below this used part of the quota and the index memory, no hold is ended. */
 const HOLDS_USED_MAX = 0.9;
 const MARKS_PER_RETENTION = 10;
 /** A keyspace that uses 80 % of its quota is compacted early if its history takes 10 %. */
@@ -144,8 +144,12 @@ export class Housekeeping {
     const { disk, memory, observer } = this.#options;
     const replica = this.#replica;
     const { machine } = replica;
-    const used = Math.max(machine.shareOf(machine.revisions.charged), memory.fillOf(replica));
-    if (used < HOLDS_USED_MAX && !disk.isFull(replica)) return;
+    const { charged, live } = machine.revisions;
+    const fill = memory.fillOf(replica);
+    const isCostly =
+      isHistoryCostly({ used: machine.shareOf(charged), live: machine.shareOf(live) }) ||
+      isHistoryCostly({ used: fill, live: (fill * live.indexBytes) / charged.indexBytes });
+    if (!isCostly && !disk.isFull(replica)) return;
     const costly = [...this.#holds].filter(([, { revision }]) => revision < trimmed);
     for (const [key] of costly) this.#holds.delete(key);
     if (costly.length === 0) return;
@@ -199,6 +203,11 @@ export class Housekeeping {
     if (newest > 0) this.#marks = this.#marks.slice(newest);
     return newest < 0 ? 0 : must(this.#marks[0], 'The expired mark must remain').revision;
   }
+}
+
+/** True if a limit is near, and the history takes half of the room that the live keys leave. */
+function isHistoryCostly({ used, live }: { used: number; live: number }): boolean {
+  return used >= HOLDS_USED_MAX && used - live >= (1 - live) / 2;
 }
 
 /** Limits an `expire` command, because the keyspace's other commands wait for it. */
