@@ -8,6 +8,8 @@ export type Steps<Result> = Generator<number, Result, void>;
 
 /** The cost of reading or writing one record, in addition to its size. */
 export const RECORD_COST = 2048;
+/** Writes that cost this much together take about as long to apply as to replicate. */
+export const BATCHED_COST = 256 * RECORD_COST;
 /** The cost of examining one item in memory. */
 export const ITEM_COST = 32;
 

@@ -28,6 +28,8 @@ export interface DeadlineQueueOptions {
   readonly serial?: {
     /** From this weight on, even an idle queue rejects a call that would be too late. */
     readonly heavyWeight: number;
+    /** Up to this running weight, calls take one round trip together, so none is held back. */
+    readonly batchedWeight?: number;
   };
 }
 
@@ -206,6 +208,7 @@ export class DeadlineQueue {
   #canFinish({ deadline, isContinued }: QueuedCall, weight: number): boolean {
     const { clock, serial } = this.#options;
     if (serial === undefined || isContinued === true) return true;
+    if (this.#runningWeight + weight <= (serial.batchedWeight ?? 0)) return true;
     if (this.#running > 0) return clock.now() + MARGIN * this.#predictMs(weight) < deadline;
     // A call that runs alone displaces no other, so it gets the benefit of the doubt.
     const now = clock.now();

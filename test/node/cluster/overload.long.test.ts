@@ -15,6 +15,30 @@ const { cluster, create, status, begin, put } = await startKeyspaces();
 const value = utf8('v');
 await create('k');
 
+test('an idle shard takes concurrent writes whose timeout is a few round trips', async () => {
+  const client = cluster.client('c0', ['n1', 'n2', 'n3']);
+  const { scheduler } = cluster;
+  const write = (key: number, timeoutMs = 5000) => client.put(`b${key}`, value, { timeoutMs });
+  const slowest = async () => {
+    let slowestMs = 0;
+    for (let key = 0; key < 16; key += 1) {
+      const startedAt = scheduler.now();
+      await write(key);
+      slowestMs = Math.max(slowestMs, scheduler.now() - startedAt);
+    }
+    return slowestMs;
+  };
+  await cluster.settle(slowest());
+  const burst = async () => {
+    const timeoutMs = Math.ceil(3 * (await slowest()));
+    const all = await Promise.allSettled(
+      Array.from({ length: 32 }, (_, at) => write(at, timeoutMs)),
+    );
+    return all.filter(({ status }) => status === 'rejected').length;
+  };
+  assert.equal(await cluster.settle(burst()), 0);
+});
+
 test('a shard keeps its goodput under ten times the batches that saturate it', async (t) => {
   const client = cluster.client('c1', ['n1', 'n2', 'n3']);
   const writes = Array.from({ length: 20 }, (_, at) => ({

@@ -3,7 +3,7 @@
 // Cheap writes have a queue of their own, which holds them back only if they would be too late.
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { RECORD_COST } from '../../../../lib/kernel/steps.ts';
+import { BATCHED_COST, RECORD_COST } from '../../../../lib/kernel/steps.ts';
 import { DeadlineQueue, type QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
 import { SLICE_COST } from './command-cost.ts';
 import type { Leader } from './leader-call.ts';
@@ -44,7 +44,7 @@ export class CostlyCalls {
     const created = new DeadlineQueue({
       clock: this.#clock,
       awaited: `${lane} ${this.#kind} of its keyspace`,
-      serial: { heavyWeight: SLICE_COST },
+      serial: { heavyWeight: SLICE_COST, batchedWeight: lane === 'cheap' ? BATCHED_COST : 0 },
       hasCapacity: ({ running, runningWeight }) =>
         running < CALLS_MIN || runningWeight < CALLS_MIN * SLICE_COST,
     });

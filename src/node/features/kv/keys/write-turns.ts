@@ -4,7 +4,7 @@
 
 import { bytesOf } from '../../../../lib/api/kv/batches.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { RECORD_COST } from '../../../../lib/kernel/steps.ts';
+import { BATCHED_COST, RECORD_COST } from '../../../../lib/kernel/steps.ts';
 import { DeadlineQueue } from '../../../../lib/retry/deadline-queue.ts';
 import { SharedTimers } from '../../../../lib/retry/shared-timers.ts';
 import type { KvReplica } from '../kv-shards.ts';
@@ -33,7 +33,7 @@ export class WriteTurns {
       clock: this.#clock,
       timers: this.#timers,
       awaited: `earlier writes of shard ${leader.shardId}`,
-      serial: { heavyWeight: COST_MAX },
+      serial: { heavyWeight: COST_MAX, batchedWeight: BATCHED_COST },
       hasCapacity: ({ running, runningWeight }) => running < WRITES_MIN || runningWeight < COST_MAX,
     });
     this.#queues.set(leader, created);
