@@ -69,7 +69,7 @@ async function start(limits: Limits) {
       await assert.rejects(write, isNoSpace);
     }
   };
-  /** Each call of the result is one round of `runCompactLoop` in compact.go. */
+  /** Each call of the result is one round of kube-apiserver's `runCompactLoop`. */
   const startCompactor = () => {
     let [version, revision] = [0, 0];
     return async () => {

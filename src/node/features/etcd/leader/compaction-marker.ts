@@ -1,6 +1,6 @@
 // The one write that a full keyspace admits. Before each compaction, kube-apiserver writes the
-// revision to a key, and it does not compact if that fails (k8s.io/apiserver, storage/etcd3/
-// compact.go). Without automatic compaction, nothing else would ever free space.
+// revision to a key, and it does not compact if that fails (k8s.io/apiserver, package
+// etcd3). Without automatic compaction, nothing else would ever free space.
 
 import { toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { KeyIndex } from '../state/keys/key-index.ts';
