@@ -7,7 +7,7 @@ import { DeadlineQueue, type DeadlineQueueOptions, type QueuedCall } from './dea
 
 type Call = Partial<QueuedCall> & { readonly timeoutMs?: number; readonly weight?: number };
 
-const SERIAL = { serial: { heavyWeight: 10 } };
+const SERIAL = { serial: { heavyWeight: 10, batchedWeight: 0 } };
 
 function rig(callsMax: number, options: Partial<DeadlineQueueOptions> = {}) {
   const clock = new ManualClock();

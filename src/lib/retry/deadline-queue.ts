@@ -29,7 +29,7 @@ export interface DeadlineQueueOptions {
     /** From this weight on, even an idle queue rejects a call that would be too late. */
     readonly heavyWeight: number;
     /** Up to this running weight, calls take one round trip together, so none is held back. */
-    readonly batchedWeight?: number;
+    readonly batchedWeight: number;
   };
 }
 
@@ -208,7 +208,7 @@ export class DeadlineQueue {
   #canFinish({ deadline, isContinued }: QueuedCall, weight: number): boolean {
     const { clock, serial } = this.#options;
     if (serial === undefined || isContinued === true) return true;
-    if (this.#runningWeight + weight <= (serial.batchedWeight ?? 0)) return true;
+    if (this.#runningWeight + weight <= serial.batchedWeight) return true;
     if (this.#running > 0) return clock.now() + MARGIN * this.#predictMs(weight) < deadline;
     // A call that runs alone displaces no other, so it gets the benefit of the doubt.
     const now = clock.now();

@@ -18,6 +18,7 @@ interface Rpc<Init, Response> {
 
 /** Node n4 has no replicas, so its calls cross the network. */
 export interface Target {
+  readonly timeoutMs?: number;
   readonly keyspace?: string;
   readonly node?: string;
   readonly requiresLeader?: boolean;
@@ -56,7 +57,12 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
       authorize: target.authorize ?? (() => {}),
       checkToken: undefined,
     };
-    return { method, call: { ...call, deadline: clock.now() + 30_000 }, abort, clock };
+    return {
+      method,
+      call: { ...call, deadline: clock.now() + (target.timeoutMs ?? 30_000) },
+      abort,
+      clock,
+    };
   };
 
   /** Starts a unary call without running the cluster. */

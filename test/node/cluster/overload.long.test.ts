@@ -15,29 +15,44 @@ const { cluster, create, status, begin, put } = await startKeyspaces();
 const value = utf8('v');
 await create('k');
 
-test('an idle shard takes concurrent writes whose timeout is a few round trips', async () => {
-  const client = cluster.client('c0', ['n1', 'n2', 'n3']);
+/** Returns how many of the concurrent writes fail, after some sequential ones. */
+async function failuresOfBurst(
+  writes: number,
+  write: (key: number, timeoutMs: number) => Promise<unknown>,
+): Promise<number> {
   const { scheduler } = cluster;
-  const write = (key: number, timeoutMs = 5000) => client.put(`b${key}`, value, { timeoutMs });
   const slowest = async () => {
     let slowestMs = 0;
     for (let key = 0; key < 16; key += 1) {
       const startedAt = scheduler.now();
-      await write(key);
+      await write(key, 5000);
       slowestMs = Math.max(slowestMs, scheduler.now() - startedAt);
     }
     return slowestMs;
   };
-  await cluster.settle(slowest());
-  const burst = async () => {
-    const timeoutMs = Math.ceil(3 * (await slowest()));
-    const all = await Promise.allSettled(
-      Array.from({ length: 32 }, (_, at) => write(at, timeoutMs)),
-    );
-    return all.filter(({ status }) => status === 'rejected').length;
-  };
-  assert.equal(await cluster.settle(burst()), 0);
+  await slowest();
+  const timeoutMs = Math.ceil(3 * (await slowest()));
+  const burst = Array.from({ length: writes }, (_, at) => write(at, timeoutMs));
+  return (await Promise.allSettled(burst)).filter(({ status }) => status === 'rejected').length;
+}
+
+test('an idle shard takes concurrent writes whose timeout is a few round trips', async () => {
+  const client = cluster.client('c0', ['n1', 'n2', 'n3']);
+  const write = (key: number, timeoutMs: number) => client.put(`b${key}`, value, { timeoutMs });
+  assert.equal(await cluster.settle(failuresOfBurst(32, write)), 0);
 });
+
+for (const puts of [1, 20]) {
+  test(`an idle keyspace takes such transactions of ${puts} puts`, async () => {
+    const write = (key: number, timeoutMs: number) => {
+      const success = Array.from({ length: puts }, (_, at) => ({
+        request: { case: 'requestPut', value: { key: utf8(`b${key}/${at}`), value } } as const,
+      }));
+      return begin(KV.methods.txn, { success }, { timeoutMs });
+    };
+    assert.equal(await cluster.settle(failuresOfBurst(12, write)), 0);
+  });
+}
 
 test('a shard keeps its goodput under ten times the batches that saturate it', async (t) => {
   const client = cluster.client('c1', ['n1', 'n2', 'n3']);

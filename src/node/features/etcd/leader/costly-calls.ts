@@ -44,7 +44,7 @@ export class CostlyCalls {
     const created = new DeadlineQueue({
       clock: this.#clock,
       awaited: `${lane} ${this.#kind} of its keyspace`,
-      serial: { heavyWeight: SLICE_COST, batchedWeight: lane === 'cheap' ? BATCHED_COST : 0 },
+      serial: { heavyWeight: SLICE_COST, batchedWeight: BATCHED_COST },
       hasCapacity: ({ running, runningWeight }) =>
         running < CALLS_MIN || runningWeight < CALLS_MIN * SLICE_COST,
     });
