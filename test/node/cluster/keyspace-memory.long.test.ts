@@ -82,13 +82,20 @@ test('a follower with less memory stops a fast writer, and a small tenant contin
   const accepted = await write('big', 8 * MIB, 64);
   assert.ok(accepted > MIB && accepted <= 2 * MIB + TXN_BYTES, `${accepted} bytes`);
 
+  // Prophet may move the leadership at first, and each leader warns once.
+  await cluster.run(5000);
+  const countWarnings = () =>
+    warnings.filter((one) => 'keyspace' in one && one.keyspace === 'big').length;
+  const warned = countWarnings();
+  assert.ok(warned === 1 || warned === 2, `${warned} warnings`);
+
   // Hibernation does not make the leader forget the limit.
-  await cluster.run(20_000);
+  await cluster.run(15_000);
   await assert.rejects(put('a', '1', big), isNoSpace);
   await assert.rejects(call(Lease.methods.leaseGrant, { TTL: 600 }, big), isNoSpace);
   await assert.rejects(create('new'), /index memory of store \d+ is full/);
   await assert.rejects(create('small'), /exists already/);
-  assert.equal(warnings.filter((one) => 'keyspace' in one && one.keyspace === 'big').length, 1);
+  assert.equal(countWarnings(), warned);
   const alarmsOf = async (keyspace: string) =>
     (await call(Maintenance.methods.status, {}, { keyspace })).errors.length;
   assert.deepEqual([await alarmsOf('big'), await alarmsOf('small')], [1, 0]);

@@ -90,11 +90,15 @@ test('a full lease rejects more keys until some of its keys are gone', async () 
 
 test('a new leader gives the holder time to renew', async () => {
   const { cluster, grant, bind, keys, lead } = await start();
-  await lead('n1');
+  // Each node leads one shard, or Prophet could move the lease's shard a second time.
+  await lead('n2', 'a');
+  await lead('n1', 'b');
+  await lead('n3', 'c');
   const lease = await grant('b', 5000);
   await bind(lease, ['a']);
   await cluster.run(4000);
-  await lead('n2');
+  await lead('n2', 'b');
+  await lead('n1', 'a');
   await cluster.run(2500);
   assert.deepEqual(await keys(), ['a']);
   await cluster.run(1000);

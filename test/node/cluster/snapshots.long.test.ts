@@ -8,6 +8,9 @@ import { SnapshotCluster } from './snapshot-cluster.ts';
 const cluster = await SnapshotCluster.start(['a', 'b', 'c']);
 const { nodes } = cluster;
 
+/** If n1 led nothing, Prophet could give it a shard, and its local calls are not held back. */
+const BALANCED = ['n2', 'n3', 'n1'];
+
 async function reset(leaders = ['n2', 'n3', 'n2']): Promise<void> {
   await cluster.leadAll(leaders);
   for (const key of ['a', 'b', 'c']) assert.equal(await nodes.write('n1', key, '0'), 'done');
@@ -35,7 +38,7 @@ test('every replica serves the state of the snapshot after later writes', async 
 });
 
 test('writes wait during the pause and keep their deadlines, while reads continue', async () => {
-  await reset();
+  await reset(BALANCED);
   const { proceed } = await cluster.beginUntil('confirm');
   let isWritten = false;
   const written = cluster.put('a', '1').then(() => {
@@ -57,8 +60,7 @@ test('writes wait during the pause and keep their deadlines, while reads continu
 
 test('a write after the pause has expired invalidates the attempt, also on a new leader', async () => {
   for (const leader of ['n2', 'n3']) {
-    // If n1 led nothing, Prophet could give it the shard, and its local calls are not held back.
-    await reset(['n2', 'n3', 'n1']);
+    await reset(BALANCED);
     const { proceed } = await cluster.beginUntil('confirm', { pauseMaxMs: 100 });
     await cluster.lead(0, leader);
     assert.equal(await nodes.write('n1', 'a', '1'), 'done');
