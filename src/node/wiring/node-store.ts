@@ -10,7 +10,7 @@ import type { ReplicaDescriptor } from '../core/shard/model/shard-meta.ts';
 import type { KindOf } from '../core/shard/model/state-machine.ts';
 import type { StoreListener } from '../core/store/local-store.ts';
 import type { TermQuery } from '../core/store/reads/confirm-terms.ts';
-import { handOverForGood, handOverOnce } from '../core/store/replicas/handover.ts';
+import { handOverForShutdown, handOverOnce } from '../core/store/replicas/handover.ts';
 import { Store } from '../core/store/store.ts';
 import { DiskWatch } from '../integrity/disk/disk-watch.ts';
 import type { AddressBook } from '../prophet/client/address-book.ts';
@@ -107,7 +107,7 @@ export class NodeStore {
 
   /** Transfers all leaderships before a shutdown, and takes no new ones. */
   handOver(): Promise<void> {
-    return handOverForGood(this.store.context);
+    return handOverForShutdown(this.store.context);
   }
 
   measure(): StoreStats {

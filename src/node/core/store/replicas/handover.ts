@@ -20,7 +20,7 @@ const TRANSFERS_MAX = 128;
  * Makes all replicas avoid leadership, and transfers until the store leads no shard that another
  * could lead. That includes the shards that it wins meanwhile, such as those of a split.
  */
-export async function handOverForGood(options: HandoverOptions): Promise<void> {
+export async function handOverForShutdown(options: HandoverOptions): Promise<void> {
   const { host, clock } = options;
   const startedAt = clock.now();
   let fewest = { count: Number.POSITIVE_INFINITY, at: startedAt };
