@@ -177,6 +177,12 @@ export const KEYSPACES: readonly Mutant[] = [
         replace: 'const queue = this.#queues.get(keyspace);',
         by: "keyspace = ''; const queue = this.#queues.get(keyspace);",
       },
+      // The leader's queue of costly reads would keep that queue short.
+      {
+        file: 'node/features/etcd/leader/costly-calls.ts',
+        replace: 'if (cost >= COSTLY_MIN) return',
+        by: "if (cost >= COSTLY_MIN && this.#kind === 'writes') return",
+      },
     ],
     scenario: 'hostile-tenant',
     check: /A call of the quiet keyspace/,
