@@ -3,8 +3,9 @@
 // Cheap writes have a queue of their own, which holds them back only if they would be too late.
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { BATCHED_COST, RECORD_COST } from '../../../../lib/kernel/steps.ts';
-import { DeadlineQueue, type QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
+import { RECORD_COST } from '../../../../lib/kernel/steps.ts';
+import type { QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
+import { SerialQueues } from '../../../../lib/retry/serial-queues.ts';
 import { SLICE_COST } from './command-cost.ts';
 import type { Leader } from './leader-call.ts';
 
@@ -15,40 +16,29 @@ export interface WeighedCall {
 }
 
 const COSTLY_MIN = 16 * RECORD_COST;
-/** One call is replicated while another is applied. More may run within as many slices. */
-const CALLS_MIN = 2;
 
 export class CostlyCalls {
-  readonly #clock: Clock;
   readonly #kind: 'reads' | 'writes';
-  readonly #queues = {
-    costly: new WeakMap<Leader, DeadlineQueue>(),
-    cheap: new WeakMap<Leader, DeadlineQueue>(),
-  };
+  readonly #costly: SerialQueues<Leader>;
+  readonly #cheap: SerialQueues<Leader>;
 
   constructor(clock: Clock, kind: 'reads' | 'writes') {
-    this.#clock = clock;
+    const queues = (lane: string): SerialQueues<Leader> =>
+      new SerialQueues({
+        clock,
+        awaited: () => `${lane} ${kind} of its keyspace`,
+        costMax: 2 * SLICE_COST,
+        heavyCost: SLICE_COST,
+      });
     this.#kind = kind;
+    this.#costly = queues('costly');
+    this.#cheap = queues('cheap');
   }
 
   run<Result>({ leader, call, cost }: WeighedCall, work: () => Promise<Result>): Promise<Result> {
-    if (cost >= COSTLY_MIN) return this.#queueOf(leader, 'costly').run(call, work, cost);
+    if (cost >= COSTLY_MIN) return this.#costly.of(leader).run(call, work, cost);
     // A late read is dropped before it runs, but a late write stays in the log.
     if (this.#kind === 'reads') return work();
-    return this.#queueOf(leader, 'cheap').run(call, work, Math.max(cost, RECORD_COST));
-  }
-
-  #queueOf(leader: Leader, lane: 'costly' | 'cheap'): DeadlineQueue {
-    const known = this.#queues[lane].get(leader);
-    if (known !== undefined) return known;
-    const created = new DeadlineQueue({
-      clock: this.#clock,
-      awaited: `${lane} ${this.#kind} of its keyspace`,
-      serial: { heavyWeight: SLICE_COST, batchedWeight: BATCHED_COST },
-      hasCapacity: ({ running, runningWeight }) =>
-        running < CALLS_MIN || runningWeight < CALLS_MIN * SLICE_COST,
-    });
-    this.#queues[lane].set(leader, created);
-    return created;
+    return this.#cheap.of(leader).run(call, work, Math.max(cost, RECORD_COST));
   }
 }

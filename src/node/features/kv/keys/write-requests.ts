@@ -17,7 +17,9 @@ import { EMPTY, rangeContains, toMapKey } from '../../../../lib/kernel/bytes.ts'
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import type { Series } from '../../../../lib/kernel/observer.ts';
+import { promised } from '../../../../lib/kernel/promised.ts';
 import type { QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
+import type { SerialQueues } from '../../../../lib/retry/serial-queues.ts';
 import type { LogLimits } from '../../../core/shard/log-compaction.ts';
 import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import type { Waiter } from '../../../core/shard/proposals.ts';
@@ -43,7 +45,7 @@ import { touchPadding } from '../state/updates/updates.ts';
 import { type LockAdmission, tooManyTransactions } from '../transactions/lock-admission.ts';
 import type { LockWaits } from '../transactions/lock-waits.ts';
 import type { WriteAdmission } from './write-admission.ts';
-import { costOf, WriteTurns } from './write-turns.ts';
+import { costOf, writeTurns } from './write-turns.ts';
 
 export interface ShardWrite<Command = WriteCommand> extends Omit<QueuedCall, 'deadline'> {
   readonly shardId: ShardId;
@@ -73,6 +75,26 @@ export interface WriteRequestsOptions
   denialOf(replica: KvReplica, command: ShardCommand): CommandResult | undefined;
 }
 
+/** One pass of a request through the checks. It starts again after each wait. */
+interface Attempt<Result> {
+  readonly request: ShardWrite<ShardCommand>;
+  readonly address: Address;
+  readonly deadline: number;
+  /** Undefined if the command needs no turn. */
+  readonly cost: number | undefined;
+  /** An earlier attempt has reserved the keys, until the request ends. */
+  readonly hasReserved: boolean;
+  /** Returns undefined for a result that is a rejection. */
+  read(result: CommandResult, replica: KvReplica): Result | undefined;
+}
+
+/** What to propose, or the result if the leader already knows it. */
+type Proposal =
+  | { readonly bytes: Uint8Array; readonly isUrgent: boolean; readonly callId?: string }
+  | { readonly result: Uint8Array };
+
+type ProposalResult = 'applied' | 'refused' | 'unknown';
+
 /** A command is large if at most this many fit in a message: 1 KiB or more. */
 const LARGE_PER_MESSAGE = 1024;
 /** The results that the caller of `transact` interprets. All others become errors. */
@@ -97,12 +119,12 @@ const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
 
 export class WriteRequests {
   readonly #options: WriteRequestsOptions;
-  readonly #turns: WriteTurns;
-  readonly #proposals: Readonly<Record<'applied' | 'refused' | 'unknown', Series>>;
+  readonly #turns: SerialQueues<KvReplica>;
+  readonly #proposals: Readonly<Record<ProposalResult, Series>>;
 
   constructor(options: WriteRequestsOptions) {
     this.#options = options;
-    this.#turns = new WriteTurns(options.clock);
+    this.#turns = writeTurns(options.clock);
     const series = (result: string): Series =>
       options.observer.metrics.series('matrixkv_shard_proposals_total', { result });
     this.#proposals = {
@@ -146,86 +168,120 @@ export class WriteRequests {
     await this.transact({ shardId: meta.id, command }, deadline);
   }
 
-  /** `read` returns undefined for a result that is a rejection. */
   #execute<Result>(
     request: ShardWrite<ShardCommand>,
     deadline: number,
-    read: (result: CommandResult, replica: KvReplica) => Result | undefined,
-    hasReserved = false,
-    hasTurn = false,
+    read: Attempt<Result>['read'],
   ): Promise<Result> {
     const { shardId, command } = request;
-    const { shards, admission, lockAdmission, lockWaits, holds, enqueue } = this.#options;
     const range = pointRange(routingKeyOf(command));
     const address = { shardId, generation: command.generation, range };
-    const retryAfter = (wait: Promise<void>): Promise<Result> => {
-      if (hasReserved) return wait.then(() => this.#execute(request, deadline, read, true));
-      const reservation = lockWaits.reserve(claimsOf(command), ageOf(command) ?? request.age);
-      return wait
-        .then(() => this.#execute({ ...request, age: reservation.age }, deadline, read, true))
-        .finally(() => lockWaits.release(reservation));
+    const cost = costOf(command);
+    return this.#attempt({ request, address, deadline, cost, hasReserved: false, read });
+  }
+
+  #attempt<Result>(attempt: Attempt<Result>): Promise<Result> {
+    return promised(() => {
+      const replica = this.#options.shards.leaderAt(attempt.address);
+      return (
+        this.#postpone(replica, attempt) ??
+        this.#waitForTurn(replica, attempt) ??
+        this.#submit(replica, attempt)
+      );
+    });
+  }
+
+  /** Undefined if no lock, hold or full lock table stands in the way. */
+  #postpone<Result>(replica: KvReplica, attempt: Attempt<Result>): Promise<Result> | undefined {
+    const { holds, lockAdmission } = this.#options;
+    const { request, deadline } = attempt;
+    const { shardId, command } = request;
+    const wait = this.#obstacle(replica, attempt);
+    if (wait !== undefined) return this.#retryAfter(wait, attempt);
+    const held = holds.delay(request);
+    if (held !== undefined)
+      return held.then((next) => this.#attempt({ ...attempt, request: next }));
+    if (!isLocking(command) || lockAdmission.hasRoom(replica, command)) return undefined;
+    const retry = (): Promise<Result> => this.#attempt(attempt);
+    return lockAdmission.wait({ shardId, command }, { deadline, retry });
+  }
+
+  #retryAfter<Result>(wait: Promise<void>, attempt: Attempt<Result>): Promise<Result> {
+    if (attempt.hasReserved) return wait.then(() => this.#attempt(attempt));
+    const { lockWaits } = this.#options;
+    const { command, age } = attempt.request;
+    const reservation = lockWaits.reserve(claimsOf(command), ageOf(command) ?? age);
+    const request = { ...attempt.request, age: reservation.age };
+    return wait
+      .then(() => this.#attempt({ ...attempt, request, hasReserved: true }))
+      .finally(() => lockWaits.release(reservation));
+  }
+
+  /** Undefined if the command may start now. */
+  #waitForTurn<Result>(replica: KvReplica, attempt: Attempt<Result>): Promise<Result> | undefined {
+    const { request, address, deadline, cost } = attempt;
+    if (cost === undefined) return undefined;
+    const turns = this.#turns.of(replica);
+    const call = { deadline, signal: request.signal, isContinued: request.isContinued };
+    if (turns.mayStart(call, cost)) return undefined;
+    return turns.wait(call, cost).then(() => {
+      try {
+        const leader = this.#options.shards.leaderAt(address);
+        return this.#postpone(leader, attempt) ?? this.#submit(leader, attempt);
+      } finally {
+        // Only a proposal holds a turn. A command that meets a lock must not keep one.
+        turns.withdraw(cost);
+      }
+    });
+  }
+
+  #submit<Result>(replica: KvReplica, attempt: Attempt<Result>): Promise<Result> {
+    const { admission, lockAdmission, holds, enqueue } = this.#options;
+    const { request, deadline, cost } = attempt;
+    const { shardId, command } = request;
+    const padded = this.#padTouch(replica, command);
+    if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
+    else admission.check(replica, entriesOf(padded));
+    const proposal = this.#proposalOf(replica, padded);
+    const releaseLocks = isLocking(command) ? lockAdmission.take(shardId, command) : undefined;
+    const turns = cost === undefined ? undefined : this.#turns.of(replica);
+    turns?.acquire(cost);
+    const end = (result: ProposalResult): void => {
+      releaseLocks?.();
+      turns?.release(cost);
+      this.#proposals[result].record(1);
     };
-    return new Promise<Result>((resolve, reject) => {
-      const replica = shards.leaderAt(address);
-      const wait = this.#obstacle(replica, { request, address, deadline });
-      if (wait !== undefined) {
-        resolve(retryAfter(wait));
-        return;
-      }
-      const held = holds.delay(request);
-      if (held !== undefined) {
-        resolve(held.then((next) => this.#execute(next, deadline, read, hasReserved)));
-        return;
-      }
-      if (isLocking(command) && !lockAdmission.hasRoom(replica, command)) {
-        const retry = (): Promise<Result> => this.#execute(request, deadline, read, hasReserved);
-        resolve(lockAdmission.wait({ shardId, command }, { deadline, retry }));
-        return;
-      }
-      const cost = costOf(command);
-      const turns = cost === undefined ? undefined : this.#turns.queueOf(replica);
-      const call = { deadline, signal: request.signal, isContinued: request.isContinued };
-      if (!hasTurn && turns?.mayStart(call, cost) === false) {
-        const inTurn = (): Promise<Result> => {
-          // It checks everything again, and takes a turn of its own only if it proposes.
-          const result = this.#execute(request, deadline, read, hasReserved, true);
-          turns.withdraw(cost);
-          return result;
-        };
-        resolve(turns.wait(call, cost).then(inTurn));
-        return;
-      }
-      const padded = this.#padTouch(replica, command);
-      if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
-      else admission.check(replica, entriesOf(padded));
-      const ended = isLocking(command) ? lockAdmission.take(shardId, command) : undefined;
-      turns?.acquire(cost);
-      this.#propose(replica, padded, {
+    return new Promise((resolve, reject) => {
+      const waiter: Waiter<Uint8Array> = {
         deadline,
         resolve: (bytes) => {
-          ended?.();
-          turns?.release(cost);
-          this.#count('applied');
-          settleInTurn({ resolve, reject }, () => {
-            const result = decodeResult(bytes);
-            // An entry ahead of this one took the lock. The retry must start outside the turn.
-            if (result.type === 'locked') return retryAfter(Promise.resolve());
-            if (result.type === 'value-grown') return retryAfter(Promise.resolve());
-            const response = read(result, replica);
-            if (response !== undefined) return response;
-            throw this.#rejection(result, address);
-          });
+          end('applied');
+          settleInTurn({ resolve, reject }, () => this.#respond(replica, attempt, bytes));
         },
         reject: (error) => {
-          ended?.();
-          turns?.release(cost);
-          this.#count(error.outcome === 'unknown' ? 'unknown' : 'refused');
+          end(error.outcome === 'unknown' ? 'unknown' : 'refused');
           reject(error);
         },
-      });
+      };
+      if ('result' in proposal) waiter.resolve(proposal.result);
+      else replica.propose(proposal.bytes, waiter, proposal.isUrgent, proposal.callId);
       holds.onProposed(request);
       enqueue(replica);
     });
+  }
+
+  #respond<Result>(
+    replica: KvReplica,
+    attempt: Attempt<Result>,
+    bytes: Uint8Array,
+  ): Result | Promise<Result> {
+    const result = decodeResult(bytes);
+    // An entry ahead of this one took the lock. The retry must start outside the turn.
+    if (result.type === 'locked' || result.type === 'value-grown')
+      return this.#retryAfter(Promise.resolve(), attempt);
+    const response = attempt.read(result, replica);
+    if (response !== undefined) return response;
+    throw this.#rejection(result, attempt.address);
   }
 
   #padTouch(replica: KvReplica, command: ShardCommand): ShardCommand {
@@ -242,16 +298,9 @@ export class WriteRequests {
   }
 
   /** What the command must wait for before it is worth proposing. */
-  #obstacle(
-    replica: KvReplica,
-    call: {
-      readonly request: ShardWrite<ShardCommand>;
-      readonly address: Address;
-      readonly deadline: number;
-    },
-  ): Promise<void> | undefined {
+  #obstacle(replica: KvReplica, attempt: Attempt<unknown>): Promise<void> | undefined {
     const { shards, lockWaits } = this.#options;
-    const { request, address, deadline } = call;
+    const { request, address, deadline } = attempt;
     const { command } = request;
     if (!replica.hasAppliedOwnTerm && needsTime(command)) {
       return shards.whenReadable(address, { deadline, wantsEngine: true }, () => {});
@@ -277,31 +326,19 @@ export class WriteRequests {
    * Deduplicates attempts of a large write before the log, so that retries do not add to overload.
    * Commits are exempt, because those of different transactions can share the client's stamp.
    */
-  #propose(replica: KvReplica, command: ShardCommand, waiter: Waiter<Uint8Array>): void {
+  #proposalOf(replica: KvReplica, command: ShardCommand): Proposal {
     const denial = this.#options.denialOf(replica, command);
-    if (denial !== undefined) {
-      waiter.resolve(encodeResult(denial));
-      return;
-    }
+    if (denial !== undefined) return { result: encodeResult(denial) };
     const encoded = encodeShardCommand(command);
     const bytes = needsTime(command) ? withTime(replica, encoded) : encoded;
     const isSmall = bytes.length * LARGE_PER_MESSAGE < this.#options.limits.messageBytesMax;
-    if (isSmall || !('session' in command) || command.type === 'commit') {
-      replica.propose(bytes, waiter, command.type === 'freeze' || command.type === 'merge');
-      return;
-    }
+    if (isSmall || !('session' in command) || command.type === 'commit')
+      return { bytes, isUrgent: command.type === 'freeze' || command.type === 'merge' };
     const { session, generation } = command;
     const result = replica.machine.resultOf(session);
-    if (result !== undefined) {
-      waiter.resolve(result);
-      return;
-    }
+    if (result !== undefined) return { result };
     const callId = `${generation}/${session.sequence}/${toMapKey(session.clientId)}`;
-    replica.propose(bytes, waiter, false, callId);
-  }
-
-  #count(result: 'applied' | 'refused' | 'unknown'): void {
-    this.#proposals[result].record(1);
+    return { bytes, isUrgent: false, callId };
   }
 
   /** Converts a rejection by the state machine into an error. */

@@ -4,41 +4,22 @@
 
 import { bytesOf } from '../../../../lib/api/kv/batches.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { BATCHED_COST, RECORD_COST } from '../../../../lib/kernel/steps.ts';
-import { DeadlineQueue } from '../../../../lib/retry/deadline-queue.ts';
-import { SharedTimers } from '../../../../lib/retry/shared-timers.ts';
+import { RECORD_COST } from '../../../../lib/kernel/steps.ts';
+import { SerialQueues } from '../../../../lib/retry/serial-queues.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import { entriesOf, type ShardCommand } from '../state/shard-command.ts';
 
 /** 4,096 small writes, or the 32 MiB that a shard may have uncommitted. */
 const COST_MAX = 4096 * RECORD_COST;
 const BYTES_PER_COST = 4;
-/** One write is replicated while another is applied. */
-const WRITES_MIN = 2;
 
-export class WriteTurns {
-  readonly #clock: Clock;
-  readonly #timers: SharedTimers;
-  readonly #queues = new WeakMap<KvReplica, DeadlineQueue>();
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-    this.#timers = new SharedTimers(clock);
-  }
-
-  queueOf(leader: KvReplica): DeadlineQueue {
-    const known = this.#queues.get(leader);
-    if (known !== undefined) return known;
-    const created = new DeadlineQueue({
-      clock: this.#clock,
-      timers: this.#timers,
-      awaited: `earlier writes of shard ${leader.shardId}`,
-      serial: { heavyWeight: COST_MAX, batchedWeight: BATCHED_COST },
-      hasCapacity: ({ running, runningWeight }) => running < WRITES_MIN || runningWeight < COST_MAX,
-    });
-    this.#queues.set(leader, created);
-    return created;
-  }
+export function writeTurns(clock: Clock): SerialQueues<KvReplica> {
+  return new SerialQueues({
+    clock,
+    awaited: ({ shardId }) => `earlier writes of shard ${shardId}`,
+    costMax: COST_MAX,
+    heavyCost: COST_MAX,
+  });
 }
 
 /** Undefined for a command that never waits for a turn. */
