@@ -117,9 +117,8 @@ export class ItemPages {
         `Too many scans are waiting for the disk (limit ${WAITING_MAX})`,
       );
     }
-    const mustWait = !this.#scans.mayStart(call);
     return await this.#scans.run(call, () => {
-      if (mustWait) budget?.check();
+      budget?.check();
       return this.#engine.scan(options);
     });
   }
