@@ -113,11 +113,9 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]) {
       if (format >= 10) await assertKeyspaces(cluster);
       if (format >= 15) await putMany(cluster.url(0));
       if (format >= 14) {
-        // The key is in a range that an unfinished transaction had locked.
-        const put = await fetch(`${cluster.url(0)}/v1/kv/x-undecided-2`, {
-          method: 'PUT',
-          body: '',
-        });
+        // The key is in the last range that an unfinished transaction had locked.
+        const key = format >= 15 ? 'yx-undecided-2' : 'x-undecided-2';
+        const put = await fetch(`${cluster.url(0)}/v1/kv/${key}`, { method: 'PUT', body: '' });
         assert.equal(put.status, 201);
       }
       if (format > 1) return;

@@ -25,6 +25,7 @@ import {
   contentOf,
   EXPECTED_FILE,
   HANDLES_FILE,
+  LOCKED_PREFIXES,
   POLICY_FILE,
   policyOf,
   watchAll,
@@ -159,6 +160,15 @@ async function checkRange(url: string): Promise<void> {
   });
 }
 
+/** Gives a Raft log one command that locks two ranges. It changes no key. */
+async function checkTwoRanges(url: string): Promise<void> {
+  await using kv = await connect({ endpoints: [url] });
+  await kv.transaction(async (tx) => {
+    for (const prefix of LOCKED_PREFIXES) await collect(tx.scan({ prefix }));
+    tx.delete('absent');
+  });
+}
+
 /** Gives the shards clocks, timers, a lease and histories, one of them with an origin. */
 async function writeLifetimes(url: string, directory: string): Promise<void> {
   const post = (path: string, body: object) =>
@@ -258,11 +268,12 @@ async function leaveTransactions(directory: string, shardIds: readonly number[])
       lockTimeoutMs: 1000,
     };
     const key = utf8(name);
+    const starts = Number(format) >= 15 ? [name, `y${name}`] : [name];
     put(LOCKS, shardIds.at(-1), {
       transaction,
       writes: [{ type: 'put', key, value: utf8(COMMITTED.value) }],
       // Releases before format 14 ignore this field.
-      ranges: [{ start: key, end: utf8(`${name}~`) }],
+      ranges: starts.map((start) => ({ start: utf8(start), end: utf8(`${start}~`) })),
     });
     if (name === COMMITTED.key)
       put(COMMITS, shardIds[0], { transaction, version: COMMITTED.version, keys: [key] });
@@ -347,6 +358,7 @@ try {
   if (Number(format) >= 8) await writeLifetimes(cluster.url(0), cluster.directory);
   if (Number(format) >= 10) await writeKeyspaces(cluster.url(0));
   if (Number(format) >= 15) await raiseLimits(cluster.url(0));
+  if (Number(format) >= 15) await checkTwoRanges(cluster.url(0));
   const expected = [...(await contentOf(cluster.url(0)))];
   const shardIds = await settledShardIds(cluster.url(0));
   if (Number(format) >= 10) {
