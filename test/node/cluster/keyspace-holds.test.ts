@@ -2,6 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type {
+  KeyspaceCursor,
+  KeyspacePage,
+} from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceRangePage } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
@@ -10,7 +14,7 @@ import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 const KEYS = [...'abcdefg'];
 const { range, rangeStream, txn, deleteRange, compact } = KV.methods;
-const { cluster, create, status, begin, call, stream, put, watch } = await startKeyspaces();
+const { cluster, admin, create, status, begin, call, stream, put, watch } = await startKeyspaces();
 await create('k');
 
 async function fill(keys = KEYS): Promise<void> {
@@ -25,6 +29,11 @@ async function compactAll(): Promise<void> {
   await call(deleteRange, ALL);
   await call(compact, { revision: await put('z', '') });
   await cluster.run(5000);
+}
+
+/** Reads a page as a backup does, without a reader's id. */
+function readPage(name: string, after?: KeyspaceCursor): Promise<KeyspacePage> {
+  return admin((keyspaces, limit) => keyspaces.read({ name, after }, limit));
 }
 
 async function assertTrimmed(): Promise<void> {
@@ -99,46 +108,42 @@ test('a reader loses its hold before that costs writers their quota', async () =
   const target = { keyspace: 'small' };
   await create('small', { quotaBytes: 4e6 });
   for (const key of KEYS.slice(0, 3)) await put(key, new Uint8Array(1e6), target);
-  const { node, clock } = cluster.member('n4');
-  const read = (after?: { revision: number; lastKey: Uint8Array }) =>
-    cluster.settle(
-      node.etcd.keyspaces.read({ name: 'small', after }, { deadline: clock.now() + 9000 }),
-    );
-  const { revision } = await read();
+  const { revision } = await readPage('small');
   for (let round = 0; round < 5; round += 1) {
     await call(compact, { revision: await put('z', new Uint8Array(250_000), target) }, target);
     await cluster.run(3000);
   }
-  await assert.rejects(read({ revision, lastKey: utf8('b') }), /compacted/);
+  await assert.rejects(readPage('small', { revision, lastKey: utf8('b') }), /compacted/);
 });
 
 test('a reader keeps its hold if live keys are what nearly fills the quota', async () => {
   const target = { keyspace: 'tight' };
   await create('tight', { quotaBytes: 3.2e6 });
   for (const key of KEYS.slice(0, 3)) await put(key, new Uint8Array(1e6), target);
-  const { node, clock } = cluster.member('n4');
-  const read = (after?: { revision: number; lastKey: Uint8Array }) =>
-    cluster.settle(
-      node.etcd.keyspaces.read({ name: 'tight', after }, { deadline: clock.now() + 9000 }),
-    );
-  const { revision } = await read();
+  const { revision } = await readPage('tight');
   for (let round = 0; round < 2; round += 1) {
     await call(compact, { revision: await put('z', new Uint8Array(1000), target) }, target);
     await cluster.run(3000);
   }
-  assert.equal((await read({ revision, lastKey: utf8('b') })).revision, revision);
+  assert.equal((await readPage('tight', { revision, lastKey: utf8('b') })).revision, revision);
 });
 
 test('a reader without an id gets a hold, which no other such reader ends', async () => {
   await fill(KEYS.slice(0, 3));
-  const { node, clock } = cluster.member('n4');
-  const read = (after?: { revision: number; lastKey: Uint8Array }) =>
-    cluster.settle(
-      node.etcd.keyspaces.read({ name: 'k', after }, { deadline: clock.now() + 9000 }),
-    );
-  const { revision } = await read();
+  const { revision } = await readPage('k');
   const rest = { revision, lastKey: utf8('b') };
-  await read(rest);
+  await readPage('k', rest);
   await compactAll();
-  assert.equal((await read(rest)).keys.length, 1);
+  assert.equal((await readPage('k', rest)).keys.length, 1);
+});
+
+test('a reader loses its hold when the disks are full', async () => {
+  await fill(KEYS.slice(0, 3));
+  const rest = { revision: (await readPage('k')).revision, lastKey: utf8('b') };
+  await compactAll();
+  assert.equal((await readPage('k', rest)).keys.length, 1);
+  for (const member of cluster.members.values()) member.usedPercent = 95;
+  await cluster.run(10_000);
+  await assert.rejects(readPage('k', rest), /compacted/);
+  for (const member of cluster.members.values()) member.usedPercent = 10;
 });
