@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { REQUEST_LIMITS_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { KV, TxnRequest } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { LeaderMonitor } from '../../../src/node/features/etcd/client/leader-monitor.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
 
 const TOO_MANY = { message: 'etcdserver: too many operations in txn request' };
@@ -38,6 +39,37 @@ test('the limit on operations changes at once, and survives a restart of all rep
     await assert.rejects(configure({ maxTxnOps }), { code: 'INVALID_ARGUMENT' });
   for (const maxRequestBytes of [0, 1.5 * 2 ** 20 - 1, 10 * 2 ** 20 + 1])
     await assert.rejects(create('other', { maxRequestBytes }), { code: 'INVALID_ARGUMENT' });
+});
+
+test('the limit on operations also applies to a transaction that only reads', async () => {
+  const { create, call } = await start();
+  await create('k', { maxTxnOps: 200 });
+  const comparesOf = (length: number) => ({
+    compare: Array.from({ length }, () => ({ key: utf8('a') })),
+  });
+  await call(KV.methods.txn, comparesOf(200));
+  await assert.rejects(call(KV.methods.txn, comparesOf(201)), TOO_MANY);
+});
+
+test('the replicas reject a write whose limit was lowered after the node had checked it', async (t) => {
+  const { cluster, create, call, status } = await start();
+  await create('k', { maxTxnOps: 200 });
+  const { node, clock } = cluster.member('n4');
+  const { view } = LeaderMonitor.prototype;
+  t.mock.method(
+    LeaderMonitor.prototype,
+    'view',
+    async function (this: LeaderMonitor, name: string) {
+      const before = await view.call(this, name);
+      await node.etcd.keyspaces.configure(
+        { name, maxTxnOps: 128 },
+        { deadline: clock.now() + 9000 },
+      );
+      return before;
+    },
+  );
+  await assert.rejects(call(KV.methods.txn, putsOf(200)), TOO_MANY);
+  assert.equal((await status()).keys, 0);
 });
 
 test('a higher limit on operations allows no deeper nesting', async () => {
