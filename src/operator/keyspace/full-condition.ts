@@ -30,7 +30,7 @@ export function fullConditionOf({ resource, stored }: KeyspaceWorld): Finding {
   const full = stored.keyspace === undefined ? [] : stored.keyspace.full;
   if (full === undefined) return NOT_REPORTED;
   const reason = reasonOf(full);
-  if (reason === undefined) return no('SpaceAvailable', 'the keyspace accepts new data');
+  if (reason === undefined) return no('SpaceAvailable', 'the keyspace has reached no limit');
   return yes(reason, describeFull({ name: resource.metadata.name, full }));
 }
 

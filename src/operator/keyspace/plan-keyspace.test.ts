@@ -14,6 +14,7 @@ import type { World } from '../model/world.ts';
 import { textIn } from '../observe/certificates.ts';
 import { no } from '../status/finding.ts';
 import { clusterOf, NOW, TLS_OPTIONS, worldOf } from '../testing/test-world.ts';
+import { fullConditionOf } from './full-condition.ts';
 import { certificateOf, secretOf, serviceOf, withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
 import { describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
@@ -75,6 +76,20 @@ test('a key that exceeds the limit on requests is reported, and the keyspace sta
   assert.equal(describeOversizedKey(before), undefined);
   assert.match(describeOversizedKey({ ...before, stored }) ?? '', /spec.maxRequestBytes to 2Mi$/);
   assert.equal(planKeyspace({ ...before, stored }).problem, undefined);
+});
+
+test('the condition Full names the first limit, and is unknown for an earlier release', async () => {
+  const world = await settled(withTls());
+  const conditionWith = (full?: readonly string[]): string => {
+    const stored = { ...world.stored, keyspace: { ...OPEN, full } };
+    const { status, reason } = fullConditionOf({ ...world, stored });
+    return `${status} ${reason}`;
+  };
+  assert.equal(conditionWith([]), 'False SpaceAvailable');
+  assert.equal(conditionWith(['index', 'disk']), 'True IndexFull');
+  assert.equal(conditionWith(['leases']), 'True LeasesFull');
+  assert.equal(conditionWith(['unknown']), 'True Full');
+  assert.equal(conditionWith(), 'Unknown NotReported');
 });
 
 test('the user of an earlier resource is revoked, and a lost role is granted again', async () => {
