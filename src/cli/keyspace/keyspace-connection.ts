@@ -111,9 +111,8 @@ function explain(cause: MatrixError, keyspace: string): MatrixError {
   if (TRANSIENT.includes(cause.code))
     return as('OUTCOME_UNKNOWN', `Keyspace ${keyspace} did not confirm a write (${cause.text})`);
   if (cause.text.endsWith('database space exceeded')) {
-    const remedy = 'compact it, or raise the quota with `mkv keyspace set`';
-    const text = `Keyspace ${keyspace} has reached its quota, unless a disk is full: ${remedy}`;
-    return as('DISK_FULL', text);
+    const remedy = '`mkv keyspace list` names the limit that it has reached';
+    return as('DISK_FULL', `Keyspace ${keyspace} is full: ${remedy}`);
   }
   if (cause.text.endsWith('request is too large')) {
     const remedy = `raise its limit with \`mkv keyspace set ${keyspace} --max-request-bytes\``;

@@ -351,7 +351,7 @@ test('an export of a keyspace imports into another one, without its leased keys'
   assert.deepEqual(await readdir(directory), ['all.jsonl']);
   await node.ok(['keyspace', 'create', 'target', '--quota', '1MiB']);
   const into = ['import', '--keyspace', 'target'];
-  await fails([...into, file], 5, /reached its quota.*--resume-after/);
+  await fails([...into, file], 5, /is full: `mkv keyspace list`.*--resume-after/);
   await node.ok(['keyspace', 'set', 'target', '--quota', '8MiB']);
   assert.equal(await node.ok([...into, file]), 'Imported 301 keys\n');
   assert.equal(await node.ok(['export', '--keyspace', 'target']), await readFile(file, 'utf8'));

@@ -15,20 +15,19 @@ interface Explanation {
   readonly remedy: string;
 }
 
-const UNKNOWN: Explanation = {
-  cause: 'it has reached a limit',
-  remedy: 'compact it, or raise the quota',
-};
+/** With a retention, a keyspace that is nearly full compacts by itself. */
+const QUOTA_REMEDY = 'delete keys, raise the quota, or set a retention if it has none';
+const UNKNOWN: Explanation = { cause: 'it has reached a limit', remedy: QUOTA_REMEDY };
 const TEXTS: Readonly<Record<KeyspaceLimit, Explanation>> = {
-  quota: { cause: 'its size has reached the quota', remedy: 'compact it, or raise the quota' },
+  quota: { cause: 'its size has reached the quota', remedy: QUOTA_REMEDY },
   index: {
-    cause: 'its index has reached the memory that the quota allows',
-    remedy: 'compact it, or raise the quota',
+    cause: 'its index has reached its limit (an eighth of the quota, and at least 16 MiB)',
+    remedy: QUOTA_REMEDY,
   },
   leases: { cause: 'it has the maximum number of leases', remedy: 'revoke some' },
   memory: {
     cause: 'a node has no index memory left',
-    remedy: 'compact it, or add memory or nodes',
+    remedy: 'delete keys, add memory or nodes, or set a retention if it has none',
   },
   disk: { cause: 'a disk is full', remedy: 'delete data, or add disk space or nodes' },
 };
