@@ -34,6 +34,7 @@ Examples:
   mkv keyspace copy shop2 --from http://10.0.0.1:2379`;
 
 const USAGE_HEADS = ['REQUESTS', 'THREAD', 'MEMORY', 'WATCHES'];
+const LIMIT_HEADS = ['MAX-REQUEST', 'MAX-OPS', 'INDEX', 'FULL'];
 
 interface DeleteOptions extends GlobalOptions {
   readonly yes?: boolean;
@@ -87,8 +88,7 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
     terminal.note(
       `Warning: the usage omits ${report.unreachable.join(', ')}, which did not respond`,
     );
-  for (const one of keyspaces) warnIfOversized(one, terminal);
-  for (const one of keyspaces) warnIfFull(one, terminal);
+  for (const one of keyspaces) warnAboutLimits(one, terminal);
   const usage = ({ name }: KeyspaceStatus): KeyspaceUsage | undefined =>
     report && usageOf(name, report.keyspaces);
   if (options.output === 'json')
@@ -107,19 +107,19 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
     formatSize(one.quotaBytes),
     one.retentionMs === 0 ? 'unlimited' : formatRetention(one.retentionMs),
     ...usageCells(usage(one)),
-    formatSize(requestLimitsOf(one).maxRequestBytes),
-    requestLimitsOf(one).maxTxnOps,
-    ...fullnessCells(one),
+    ...limitCells(one),
   ]);
-  terminal.out(
-    formatTable([...heads, ...USAGE_HEADS, 'MAX-REQUEST', 'MAX-OPS', 'INDEX', 'FULL'], rows),
-  );
+  terminal.out(formatTable([...heads, ...USAGE_HEADS, ...LIMIT_HEADS], rows));
 }
 
-function fullnessCells({ indexBytes, indexLimitBytes, full }: KeyspaceStatus): readonly string[] {
+/** The last two are empty for an earlier release. */
+function limitCells(status: KeyspaceStatus): readonly (string | number)[] {
+  const { indexBytes, indexLimitBytes, full } = status;
+  const { maxRequestBytes, maxTxnOps } = requestLimitsOf(status);
   const isKnown = indexBytes !== undefined && indexLimitBytes !== undefined;
   const index = isKnown ? `${Math.round((100 * indexBytes) / indexLimitBytes)}%` : '';
-  return [index, full?.length === 0 ? 'no' : (full?.join() ?? '')];
+  const reached = full === undefined ? '' : full.join() || 'no';
+  return [formatSize(maxRequestBytes), maxTxnOps, index, reached];
 }
 
 function usageCells(usage: KeyspaceUsage | undefined): readonly (string | number)[] {
@@ -144,8 +144,7 @@ async function runSet(
   }
   const { service, limit } = await keyspacesOf(options, context);
   const status = await service.configure({ name, ...settings }, limit());
-  warnIfOversized(status, context.terminal);
-  warnIfFull(status, context.terminal);
+  warnAboutLimits(status, context.terminal);
   if (options.output === 'json') return printJson(context.terminal, status);
   context.terminal.out(`OK, keyspace ${name} has ${describeSettings(status)}\n`);
 }
@@ -175,9 +174,10 @@ async function askForName(name: string, terminal: Terminal): Promise<string | un
   return value?.trim();
 }
 
-function warnIfOversized(status: KeyspaceStatus, terminal: Terminal): void {
-  const text = describeOversized(status);
-  if (text !== undefined) terminal.note(`Warning: ${text}`);
+function warnAboutLimits(status: KeyspaceStatus, terminal: Terminal): void {
+  warnIfFull(status, terminal);
+  const oversized = describeOversized(status);
+  if (oversized !== undefined) terminal.note(`Warning: ${oversized}`);
 }
 
 function describeSettings(status: KeyspaceStatus): string {

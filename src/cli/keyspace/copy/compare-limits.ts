@@ -64,9 +64,10 @@ export async function checkSizes(
   { name, maxRequestBytes }: { readonly name: string; readonly maxRequestBytes: number },
   { page, rest }: { readonly page: Page; readonly rest: AsyncIterable<Page> },
 ): Promise<void> {
-  let largest = largestOf(page.keys);
+  let largest = largestOf(page.keys.map(checkKeyLength));
   if (largest === undefined || putSizeOf(largest) <= maxRequestBytes) return;
-  for await (const { keys } of rest) largest = largestOf([largest, ...keys]) ?? largest;
+  for await (const { keys } of rest)
+    largest = largestOf([largest, ...keys.map(checkKeyLength)]) ?? largest;
   const bytes = putSizeOf(largest);
   const highest = HIGHEST_REQUEST_LIMITS.maxRequestBytes;
   const remedy =
@@ -90,15 +91,15 @@ export function tooLargeForEtcd(
   return new MatrixError('TOO_LARGE', text, { cause });
 }
 
-/** Throws for a key that no keyspace accepts. */
+function checkKeyLength(one: KeyspaceKey): KeyspaceKey {
+  if (one.key.length <= KEY_BYTES_MAX) return one;
+  const text = `Key ${describeKey(one.key)} is too large: a keyspace allows ${formatSize(KEY_BYTES_MAX)} for a key`;
+  throw new MatrixError('TOO_LARGE', text);
+}
+
 function largestOf(keys: readonly KeyspaceKey[]): KeyspaceKey | undefined {
   let largest: KeyspaceKey | undefined;
-  for (const one of keys) {
-    if (one.key.length > KEY_BYTES_MAX) {
-      const text = `Key ${describeKey(one.key)} is too large: a keyspace allows ${formatSize(KEY_BYTES_MAX)} for a key`;
-      throw new MatrixError('TOO_LARGE', text);
-    }
+  for (const one of keys)
     if (largest === undefined || putSizeOf(one) > putSizeOf(largest)) largest = one;
-  }
   return largest;
 }
