@@ -61,6 +61,13 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     return item && Buffer.from(item.value);
   }
 
+  /** A call of the etcd API goes to the keyspace `kube`. */
+  async function post(path: string, body: object): Promise<void> {
+    const call = { method: 'POST', headers: { 'matrixkv-keyspace': 'kube' } };
+    const response = await fetch(cluster.url(0) + path, { ...call, body: JSON.stringify(body) });
+    assert.ok(response.ok, await response.text());
+  }
+
   /** Starts a server of this test, and returns its origin. */
   async function serve(context: TestContext, listener: RequestListener): Promise<string> {
     const server = createServer(listener).listen(0, '127.0.0.1');
@@ -292,11 +299,6 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
   });
 
   test('lists the keyspaces, and shows their keys with revisions and leases', async () => {
-    const post = async (path: string, body: object): Promise<void> => {
-      const call = { method: 'POST', headers: { 'matrixkv-keyspace': 'kube' } };
-      const response = await fetch(cluster.url(0) + path, { ...call, body: JSON.stringify(body) });
-      assert.ok(response.ok, await response.text());
-    };
     await post('/v1/keyspaces', { name: 'kube', quotaBytes: 2 ** 20 });
     const pods = Array.from({ length: 60 }, (_, at) => `/pods/${10 + at}`);
     const success = [...pods, '/secrets'].map((key) => ({ request_put: { key: btoa(key) } }));
@@ -344,6 +346,14 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     await assertAccessible(page);
     await follow(page, 'kube');
     await untilText(page, 'The keyspace kube is full because its size has reached the quota');
+  });
+
+  test('names the limit on requests that a stored key needs', async () => {
+    await post('/v1/keyspaces/kube/configure', { quotaBytes: 2 ** 23, maxRequestBytes: 2 ** 21 });
+    await post('/v3/kv/put', { key: btoa('large'), value: btoa('v'.repeat(1_800_000)) });
+    await post('/v1/keyspaces/kube/configure', { maxRequestBytes: 1.5 * 2 ** 20 });
+    await click(page, 'Refresh');
+    await untilText(page, 'mkv keyspace set kube --max-request-bytes 2MiB');
   });
 
   test('remembers the chosen theme', async () => {

@@ -18,9 +18,9 @@ import {
   Empty,
   Facts,
   KeyText,
+  Notice,
   PageHeader,
   Pending,
-  Status,
 } from '../ui/elements.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { useSession } from '../ui/session.ts';
@@ -50,12 +50,14 @@ export function KeyspacePage({ name, query }: { name: string; query: URLSearchPa
       <RequestLimits keyspace={data.status} />
     </>
   );
+  const oversized = data?.status && describeOversized(data.status);
   return (
     <>
       <PageHeader title={`Keyspace ${name}`} status={status}>
         <Button onClick={reloadKeys}>Refresh</Button>
       </PageHeader>
       {data?.status && <FullNotices keyspaces={[data.status]} />}
+      {oversized && <Notice tone="warning">{oversized}.</Notice>}
       {data === undefined ? (
         <Pending error={error} />
       ) : (
@@ -69,18 +71,10 @@ export function KeyspacePage({ name, query }: { name: string; query: URLSearchPa
 
 function RequestLimits({ keyspace }: { keyspace: Keyspace }) {
   const { maxRequestBytes, maxTxnOps } = requestLimitsOf(keyspace);
-  const oversized = describeOversized(keyspace);
   return (
-    <>
-      <span class="muted">
-        Requests up to {formatSize(maxRequestBytes)} and {maxTxnOps} operations
-      </span>
-      {oversized && (
-        <span title={oversized}>
-          <Status tone="warning" label="A key is too large to update" />
-        </span>
-      )}
-    </>
+    <span class="muted">
+      Requests up to {formatSize(maxRequestBytes)} and {maxTxnOps} operations
+    </span>
   );
 }
 

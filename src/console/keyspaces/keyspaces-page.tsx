@@ -122,7 +122,7 @@ export function Usage({ keyspace }: { keyspace: Keyspace }) {
           used={indexBytes}
           limit={indexLimitBytes}
           isFull={full.includes('index')}
-          of="Index: "
+          label="Index"
         />
       )}
     </span>
@@ -143,14 +143,14 @@ function State({ keyspace: { phase, full = [] } }: { keyspace: Keyspace }) {
   return <Status tone="critical" label={`Full: ${full.join(', ')}`} />;
 }
 
-function Meter(props: { used: number; limit: number; isFull: boolean; of?: string }) {
+function Meter(props: { used: number; limit: number; isFull: boolean; label?: string }) {
   const percent = Math.min(100, (100 * props.used) / props.limit);
   return (
     <span class={`disk ${props.isFull || percent >= 95 ? 'critical' : ''}`}>
       <span class="meter">
         <span style={{ width: `${percent}%` }} />
       </span>
-      {props.of}
+      {props.label && `${props.label}: `}
       {formatSize(props.used)} of {formatSize(props.limit)}
     </span>
   );
