@@ -50,7 +50,7 @@ export const COMPACTION_MARKER_VERSION = 14;
 export const ATOMIC_RANGE_LOCKS_VERSION = 14;
 
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 14;
+export const SUPPORTED_CLUSTER_VERSION = 15;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {
