@@ -20,7 +20,7 @@ import { administer, callEtcd, type Ending, type EtcdClient, recode } from './et
 import { KeyspaceHistory } from './keyspace-history.ts';
 import { KeyspaceWatcher, type WatcherOptions } from './keyspace-watcher.ts';
 import { show } from './model.ts';
-import { ALL_KEYS, drawRequest } from './requests.ts';
+import { ALL_KEYS, drawRequest, drawSmallWrite } from './requests.ts';
 import { Tenant } from './tenant.ts';
 
 export interface KeyspaceSettings {
@@ -35,6 +35,9 @@ const KEYSPACE = 'main';
 /** Creating an earlier name splits the shard of a later one. */
 const NEIGHBOURS = ['early', 'later', 'next'];
 const WRITERS = 3;
+const BURST_WRITES_MAX = 6;
+/** A burst has as many calls as a writer sends between this many pauses. */
+const BURST_PAUSES = 3;
 const LEASE_HOLDERS = 2;
 const WATCHERS = 2;
 const FIRST_CHANGE = 2;
@@ -113,6 +116,7 @@ export class KeyspaceClients implements Actor {
     await Promise.all([
       tenants,
       ...this.#repeat(WRITERS, pauseMsMax, (own) => this.#transact(own)),
+      ...this.#repeat(1, BURST_PAUSES * pauseMsMax, (own) => this.#burst(own)),
       ...this.#repeat(LEASE_HOLDERS, pauseMsMax, (own) => this.#holdLease(own)),
       ...this.#repeat(1, COMPACTION_MS_MAX, (own) => this.#compact(own)),
     ]);
@@ -149,6 +153,15 @@ export class KeyspaceClients implements Actor {
   async #transact(client: EtcdClient): Promise<void> {
     const { random } = client;
     await this.#send(client, drawRequest({ ...this.#settings, random, history: this.#history }));
+  }
+
+  /** Small writes that reach one node together, which sends all but the first as a group. */
+  async #burst(client: EtcdClient): Promise<void> {
+    const { random, world } = client;
+    const atOneNode = { ...client, node: pick(random, world.targets()).name };
+    const length = between(random, 3, BURST_WRITES_MAX);
+    const drawn = Array.from({ length }, () => drawSmallWrite({ random, history: this.#history }));
+    await Promise.all(drawn.map((request) => this.#send(atOneNode, { request, reads: [] })));
   }
 
   async #readAll(client: EtcdClient, revision: number): Promise<boolean> {

@@ -39,7 +39,7 @@ export function drawRequest(source: RequestSource): { request: TxnRequest; reads
     if (kind < 2)
       return { request: { case: 'requestDeleteRange', value: { ...span(from, until), prevKv } } };
     if (kind < 6) {
-      const id = utf8(`v${random.below(2 ** 32).toString(36)}`);
+      const id = drawValue(random);
       const value = mayBeLarge ? Buffer.concat([id], LARGE_VALUE_BYTES) : id;
       mayBeLarge = false;
       const recent = [...history.leases.keys()].slice(-RECENT_LEASES);
@@ -73,6 +73,24 @@ export function drawRequest(source: RequestSource): { request: TxnRequest; reads
   return { request: recode(TxnRequest, init), reads };
 }
 
+/** A put or a delete of one key, which may be conditional as in Kubernetes. */
+export function drawSmallWrite(source: Omit<RequestSource, 'hasLargeValues'>): TxnRequest {
+  const { random, history } = source;
+  const number = random.below(KEYS);
+  const key = keyAt(number);
+  const request = chance(random, 1, 5)
+    ? { case: 'requestDeleteRange', value: { key } }
+    : { case: 'requestPut', value: { key, value: drawValue(random) } };
+  if (chance(random, 1, 2)) return recode(TxnRequest, { success: [{ request }] });
+  const value = history.states.at(-1)?.get(`k${number}`)?.modRevision ?? 0;
+  const targetUnion = { case: 'modRevision', value };
+  return recode(TxnRequest, {
+    compare: [{ key, target: Compare_CompareTarget.MOD, targetUnion }],
+    success: [{ request }],
+    failure: [{ request: { case: 'requestRange', value: { key } } }],
+  });
+}
+
 /** One key, or several. */
 export function drawSpan(
   random: Random,
@@ -103,6 +121,10 @@ function drawCompare({ random, history }: RequestSource): CompareInit {
   ]);
   const { EQUAL, NOT_EQUAL } = Compare_CompareResult;
   return { ...operand, key: keyAt(number), result: chance(random, 3, 4) ? EQUAL : NOT_EQUAL };
+}
+
+function drawValue(random: Random): Uint8Array {
+  return utf8(`v${random.below(2 ** 32).toString(36)}`);
 }
 
 function keyAt(number: number): Uint8Array {

@@ -4,6 +4,7 @@ import type { Mutant } from './mutant.ts';
 
 const STREAM = 'node/features/etcd/watch/watch-stream.ts';
 const THREAD = 'node/features/etcd/thread-share.ts';
+const GROUPS = 'node/features/etcd/client/write-groups.ts';
 const MACHINE = 'node/features/etcd/state/keyspace-machine.ts';
 
 export const KEYSPACES: readonly Mutant[] = [
@@ -73,7 +74,7 @@ export const KEYSPACES: readonly Mutant[] = [
         by: 'if (this.#keyspace.hasProposed) checkRevision(operation.value.revision, state);',
       },
       {
-        file: 'node/features/etcd/leader/keyspace-leader.ts',
+        file: 'node/features/etcd/leader/keyspace-writes.ts',
         replace: 'const timestamp = needsTime(',
         by: 'machine.hasProposed = true; const timestamp = needsTime(',
       },
@@ -234,5 +235,41 @@ export const KEYSPACES: readonly Mutant[] = [
     scenario: 'sliced-commands',
     check: /The states of shard .* differ/,
     runsMax: 8,
+  },
+  {
+    name: 'group-shares-revision',
+    text: 'All writes of a group get the revision of the first',
+    edits: [
+      {
+        file: GROUPS,
+        replace: 'outcomes[at];',
+        by: 'outcomes[at] && { ...outcomes[at], revision: outcomes[0].revision };',
+      },
+    ],
+    scenario: 'write-groups',
+    check: /response and changes|Two calls have written|A response has revision/,
+    runsMax: 3,
+  },
+  {
+    name: 'group-retried-unstamped',
+    text: 'A write that continues alone has lost the stamp that it had in its group',
+    edits: [
+      {
+        file: GROUPS,
+        replace: 'value: txn }, session);',
+        by: 'value: txn }, member.mayHaveApplied ? undefined : session);',
+      },
+    ],
+    scenario: 'write-groups',
+    check: /No call and no lease that may have ended explains/,
+    runsMax: 20,
+  },
+  {
+    name: 'group-attempt-forgotten',
+    text: 'A write that fails alone is reported as not applied, whatever became of its group',
+    edits: [{ file: GROUPS, replace: 'member.mayHaveApplied = mayHaveApplied;', by: '' }],
+    scenario: 'write-groups',
+    check: /No call and no lease that may have ended explains/,
+    runsMax: 40,
   },
 ];

@@ -511,6 +511,19 @@ const SCENARIOS = {
     fromMs: 3_000,
     gapMsMax: 2_000,
   },
+  /** Leaders crash while a keyspace gets many bursts of small writes. */
+  'write-groups': {
+    scene: {
+      keys: 1,
+      clients: 1,
+      pauseMsMax: 200,
+      keyspaces: { fromMs: 1_000, pauseMsMax: 10, hasLargeValues: false },
+      faultsMs: 6_000,
+    },
+    strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 600 }] as const),
+    fromMs: 2_500,
+    gapMsMax: 600,
+  },
   /** One keyspace sends costly requests beside a quiet one. Nothing fails. */
   'hostile-tenant': {
     scene: {

@@ -49,6 +49,9 @@ export const COMPACTION_MARKER_VERSION = 14;
 /** A transaction locks all its ranges in a shard with one command. */
 export const ATOMIC_RANGE_LOCKS_VERSION = 14;
 
+/** A keyspace's leader takes several small writes in one call. */
+export const WRITE_GROUP_VERSION = 15;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 15;
 

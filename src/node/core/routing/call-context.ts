@@ -10,6 +10,8 @@ export interface CallContext {
   readonly signal?: AbortSignal;
   /** An abort only prevents further attempts, so the call lasts as long as the leader's work. */
   readonly awaitsAttempts?: boolean;
+  /** The call fails instead of retrying, also if its attempt is overdue or has no target. */
+  readonly isSingleAttempt?: boolean;
   /**
    * The caller's session, which lets it retry a write on another node. Defaults to this node's
    * session.

@@ -160,6 +160,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const isBusy = code === 'OVERLOADED' || (code === 'OUTCOME_UNKNOWN' && error.retry === 'later');
     if (hint?.isStuck === true) this.#stall(undefined, error);
     else if (!isBusy && this.#isLate()) this.#stall(meta.id, error);
+    if (this.request.isSingleAttempt === true) this.#failure = error;
     return isBusy || this.#failure !== undefined || this.#attempts >= limits.attemptsPerRound;
   }
 
@@ -172,6 +173,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
   async wait(retry: Retry<Target, Result>): Promise<void> {
     // A read of an unavailable shard must not hold memory that reads of other shards need.
     this.request.budget?.unreserve();
+    if (this.request.isSingleAttempt === true)
+      this.#failure ??= new MatrixError('UNAVAILABLE', 'The leader of the shard is unknown');
     if (this.#attempts === 0 && this.#failure === undefined) {
       const failure = await this.#findRoute();
       if (failure === undefined) return;

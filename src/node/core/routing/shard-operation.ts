@@ -52,6 +52,8 @@ export interface Operation<Request, Result, Leader = unknown> {
   dependsOnRange?(result: Result): boolean;
   /** Every request adds to the log, even one for which `isWrite` is false. */
   readonly isLogged?: boolean;
+  /** How many writes a request stands for in the load of its shard, if it can be several. */
+  countOf?(request: Request): number;
   /**
    * Replaces `keyOf` in samples of the load: the keys that a split between them would make more
    * expensive. Users see samples as shard boundaries and hot keys, so they must hold no secret.

@@ -45,7 +45,8 @@ export class LoadMeter implements RequestListener {
     if (counts === undefined || counts.generation < request.generation) {
       counts = this.#restart(request);
     } else if (counts.generation > request.generation) return;
-    if (operation.isLogged === true || operation.isWrite(request)) counts.writes += 1;
+    if (operation.isLogged === true || operation.isWrite(request))
+      counts.writes += operation.countOf?.(request) ?? 1;
     else counts.reads += 1;
     counts.untilSample -= 1;
     if (counts.untilSample > 0 || counts.samples.length >= 2 * SAMPLES) return;

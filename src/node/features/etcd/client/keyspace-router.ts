@@ -4,6 +4,7 @@
 
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { WRITE_GROUP_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { promised } from '../../../../lib/kernel/promised.ts';
 import type { Random } from '../../../../lib/kernel/random.ts';
@@ -22,9 +23,10 @@ import { etcdError, type Failure, reportedError } from '../etcd-error.ts';
 import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
 import { HISTORY_WAIT_MS } from '../leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from '../leader/keyspace-operations.ts';
-import { type Action, revisionAfter } from '../state/commands.ts';
+import { type Action, revisionAfter, toCommand } from '../state/commands.ts';
 import type { UsageMeter } from '../usage/usage-meter.ts';
 import { FairQueue } from './fair-queue.ts';
+import { WriteGroups } from './write-groups.ts';
 
 export interface KeyspaceContext extends CallContext {
   readonly keyspace: string;
@@ -44,6 +46,13 @@ export interface KeyspaceRouterOptions {
   readonly addresses: KeyspaceAddresses;
   readonly memberId: () => bigint;
   readonly usage: UsageMeter;
+  readonly clusterVersion: () => number;
+}
+
+interface CommandShape {
+  readonly operations: number;
+  /** If it is small too, the transaction may be sent in a group. */
+  readonly hasBoundedCost: boolean;
 }
 
 type Call = KeyspaceRequest['call'];
@@ -68,6 +77,8 @@ export class KeyspaceRouter {
   readonly #usage: UsageMeter;
   readonly #addresses: KeyspaceAddresses;
   readonly #sessions = new Map<string, WriteSession>();
+  readonly #clusterVersion: () => number;
+  readonly #groups: WriteGroups;
   readonly #calls: FairQueue;
   /** Renewals and descriptions, which must not wait behind reads and writes. */
   readonly #urgentCalls: FairQueue;
@@ -75,12 +86,15 @@ export class KeyspaceRouter {
   /** It starts at a random number, so that the readers of nodes differ. */
   #lastReader: number | undefined;
 
-  constructor({ clock, random, router, addresses, memberId, usage }: KeyspaceRouterOptions) {
+  constructor(options: KeyspaceRouterOptions) {
+    const { clock, random, router, addresses, memberId, usage, clusterVersion } = options;
     this.#router = router;
     this.#addresses = addresses;
     this.#memberId = memberId;
     this.#usage = usage;
     this.#random = random;
+    this.#clusterVersion = clusterVersion;
+    this.#groups = new WriteGroups({ clock, attempts: this.#attempts.bind(this) });
     this.#calls = new FairQueue({
       clock,
       capacity: CALLS_CAPACITY,
@@ -101,15 +115,19 @@ export class KeyspaceRouter {
   async command(
     action: Action,
     context: KeyspaceContext,
-    operations = 1,
+    { operations, hasBoundedCost }: CommandShape = { operations: 1, hasBoundedCost: false },
   ): Promise<Reply<KeyspaceOutcome>> {
+    const weight = weightOf(sizeOf(action), operations);
+    const mayGroup =
+      hasBoundedCost && weight === 1 && this.#clusterVersion() >= WRITE_GROUP_VERSION;
     const write = (): Promise<KeyspaceResponse> =>
-      this.#sessionOf(context.keyspace).write((session) => {
-        const command = { session, timestamp: undefined, action, isSliced: false, isExempt: false };
-        return this.#attempts({ case: 'command', value: command }, context);
-      });
+      this.#sessionOf(context.keyspace).write((session) =>
+        mayGroup && action.case === 'txn'
+          ? this.#groups.attempts({ session, txn: action.value, context })
+          : this.#attempts({ case: 'command', value: toCommand(action, session) }, context),
+      );
     const queue = this.#queueOf(context, action.case === 'renew');
-    const response = await queue.run(context, write, weightOf(sizeOf(action), operations));
+    const response = await queue.run(context, write, weight);
     const { header, value } = this.#open(response, 'outcome', context);
     return { header: { ...header, revision: revisionAfter(value) }, value };
   }

@@ -22,6 +22,7 @@ import { type KeyspaceContext, type KeyspaceRouter, NO_HEADER } from './keyspace
 import type { LeaderMonitor } from './leader-monitor.ts';
 import { lookUpLimits } from './limit-lookup.ts';
 import { isPaged, type RangeQuery, type RangeResult, rangeRequest, readRanges } from './ranges.ts';
+import { hasBoundedCost } from './write-groups.ts';
 
 export interface TransactionPorts {
   readonly router: KeyspaceRouter;
@@ -56,8 +57,9 @@ export async function runTransaction(
   const bytes = TxnRequest.encode(request);
   const isWrite = hasOperation(transaction, (operation) => operation.case !== 'requestRange');
   const operations = countOperations(transaction);
+  const shape = { operations, hasBoundedCost: hasBoundedCost(transaction) };
   const { header, value: outcome } = await (isWrite
-    ? router.command({ case: 'txn', value: bytes }, context, operations)
+    ? router.command({ case: 'txn', value: bytes }, context, shape)
     : router.read({ case: 'evaluate', value: bytes }, 'outcome', context, operations));
   const explain = (error: unknown): unknown => {
     // The transaction was valid, so `compacted` means that a trim has overtaken its reads.

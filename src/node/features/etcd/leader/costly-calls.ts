@@ -3,6 +3,7 @@
 // Cheap writes have a queue of their own, which holds them back only if they would be too late.
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { RECORD_COST } from '../../../../lib/kernel/steps.ts';
 import type { QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
 import { SerialQueues } from '../../../../lib/retry/serial-queues.ts';
@@ -40,5 +41,16 @@ export class CostlyCalls {
     // A late read is dropped before it runs, but a late write stays in the log.
     if (this.#kind === 'reads') return work();
     return this.#cheap.of(leader).run(call, work, Math.max(cost, RECORD_COST));
+  }
+
+  /** For cheap writes that must not wait together. Throws OVERLOADED if they would have to. */
+  runAtOnce<Result>(
+    { leader, call, cost }: WeighedCall,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    const queue = this.#cheap.of(leader);
+    const weight = Math.max(cost, RECORD_COST);
+    if (queue.mayStart(call, weight)) return queue.run(call, work, weight);
+    throw new MatrixError('OVERLOADED', 'The writes must wait for earlier ones of their keyspace');
   }
 }

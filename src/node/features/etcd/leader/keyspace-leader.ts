@@ -3,16 +3,8 @@
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
-import { toMapKey } from '../../../../lib/kernel/bytes.ts';
-import {
-  COMPACTION_MARKER_VERSION,
-  SLICED_VERSION,
-} from '../../../../lib/kernel/cluster/cluster-version.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import {
-  type KeyspaceCommand,
-  KeyspaceOutcome,
   KeyspacePhase,
   type KeyspaceResponse,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
@@ -25,26 +17,13 @@ import type { MemoryAdmission } from '../../../core/store/space/memory-admission
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
-import { encodeKeyspaceCommand, needsTime, SESSION_FAILURES } from '../state/commands.ts';
-import { indexGrowthOf } from '../state/index-growth.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
-import { decodeTransaction } from '../state/transaction.ts';
 import type { ThreadShare } from '../thread-share.ts';
-import { estimateCost } from './command-cost.ts';
-import { isAdmittedMarker } from './compaction-marker.ts';
-import { CostlyCalls } from './costly-calls.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { KeyspaceReads, positionOf } from './keyspace-reads.ts';
-import {
-  type Call,
-  hasReached,
-  type KeyspaceCall,
-  type Leader,
-  type Result,
-  respond,
-} from './leader-call.ts';
+import { KeyspaceWrites } from './keyspace-writes.ts';
+import { type Call, hasReached, type KeyspaceCall, type Leader, respond } from './leader-call.ts';
 import { reachedLimits } from './reached-limits.ts';
-import { needsMemory } from './space-review.ts';
 import { splitOff } from './split-off.ts';
 
 export interface KeyspaceLeaderOptions extends StoreContext {
@@ -59,12 +38,7 @@ export interface KeyspaceLeaderOptions extends StoreContext {
 /** How long a poll of the history waits for a change. */
 export const HISTORY_WAIT_MS = 2000;
 
-type Proposed = Pick<KeyspaceCommand, 'action'> &
-  Partial<Pick<KeyspaceCommand, 'session' | 'isExempt'>>;
-
 const HOUSEKEEPING_MS = 10_000;
-/** From this size on, a retry waits for its earlier attempt instead of appending a copy. */
-const LARGE_COMMAND_BYTES = 1024;
 
 export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
@@ -72,8 +46,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   readonly #options: KeyspaceLeaderOptions;
   readonly #shards: ShardAccess<KeyspaceMachine>;
   readonly #reads: KeyspaceReads;
-  /** Keeps a backlog of costly commands out of the log, where all others would wait for it. */
-  readonly #costly: CostlyCalls;
+  readonly #writes: KeyspaceWrites;
   readonly #housekeeping = new WeakMap<Leader, Housekeeping>();
   /** The shards with a housekeeping command in flight. */
   readonly #working = new Set<ShardId>();
@@ -83,10 +56,10 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     this.kind = options.kind;
     this.addresses = options.addresses;
     this.#options = options;
-    this.#costly = new CostlyCalls(options.clock, 'writes');
     this.#shards = new ShardAccess(options.kind, options);
     const housekeepingOf = (leader: Leader): Housekeeping => this.#housekeepingOf(leader);
     this.#reads = new KeyspaceReads({ ...options, shards: this.#shards, housekeepingOf });
+    this.#writes = new KeyspaceWrites({ ...options, shards: this.#shards });
   }
 
   async run(request: KeyspaceCall & ShardAddress, deadline: number): Promise<KeyspaceResponse> {
@@ -127,7 +100,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const deadline = this.#options.clock.now() + HOUSEKEEPING_MS;
     // The next tick repeats a command that has failed.
     const end = (): void => void this.#working.delete(shardId);
-    this.#shards.propose(replica, this.#encode(replica, { action }), deadline).then(end, end);
+    const command = this.#writes.encode(replica, { action });
+    this.#shards.propose(replica, command, deadline).then(end, end);
   }
 
   isBusy(shardId: ShardId): boolean {
@@ -155,7 +129,9 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const { case: type, value } = call.call;
     switch (type) {
       case 'command':
-        return this.#command(value, call);
+        return this.#writes.run(value, call);
+      case 'group':
+        return this.#writes.runGroup(value, call);
       case 'history':
         return value.lastRevision === 0 ? this.#poll(call) : this.#reads.run(call);
       case 'describe':
@@ -179,44 +155,6 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     if (call.call.case === 'describe') return this.#describe(leader);
     if (call.call.case !== 'split') throw etcdError('keyspaceNotFound');
     return await splitOff(shards.leaderAt(call), { ...this.#options, ...call });
-  }
-
-  async #command({ session, action }: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
-    if (action.case !== 'txn') return await this.#propose({ session, action }, call);
-    const leader = this.#shards.leaderAt(call);
-    const { index } = leader.machine.revisions;
-    const transaction = decodeTransaction(action.value);
-    const isExempt =
-      isAdmittedMarker(transaction, index) &&
-      this.#options.clusterVersion() >= COMPACTION_MARKER_VERSION;
-    const command = { session, action, isExempt };
-    const cost = estimateCost(transaction, index);
-    const propose = (): Promise<KeyspaceResponse> => this.#propose(command, call, cost.copiedBytes);
-    return await this.#costly.run({ leader, call, cost: cost.total }, propose);
-  }
-
-  async #propose(command: Proposed, call: Call, copiedBytes = 0): Promise<KeyspaceResponse> {
-    const { disk, memory, enqueue } = this.#options;
-    const { deadline } = call;
-    const { session, action } = command;
-    while (needsTime(action) && !this.#shards.leaderAt(call).hasAppliedOwnTerm)
-      await this.#shards.whenReadable(call, { deadline, wantsEngine: true }, () => {});
-    const leader = this.#shards.leaderAt(call);
-    const bytes = this.#encode(leader, command);
-    const growthBytes = command.isExempt ? 0 : indexGrowthOf(action);
-    if (growthBytes > 0) {
-      disk.checkNotFull(leader);
-      disk.reserve(leader, bytes.length + copiedBytes);
-    } else disk.checkNotExhausted(leader);
-    const isCounted = needsMemory(leader, action, growthBytes);
-    const release = isCounted ? memory.reserve(leader, growthBytes) : undefined;
-    const isLarge = session !== undefined && bytes.length >= LARGE_COMMAND_BYTES;
-    const callId = isLarge ? `${session.sequence}/${toMapKey(session.clientId)}` : undefined;
-    const result = await new Promise<Uint8Array>((resolve, reject) => {
-      leader.propose(bytes, { deadline, resolve, reject }, false, callId);
-      enqueue(leader);
-    }).finally(release);
-    return respond(leader, resultOf(KeyspaceOutcome.decode(result), leader));
   }
 
   /** A poll of the history waits for a change first. */
@@ -270,26 +208,5 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const created = new Housekeeping(replica, this.#options);
     this.#housekeeping.set(replica, created);
     return created;
-  }
-
-  #encode({ machine, term }: Leader, { session, action, isExempt }: Proposed): Uint8Array {
-    const timestamp = needsTime(action) ? machine.clock.leaderTime(term) : undefined;
-    const isSliced = this.#options.clusterVersion() >= SLICED_VERSION;
-    return encodeKeyspaceCommand({ session, timestamp, action, isSliced, isExempt });
-  }
-}
-
-function resultOf(outcome: KeyspaceOutcome, { machine }: Leader): Result {
-  switch (outcome.failure) {
-    case '':
-      return { case: 'outcome', value: outcome };
-    case SESSION_FAILURES.expired: {
-      const hint = { sessionFloor: machine.sessionFloor };
-      throw new MatrixError('SESSION_EXPIRED', 'The session has expired on this shard', { hint });
-    }
-    case SESSION_FAILURES.full:
-      throw new MatrixError('OVERLOADED', 'The session has too many unacknowledged writes');
-    default:
-      return { case: 'failure', value: outcome.failure };
   }
 }

@@ -7,6 +7,7 @@ import {
   KeyspaceCommand,
   type KeyspaceCommandInit,
   type KeyspaceOutcome,
+  type KeyspaceResponse,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 
@@ -21,6 +22,16 @@ export const SESSION_FAILURES = {
   full: 'writeSessionFull',
   stale: 'writeSessionStale',
 } as const;
+
+/** The command as a routing node sends it. The leader sets the other fields. */
+export function toCommand(action: Action, session: KeyspaceCommand['session']): KeyspaceCommand {
+  return { session, timestamp: undefined, action, isSliced: false, isExempt: false };
+}
+
+export function toResult(outcome: KeyspaceOutcome): KeyspaceResponse['result'] {
+  const { failure } = outcome;
+  return failure === '' ? { case: 'outcome', value: outcome } : { case: 'failure', value: failure };
+}
 
 export function encodeKeyspaceCommand(command: KeyspaceCommandInit): Uint8Array {
   return concatBytes(MARK, KeyspaceCommand.encode(command));

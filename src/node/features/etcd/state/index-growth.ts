@@ -27,7 +27,7 @@ export function indexGrowthOf(action: Action): number {
   }
 }
 
-function growthOfPuts({ success, failure }: Transaction): number {
+export function growthOfPuts({ success, failure }: Transaction): number {
   let bytes = 0;
   for (const { case: type, value } of [...success, ...failure]) {
     if (type === 'requestTxn') bytes += growthOfPuts(value);

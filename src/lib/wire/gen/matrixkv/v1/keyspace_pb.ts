@@ -79,6 +79,8 @@ export interface KeyspaceRequest {
     | { case: 'describe'; value: boolean }
     /** Gives the keyspace a shard of its own. */
     | { case: 'split'; value: boolean }
+    /** It needs cluster version 15. */
+    | { case: 'group'; value: KeyspaceWriteGroup }
     | { case: undefined; value?: undefined };
 }
 
@@ -93,6 +95,7 @@ export interface KeyspaceRequestInit {
     | { readonly case: 'leases'; readonly value: boolean }
     | { readonly case: 'describe'; readonly value: boolean }
     | { readonly case: 'split'; readonly value: boolean }
+    | { readonly case: 'group'; readonly value: KeyspaceWriteGroupInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -127,6 +130,9 @@ export function writeKeyspaceRequest(writer: MessageWriter, message: KeyspaceReq
       break;
     case 'split':
       writer.presentBool(9, message.call.value);
+      break;
+    case 'group':
+      writer.message(12, message.call.value, writeKeyspaceWriteGroup);
       break;
   }
   writer.string(1, message.name);
@@ -194,6 +200,16 @@ export function readKeyspaceRequest(
       case 9:
         message.call = { case: 'split', value: reader.bool() };
         break;
+      case 12:
+        message.call = {
+          case: 'group',
+          value: readKeyspaceWriteGroup(
+            reader,
+            reader.end(),
+            message.call.case === 'group' ? message.call.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -215,6 +231,7 @@ export interface KeyspaceResponse {
     | { case: 'description'; value: KeyspaceDescription }
     /** Eight bytes each, big-endian, in the order of their deadlines. */
     | { case: 'leaseIds'; value: Uint8Array }
+    | { case: 'outcomes'; value: KeyspaceOutcomes }
     | { case: undefined; value?: undefined };
 }
 
@@ -230,6 +247,7 @@ export interface KeyspaceResponseInit {
     | { readonly case: 'leases'; readonly value: KeyspaceLeasesInit }
     | { readonly case: 'description'; readonly value: KeyspaceDescriptionInit }
     | { readonly case: 'leaseIds'; readonly value: Uint8Array }
+    | { readonly case: 'outcomes'; readonly value: KeyspaceOutcomesInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -264,6 +282,9 @@ export function writeKeyspaceResponse(writer: MessageWriter, message: KeyspaceRe
       break;
     case 'leaseIds':
       writer.presentBytes(10, message.result.value);
+      break;
+    case 'outcomes':
+      writer.message(12, message.result.value, writeKeyspaceOutcomes);
       break;
   }
   writer.uint64(2, message.sizeBytes);
@@ -348,6 +369,130 @@ export function readKeyspaceResponse(
         break;
       case 10:
         message.result = { case: 'leaseIds', value: reader.bytes() };
+        break;
+      case 12:
+        message.result = {
+          case: 'outcomes',
+          value: readKeyspaceOutcomes(
+            reader,
+            reader.end(),
+            message.result.case === 'outcomes' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Small transactions, each of which becomes a command of its own (ADR 0070). */
+export interface KeyspaceWriteGroup {
+  writes: KeyspaceWrite[];
+}
+
+export interface KeyspaceWriteGroupInit {
+  readonly writes?: readonly KeyspaceWriteInit[] | undefined;
+}
+
+export const KeyspaceWriteGroup: MessageCodec<KeyspaceWriteGroupInit, KeyspaceWriteGroup> =
+  messageCodec('matrixkv.v1.KeyspaceWriteGroup', {
+    write: writeKeyspaceWriteGroup,
+    read: readKeyspaceWriteGroup,
+  });
+
+export function writeKeyspaceWriteGroup(
+  writer: MessageWriter,
+  message: KeyspaceWriteGroupInit,
+): void {
+  writer.messages(1, message.writes, writeKeyspaceWrite);
+}
+
+export function readKeyspaceWriteGroup(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceWriteGroup = { writes: [] },
+): KeyspaceWriteGroup {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.writes.push(readKeyspaceWrite(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceWrite {
+  session: Session | undefined;
+  /** A TxnRequest. */
+  txn: Uint8Array;
+}
+
+export interface KeyspaceWriteInit {
+  readonly session?: SessionInit | undefined;
+  readonly txn?: Uint8Array | undefined;
+}
+
+export const KeyspaceWrite: MessageCodec<KeyspaceWriteInit, KeyspaceWrite> = messageCodec(
+  'matrixkv.v1.KeyspaceWrite',
+  { write: writeKeyspaceWrite, read: readKeyspaceWrite },
+);
+
+export function writeKeyspaceWrite(writer: MessageWriter, message: KeyspaceWriteInit): void {
+  writer.bytes(2, message.txn);
+  writer.message(1, message.session, writeSession);
+}
+
+export function readKeyspaceWrite(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceWrite = { session: undefined, txn: EMPTY },
+): KeyspaceWrite {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.session = readSession(reader, reader.end(), message.session);
+        break;
+      case 2:
+        message.txn = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceOutcomes {
+  /** An encoded KeyspaceOutcome for each write of the group. */ outcomes: Uint8Array[];
+}
+
+export interface KeyspaceOutcomesInit {
+  readonly outcomes?: readonly Uint8Array[] | undefined;
+}
+
+export const KeyspaceOutcomes: MessageCodec<KeyspaceOutcomesInit, KeyspaceOutcomes> = messageCodec(
+  'matrixkv.v1.KeyspaceOutcomes',
+  { write: writeKeyspaceOutcomes, read: readKeyspaceOutcomes },
+);
+
+export function writeKeyspaceOutcomes(writer: MessageWriter, message: KeyspaceOutcomesInit): void {
+  writer.bytesList(1, message.outcomes);
+}
+
+export function readKeyspaceOutcomes(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceOutcomes = { outcomes: [] },
+): KeyspaceOutcomes {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        reader.bytesList(message.outcomes);
         break;
       default:
         reader.skip();
@@ -1598,6 +1743,6 @@ export function readKeyspaceLease(
 
 export const KEYSPACE_PROTO: ProtoFile = {
   descriptor:
-    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIoEDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXRCBgoEY2FsbCKYBAoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbhIdCglsZWFzZV9pZHMYCiABKAxIAFIIbGVhc2VJZHNCCAoGcmVzdWx0IlEKEEtleXNwYWNlUG9zaXRpb24SGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEiEKDHN1Yl9yZXZpc2lvbhgCIAEoBFILc3ViUmV2aXNpb24ilwIKDUtleXNwYWNlUmFuZ2USNAoHcmVxdWVzdBgBIAEoCzIaLmV0Y2RzZXJ2ZXJwYi5SYW5nZVJlcXVlc3RSB3JlcXVlc3QSOQoIcG9zaXRpb24YAiABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUghwb3NpdGlvbhIWCgZvZmZzZXQYAyABKARSBm9mZnNldBIZCghsYXN0X2tleRgEIAEoDFIHbGFzdEtleRIhCgxpc19yZXN0YXJ0ZWQYBSABKAhSC2lzUmVzdGFydGVkEhYKBnJlYWRlchgGIAEoBFIGcmVhZGVyEicKD25lZWRlZF9yZXZpc2lvbhgHIAEoBFIObmVlZGVkUmV2aXNpb24iwAEKEUtleXNwYWNlUmFuZ2VQYWdlEiIKA2t2cxgBIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZVIDa3ZzEhcKB2lzX2xhc3QYAiABKAhSBmlzTGFzdBIUCgVjb3VudBgDIAEoBFIFY291bnQSEgoEbW9yZRgEIAEoCFIEbW9yZRIfCgt0b3RhbF9ieXRlcxgFIAEoBFIKdG90YWxCeXRlcxIjCg1lbmNvZGVkX2J5dGVzGAYgASgEUgxlbmNvZGVkQnl0ZXMiuQEKD0tleXNwYWNlSGlzdG9yeRIxCgRmcm9tGAEgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VQb3NpdGlvblIEZnJvbRIjCg1sYXN0X3JldmlzaW9uGAIgASgEUgxsYXN0UmV2aXNpb24SNgoFd2F0Y2gYAyABKAsyIC5ldGNkc2VydmVycGIuV2F0Y2hDcmVhdGVSZXF1ZXN0UgV3YXRjaBIWCgZyZWFkZXIYBCABKARSBnJlYWRlciKNAQoTS2V5c3BhY2VIaXN0b3J5UGFnZRIlCgZldmVudHMYASADKAsyDS5tdmNjcGIuRXZlbnRSBmV2ZW50cxIxCgRuZXh0GAIgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VQb3NpdGlvblIEbmV4dBIcCgljb21wYWN0ZWQYAyABKARSCWNvbXBhY3RlZCJECg5LZXlzcGFjZUxlYXNlcxIyCgZsZWFzZXMYASADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMivAMKE0tleXNwYWNlRGVzY3JpcHRpb24SEgoEbmFtZRgBIAEoCVIEbmFtZRIwCgVzdGF0ZRgCIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3RhdGVSBXN0YXRlEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxIdCgpsaXZlX2J5dGVzGAQgASgEUglsaXZlQnl0ZXMSEgoEa2V5cxgFIAEoBFIEa2V5cxIWCgZsZWFzZXMYBiABKARSBmxlYXNlcxIZCghzaGFyZF9pZBgHIAEoBFIHc2hhcmRJZBImCg9sZWFkZXJfc3RvcmVfaWQYCCABKARSDWxlYWRlclN0b3JlSWQSIwoNYXBwbGllZF9pbmRleBgJIAEoBFIMYXBwbGllZEluZGV4EioKEWxhcmdlc3RfcHV0X2J5dGVzGAogASgNUg9sYXJnZXN0UHV0Qnl0ZXMSFwoHaXNfZnVsbBgPIAEoCFIGaXNGdWxsEhIKBGZ1bGwYECADKAlSBGZ1bGwSJAoLaW5kZXhfYnl0ZXMYESABKARIAFIKaW5kZXhCeXRlc4gBAUIOCgxfaW5kZXhfYnl0ZXMiEgoQRXRjZFBvcnRzUmVxdWVzdCJUChFFdGNkUG9ydHNSZXNwb25zZRISCgRuYW1lGAEgASgJUgRuYW1lEisKBXBvcnRzGAIgAygLMhUubWF0cml4a3YudjEuRXRjZFBvcnRSBXBvcnRzIk4KCEV0Y2RQb3J0EhIKBGhvc3QYASABKAlSBGhvc3QSEgoEcG9ydBgCIAEoDVIEcG9ydBIaCghrZXlzcGFjZRgDIAEoCVIIa2V5c3BhY2Ui4wUKD0tleXNwYWNlQ29tbWFuZBIuCgdzZXNzaW9uGAEgASgLMhQubWF0cml4a3YudjEuU2Vzc2lvblIHc2Vzc2lvbhIhCgl0aW1lc3RhbXAYAiABKARIAVIJdGltZXN0YW1wiAEBEhIKA3R4bhgDIAEoDEgAUgN0eG4SGgoHY29tcGFjdBgEIAEoA0gAUgdjb21wYWN0EjIKBWdyYW50GAUgASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZUgAUgVncmFudBIaCgVyZW5ldxgGIAEoA0ICMAFIAFIFcmVuZXcSHAoGcmV2b2tlGAcgASgDQgIwAUgAUgZyZXZva2USNQoGZXhwaXJlGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGZXhwaXJlEhQKBHRyaW0YCSABKARIAFIEdHJpbRI0CgZjcmVhdGUYCiABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVN0YXRlSABSBmNyZWF0ZRI9Cgljb25maWd1cmUYCyABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVNldHRpbmdzSABSCWNvbmZpZ3VyZRIvCgRsb2FkGAwgASgLMhkubWF0cml4a3YudjEuS2V5c3BhY2VMb2FkSABSBGxvYWQSFAoEb3BlbhgNIAEoCUgAUgRvcGVuEhgKBmRlbGV0ZRgOIAEoCEgAUgZkZWxldGUSMwoFcHVyZ2UYDyABKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlc0gAUgVwdXJnZRIZCgdza2lwX3RvGBEgASgESABSBnNraXBUbxIaCgdkaXNjYXJkGBIgASgJSABSB2Rpc2NhcmQSGwoJaXNfc2xpY2VkGBAgASgIUghpc1NsaWNlZBIbCglpc19leGVtcHQYFCABKAhSCGlzRXhlbXB0QggKBmFjdGlvbkIMCgpfdGltZXN0YW1wIp4BCg9LZXlzcGFjZU91dGNvbWUSGAoHZmFpbHVyZRgBIAEoCVIHZmFpbHVyZRIaCghyZXZpc2lvbhgCIAEoBFIIcmV2aXNpb24SGgoIYnJhbmNoZXMYAyADKAhSCGJyYW5jaGVzEhgKB2NoYW5nZXMYBCADKARSB2NoYW5nZXMSHwoLdHRsX3NlY29uZHMYBSABKARSCnR0bFNlY29uZHMi/QEKEEtleXNwYWNlU2V0dGluZ3MSJAoLcXVvdGFfYnl0ZXMYASABKARIAFIKcXVvdGFCeXRlc4gBARImCgxyZXRlbnRpb25fbXMYAiABKARIAVILcmV0ZW50aW9uTXOIAQESLwoRbWF4X3JlcXVlc3RfYnl0ZXMYAyABKA1IAlIPbWF4UmVxdWVzdEJ5dGVziAEBEiMKC21heF90eG5fb3BzGAQgASgNSANSCW1heFR4bk9wc4gBAUIOCgxfcXVvdGFfYnl0ZXNCDwoNX3JldGVudGlvbl9tc0IUChJfbWF4X3JlcXVlc3RfYnl0ZXNCDgoMX21heF90eG5fb3BzIn4KDEtleXNwYWNlTG9hZBIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRIyCgZsZWFzZXMYAiADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMSIgoDa3ZzGAMgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMi1AMKDUtleXNwYWNlU3RhdGUSMAoFcGhhc2UYASABKA4yGi5tYXRyaXhrdi52MS5LZXlzcGFjZVBoYXNlUgVwaGFzZRISCgJpZBgCIAEoBEICMAFSAmlkEhYKBnNvdXJjZRgDIAEoCVIGc291cmNlEh8KC3F1b3RhX2J5dGVzGAQgASgEUgpxdW90YUJ5dGVzEiEKDHJldGVudGlvbl9tcxgFIAEoBFILcmV0ZW50aW9uTXMSGgoIcmV2aXNpb24YBiABKARSCHJldmlzaW9uEhwKCWNvbXBhY3RlZBgHIAEoBFIJY29tcGFjdGVkEhgKB3RyaW1tZWQYCCABKARSB3RyaW1tZWQSFgoGbG9hZGVkGAkgASgEUgZsb2FkZWQSGwoJb3BlbmVkX2F0GAogASgEUghvcGVuZWRBdBIjCg1zZXNzaW9uX2Zsb29yGAsgASgMUgxzZXNzaW9uRmxvb3ISJwoPdHJpbW1lZF9jaGFuZ2VzGAwgASgEUg50cmltbWVkQ2hhbmdlcxIqChFtYXhfcmVxdWVzdF9ieXRlcxgNIAEoDVIPbWF4UmVxdWVzdEJ5dGVzEh4KC21heF90eG5fb3BzGA4gASgNUgltYXhUeG5PcHMioAEKDktleXNwYWNlQ2hhbmdlEhAKA2tleRgBIAEoDFIDa2V5EicKD2NyZWF0ZV9yZXZpc2lvbhgCIAEoBFIOY3JlYXRlUmV2aXNpb24SGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbhIYCgVsZWFzZRgEIAEoA0ICMAFSBWxlYXNlEh8KC3ZhbHVlX2J5dGVzGAUgASgEUgp2YWx1ZUJ5dGVzImAKDUtleXNwYWNlTGVhc2USEgoCaWQYASABKANCAjABUgJpZBIfCgt0dGxfc2Vjb25kcxgCIAEoBFIKdHRsU2Vjb25kcxIaCghkZWFkbGluZRgDIAEoBFIIZGVhZGxpbmUqgQEKDUtleXNwYWNlUGhhc2USHgoaS0VZU1BBQ0VfUEhBU0VfVU5TUEVDSUZJRUQQABIaChZLRVlTUEFDRV9QSEFTRV9MT0FESU5HEAESFwoTS0VZU1BBQ0VfUEhBU0VfT1BFThACEhsKF0tFWVNQQUNFX1BIQVNFX0RFTEVUSU5HEANCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
+    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIroDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXQSNwoFZ3JvdXAYDCABKAsyHy5tYXRyaXhrdi52MS5LZXlzcGFjZVdyaXRlR3JvdXBIAFIFZ3JvdXBCBgoEY2FsbCLVBAoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbhIdCglsZWFzZV9pZHMYCiABKAxIAFIIbGVhc2VJZHMSOwoIb3V0Y29tZXMYDCABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVzSABSCG91dGNvbWVzQggKBnJlc3VsdCJIChJLZXlzcGFjZVdyaXRlR3JvdXASMgoGd3JpdGVzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VXcml0ZVIGd3JpdGVzIlEKDUtleXNwYWNlV3JpdGUSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SEAoDdHhuGAIgASgMUgN0eG4iLgoQS2V5c3BhY2VPdXRjb21lcxIaCghvdXRjb21lcxgBIAMoDFIIb3V0Y29tZXMiUQoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SIQoMc3ViX3JldmlzaW9uGAIgASgEUgtzdWJSZXZpc2lvbiKXAgoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5EiEKDGlzX3Jlc3RhcnRlZBgFIAEoCFILaXNSZXN0YXJ0ZWQSFgoGcmVhZGVyGAYgASgEUgZyZWFkZXISJwoPbmVlZGVkX3JldmlzaW9uGAcgASgEUg5uZWVkZWRSZXZpc2lvbiLAAQoRS2V5c3BhY2VSYW5nZVBhZ2USIgoDa3ZzGAEgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMSFwoHaXNfbGFzdBgCIAEoCFIGaXNMYXN0EhQKBWNvdW50GAMgASgEUgVjb3VudBISCgRtb3JlGAQgASgIUgRtb3JlEh8KC3RvdGFsX2J5dGVzGAUgASgEUgp0b3RhbEJ5dGVzEiMKDWVuY29kZWRfYnl0ZXMYBiABKARSDGVuY29kZWRCeXRlcyK5AQoPS2V5c3BhY2VIaXN0b3J5EjEKBGZyb20YASABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUgRmcm9tEiMKDWxhc3RfcmV2aXNpb24YAiABKARSDGxhc3RSZXZpc2lvbhI2CgV3YXRjaBgDIAEoCzIgLmV0Y2RzZXJ2ZXJwYi5XYXRjaENyZWF0ZVJlcXVlc3RSBXdhdGNoEhYKBnJlYWRlchgEIAEoBFIGcmVhZGVyIo0BChNLZXlzcGFjZUhpc3RvcnlQYWdlEiUKBmV2ZW50cxgBIAMoCzINLm12Y2NwYi5FdmVudFIGZXZlbnRzEjEKBG5leHQYAiABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUgRuZXh0EhwKCWNvbXBhY3RlZBgDIAEoBFIJY29tcGFjdGVkIkQKDktleXNwYWNlTGVhc2VzEjIKBmxlYXNlcxgBIAMoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VSBmxlYXNlcyK8AwoTS2V5c3BhY2VEZXNjcmlwdGlvbhISCgRuYW1lGAEgASgJUgRuYW1lEjAKBXN0YXRlGAIgASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZVIFc3RhdGUSHQoKc2l6ZV9ieXRlcxgDIAEoBFIJc2l6ZUJ5dGVzEh0KCmxpdmVfYnl0ZXMYBCABKARSCWxpdmVCeXRlcxISCgRrZXlzGAUgASgEUgRrZXlzEhYKBmxlYXNlcxgGIAEoBFIGbGVhc2VzEhkKCHNoYXJkX2lkGAcgASgEUgdzaGFyZElkEiYKD2xlYWRlcl9zdG9yZV9pZBgIIAEoBFINbGVhZGVyU3RvcmVJZBIjCg1hcHBsaWVkX2luZGV4GAkgASgEUgxhcHBsaWVkSW5kZXgSKgoRbGFyZ2VzdF9wdXRfYnl0ZXMYCiABKA1SD2xhcmdlc3RQdXRCeXRlcxIXCgdpc19mdWxsGA8gASgIUgZpc0Z1bGwSEgoEZnVsbBgQIAMoCVIEZnVsbBIkCgtpbmRleF9ieXRlcxgRIAEoBEgAUgppbmRleEJ5dGVziAEBQg4KDF9pbmRleF9ieXRlcyISChBFdGNkUG9ydHNSZXF1ZXN0IlQKEUV0Y2RQb3J0c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSKwoFcG9ydHMYAiADKAsyFS5tYXRyaXhrdi52MS5FdGNkUG9ydFIFcG9ydHMiTgoIRXRjZFBvcnQSEgoEaG9zdBgBIAEoCVIEaG9zdBISCgRwb3J0GAIgASgNUgRwb3J0EhoKCGtleXNwYWNlGAMgASgJUghrZXlzcGFjZSLjBQoPS2V5c3BhY2VDb21tYW5kEi4KB3Nlc3Npb24YASABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uEiEKCXRpbWVzdGFtcBgCIAEoBEgBUgl0aW1lc3RhbXCIAQESEgoDdHhuGAMgASgMSABSA3R4bhIaCgdjb21wYWN0GAQgASgDSABSB2NvbXBhY3QSMgoFZ3JhbnQYBSABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlSABSBWdyYW50EhoKBXJlbmV3GAYgASgDQgIwAUgAUgVyZW5ldxIcCgZyZXZva2UYByABKANCAjABSABSBnJldm9rZRI1CgZleHBpcmUYCCABKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlc0gAUgZleHBpcmUSFAoEdHJpbRgJIAEoBEgAUgR0cmltEjQKBmNyZWF0ZRgKIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3RhdGVIAFIGY3JlYXRlEj0KCWNvbmZpZ3VyZRgLIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlU2V0dGluZ3NIAFIJY29uZmlndXJlEi8KBGxvYWQYDCABKAsyGS5tYXRyaXhrdi52MS5LZXlzcGFjZUxvYWRIAFIEbG9hZBIUCgRvcGVuGA0gASgJSABSBG9wZW4SGAoGZGVsZXRlGA4gASgISABSBmRlbGV0ZRIzCgVwdXJnZRgPIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBXB1cmdlEhkKB3NraXBfdG8YESABKARIAFIGc2tpcFRvEhoKB2Rpc2NhcmQYEiABKAlIAFIHZGlzY2FyZBIbCglpc19zbGljZWQYECABKAhSCGlzU2xpY2VkEhsKCWlzX2V4ZW1wdBgUIAEoCFIIaXNFeGVtcHRCCAoGYWN0aW9uQgwKCl90aW1lc3RhbXAingEKD0tleXNwYWNlT3V0Y29tZRIYCgdmYWlsdXJlGAEgASgJUgdmYWlsdXJlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhIaCghicmFuY2hlcxgDIAMoCFIIYnJhbmNoZXMSGAoHY2hhbmdlcxgEIAMoBFIHY2hhbmdlcxIfCgt0dGxfc2Vjb25kcxgFIAEoBFIKdHRsU2Vjb25kcyL9AQoQS2V5c3BhY2VTZXR0aW5ncxIkCgtxdW90YV9ieXRlcxgBIAEoBEgAUgpxdW90YUJ5dGVziAEBEiYKDHJldGVudGlvbl9tcxgCIAEoBEgBUgtyZXRlbnRpb25Nc4gBARIvChFtYXhfcmVxdWVzdF9ieXRlcxgDIAEoDUgCUg9tYXhSZXF1ZXN0Qnl0ZXOIAQESIwoLbWF4X3R4bl9vcHMYBCABKA1IA1IJbWF4VHhuT3BziAEBQg4KDF9xdW90YV9ieXRlc0IPCg1fcmV0ZW50aW9uX21zQhQKEl9tYXhfcmVxdWVzdF9ieXRlc0IOCgxfbWF4X3R4bl9vcHMifgoMS2V5c3BhY2VMb2FkEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEjIKBmxlYXNlcxgCIAMoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VSBmxlYXNlcxIiCgNrdnMYAyADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cyLUAwoNS2V5c3BhY2VTdGF0ZRIwCgVwaGFzZRgBIAEoDjIaLm1hdHJpeGt2LnYxLktleXNwYWNlUGhhc2VSBXBoYXNlEhIKAmlkGAIgASgEQgIwAVICaWQSFgoGc291cmNlGAMgASgJUgZzb3VyY2USHwoLcXVvdGFfYnl0ZXMYBCABKARSCnF1b3RhQnl0ZXMSIQoMcmV0ZW50aW9uX21zGAUgASgEUgtyZXRlbnRpb25NcxIaCghyZXZpc2lvbhgGIAEoBFIIcmV2aXNpb24SHAoJY29tcGFjdGVkGAcgASgEUgljb21wYWN0ZWQSGAoHdHJpbW1lZBgIIAEoBFIHdHJpbW1lZBIWCgZsb2FkZWQYCSABKARSBmxvYWRlZBIbCglvcGVuZWRfYXQYCiABKARSCG9wZW5lZEF0EiMKDXNlc3Npb25fZmxvb3IYCyABKAxSDHNlc3Npb25GbG9vchInCg90cmltbWVkX2NoYW5nZXMYDCABKARSDnRyaW1tZWRDaGFuZ2VzEioKEW1heF9yZXF1ZXN0X2J5dGVzGA0gASgNUg9tYXhSZXF1ZXN0Qnl0ZXMSHgoLbWF4X3R4bl9vcHMYDiABKA1SCW1heFR4bk9wcyKgAQoOS2V5c3BhY2VDaGFuZ2USEAoDa2V5GAEgASgMUgNrZXkSJwoPY3JlYXRlX3JldmlzaW9uGAIgASgEUg5jcmVhdGVSZXZpc2lvbhIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhgKBWxlYXNlGAQgASgDQgIwAVIFbGVhc2USHwoLdmFsdWVfYnl0ZXMYBSABKARSCnZhbHVlQnl0ZXMiYAoNS2V5c3BhY2VMZWFzZRISCgJpZBgBIAEoA0ICMAFSAmlkEh8KC3R0bF9zZWNvbmRzGAIgASgEUgp0dGxTZWNvbmRzEhoKCGRlYWRsaW5lGAMgASgEUghkZWFkbGluZSqBAQoNS2V5c3BhY2VQaGFzZRIeChpLRVlTUEFDRV9QSEFTRV9VTlNQRUNJRklFRBAAEhoKFktFWVNQQUNFX1BIQVNFX0xPQURJTkcQARIXChNLRVlTUEFDRV9QSEFTRV9PUEVOEAISGwoXS0VZU1BBQ0VfUEhBU0VfREVMRVRJTkcQA0IYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
   imports: [MVCC_PROTO, RPC_PROTO, SHARD_PROTO],
 };

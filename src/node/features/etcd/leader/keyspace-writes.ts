@@ -1,0 +1,193 @@
+// Admits and proposes the commands of the keyspaces that a store leads.
+
+import { must } from '../../../../lib/kernel/assert.ts';
+import { toMapKey } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import {
+  COMPACTION_MARKER_VERSION,
+  SLICED_VERSION,
+} from '../../../../lib/kernel/cluster/cluster-version.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import {
+  type KeyspaceCommand,
+  KeyspaceOutcome,
+  type KeyspaceResponse,
+  type KeyspaceWriteGroup,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { ShardAccess } from '../../../core/store/shard-access.ts';
+import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts';
+import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
+import type { StoreContext } from '../../../core/store/store-context.ts';
+import { etcdError } from '../etcd-error.ts';
+import { encodeKeyspaceCommand, needsTime, SESSION_FAILURES, toResult } from '../state/commands.ts';
+import { growthOfPuts, indexGrowthOf } from '../state/index-growth.ts';
+import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import { decodeTransaction } from '../state/transaction.ts';
+import { estimateCost } from './command-cost.ts';
+import { isAdmittedMarker } from './compaction-marker.ts';
+import { CostlyCalls } from './costly-calls.ts';
+import { type Call, type Leader, type Result, respond } from './leader-call.ts';
+import { needsMemory } from './space-review.ts';
+
+export interface KeyspaceWritesOptions extends Pick<StoreContext, 'enqueue'> {
+  readonly clock: Clock;
+  readonly shards: ShardAccess<KeyspaceMachine>;
+  readonly disk: DiskAdmission;
+  readonly memory: MemoryAdmission;
+  readonly clusterVersion: () => number;
+}
+
+type Session = KeyspaceCommand['session'];
+type Proposed = Pick<KeyspaceCommand, 'action'> &
+  Partial<Pick<KeyspaceCommand, 'session' | 'isExempt'>>;
+
+/** A command, and what it takes. */
+interface Write extends Proposed {
+  /** What it adds to the index. */
+  readonly growthBytes: number;
+  /** The stored values that it writes again. */
+  readonly copiedBytes: number;
+  readonly cost: number;
+}
+
+/** From this size on, a retry waits for its earlier attempt instead of appending a copy. */
+const LARGE_COMMAND_BYTES = 1024;
+
+export class KeyspaceWrites {
+  readonly #options: KeyspaceWritesOptions;
+  /** Keeps a backlog of costly commands out of the log, where all others would wait for it. */
+  readonly #costly: CostlyCalls;
+
+  constructor(options: KeyspaceWritesOptions) {
+    this.#options = options;
+    this.#costly = new CostlyCalls(options.clock, 'writes');
+  }
+
+  async run({ session, action }: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
+    const { shards } = this.#options;
+    if (action.case === 'txn') {
+      const leader = shards.leaderAt(call);
+      const write = this.#weigh(leader, session, action.value);
+      const propose = (): Promise<KeyspaceResponse> => this.#proposeAlone(write, call);
+      return await this.#costly.run({ leader, call, cost: write.cost }, propose);
+    }
+    while (needsTime(action) && !shards.leaderAt(call).hasAppliedOwnTerm)
+      await shards.whenReadable(call, { deadline: call.deadline, wantsEngine: true }, () => {});
+    const growthBytes = indexGrowthOf(action);
+    return await this.#proposeAlone(
+      { session, action, growthBytes, copiedBytes: 0, cost: 0 },
+      call,
+    );
+  }
+
+  /**
+   * Proposes all writes at once, or rejects the group. Its writes then come again one by one, so
+   * that each waits with its own deadline, and a full disk rejects only those that add data.
+   */
+  async runGroup(group: KeyspaceWriteGroup, call: Call): Promise<KeyspaceResponse> {
+    if (group.writes.length === 0) throw etcdError('badCommand');
+    const leader = this.#options.shards.leaderAt(call);
+    const writes = group.writes.map(({ session, txn }) => this.#weigh(leader, session, txn));
+    const cost = writes.reduce((sum, write) => sum + write.cost, 0);
+    const propose = (): Promise<Uint8Array[]> => this.#propose(leader, writes, call);
+    const outcomes = await this.#costly.runAtOnce({ leader, call, cost }, propose);
+    return respond(leader, { case: 'outcomes', value: { outcomes } });
+  }
+
+  encode({ machine, term }: Leader, { session, action, isExempt }: Proposed): Uint8Array {
+    const timestamp = needsTime(action) ? machine.clock.leaderTime(term) : undefined;
+    const isSliced = this.#options.clusterVersion() >= SLICED_VERSION;
+    return encodeKeyspaceCommand({ session, timestamp, action, isSliced, isExempt });
+  }
+
+  #weigh({ machine }: Leader, session: Session, txn: Uint8Array): Write {
+    const { index } = machine.revisions;
+    const transaction = decodeTransaction(txn);
+    const isExempt =
+      isAdmittedMarker(transaction, index) &&
+      this.#options.clusterVersion() >= COMPACTION_MARKER_VERSION;
+    const growthBytes = isExempt ? 0 : growthOfPuts(transaction);
+    const { copiedBytes, total: cost } = estimateCost(transaction, index);
+    const action = { case: 'txn', value: txn } as const;
+    return { session, action, isExempt, growthBytes, copiedBytes, cost };
+  }
+
+  async #proposeAlone(write: Write, call: Call): Promise<KeyspaceResponse> {
+    const leader = this.#options.shards.leaderAt(call);
+    const [result] = await this.#propose(leader, [write], call);
+    const outcome = KeyspaceOutcome.decode(must(result, 'A command must have a result'));
+    return respond(leader, resultOf(outcome, leader));
+  }
+
+  /** Resolves with the encoded outcomes. A failure is `not-applied` only if it is for all. */
+  #propose(leader: Leader, writes: readonly Write[], { deadline }: Call): Promise<Uint8Array[]> {
+    const commands = writes.map((write) => this.encode(leader, write));
+    const release = this.#admit(leader, writes, commands);
+    return new Promise((resolve, reject) => {
+      const results: Uint8Array[] = [];
+      let pending = commands.length;
+      let failure: MatrixError | undefined;
+      let mayHaveApplied = false;
+      const end = (): void => {
+        pending -= 1;
+        if (pending > 0) return;
+        release?.();
+        if (failure === undefined) resolve(results);
+        else reject(mayHaveApplied ? failure.withUnknownOutcome() : failure);
+      };
+      const fail = (error: MatrixError): void => {
+        failure ??= error;
+        mayHaveApplied ||= error.outcome === 'unknown';
+        end();
+      };
+      commands.forEach((bytes, at) => {
+        const succeed = (result: Uint8Array): void => {
+          results[at] = result;
+          mayHaveApplied = true;
+          end();
+        };
+        const callId = callIdOf(writes[at]?.session, bytes);
+        leader.propose(bytes, { deadline, resolve: succeed, reject: fail }, false, callId);
+      });
+      this.#options.enqueue(leader);
+    });
+  }
+
+  /** Reserves disk space and index memory, or throws. The result releases the memory. */
+  #admit(
+    leader: Leader,
+    writes: readonly Write[],
+    commands: readonly Uint8Array[],
+  ): (() => void) | undefined {
+    const { disk, memory } = this.#options;
+    const growthBytes = writes.reduce((sum, write) => sum + write.growthBytes, 0);
+    if (growthBytes > 0) {
+      const copiedBytes = writes.reduce((sum, write) => sum + write.copiedBytes, 0);
+      disk.checkNotFull(leader);
+      disk.reserve(
+        leader,
+        commands.reduce((sum, { length }) => sum + length, copiedBytes),
+      );
+    } else disk.checkNotExhausted(leader);
+    const isCounted = writes.some(({ action }) => needsMemory(leader, action, growthBytes));
+    return isCounted ? memory.reserve(leader, growthBytes) : undefined;
+  }
+}
+
+function callIdOf(session: Session, command: Uint8Array): string | undefined {
+  if (session === undefined || command.length < LARGE_COMMAND_BYTES) return undefined;
+  return `${session.sequence}/${toMapKey(session.clientId)}`;
+}
+
+function resultOf(outcome: KeyspaceOutcome, { machine }: Leader): Result {
+  switch (outcome.failure) {
+    case SESSION_FAILURES.expired: {
+      const hint = { sessionFloor: machine.sessionFloor };
+      throw new MatrixError('SESSION_EXPIRED', 'The session has expired on this shard', { hint });
+    }
+    case SESSION_FAILURES.full:
+      throw new MatrixError('OVERLOADED', 'The session has too many unacknowledged writes');
+    default:
+      return toResult(outcome);
+  }
+}
