@@ -16,6 +16,7 @@ export const BELOW_CORE = [
   'lib/kernel',
   'lib/collections',
   'lib/retry',
+  'lib/grpc-server',
   'lib/wire',
   'node/prophet/client',
 ];
@@ -48,13 +49,15 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/core/transport/transport.ts',
   ],
   'lib/verify': ['lib/kernel', 'lib/api'],
-  'lib/wire': ['lib/kernel', 'lib/api', 'lib/retry', 'lib/tls'],
+  'lib/grpc-server': ['lib/kernel', 'lib/retry/shared-timers.ts'],
+  'lib/wire': ['lib/kernel', 'lib/api', 'lib/grpc-server', 'lib/retry', 'lib/tls'],
   'lib/tls': ['lib/kernel'],
   'lib/auth': ['lib/kernel', 'lib/api', 'lib/collections'],
   'lib/backup/api': ['lib/kernel', 'lib/api', 'lib/auth/policy.ts'],
   'lib/backup': ['lib/kernel', 'lib/api', 'lib/auth', 'lib/backup/api', 'lib/retry'],
   'lib/telemetry': ['lib/kernel'],
   'node/core/transport': [
+    'lib/grpc-server',
     'lib/kernel',
     'lib/collections',
     'lib/retry',
@@ -137,6 +140,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/features/machine',
   ],
   'node/features/etcd': [
+    'lib/grpc-server',
     'lib/kernel',
     'lib/api',
     'lib/auth',
@@ -196,6 +200,8 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'node/config': ['lib/kernel', 'lib/api'],
   'node/integrity/disk': ['lib/kernel'],
   'node/server': [
+    'lib/retry/shared-timers.ts',
+    'lib/grpc-server',
     'lib/collections',
     'lib/kernel',
     'lib/api',
@@ -209,6 +215,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/prophet/events/event-log.ts',
   ],
   'node/server/tls': [
+    'lib/grpc-server',
     'lib/kernel',
     'lib/auth',
     'lib/tls',

@@ -3,7 +3,7 @@
 
 import type { Clock, Timer } from '../kernel/clock.ts';
 
-const EARLY_MS_MAX = 5;
+export const EARLY_MS_MAX = 5;
 
 export class SharedTimers implements Pick<Clock, 'after'> {
   readonly #clock: Clock;

@@ -1,0 +1,166 @@
+// Writes the frames of a connection, with one write to the socket for each turn of the event loop.
+// Only one write is in flight, so unsent bytes stay with their responses, which take turns.
+
+import type { Socket } from 'node:net';
+import type { Clock } from '../../kernel/clock.ts';
+import type { FloodGuard } from './flood-guard.ts';
+import { type FrameHeader, FrameWriter } from './frame-writer.ts';
+import { NO_TABLE } from './hpack.ts';
+import { DEFAULT_WINDOW_BYTES, FLAG, FRAME, PAYLOAD_BYTES_MAX } from './protocol.ts';
+import type { Response } from './response.ts';
+
+export interface SenderOptions {
+  readonly socket: Socket;
+  readonly clock: Clock;
+  readonly guard: FloodGuard;
+  /** The last frame of the stream was passed to the socket. */
+  onComplete(streamId: number): void;
+}
+
+/** No more DATA frames join a write of this size. */
+const WRITE_BYTES = 256 * 1024;
+/** Only a tiny window makes a frame this small while more bytes wait. */
+const TINY_FRAME_BYTES = 1024;
+/** Shared, because each flush takes all that it has written. */
+const WRITER = new FrameWriter();
+
+export class Sender {
+  /** The send window of the connection. */
+  windowBytes = DEFAULT_WINDOW_BYTES;
+  /** The send window of a new stream. */
+  initialWindowBytes = DEFAULT_WINDOW_BYTES;
+  /** The client has limited its header table, which the next block must confirm. */
+  owesTableSize = false;
+  readonly #options: SenderOptions;
+  #control: { readonly header: FrameHeader; readonly payload: Uint8Array }[] = [];
+  /** The responses that have changed since the last write. */
+  #woken: Response[] = [];
+  /** The responses that wait for the connection's window or for the next write, in turn. */
+  readonly #waiting = new Set<Response>();
+  /** The responses with frames in the write that is in flight. */
+  #written: Response[] = [];
+  #state: 'idle' | 'scheduled' | 'writing' | 'closed' = 'idle';
+
+  constructor(options: SenderOptions) {
+    this.#options = options;
+  }
+
+  /** Queues a frame that precedes those of all responses. */
+  control(type: number, streamId: number, payload: Uint8Array, flags = 0): void {
+    this.#control.push({ header: { type, flags, streamId }, payload });
+    this.schedule();
+  }
+
+  /** Call it when the response has something new to send, or its window has grown. */
+  wake(response: Response): void {
+    if (response.isWoken) return;
+    response.isWoken = true;
+    this.#woken.push(response);
+    this.schedule();
+  }
+
+  forget(response: Response): void {
+    this.#waiting.delete(response);
+  }
+
+  schedule(): void {
+    if (this.#state !== 'idle') return;
+    this.#state = 'scheduled';
+    this.#options.clock.soon(this.#flush);
+  }
+
+  /** Passes what can be sent now to the socket, and nothing afterwards. */
+  close(): void {
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
+    const { socket } = this.#options;
+    const parts = this.#encode();
+    if (socket.writable) for (const part of parts) socket.write(part);
+    for (const { owner, isComplete } of this.#written.splice(0))
+      owner.close(isComplete && socket.writable);
+  }
+
+  readonly #flush = (): void => {
+    if (this.#state === 'closed') return;
+    const { socket, onComplete } = this.#options;
+    const parts = this.#encode();
+    this.#state = parts.length === 0 ? 'idle' : 'writing';
+    // Corking sends all parts with one system call.
+    if (parts.length > 1) socket.cork();
+    for (const [at, part] of parts.entries())
+      socket.write(part, at === parts.length - 1 ? this.#onWritten : undefined);
+    if (parts.length > 1) socket.uncork();
+    for (const { streamId, isComplete } of this.#written) if (isComplete) onComplete(streamId);
+  };
+
+  /** After an error, the socket's close event ends the streams. */
+  readonly #onWritten = (error?: Error | null): void => {
+    if (this.#state === 'closed' || error) return;
+    for (const { owner } of this.#written.splice(0)) owner.onWritten();
+    if (this.#state !== 'writing') return;
+    this.#state = 'idle';
+    if (this.#waiting.size > 0 && this.windowBytes > 0) this.#flush();
+    else if (this.#control.length + this.#woken.length > 0) this.schedule();
+  };
+
+  #encode(): readonly Uint8Array[] {
+    const [control, woken] = [this.#control, this.#woken];
+    this.#control = [];
+    this.#woken = [];
+    for (const { header, payload } of control) WRITER.frame(header, payload);
+    for (const response of woken) {
+      response.isWoken = false;
+      if (!this.#waiting.has(response)) this.#advance(response);
+    }
+    for (const response of this.#waiting) {
+      if (this.#roomBytes() === 0) break;
+      this.#waiting.delete(response);
+      this.#advance(response);
+    }
+    return WRITER.take();
+  }
+
+  /** Encodes at most one DATA frame, and the header blocks that are due around it. */
+  #advance(response: Response): void {
+    const { streamId, headers, trailers } = response;
+    const lengthBefore = WRITER.length;
+    if (headers !== undefined) this.#encodeBlock(headers, { streamId, flags: 0 });
+    response.headers = undefined;
+    const allowedBytes = Math.min(response.queuedBytes, this.windowOf(response));
+    const bytes = Math.min(allowedBytes, this.#roomBytes());
+    if (bytes > 0) {
+      WRITER.header({ type: FRAME.data, flags: 0, streamId }, bytes);
+      response.moveTo(WRITER, bytes);
+      this.windowBytes -= bytes;
+    }
+    if (allowedBytes > bytes) this.#waiting.add(response);
+    if (trailers !== undefined && response.queuedBytes === 0) {
+      this.#encodeBlock(trailers, { streamId, flags: FLAG.endStream });
+      response.trailers = undefined;
+      response.isComplete = true;
+    }
+    if (WRITER.length === lengthBefore) return;
+    this.#written.push(response);
+    if (bytes >= TINY_FRAME_BYTES || response.queuedBytes === 0)
+      this.#options.guard.earn('response');
+  }
+
+  windowOf(response: Response): number {
+    return this.initialWindowBytes + response.windowOffset;
+  }
+
+  #roomBytes(): number {
+    return WRITER.length < WRITE_BYTES ? Math.min(this.windowBytes, PAYLOAD_BYTES_MAX) : 0;
+  }
+
+  #encodeBlock(fields: Uint8Array, { streamId, flags }: Omit<FrameHeader, 'type'>): void {
+    let block = this.owesTableSize ? Buffer.concat([NO_TABLE, fields]) : fields;
+    this.owesTableSize = false;
+    let header: FrameHeader = { type: FRAME.headers, flags, streamId };
+    for (; block.length > PAYLOAD_BYTES_MAX; block = block.subarray(PAYLOAD_BYTES_MAX)) {
+      WRITER.frame(header, block.subarray(0, PAYLOAD_BYTES_MAX));
+      header = { type: FRAME.continuation, flags: 0, streamId };
+    }
+    WRITER.frame({ type: header.type, flags: header.flags | FLAG.endHeaders, streamId }, block);
+  }
+}

@@ -1,0 +1,291 @@
+// The server against Node's HTTP/2 client, and against raw frames. `test/grpc` runs h2spec and the
+// clients of other languages.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type ClientHttp2Session, connect, type OutgoingHttpHeaders } from 'node:http2';
+import { buffer } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
+import { ManualClock } from '../../node/server/testing/memory-services.ts';
+import { SeededRandom } from '../kernel/random.ts';
+import type { Call } from './call.ts';
+import { uint32s } from './http2/frame-writer.ts';
+import { TICK_MS } from './http2/keepalive.ts';
+import { ERROR, FLAG, FRAME, UINT31_MAX } from './http2/protocol.ts';
+import { WINDOW_BYTES } from './http2/receive-window.ts';
+import { encodeSettings, type Settings } from './http2/settings.ts';
+import { OK } from './status.ts';
+import { startGrpcListener } from './testing/grpc-listener.ts';
+import { frame, openFrame, RawClient, requestFrame } from './testing/raw-client.ts';
+
+const HOLD = '/test.Test/Hold';
+const ECHO = '/test.Test/Echo';
+const MIB = 2 ** 20;
+
+/** `Hold` leaves its calls to the test, and `Echo` returns the bytes that it gets. */
+async function serve(t: TestContext) {
+  const clock = new ManualClock();
+  clock.soon = (callback) => void setImmediate(callback);
+  const { server, port, close } = await startGrpcListener({ clock });
+  const calls: Call[] = [];
+  server.addMethod('test.Test', 'Hold', (call) => calls.push(call));
+  server.addMethod('test.Test', 'Echo', (call) => {
+    call.onReadable = () => {
+      call.write([call.requests.readBytes(Number.POSITIVE_INFINITY)]);
+      call.receiveMore();
+      if (call.isHalfClosed) call.end(OK);
+    };
+  });
+  const clients: { destroy(): void }[] = [];
+  t.after(() => {
+    for (const client of clients) client.destroy();
+    const closed = close();
+    clock.advance(1000);
+    return closed;
+  });
+  const raw = (settings?: Settings): RawClient => {
+    const client = new RawClient(port, settings);
+    clients.push(client.socket);
+    return client;
+  };
+  const dial = (settings = {}): ClientHttp2Session => {
+    const session = connect(`http://127.0.0.1:${port}`, { settings }).on('error', () => {});
+    clients.push(session);
+    return session;
+  };
+  /** Opens stream 1, and returns its call. */
+  const hold = async (client: RawClient, ...more: [string, string][]): Promise<Call> => {
+    client.send(openFrame(1, HOLD, ...more));
+    await client.settle();
+    return calls.at(-1) ?? assert.fail('The call has not arrived');
+  };
+  return { server, clock, calls, raw, dial, hold };
+}
+
+function request(session: ClientHttp2Session, path: string, more: OutgoingHttpHeaders = {}) {
+  const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
+  return session.request({ ...headers, ...more });
+}
+
+const dataBytes = (client: RawClient, streamId: number) =>
+  client.of(FRAME.data, streamId).reduce((sum, { payload }) => sum + payload.length, 0);
+const resetCode = (client: RawClient, streamId: number) =>
+  client.of(FRAME.rstStream, streamId)[0]?.payload.readUInt32BE();
+
+test('concurrent streams carry their bytes intact through small windows', async (t) => {
+  const session = (await serve(t)).dial({ initialWindowSize: 5000, headerTableSize: 0 });
+  const random = new SeededRandom(1);
+  const sizes = [0, 1, 4095, 4096, 16_384, 16_385, 300_000, WINDOW_BYTES + MIB];
+  await Promise.all(
+    sizes.map(async (size) => {
+      const bytes = Buffer.alloc(
+        size,
+        Uint8Array.from({ length: 251 }, () => random.below(256)),
+      );
+      assert.ok(bytes.equals(await buffer(request(session, ECHO).end(bytes))), `${size} bytes`);
+    }),
+  );
+});
+
+test("headers arrive as Node's encoder has compressed them", async (t) => {
+  const { dial, calls } = await serve(t);
+  const session = dial();
+  await once(session, 'connect');
+  const random = new SeededRandom(2);
+  const byte = () => (random.below(8) === 0 ? 0x21 + random.below(0x5e) : 0x61 + random.below(26));
+  const textOf = (length: number) => String.fromCharCode(...Array.from({ length }, byte));
+  const values = Array.from({ length: 60 }, (_, at) => textOf(at === 0 ? 30_000 : at * 5));
+  for (let round = 0; round < 200; round += 1) {
+    const pick = (): [string, string] => [`x-${random.below(30)}`, values[random.below(60)] ?? ''];
+    const sent = Object.fromEntries([pick(), pick()]);
+    const stream = request(session, HOLD, sent).end();
+    while (calls.length <= round) await new Promise((resolve) => session.ping(resolve));
+    const received = Object.entries(calls[round]?.headers ?? {});
+    assert.deepEqual(Object.fromEntries(received.filter(([name]) => name[0] === 'x')), sent);
+    calls[round]?.end(OK);
+    await once(stream.resume(), 'close');
+  }
+});
+
+test('a status of any length and text arrives with its metadata', async (t) => {
+  const { dial, server } = await serve(t);
+  const details = `${'long '.repeat(5000)}\r\nключ %`;
+  const metadata = { 'x-bin': Uint8Array.of(0, 255) };
+  server.addMethod('test.Test', 'Fail', (call) => call.end({ code: 9, details, metadata }));
+  const [headers] = await once(request(dial(), '/test.Test/Fail').end(), 'response');
+  assert.equal(decodeURI(headers['grpc-message']), details);
+  assert.deepEqual([headers['grpc-status'], headers['x-bin']], ['9', 'AP8']);
+});
+
+test('a request that is not gRPC gets an explanation', async (t) => {
+  const stream = (await serve(t)).dial().request({ ':path': '/' });
+  const [[headers], body] = await Promise.all([once(stream, 'response'), buffer(stream)]);
+  assert.equal(headers[':status'], 415);
+  assert.match(String(body), /serves only gRPC/);
+});
+
+test('the URL that an old Go client sends as its authority is accepted', async (t) => {
+  const { raw, hold } = await serve(t);
+  const authority = '#initially=[http://127.0.0.1:2379;http://127.0.0.2:2379]';
+  assert.equal((await hold(raw(), [':authority', authority])).headers[':authority'], authority);
+});
+
+test('a client can send one window beyond what the handler has asked for', async (t) => {
+  const { raw, hold } = await serve(t);
+  const client = raw();
+  const call = await hold(client);
+  const sendWindow = () => {
+    const full = frame(FRAME.data, 1, Buffer.alloc(16_384));
+    client.send(...Array.from({ length: WINDOW_BYTES / 16_384 }, () => full));
+    return client.settle();
+  };
+  await sendWindow();
+  assert.deepEqual([call.requests.heldBytes, client.of(FRAME.windowUpdate, 1)], [WINDOW_BYTES, []]);
+  call.receiveMore();
+  await sendWindow();
+  assert.deepEqual([call.isOpen, call.requests.unreadBytes], [true, 2 * WINDOW_BYTES]);
+  client.send(frame(FRAME.data, 1, Buffer.of(0)));
+  await client.settle();
+  assert.deepEqual([resetCode(client, 1), call.requests.heldBytes], [ERROR.flowControl, 0]);
+});
+
+test('a response waits for both windows, and every byte is reported once', async (t) => {
+  const { raw, hold } = await serve(t);
+  const client = raw({ initialWindowSize: 10 });
+  const call = await hold(client);
+  let reportedBytes = 0;
+  call.onWritten = (bytes) => {
+    reportedBytes += bytes;
+  };
+  const progress = async (...frames: Buffer[]) => {
+    client.send(...frames);
+    await client.settle();
+    return [dataBytes(client, 1), reportedBytes];
+  };
+  call.write([Buffer.alloc(200_000)]);
+  assert.deepEqual(await progress(), [10, 0]);
+  const wide = frame(FRAME.settings, 0, encodeSettings({ initialWindowSize: MIB }));
+  assert.deepEqual(await progress(wide), [65_535, 0]);
+  assert.deepEqual(await progress(frame(FRAME.windowUpdate, 0, uint32s(1))), [65_536, 65_536]);
+  const reset = frame(FRAME.rstStream, 1, uint32s(ERROR.cancel));
+  assert.deepEqual(await progress(reset), [65_536, 200_000]);
+});
+
+test('a stream that is not read does not delay another', async (t) => {
+  const { raw, hold } = await serve(t);
+  const client = raw({ initialWindowSize: 100 });
+  (await hold(client)).write([Buffer.alloc(MIB)]);
+  client.send(openFrame(3, ECHO), requestFrame(3));
+  await client.settle();
+  assert.equal(client.of(FRAME.headers, 3).at(-1)?.flags, FLAG.endHeaders | FLAG.endStream);
+});
+
+test('a deadline sends its status, or resets a stream whose messages are stuck', async (t) => {
+  for (const isStuck of [false, true]) {
+    const { raw, hold, clock } = await serve(t);
+    const client = raw({ initialWindowSize: 0 });
+    const call = await hold(client, ['grpc-timeout', '100000u']);
+    const onCancel = t.mock.fn();
+    call.onCancel = onCancel;
+    if (isStuck) call.write([Buffer.alloc(5)]);
+    clock.advance(99);
+    assert.deepEqual([call.isOpen, call.timeLeftMs], [true, 1]);
+    clock.advance(10);
+    await client.settle();
+    assert.equal(onCancel.mock.callCount(), 1);
+    assert.equal(resetCode(client, 1), isStuck ? ERROR.cancel : ERROR.none);
+    assert.equal(/grpc-status.4/.test(String(client.of(FRAME.headers, 1)[0]?.payload)), !isStuck);
+  }
+});
+
+test('frames that were in flight when a call ended do not harm the connection', async (t) => {
+  const client = (await serve(t)).raw();
+  client.send(openFrame(1, '/test.Test/Unknown'));
+  await client.settle();
+  client.send(requestFrame(1), frame(FRAME.windowUpdate, 1, uint32s(1)));
+  await client.settle();
+  assert.deepEqual([client.of(FRAME.rstStream).length, client.hasEnded], [1, false]);
+});
+
+test('a drain serves the calls on their way, refuses later ones, and then closes', async (t) => {
+  const { server, raw, hold, calls, clock } = await serve(t);
+  const client = raw();
+  client.acknowledgesPings = false;
+  const first = await hold(client);
+  server.drain();
+  await client.settle();
+  const ping = client.of(FRAME.ping).find(({ flags }) => flags === 0)?.payload;
+  client.acknowledgesPings = true;
+  client.send(openFrame(3, HOLD), frame(FRAME.ping, 0, ping, FLAG.ack), openFrame(5, HOLD));
+  await client.settle();
+  const lastIds = client.of(FRAME.goAway).map(({ payload }) => payload.readUInt32BE());
+  assert.deepEqual([lastIds, resetCode(client, 5)], [[UINT31_MAX, 3], ERROR.refusedStream]);
+  first.end(OK);
+  for (let tick = 0; tick < 10; tick += 1) {
+    clock.advance(TICK_MS);
+    await client.settle();
+  }
+  assert.equal(client.hasEnded, false);
+  calls[1]?.end(OK);
+  await client.ended;
+  assert.equal(client.of(FRAME.headers).length, 2);
+  // The client never closes its side.
+  clock.advance(5000);
+  assert.equal(first.connection.socket.destroyed, true);
+});
+
+test('a close sends the status of a call that has just ended, and cancels the others', async (t) => {
+  const { server, raw, hold } = await serve(t);
+  const [ending, open] = [raw(), raw()];
+  const [ended, cancelled] = [await hold(ending), await hold(open)];
+  const onCancel = t.mock.fn();
+  ended.onCancel = onCancel;
+  cancelled.onCancel = onCancel;
+  ended.end(OK);
+  void server.close();
+  await ending.ended;
+  assert.deepEqual([ending.of(FRAME.headers).length, onCancel.mock.callCount()], [1, 1]);
+});
+
+test('a client that does not return a ping loses its connection and its calls', async (t) => {
+  const { raw, hold, clock } = await serve(t);
+  const client = raw();
+  const call = await hold(client);
+  client.acknowledgesPings = false;
+  for (let tick = 0; tick < 4; tick += 1) {
+    // Neither other traffic nor a guess counts.
+    client.send(frame(FRAME.ping, 0, Buffer.alloc(8, 1), FLAG.ack));
+    await client.settle();
+    assert.equal(client.hasEnded, false);
+    clock.advance(TICK_MS);
+  }
+  await Promise.all([client.ended, call.closed]);
+});
+
+test('a client may cancel thousands of calls that it has waited for', async (t) => {
+  const { raw, clock, calls } = await serve(t);
+  const client = raw();
+  for (let round = 0; round < 5; round += 1) {
+    const ids = Array.from({ length: 1000 }, (_, at) => 2 * (1000 * round + at) + 1);
+    client.send(...ids.map((id) => openFrame(id, HOLD)));
+    await client.settle();
+    clock.advance(100);
+    client.send(...ids.map((id) => frame(FRAME.rstStream, id, uint32s(ERROR.cancel))));
+  }
+  await client.settle();
+  assert.deepEqual([client.hasEnded, calls.length], [false, 5000]);
+});
+
+test('a client may follow each response with a ping and window updates', async (t) => {
+  const client = (await serve(t)).raw();
+  for (let round = 0; round < 5; round += 1) {
+    const ids = Array.from({ length: 1000 }, (_, at) => 2 * (1000 * round + at) + 1);
+    client.send(...ids.flatMap((id) => [openFrame(id, ECHO), requestFrame(id)]));
+    await client.settle();
+    const updates = (id: number) =>
+      [0, id].map((one) => frame(FRAME.windowUpdate, one, uint32s(5)));
+    client.send(...ids.flatMap((id) => [frame(FRAME.ping, 0, Buffer.alloc(8)), ...updates(id)]));
+  }
+  await client.settle();
+  assert.deepEqual([client.hasEnded, client.of(FRAME.data).length], [false, 5000]);
+});

@@ -1,0 +1,149 @@
+// A gRPC server for connections that were accepted elsewhere, and whose TLS has ended there
+// (ADR 0068). It routes each call to the handler of its method, and knows no message type.
+
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import type { Clock } from '../kernel/clock.ts';
+import { EARLY_MS_MAX, SharedTimers } from '../retry/shared-timers.ts';
+import { type AnonymousLimiter, Call, type CallPorts } from './call.ts';
+import { Connection } from './http2/connection.ts';
+import { encodeFields } from './http2/hpack.ts';
+import type { Stream } from './http2/stream.ts';
+import { STATUS } from './status.ts';
+
+/** Runs when the headers have arrived, before any message. An exception ends the process. */
+export type Handler = (call: Call) => void;
+
+export interface ServerOptions {
+  readonly clock: Clock;
+  readonly anonymous?: AnonymousLimiter | undefined;
+  /** Gets the calls of all other methods. Defaults to `rejectUnknown`. */
+  readonly fallback?: Handler;
+}
+
+const TIMEOUT = /^\d{1,8}[HMSmun]$/;
+const UNIT_MS: Readonly<Record<string, number>> = {
+  H: 3_600_000,
+  M: 60_000,
+  S: 1000,
+  m: 1,
+  u: 1e-3,
+  n: 1e-6,
+};
+/** A timer cannot wait for more than 24 days. */
+const TIMEOUT_MS_MAX = 2_000_000_000;
+
+const NOT_GRPC = {
+  headers: encodeFields([
+    [':status', '415'],
+    ['content-type', 'text/plain'],
+  ]),
+  body: Buffer.from('HTTP/2 serves only gRPC here. Use HTTP/1.1 for other requests.\n'),
+};
+
+export class GrpcServer {
+  readonly #options: ServerOptions;
+  readonly #ports: CallPorts;
+  /** By path. */
+  readonly #handlers = new Map<string, Handler>();
+  readonly #connections = new Set<Connection>();
+  readonly #listeners: ((connection: Connection) => void)[] = [];
+  #isClosed = false;
+
+  constructor(options: ServerOptions) {
+    const { clock, anonymous } = options;
+    const shared = new SharedTimers(clock);
+    const after: Clock['after'] = (delayMs, fire) => shared.after(delayMs + EARLY_MS_MAX, fire);
+    this.#options = options;
+    this.#ports = { clock, anonymous, timers: { after } };
+  }
+
+  /** `service` is the full name, such as `grpc.health.v1.Health`. */
+  addMethod(service: string, method: string, handler: Handler): void {
+    this.#handlers.set(`/${service}/${method}`, handler);
+  }
+
+  /** The listener gets each new connection, before its first call. */
+  onConnection(listener: (connection: Connection) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  accept(socket: Socket): void {
+    if (this.#isClosed) socket.destroy();
+    if (socket.destroyed) return;
+    const { clock, anonymous } = this.#options;
+    const connection = new Connection(socket, { clock, onStream: this.#onStream });
+    this.#connections.add(connection);
+    socket.once('close', () => this.#connections.delete(connection));
+    for (const listener of this.#listeners) listener(connection);
+    anonymous?.add(socket);
+  }
+
+  /** Sends GOAWAY on the connections that are open now. Their calls continue. */
+  drain(): void {
+    for (const connection of this.#connections) connection.goAway();
+  }
+
+  /** Resolves when the calls of these services that are open now have closed. */
+  async whenFinished(services: ReadonlySet<string>): Promise<void> {
+    const listeners = [...this.#connections].flatMap(({ streams }) =>
+      Array.from(streams, ({ listener }) => listener),
+    );
+    const calls = listeners.filter((listener) => listener instanceof Call);
+    const own = calls.filter(({ path }) => services.has(path.split('/')[1] ?? ''));
+    await Promise.all(own.map(({ closed }) => closed));
+  }
+
+  /** Cancels all calls, and closes all connections. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const connections = [...this.#connections];
+    // `once` rejects at an error, which precedes the close.
+    const closed = Promise.allSettled(connections.map(({ socket }) => once(socket, 'close')));
+    for (const connection of connections) connection.close();
+    await closed;
+  }
+
+  readonly #onStream = (stream: Stream, connection: Connection): void => {
+    const { headers } = stream;
+    if (headers[':method'] !== 'POST' || !headers['content-type']?.startsWith('application/grpc')) {
+      rejectHttp(stream);
+      return;
+    }
+    const call = new Call(stream, connection, this.#ports);
+    // The limits for anonymous connections may have closed this one.
+    if (connection.socket.destroyed) return;
+    const timeout = headers['grpc-timeout'];
+    if (timeout !== undefined && !TIMEOUT.test(timeout)) {
+      call.end({ code: STATUS.internal, details: `Invalid grpc-timeout value "${timeout}"` });
+      return;
+    }
+    if (timeout !== undefined) call.setTimeout(timeoutMsOf(timeout));
+    (this.#handlers.get(call.path) ?? this.#options.fallback ?? rejectUnknown)(call);
+  };
+}
+
+export function rejectUnknown(call: Call): void {
+  const details = `The server does not implement the method ${call.path}`;
+  call.end({ code: STATUS.unimplemented, details });
+}
+
+function timeoutMsOf(timeout: string): number {
+  const unitMs = UNIT_MS[timeout.charAt(timeout.length - 1)] ?? 0;
+  return Math.min(Number.parseInt(timeout, 10) * unitMs, TIMEOUT_MS_MAX);
+}
+
+/** It reads the request first, because some clients drop a response that a reset follows. */
+function rejectHttp(stream: Stream): void {
+  stream.listener = {
+    onData: (_, isLast) => {
+      stream.receiveMore();
+      if (!isLast) return;
+      stream.respond(NOT_GRPC.headers);
+      if (stream.headers[':method'] !== 'HEAD') stream.write(NOT_GRPC.body);
+      stream.end(encodeFields([]));
+    },
+    onSent: () => {},
+    onClose: () => {},
+  };
+}
