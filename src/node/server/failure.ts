@@ -33,7 +33,7 @@ export function toFailure(error: unknown, { clock, observer, route }: FailureOpt
 }
 
 export interface DeadlineOptions {
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, 'after'>;
   readonly timeoutMs: number;
   /** The outcome to report if the call never returns. */
   readonly outcome: Outcome;

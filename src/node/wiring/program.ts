@@ -26,7 +26,7 @@ import { gatewayRoutes } from '../features/etcd/server/json-gateway.ts';
 import { CallOpener } from '../features/etcd/server/open-call.ts';
 import { probeRoutes } from '../features/etcd/server/probe-routes.ts';
 import { readCpuTimes } from '../features/load/read-cpu-times.ts';
-import { addKvService, type KvServiceHandle } from '../server/grpc/grpc-server.ts';
+import { addKvService, type KvServiceHandle } from '../server/grpc/public-services.ts';
 import { type HttpServer, startHttpServer } from '../server/http/http-server.ts';
 import { OpenConnections } from '../server/http/open-connections.ts';
 import { budgetMemoryBytes, type ServerLimits, serverLimits } from '../server/limits.ts';
@@ -104,14 +104,13 @@ export async function runNode(
   const wire = new TcpWire({
     clock,
     security: tls,
-    anonymous: config.auth && new AnonymousConnections(clock, ANONYMOUS_LIMITS),
+    anonymous: config.auth && new AnonymousConnections(ANONYMOUS_LIMITS),
     addServices: (server) => {
       if (node === undefined) return;
       const services = { ...node, clock, observer, limits };
       const etcd = { ...services, methods: node.etcd.methods, boundKeyspaces };
       grpc = {
-        // This must not cut the calls short that the services wait for later.
-        drain: () => server.drain(2 * limits.closeGraceMs),
+        drain: () => server.drain(),
         services: [addKvService(server, services), addEtcdServices(server, etcd)],
       };
     },

@@ -2,14 +2,13 @@
 // return the messages that they hold, reject the first invalid one, and free its memory.
 
 import assert from 'node:assert/strict';
-import { PassThrough } from 'node:stream';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import fc from 'fast-check';
+import { MessageQueue } from '../../../src/lib/grpc-server/message-queue.ts';
+import { StatusError } from '../../../src/lib/grpc-server/status.ts';
 import { toHex, view } from '../../../src/lib/kernel/bytes.ts';
-import type { NewCall } from '../../../src/lib/wire/grpc/grpc-host.ts';
-import { RequestReader } from '../../../src/node/features/etcd/server/grpc-requests.ts';
 import { Admission } from '../../../src/node/server/admission.ts';
-import { ProtocolError } from '../../../src/node/server/grpc/request-message.ts';
+import { RequestReader } from '../../../src/node/server/grpc/request-reader.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { mutatedBytes } from '../mutations.ts';
 import { type Target, target } from '../target.ts';
@@ -23,7 +22,7 @@ interface Input {
 
 const BYTES_MAX = 64;
 const REJECTED = 'rejected';
-const LIMIT = { bytesMax: BYTES_MAX, tooLarge: () => new ProtocolError(8, 'Too large') };
+const LIMIT = { bytesMax: BYTES_MAX, tooLarge: () => new StatusError(8, 'Too large') };
 
 const frame = (flag: number, body: Uint8Array) =>
   Uint8Array.of(flag, 0, 0, 0, body.length, ...body);
@@ -54,25 +53,32 @@ export const ETCD_GRPC: readonly Target[] = [
 async function read({ bytes, encoding, sizes }: Input): Promise<readonly string[]> {
   const admission = new Admission(DEFAULT_SERVER_LIMITS);
   const account = admission.openClient(() => {});
-  // The reader uses only the readable side of an HTTP/2 stream.
-  const stream = new PassThrough().pause();
-  const call = { stream, headers: { 'grpc-encoding': encoding } } as unknown as NewCall;
-  const reader = new RequestReader(call, { account, limit: LIMIT, fail: assert.ifError });
+  const call = {
+    requests: new MessageQueue(),
+    encoding: encoding === 'identity' ? undefined : encoding,
+    isHalfClosed: false,
+    onReadable: () => {},
+    receiveMore: () => {},
+  };
+  const reader = new RequestReader({ call, account, limit: LIMIT, fail: assert.ifError });
   const sending = (async () => {
     let at = 0;
     for (const size of sizes) {
       await new Promise((resolve) => process.nextTick(resolve));
-      stream.write(bytes.subarray(at, at + size));
+      call.requests.push(bytes.subarray(at, at + size), bytes.length);
+      call.onReadable();
       at += size;
     }
-    stream.end(bytes.subarray(at));
+    call.requests.push(bytes.subarray(at), 0);
+    call.isHalfClosed = true;
+    call.onReadable();
   })();
   const results: string[] = [];
   try {
     for (let one = await reader.next(); one !== undefined; one = await reader.next())
       results.push(toHex(one));
   } catch (error) {
-    if (!(error instanceof ProtocolError)) throw error;
+    if (!(error instanceof StatusError)) throw error;
     results.push(REJECTED);
   }
   reader.close();

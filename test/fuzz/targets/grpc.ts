@@ -18,7 +18,7 @@ import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.
 import { NOOP_EVENTS } from '../../../src/lib/wire/streams/link.ts';
 import { GrpcWire } from '../../../src/node/core/transport/grpc-wire.ts';
 import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
-import { addKvService } from '../../../src/node/server/grpc/grpc-server.ts';
+import { addKvService } from '../../../src/node/server/grpc/public-services.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { MemoryAdmin, MemoryKv } from '../../../src/node/server/testing/memory-services.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
@@ -140,6 +140,7 @@ async function startServer(): Promise<() => Promise<void>> {
   const clock = new SystemClock();
   const observer = NOOP_OBSERVER;
   const wire = new GrpcWire({
+    clock,
     addServices: (server) => {
       const services = { kv: new MemoryKv(clock), admin: new MemoryAdmin(), access: openAccess() };
       const kv = addKvService(server, {

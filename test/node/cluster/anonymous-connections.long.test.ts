@@ -62,9 +62,7 @@ test('open gRPC streams without permissions are limited on both ports', async ()
   await once(call(watcher, WATCH).end(EMPTY_MESSAGE), 'data');
   const cases = [
     [node.clientAddress, OPERATE],
-    [node.clientAddress, PUT_RPC],
     [node.peerAddress, OPERATE],
-    [node.peerAddress, EXCHANGE],
   ] as const;
   for (const [address, path] of cases) {
     const served = await countServed(dial(address), path);
@@ -72,6 +70,12 @@ test('open gRPC streams without permissions are limited on both ports', async ()
   }
   // The oldest connection survives, because it holds the least.
   await once(call(watcher, WATCH).end(EMPTY_MESSAGE), 'data');
+});
+
+test('a denied call closes its stream, although the client never does', async () => {
+  const node = await startAuthNode({ anonymousLimits });
+  assert.equal(await countServed(dial(node.clientAddress), PUT_RPC), 30);
+  assert.equal(await countServed(dial(node.peerAddress), EXCHANGE), 30);
 });
 
 test('a stream stops counting when it closes', async () => {

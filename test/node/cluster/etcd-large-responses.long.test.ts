@@ -5,14 +5,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { connect, constants } from 'node:http2';
-import { type AddressInfo, createServer } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { after, type TestContext, test } from 'node:test';
+import { startGrpcListener } from '../../../src/lib/grpc-server/testing/grpc-listener.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { KV, Lease, RangeResponse, TxnResponse } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
-import { GrpcHost } from '../../../src/lib/wire/grpc/grpc-host.ts';
 import { KeyspaceRouter } from '../../../src/node/features/etcd/client/keyspace-router.ts';
 import type { EtcdMethod, UnaryEtcdCall } from '../../../src/node/features/etcd/etcd-call.ts';
 import { CODE, etcdError } from '../../../src/node/features/etcd/etcd-error.ts';
@@ -57,16 +56,13 @@ const ports = { clock, observer: NOOP_OBSERVER, methods, access: openAccess() };
 const admission = new Admission(limits, ports);
 const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports) });
 const gateway = await startTestServer({ admission, extraRoutes });
-const host = new GrpcHost({});
-addEtcdServices(host, { ...ports, admission, limits, requests: node.requests });
-const listener = createServer((socket) => host.accept(socket)).listen(0, '127.0.0.1');
-await once(listener, 'listening');
-const dial = () => connect(`http://127.0.0.1:${(listener.address() as AddressInfo).port}`);
+const listener = await startGrpcListener();
+addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+const dial = () => connect(`http://127.0.0.1:${listener.port}`);
 const session = dial();
 after(() => {
   session.destroy();
-  listener.close();
-  return host.close();
+  return listener.close();
 });
 
 function eventually(what: string, isTrue: () => boolean): Promise<number> {

@@ -5,15 +5,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:http2';
-import { type AddressInfo, createServer } from 'node:net';
 import type { Readable } from 'node:stream';
 import { after, test } from 'node:test';
+import { startGrpcListener } from '../../../src/lib/grpc-server/testing/grpc-listener.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { Election } from '../../../src/lib/wire/gen/etcd/election_pb.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
-import { GrpcHost } from '../../../src/lib/wire/grpc/grpc-host.ts';
 import { runBudgeted } from '../../../src/node/features/etcd/etcd-call.ts';
 import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
 import { GrpcSink } from '../../../src/node/features/etcd/server/grpc-sink.ts';
@@ -42,14 +41,9 @@ const { share: other } = admission.openClient(() => {}, 'default');
 
 const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports) });
 const gateway = await startTestServer({ admission, extraRoutes });
-const host = new GrpcHost({});
-addEtcdServices(host, { ...ports, admission, limits, requests: node.requests });
-const listener = createServer((socket) => host.accept(socket)).listen(0, '127.0.0.1');
-await once(listener, 'listening');
-after(() => {
-  listener.close();
-  return host.close();
-});
+const listener = await startGrpcListener();
+addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+after(() => listener.close());
 
 interface Opened {
   readonly response: Promise<Readable>;
@@ -63,7 +57,7 @@ function openJson(path: string, body: object): Opened {
 }
 
 function openGrpc(path: string, message: Uint8Array): Opened {
-  const session = connect(`http://127.0.0.1:${(listener.address() as AddressInfo).port}`);
+  const session = connect(`http://127.0.0.1:${listener.port}`);
   const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
   const stream = session
     .request(headers)
@@ -145,7 +139,7 @@ test('a stream that has waited for memory reads nothing after a revocation', asy
 });
 
 test('a keyspace is served over gRPC while another holds all request slots', async (t) => {
-  const session = connect(`http://127.0.0.1:${(listener.address() as AddressInfo).port}`);
+  const session = connect(`http://127.0.0.1:${listener.port}`);
   t.after(() => session.destroy());
   const hostile = admission.openClient(() => {}, 'hostile');
   const tickets = Array.from({ length: limits.requestsInFlightMax }, () => hostile.enter(0));

@@ -4,13 +4,14 @@ import assert from 'node:assert/strict';
 import { Agent } from 'node:https';
 import { after, test } from 'node:test';
 import { formatLeaseId } from '../../../src/lib/api/kv/lease-id.ts';
+import { GrpcServer } from '../../../src/lib/grpc-server/server.ts';
 import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { KV } from '../../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { Operations } from '../../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import { Peer } from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
-import { addKvService } from '../../../src/node/server/grpc/grpc-server.ts';
+import { addKvService } from '../../../src/node/server/grpc/public-services.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { routesOfServer } from '../../../src/node/server/testing/memory-services.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
@@ -329,14 +330,10 @@ test('the tables list every route and every RPC', async () => {
     observer: NOOP_OBSERVER,
     limits: DEFAULT_SERVER_LIMITS,
   };
-  await addKvService(
-    {
-      addService: (service) => paths.push(...Object.values(service).map(({ path }) => path)),
-      onSession() {},
-      drain() {},
-    },
-    { ...ports, kv: node.kv, admin: node.admin, access: openAccess() },
-  ).close();
+  const server = new GrpcServer(ports);
+  server.addMethod = (service, method) => paths.push(`/${service}/${method}`);
+  const services = { ...ports, kv: node.kv, admin: node.admin, access: openAccess() };
+  await addKvService(server, services).close();
   assert.deepEqual(Object.keys(RPCS).sort(), paths.sort());
 });
 

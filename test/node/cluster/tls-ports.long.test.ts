@@ -221,7 +221,7 @@ test('require rejects plain text in the protocol of the caller, and prefer serve
     assert.equal(error?.code, status.UNAUTHENTICATED);
     assert.match(error.details, TLS_REQUIRED);
     assert.match(await exchange(plain, address), /^\[UNSUPPORTED\] This port accepts only TLS/);
-    assert.match(await exchange(new GrpcWire(), address), TLS_REQUIRED);
+    assert.match(await exchange(new GrpcWire({ clock: system }), address), TLS_REQUIRED);
   }
   assert.deepEqual([strict.peerStreams.length, strict.warnings.length], [0, 1]);
   const read = await openTls(strict.clientAddress);
@@ -229,7 +229,7 @@ test('require rejects plain text in the protocol of the caller, and prefer serve
   assert.match(await text(read), /^HTTP\/1.1 404/);
 
   assert.equal(await exchange(plain, lenient.peerAddress), 'served');
-  assert.equal(await exchange(new GrpcWire(), lenient.peerAddress), 'served');
+  assert.equal(await exchange(new GrpcWire({ clock: system }), lenient.peerAddress), 'served');
   assert.equal((await fetch(`http://${lenient.clientAddress}/livez`)).status, 200);
   assert.match(lenient.tls.health().warning ?? '', /not encrypted/);
 });
@@ -340,7 +340,7 @@ test('the gRPC fallback does not downgrade a TLS connection', async () => {
 
 test('only prefer falls back to a node without TLS, and host names are ignored', async () => {
   const [strict, lenient] = [await startNode('require'), await startNode('prefer')];
-  for (const old of [new TcpWire({ clock: system }), new GrpcWire()]) {
+  for (const old of [new TcpWire({ clock: system }), new GrpcWire({ clock: system })]) {
     after(() => old.close());
     const serve = endAtFirstFrame;
     const acceptor = { onExchange: serve, onSnapshot: serve, onOperations: serve };

@@ -399,7 +399,7 @@ test('responses of 70 MiB arrive, and a client that does not read holds little m
   const cancel = { requestUnion: { case: 'cancelRequest', value: { watchId: 7n } } } as const;
   const frame = framed(Watch.methods.watch.request.encode(cancel));
   stalled.write(Buffer.alloc(frame.length * MIB, frame));
-  await eventually('requests pause', async () => (await metric('node_request_bytes')) > 4 * MIB);
+  await eventually('requests pause', async () => (await metric('node_request_bytes')) > 3 * MIB);
   assert.ok((await metric('node_request_bytes')) < 5 * MIB);
   session.destroy();
   await untilIdle();

@@ -3,15 +3,14 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
 import { describe, test } from 'node:test';
-import { must } from '../../kernel/assert.ts';
+import { WINDOW_BYTES } from '../../grpc-server/http2/receive-window.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { Operations } from '../gen/matrixkv/v1/operations_pb.ts';
 import { NOOP_EVENTS } from '../streams/link.ts';
-import { toServiceDefinition } from './grpc.ts';
+import { toMethodDefinition } from './grpc.ts';
 import { dialDuplex } from './grpc-streams.ts';
-import { WINDOW_BYTES } from './server-windows.ts';
 
-const method = must(toServiceDefinition(Operations)['operate'], 'A method');
+const method = toMethodDefinition<unknown, unknown>(Operations, Operations.methods.operate);
 
 /** Why a stream to this port was closed. */
 function reasonOf(port: number): Promise<string | undefined> {

@@ -1,6 +1,6 @@
-// Adapts gRPC streams to `Link`, with one function for each end of each kind of stream. Every
-// dialled stream has its own channel, so it has its own TCP connection and DNS lookup, and grpc-js
-// never reconnects it. A broken stream is reported at once, and its owner decides when to retry.
+// Dials gRPC streams with grpc-js, and adapts them to `Link`. Every stream has its own channel, so
+// it has its own TCP connection and DNS lookup, and grpc-js never reconnects it. A broken stream is
+// reported at once, and its owner decides when to retry.
 
 import { isIP } from 'node:net';
 import { checkServerIdentity, type SecureContext } from 'node:tls';
@@ -9,42 +9,29 @@ import type {
   ClientDuplexStream,
   ClientWritableStream,
   MethodDefinition,
-  ServerDuplexStream,
-  ServerReadableStream,
   ServiceError,
-  sendUnaryData,
 } from '@grpc/grpc-js';
 import { Client, credentials, status } from '@grpc/grpc-js';
+import { WINDOW_BYTES } from '../../grpc-server/http2/receive-window.ts';
 import { reasonOf } from '../../kernel/error-text.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { parseHostPort } from '../../kernel/quantity.ts';
 import { ERROR_TRAILER } from '../protobuf/status.ts';
-import { messageBytes } from '../streams/frame-queue.ts';
 import { MESSAGE_BYTES_MAX } from '../streams/frame-reader.ts';
 import type { Link, LinkEvents } from '../streams/link.ts';
 import { failedLink, OneClose } from '../streams/one-close.ts';
-import { fromServiceError, toServiceError } from './grpc.ts';
-import { WINDOW_BYTES } from './server-windows.ts';
+import { fromServiceError } from './grpc.ts';
 
 const KEEPALIVE_TIMEOUT_MS = 5000;
 
-/** An accepted stream signals backpressure at this many unsent bytes, as a socket does. */
-const UNSENT_BYTES_MAX = 64 * 1024;
-
-/** The options of both clients and servers. */
-export const STREAM_OPTIONS: ChannelOptions = {
+const DIAL_OPTIONS: ChannelOptions = {
   'grpc.max_send_message_length': MESSAGE_BYTES_MAX,
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
   // Keepalive detects a dead host after 5 to 10 seconds.
   'grpc.keepalive_time_ms': 5000,
   'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
   'grpc.keepalive_permit_without_calls': 1,
-  // grpc-js applies this to clients only. For servers, see `server-windows.ts`.
   'grpc-node.flow_control_window': WINDOW_BYTES,
-};
-
-const DIAL_OPTIONS: ChannelOptions = {
-  ...STREAM_OPTIONS,
   'grpc.use_local_subchannel_pool': 1,
   'grpc.enable_retries': 0,
   'grpc.enable_http_proxy': 0,
@@ -122,78 +109,6 @@ export function dialUpload<Sent, Received>(
   return { ...handle, pause: () => {}, resume: () => {} };
 }
 
-/** `accept` receives the server end of the stream, and returns its event handlers. */
-export function acceptDuplex<Received, Sent>(
-  call: ServerDuplexStream<Received, Sent>,
-  accept: (link: Link<Sent>) => LinkEvents<Received>,
-): void {
-  const close = new OneClose((error) => events.onClose(error));
-  // grpc-js counts messages and not bytes, so its own `drain` would allow 16 of any size.
-  let unsentBytes = 0;
-  let isBlocked = false;
-  const events = accept({
-    write: (frame) => {
-      if (close.isClosed || call.writableEnded) return true;
-      const bytes = messageBytes(frame);
-      unsentBytes += bytes;
-      call.write(frame, () => {
-        unsentBytes -= bytes;
-        if (!isBlocked || unsentBytes > 0) return;
-        isBlocked = false;
-        close.unlessClosed(() => events.onDrain());
-      });
-      isBlocked ||= unsentBytes >= UNSENT_BYTES_MAX;
-      return !isBlocked;
-    },
-    end: () => {
-      if (!close.isClosed) call.end();
-    },
-    destroy: (error) => {
-      if (close.soon(error)) call.emit('error', toServiceError(error));
-    },
-    pause: () => call.pause(),
-    resume: () => call.resume(),
-  });
-  call.on('data', (frame: Received) => close.unlessClosed(() => events.onFrame(frame)));
-  call.on('end', () => close.unlessClosed(() => events.onEnd()));
-  call.on('finish', () => close.now(undefined));
-  call.on('cancelled', () => close.now(lost()));
-  call.on('error', () => close.now(lost()));
-}
-
-export function acceptUpload<Received, Sent>(
-  stream: {
-    readonly call: ServerReadableStream<Received, Sent>;
-    readonly respond: sendUnaryData<Sent>;
-  },
-  accept: (link: Link<Sent>) => LinkEvents<Received>,
-): void {
-  const { call, respond } = stream;
-  let response: Sent | undefined;
-  const close = new OneClose((error) => events.onClose(error));
-  const events = accept({
-    write: (frame) => {
-      response = frame;
-      return true;
-    },
-    end: () => {
-      if (!close.soon(undefined)) return;
-      const nothing = new MatrixError('INTERNAL', 'Stream ended without a response');
-      if (response === undefined) respond(toServiceError(nothing));
-      else respond(null, response);
-    },
-    destroy: (error) => {
-      if (close.soon(error)) respond(toServiceError(error));
-    },
-    pause: () => call.pause(),
-    resume: () => call.resume(),
-  });
-  call.on('data', (frame: Received) => close.unlessClosed(() => events.onFrame(frame)));
-  call.on('end', () => close.unlessClosed(() => events.onEnd()));
-  call.on('cancelled', () => close.now(lost()));
-  call.on('error', () => close.now(lost()));
-}
-
 /**
  * Returns an error for an invalid address. Peers report their own addresses, so any text is
  * possible.
@@ -265,10 +180,6 @@ function dialled<Sent>(
       },
     },
   };
-}
-
-function lost(): MatrixError {
-  return new MatrixError('UNAVAILABLE', 'Connection was lost');
 }
 
 /**

@@ -68,9 +68,7 @@ const FOREIGN_CODES: ReadonlyMap<number, ErrorCode> = new Map([
 const NEVER_APPLIED: ReadonlySet<number> = new Set([3, 12]);
 
 export function toStatus(error: MatrixError): Status {
-  // The message may contain truncated input, and grpc-js throws on an unpaired surrogate.
-  const details = error.message.toWellFormed();
-  return { code: toStatusCode(error), details, trailer: toTrailer(error) };
+  return { code: toStatusCode(error), details: error.message, trailer: toTrailer(error) };
 }
 
 /** For a call that is rejected because of its connection: it lacks TLS or a valid certificate. */

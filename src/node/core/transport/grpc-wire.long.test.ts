@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, test } from 'node:test';
+import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Link, LinkEvents } from '../../../lib/wire/streams/link.ts';
 import { NOOP_EVENTS } from '../../../lib/wire/streams/link.ts';
@@ -10,15 +11,17 @@ import { findFreeAddress } from './testing/free-address.ts';
 import { transportSuite } from './testing/transport-suite.ts';
 import type { Acceptor } from './wire-port.ts';
 
+const clock = new SystemClock();
+
 transportSuite('gRPC', () => ({
   address: findFreeAddress,
-  wire: () => new GrpcWire(),
+  wire: () => new GrpcWire({ clock }),
   kill: (_address, wire) => wire.close(),
 }));
 
 test('a rejection whose text was truncated inside a character reaches the peer', async () => {
-  const server = new GrpcWire();
-  const client = new GrpcWire();
+  const server = new GrpcWire({ clock });
+  const client = new GrpcWire({ clock });
   after(() => Promise.all([client.close(), server.close()]));
   const cut = 'Peer \u{1f600}'.slice(0, -1);
   const address = await server.listen(await findFreeAddress(), refusingWith(cut));
@@ -35,7 +38,7 @@ test('a rejection whose text was truncated inside a character reaches the peer',
 });
 
 test('close() does not wait for a client that never closes its connection', async () => {
-  const server = new GrpcWire();
+  const server = new GrpcWire({ clock });
   const address = await server.listen(await findFreeAddress(), refusingWith(''));
   const port = Number(address.split(':')[1]);
   const client = connect({ host: '127.0.0.1', port, allowHalfOpen: true });

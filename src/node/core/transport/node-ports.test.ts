@@ -15,7 +15,7 @@ import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { toMethodDefinition } from '../../../lib/wire/grpc/grpc.ts';
 import type { Method } from '../../../lib/wire/protobuf/service.ts';
 import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../lib/wire/streams/link.ts';
-import { addKvService } from '../../server/grpc/grpc-server.ts';
+import { addKvService } from '../../server/grpc/public-services.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../server/limits.ts';
 import { SharedPort } from '../../server/shared-port.ts';
 import { MemoryAdmin, MemoryKv } from '../../server/testing/memory-services.ts';
@@ -74,7 +74,7 @@ for (const speaks of ['frames', 'gRPC alone'] as const) {
   test(`only the peer port accepts nodes, and both ports accept client libraries: ${speaks}`, async () => {
     const { nodes, users } = await start();
     const isFrames = speaks === 'frames';
-    const dialler = isFrames ? new TcpWire({ clock }) : new GrpcWire();
+    const dialler = isFrames ? new TcpWire({ clock }) : new GrpcWire({ clock });
     after(() => dialler.close());
     const dial = isFrames ? dialTcpOn(clock) : dialGrpc;
     const ends = async (address: string): Promise<(string | undefined)[]> => [

@@ -18,7 +18,7 @@ transportSuite('frames and gRPC, alternating', () => ({
   address: findFreeAddress,
   wire: () => {
     processes += 1;
-    return processes % 2 === 0 ? new TcpWire({ clock }) : new GrpcWire();
+    return processes % 2 === 0 ? new TcpWire({ clock }) : new GrpcWire({ clock });
   },
   kill: (_address, wire) => wire.close(),
 }));

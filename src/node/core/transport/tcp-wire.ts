@@ -59,10 +59,6 @@ const FIRST_BYTES_TIMEOUT_MS = 5000;
  */
 const PREFACE_TIMEOUT_MS = 60_000;
 
-export interface TcpWireOptions extends GrpcWireOptions {
-  readonly clock: Clock;
-}
-
 export class TcpWire implements Wire {
   readonly #clock: Clock;
   readonly #security: PeerSecurity | undefined;
@@ -79,7 +75,7 @@ export class TcpWire implements Wire {
   #forUsers: ServedStreams = new Map();
   #isClosed = false;
 
-  constructor(options: TcpWireOptions) {
+  constructor(options: GrpcWireOptions) {
     this.#clock = options.clock;
     this.#security = options.security;
     this.#anonymous = options.anonymous;

@@ -10,9 +10,9 @@ import { until } from '../../../../test/harness/until.ts';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import { ServerReflectionRequest } from '../../../lib/wire/gen/grpc/reflection/v1/reflection_pb.ts';
 import { Operations } from '../../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
-import { toServiceError } from '../../../lib/wire/grpc/grpc.ts';
-import { ERROR_TRAILER } from '../../../lib/wire/protobuf/status.ts';
+import { ERROR_TRAILER, toStatus } from '../../../lib/wire/protobuf/status.ts';
 import { type MemoryNode, startMemoryNode } from '../testing/memory-node.ts';
 
 const OPERATE = '/matrixkv.v1.Operations/Operate';
@@ -131,7 +131,7 @@ for (const [problem, message, budgetBytes, code] of FAILURES) {
     const stream = open(t, { address: `127.0.0.1:${node.port}` }).end(message);
     const [headers] = await once(stream, 'response');
     assert.ok(ERROR_TRAILER in headers);
-    assert.equal(Number(headers['grpc-status']), toServiceError(new MatrixError(code, '')).code);
+    assert.equal(Number(headers['grpc-status']), toStatus(new MatrixError(code, '')).code);
     await untilBudgetIsFree(node);
   });
 }
@@ -152,20 +152,22 @@ test('the peer service, which no node calls with compression, rejects it', async
   assert.equal((await resultsOn(stream)).code, status.UNIMPLEMENTED);
 });
 
-test('a burst of small messages for reflection cannot decompress to megabytes', async (t) => {
+test('small messages for reflection are decompressed only as its client reads', async (t) => {
   const { peerAddress: address } = await serve(t);
   const path = '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo';
-  // Field 1, the host, with 8,000 bytes.
-  const message = gzipSync(Buffer.concat([Buffer.of(0x0a, 0xc0, 0x3e), Buffer.alloc(8000, 'h')]));
-  for (const [count, rstCode] of [
-    [3, constants.NGHTTP2_NO_ERROR],
-    [200, constants.NGHTTP2_ENHANCE_YOUR_CALM],
-  ] as const) {
-    const stream = open(t, { address, path });
-    stream.end(Buffer.concat(Array.from({ length: count }, () => framed(message))));
-    await new Promise((resolve) => stream.resume().on('close', resolve));
-    assert.equal(stream.rstCode, rstCode);
-  }
+  const { mock } = t.mock.method(ServerReflectionRequest, 'decodeRequest');
+  const hostOf = (length: number) =>
+    framed(gzipSync(ServerReflectionRequest.encode({ host: 'h'.repeat(length) })));
+  const stream = open(t, { address, path });
+  stream.end(Buffer.concat([...Array.from({ length: 200 }, () => hostOf(8000)), hostOf(9000)]));
+  await once(stream, 'response');
+  for (const _ of ['sent', 'read']) await new Promise((resolve) => stream.session?.ping(resolve));
+  assert.ok(mock.callCount() < 20, `${mock.callCount()} messages were decompressed`);
+  const [trailers] = await once(stream.resume(), 'trailers');
+  assert.deepEqual(
+    [mock.callCount(), trailers['grpc-status']],
+    [200, `${status.RESOURCE_EXHAUSTED}`],
+  );
 });
 
 test('a compressed message at the request limit fails its operations, not its stream', async (t) => {

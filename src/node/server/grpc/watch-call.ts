@@ -1,55 +1,46 @@
 // Serves the server-streaming `Watch` call with the poll loop of `watch-stream.ts`.
 
-import { constants, type ServerHttp2Stream } from 'node:http2';
-import type { ServerWritableStream } from '@grpc/grpc-js';
 import type { Credential } from '../../../lib/auth/credential.ts';
+import { ERROR } from '../../../lib/grpc-server/http2/protocol.ts';
 import type { MatrixError } from '../../../lib/kernel/errors.ts';
 import { WatchRequest, WatchResponse } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
-import { toServiceError } from '../../../lib/wire/grpc/grpc.ts';
+import { toCallStatus, withPrefix } from '../../../lib/wire/grpc/call-messages.ts';
 import { fromWatchRequest, toWatchResponse } from '../../../lib/wire/protobuf/watch-codec.ts';
-import type { Account, Ticket } from '../admission.ts';
+import type { Ticket } from '../admission.ts';
 import { toFailure } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
-import type { Meter } from '../request-metrics.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
 import { LAST_READ_MS, WatchStream, type WatchStreamPorts } from '../watch-stream.ts';
+import type { AdmittedCall } from './admitted-call.ts';
 
-export interface WatchCall {
-  readonly call: ServerWritableStream<Uint8Array, Uint8Array>;
-  readonly stream: ServerHttp2Stream;
+export interface WatchCall extends AdmittedCall {
+  readonly request: Uint8Array;
   readonly credential: Credential;
-  readonly account: Account;
   /** Released when the call ends. */
   readonly ticket: Ticket;
 }
 
-type Ports = WatchStreamPorts & { readonly limits: ServerLimits; readonly meter: Meter };
+type Ports = WatchStreamPorts & { readonly limits: ServerLimits };
 
-/** Never rejects. grpc-js enforces the deadline of the call, which applies to the whole stream. */
+/** Never rejects. The deadline of the call applies to the whole stream. */
 export async function serveWatch(watch: WatchCall, ports: Ports): Promise<void> {
-  const { call, stream, ticket } = watch;
+  const { call, meter, ticket } = watch;
   const failure = await follow(watch, ports).catch((error: unknown) => {
     const rejection = toFailure(error, { ...ports, route: 'gRPC Watch' });
-    ports.meter.rejected(rejection.code);
+    meter.rejected(rejection.code);
     return rejection;
   });
   ticket.release();
-  if (call.cancelled || stream.closed || stream.destroyed) return;
-  call.emit('error', toServiceError(failure));
-  // The status follows the last message, which a client that does not read never takes.
-  const timer = ports.clock.after(LAST_READ_MS, () => {
-    stream.close(constants.NGHTTP2_CANCEL);
-    stream.destroy();
-  });
-  stream.once('close', () => timer.cancel());
+  call.end(toCallStatus(failure));
+  call.resetAfter(LAST_READ_MS, ERROR.cancel);
 }
 
 async function follow(watch: WatchCall, ports: Ports): Promise<MatrixError> {
-  const { call, credential, account, ticket } = watch;
-  const request = fromWatchRequest(WatchRequest.decodeRequest(call.request));
+  const { call, credential, account, ticket, meter } = watch;
+  const request = fromWatchRequest(WatchRequest.decodeRequest(watch.request));
   const abort = new AbortController();
   ticket.becomeWatcher(abort);
-  call.once('cancelled', () => abort.abort(DISCONNECTED));
+  call.onCancel = () => abort.abort(DISCONNECTED);
   const deadline = ports.clock.now() + ports.limits.timeoutDefaultMs;
   const context = { deadline, signal: abort.signal, budget: ticket.reads, credential };
   const stream = new WatchStream(request, context, ports);
@@ -57,11 +48,10 @@ async function follow(watch: WatchCall, ports: Ports): Promise<MatrixError> {
   return stream.run({
     account,
     ticket,
-    meter: ports.meter,
+    meter,
     write: (result, onSent) => {
-      const bytes = WatchResponse.encode(toWatchResponse(result));
-      call.write(bytes, onSent);
-      return bytes.length;
+      call.onWritten = () => call.unsentBytes === 0 && onSent();
+      return call.write(withPrefix(WatchResponse, toWatchResponse(result)));
     },
   });
 }

@@ -12,10 +12,10 @@ import type { Account, Ticket } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
 import { headerOf, type Route, type RouteResponse } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
+import { payerOf } from '../socket-accounts.ts';
 import { encodeChunk, encodeResponse, LAST_CHUNK, lengthOf } from './encode-response.ts';
 import { type FastPathRequest, LastHeaders, readFastPathRequest } from './fast-path-request.ts';
 import { endInStages, HALF_OPEN_PROBE, PROBE_INTERVAL_MS } from './http-connection.ts';
-import { payerOf } from './socket-accounts.ts';
 
 /** The state and services that all fast-path connections share. */
 export interface FastPathHost {

@@ -26,12 +26,12 @@ import { RouteMatcher } from '../routes/route-matcher.ts';
 import { RouteRunner } from '../routes/route-runner.ts';
 import { allRoutes, type RouteOptions } from '../routes/route-table.ts';
 import { SharedPort, type SharedPortOptions } from '../shared-port.ts';
+import { socketAccounts } from '../socket-accounts.ts';
 import { FastPath } from './fast-path.ts';
 import { manageConnections } from './http-connection.ts';
 import { idleSearch } from './idle-connections.ts';
 import type { OpenConnections } from './open-connections.ts';
 import { RequestHandler } from './request-handler.ts';
-import { socketAccounts } from './socket-accounts.ts';
 
 export interface HttpServerOptions extends RouteOptions {
   readonly host: string;

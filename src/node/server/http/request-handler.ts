@@ -13,11 +13,11 @@ import { errorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';
 import type { RouteMatch, RouteMatcher } from '../routes/route-matcher.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
+import { payerOf } from '../socket-accounts.ts';
 import { contentLength } from './encode-response.ts';
 import type { Exchange } from './http-connection.ts';
 import { announcedBytes, readBody, skipBody } from './request-body.ts';
 import { abortAtHalfClose, sendStream } from './send-stream.ts';
-import { payerOf } from './socket-accounts.ts';
 
 export interface RequestHandlerOptions {
   readonly matcher: RouteMatcher;

@@ -20,7 +20,7 @@ import { TcpWire } from '../../core/transport/tcp-wire.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
 import { Admission } from '../admission.ts';
 import { clientStreams } from '../grpc/client-stream.ts';
-import { addKvService } from '../grpc/grpc-server.ts';
+import { addKvService } from '../grpc/public-services.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
@@ -93,7 +93,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   const wire = new TcpWire({
     clock,
     security: changes.tls,
-    anonymous: access.isEnabled ? new AnonymousConnections(clock, anonymousLimits) : undefined,
+    anonymous: access.isEnabled ? new AnonymousConnections(anonymousLimits) : undefined,
     addServices: (server) => {
       const handle = addKvService(server, services);
       closers.push(() => handle.close());

@@ -1,12 +1,14 @@
 // Tells a caller without TLS, in the caller's own protocol, that the port requires TLS. No request
 // is served, but a token in it is reported, because it is no longer secret.
 
-import { createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
+import type { Call } from '../../../lib/grpc-server/call.ts';
+import { GrpcServer } from '../../../lib/grpc-server/server.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { TLS_REQUIRED } from '../../../lib/kernel/tls-required.ts';
-import { ERROR_TRAILER, toUnauthenticatedStatus } from '../../../lib/wire/protobuf/status.ts';
+import { toCallStatus } from '../../../lib/wire/grpc/call-messages.ts';
+import { toUnauthenticatedStatus } from '../../../lib/wire/protobuf/status.ts';
 import type { Protocol } from '../../../lib/wire/tcp/first-bytes.ts';
 import { rejectTcp } from '../../../lib/wire/tcp/tcp-streams.ts';
 import { closingErrorResponse } from '../routes/http-errors.ts';
@@ -34,7 +36,7 @@ export function rejectPlaintext(socket: Socket, options: RejectionOptions): void
   socket.on('error', ignore).once('close', () => timer.cancel());
   socket.allowHalfOpen = false;
   if (protocol === 'frames') rejectTcp(socket, { clock, error: errorFor(undefined) });
-  else if (protocol === 'http2') rejectGrpc(socket, errorFor);
+  else if (protocol === 'http2') rejectGrpc(socket, clock, errorFor);
   else rejectHttp(socket, errorFor);
 }
 
@@ -49,23 +51,13 @@ function rejectHttp(socket: Socket, errorFor: ErrorFor): void {
   socket.resume();
 }
 
-function rejectGrpc(socket: Socket, errorFor: ErrorFor): void {
-  const server = createServer({ settings: { maxConcurrentStreams: 16 } });
-  server.on('stream', (stream: ServerHttp2Stream, { authorization }: IncomingHttpHeaders) => {
-    const { code, details, trailer = [] } = toUnauthenticatedStatus(errorFor(authorization));
-    const headers = {
-      ':status': 200,
-      'content-type': 'application/grpc',
-      'grpc-status': code,
-      'grpc-message': encodeURI(details),
-      [ERROR_TRAILER]: Buffer.from(trailer).toString('base64'),
-    };
-    stream.on('error', ignore).resume();
-    if (!stream.closed) stream.respond(headers, { endStream: true });
+function rejectGrpc(socket: Socket, clock: Clock, errorFor: ErrorFor): void {
+  const fallback = (call: Call): void => {
+    call.end(toCallStatus(errorFor(call.headers['authorization']), toUnauthenticatedStatus));
     // After GOAWAY, the next call uses a new connection, and not one that is about to time out.
-    stream.session?.close();
-  });
-  server.emit('connection', socket);
+    call.connection.goAway();
+  };
+  new GrpcServer({ clock, fallback }).accept(socket);
 }
 
 /** The connection is being closed anyway. */

@@ -1,6 +1,7 @@
 // Splits a message with paged lists into the parts of one gRPC frame. In protobuf, fields may come
 // in any order and a list is its items in a row, so only the lengths must be known in advance.
 
+import { PREFIX_BYTES } from '../../../../lib/grpc-server/message-queue.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import {
   DeleteRangeResponse,
@@ -10,7 +11,6 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.ts';
 import { delimitedHead } from '../../../../lib/wire/protobuf/message-writer.ts';
-import { HEAD_BYTES } from '../../../../lib/wire/streams/frame-reader.ts';
 import type { PagedTxnResponse } from '../client/transactions.ts';
 import { readPages, type Stream } from '../etcd-call.ts';
 import { etcdError } from '../etcd-error.ts';
@@ -38,7 +38,7 @@ const OPERATIONS = {
 export async function frameParts(codec: Codec, message: object, stream: Stream): Promise<Part[]> {
   const { parts, bytes } = await encodeMessage(codec, message, stream);
   if (bytes > RESPONSE_BYTES_MAX) throw etcdError('responseTooLarge');
-  const prefix = Buffer.alloc(HEAD_BYTES);
+  const prefix = Buffer.alloc(PREFIX_BYTES);
   prefix.writeUInt32BE(bytes, 1);
   return [prefix, ...parts];
 }

@@ -1,10 +1,11 @@
 // Makes a client connect again when its certificate is outdated. etcd checks a certificate only in
 // the handshake, so its clients keep their connections. They read the files for each new one.
 
-import { constants, type Http2Session } from 'node:http2';
 import type { CertificateState } from '../../../../lib/auth/access-control.ts';
+import type { Call } from '../../../../lib/grpc-server/call.ts';
+import type { Connection } from '../../../../lib/grpc-server/http2/connection.ts';
+import { ERROR } from '../../../../lib/grpc-server/http2/protocol.ts';
 import type { Clock, Timer } from '../../../../lib/kernel/clock.ts';
-import type { NewCall } from '../../../../lib/wire/grpc/grpc-host.ts';
 import { etcdError } from '../etcd-error.ts';
 import type { OpenedCall } from './open-call.ts';
 
@@ -19,35 +20,35 @@ const LEAD_STEPS = 61;
  * For the same reason, the client's port gives each of its connections another moment.
  */
 export function closeBeforeOutdated(
-  session: Http2Session,
+  connection: Connection,
   { clock, outdatedAt }: { readonly clock: Clock; readonly outdatedAt: number },
 ): void {
-  const spread = ((session.socket.remotePort ?? 0) % LEAD_STEPS) / LEAD_STEPS;
+  const spread = ((connection.socket.remotePort ?? 0) % LEAD_STEPS) / LEAD_STEPS;
   const leadMs = Math.min(LEAD_MS_MAX, (outdatedAt - clock.wallNow()) / 2);
   const closeAt = outdatedAt - leadMs * (1 - spread / 2);
   let timer: Timer | undefined;
   const closeIfDue = (): void => {
     const leftMs = closeAt - clock.wallNow();
-    if (leftMs <= 0) session.close();
+    if (leftMs <= 0) connection.goAway();
     else timer = clock.after(Math.min(leftMs, WAIT_MS_MAX), closeIfDue);
   };
-  session.once('close', () => timer?.cancel());
+  connection.socket.once('close', () => timer?.cancel());
   closeIfDue();
 }
 
 /** Returns true if it has refused the call, which gRPC then repeats on a new connection. */
-export function refuseOutdated({ stream }: NewCall, state: CertificateState): boolean {
+export function refuseOutdated(call: Call, state: CertificateState): boolean {
   if (state === 'current') return false;
-  stream.session?.close();
+  call.connection.goAway();
   // A call with a rejected certificate gets its denial, because the next one may be no better.
   if (state === 'rejected') return false;
-  stream.close(constants.NGHTTP2_REFUSED_STREAM);
+  call.reset(ERROR.refusedStream);
   return true;
 }
 
 /** Ends a stream with the status after which the client resumes it. After a denial it would not. */
 export function endingWhenOutdated(
-  { stream }: NewCall,
+  call: Call,
   { opened, stateOf }: { readonly opened: OpenedCall; stateOf(): CertificateState },
 ): OpenedCall {
   const authorize = (): void => {
@@ -55,7 +56,7 @@ export function endingWhenOutdated(
       opened.authorize();
       return;
     }
-    stream.session?.close();
+    call.connection.goAway();
     throw etcdError('stopped');
   };
   return { ...opened, authorize };

@@ -9,9 +9,9 @@ import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.t
 import type { Account } from '../../../server/admission.ts';
 import { Reservation } from '../../../server/budget/reservation.ts';
 import type { Waiter } from '../../../server/budget/response-pool.ts';
+import type { ResponseWriter } from '../../../server/grpc/response-writer.ts';
 import type { EtcdCall, ResponseSink } from '../etcd-call.ts';
 import { frameParts } from './grpc-parts.ts';
-import type { ResponseWriter } from './grpc-writer.ts';
 import { sendParts } from './response-parts.ts';
 
 export interface GrpcSinkOptions {

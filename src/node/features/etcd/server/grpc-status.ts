@@ -1,17 +1,18 @@
 // Converts the errors of etcd calls into gRPC statuses.
 
+import type { Status } from '../../../../lib/grpc-server/status.ts';
 import type { MatrixError } from '../../../../lib/kernel/errors.ts';
-import type { Status } from '../../../../lib/wire/protobuf/status.ts';
-import { CODE, type EtcdError, toEtcdError } from '../etcd-error.ts';
-
-export const OK: Status = { code: 0, details: '' };
-/** The status that grpc-js uses. */
-export const NO_REQUEST: Status = {
-  code: CODE.unimplemented,
-  details: 'Received no request message',
-};
+import { type FailureOptions, toFailure } from '../../../server/failure.ts';
+import type { Failure } from '../../../server/grpc/admitted-call.ts';
+import { EtcdError, toEtcdError } from '../etcd-error.ts';
+import { requestCodeOf } from './request-meters.ts';
 
 export function statusOf(error: EtcdError | MatrixError): Status {
   const { code, message } = toEtcdError(error);
   return { code, details: message };
+}
+
+export function etcdFailureOf(error: unknown, options: FailureOptions): Failure {
+  const failure = error instanceof EtcdError ? error : toFailure(error, options);
+  return { status: statusOf(failure), code: requestCodeOf(failure) };
 }

@@ -14,23 +14,31 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { service as healthService } from 'grpc-health-check';
+import { startGrpcListener } from '../../../lib/grpc-server/testing/grpc-listener.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
-import { toServiceDefinition } from '../../../lib/wire/grpc/grpc.ts';
+import { toMethodDefinition } from '../../../lib/wire/grpc/grpc.ts';
 import { decodeError } from '../../../lib/wire/protobuf/error-codec.ts';
+import type { Method } from '../../../lib/wire/protobuf/service.ts';
 import { ERROR_TRAILER } from '../../../lib/wire/protobuf/status.ts';
 import type { ServerLimits } from '../limits.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
-import { startGrpcListener } from '../testing/grpc-listener.ts';
 import { ManualClock, MemoryAdmin, MemoryKv } from '../testing/memory-services.ts';
 import { openAccess } from '../testing/open-access.ts';
-import type { KvServiceHandle } from './grpc-server.ts';
-import { addKvService } from './grpc-server.ts';
+import type { KvServiceHandle } from './public-services.ts';
+import { addKvService } from './public-services.ts';
 
 const STATUS = { INVALID_ARGUMENT: 3, RESOURCE_EXHAUSTED: 8 };
+
+const KV_DEFINITION = Object.fromEntries(
+  Object.entries<Method>(KV.methods).map(([name, method]) => [
+    name,
+    toMethodDefinition(KV, method),
+  ]),
+);
 
 interface Started {
   readonly address: string;
@@ -59,11 +67,11 @@ async function start(
   changes: { clock?: Clock; limits?: Partial<ServerLimits>; encoding?: Encoding } = {},
 ): Promise<Started> {
   const clock = changes.clock ?? new SystemClock();
-  const { host, port, close } = await startGrpcListener();
+  const { server, port, close } = await startGrpcListener();
   const kv = new MemoryKv(clock);
   const admin = new MemoryAdmin();
   const limits = { ...DEFAULT_SERVER_LIMITS, ...changes.limits };
-  const handle = addKvService(host, {
+  const handle = addKvService(server, {
     kv,
     admin,
     access: openAccess(),
@@ -73,7 +81,7 @@ async function start(
   });
   const address = `127.0.0.1:${port}`;
   const insecure = credentials.createInsecure();
-  const client = new (makeClientConstructor(toServiceDefinition(KV), KV.typeName))(
+  const client = new (makeClientConstructor(KV_DEFINITION, KV.typeName))(
     address,
     insecure,
     ENCODINGS[changes.encoding ?? 'identity'],

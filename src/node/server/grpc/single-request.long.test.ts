@@ -6,17 +6,17 @@ import { once } from 'node:events';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { after, test } from 'node:test';
 import { deflateSync, gzipSync } from 'node:zlib';
+import { startGrpcListener } from '../../../lib/grpc-server/testing/grpc-listener.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { Admission } from '../admission.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
-import { startGrpcListener } from '../testing/grpc-listener.ts';
 import { startMemoryNode } from '../testing/memory-node.ts';
 import { MemoryAdmin, MemoryKv } from '../testing/memory-services.ts';
 import { openAccess } from '../testing/open-access.ts';
-import { addKvService } from './grpc-server.ts';
+import { addKvService } from './public-services.ts';
 
 interface Served {
   readonly kv: MemoryKv;
@@ -27,12 +27,12 @@ interface Served {
 
 async function serve(): Promise<Served> {
   const limits = DEFAULT_SERVER_LIMITS;
-  const { host, port, close } = await startGrpcListener();
   const clock = new SystemClock();
+  const { server, port, close } = await startGrpcListener({ clock });
   const kv = new MemoryKv(clock);
   const admission = new Admission(limits);
   const services = { kv, admin: new MemoryAdmin(), access: openAccess(), admission };
-  const handle = addKvService(host, { ...services, clock, observer: NOOP_OBSERVER, limits });
+  const handle = addKvService(server, { ...services, clock, observer: NOOP_OBSERVER, limits });
   const session = connect(`http://127.0.0.1:${port}`);
   await once(session, 'remoteSettings');
   after(async () => {
@@ -218,7 +218,7 @@ test('a write that arrives after its deadline is not executed', async () => {
   const stream = open(served, { headers: { 'grpc-timeout': '1H' }, pieces: [] });
   const response = responseOn(stream);
   await arrived(served);
-  served.clock.wallNow = () => Date.now() + 3_600_001;
+  served.clock.now = () => performance.now() + 3_600_001;
   stream.end(PUT);
   assert.equal(statusOf(await response), 4);
   assert.deepEqual(served.kv.calls, []);
@@ -259,7 +259,7 @@ test('a call that arrives slowly has only the time that is left of it', async ()
   const { clock } = served;
   const stream = open(served, { headers: { 'grpc-timeout': '50S' }, pieces: [] });
   await arrived(served);
-  clock.wallNow = () => Date.now() + 20_000;
+  clock.now = () => performance.now() + 20_000;
   const called = served.kv.nextCall();
   stream.end(framed(putOf(200_000)));
   const leftMs = (await called).deadline - clock.now();
@@ -302,11 +302,7 @@ for (const [name, headers, piece] of [
     await called;
     const closed = node.close();
     release();
-    const trailers = [
-      ['grpc-status', '0'],
-      ['grpc-message', 'OK'],
-    ];
-    assert.deepEqual((await response)['trailers'], trailers);
+    assert.deepEqual((await response)['trailers'], [['grpc-status', '0']]);
     assert.equal(goAwayCode, constants.NGHTTP2_NO_ERROR);
     await closed;
   });

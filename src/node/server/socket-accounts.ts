@@ -1,8 +1,8 @@
-// One account for each HTTP/1 connection, which the fast path and Node's server share.
+// One account for each connection, which all its requests share.
 
 import type { Socket } from 'node:net';
-import type { Account, Admission } from '../admission.ts';
-import type { Caller, Route } from '../routes/route.ts';
+import type { Account, Admission } from './admission.ts';
+import type { Caller, Route } from './routes/route.ts';
 
 interface PaidRequest extends Caller {
   readonly route: Route;

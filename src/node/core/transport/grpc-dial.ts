@@ -1,0 +1,25 @@
+// Dials the peer service over gRPC. It is imported on demand, because only a node of the first
+// release needs it, and grpc-js takes memory.
+
+import {
+  type ExchangeRequestInit,
+  type ExchangeResponse,
+  type InstallSnapshotRequestInit,
+  type InstallSnapshotResponse,
+  Peer,
+} from '../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
+import { toMethodDefinition } from '../../../lib/wire/grpc/grpc.ts';
+import { dialDuplex, dialUpload } from '../../../lib/wire/grpc/grpc-streams.ts';
+import type { Link, LinkEvents } from '../../../lib/wire/streams/link.ts';
+
+const EXCHANGE = toMethodDefinition(Peer, Peer.methods.exchange);
+const INSTALL = toMethodDefinition(Peer, Peer.methods.installSnapshot);
+
+export const PEER_DIALER = {
+  exchange: (address: string, events: LinkEvents<ExchangeResponse>): Link<ExchangeRequestInit> =>
+    dialDuplex({ address, method: EXCHANGE }, events),
+  snapshot: (
+    address: string,
+    events: LinkEvents<InstallSnapshotResponse>,
+  ): Link<InstallSnapshotRequestInit> => dialUpload({ address, method: INSTALL }, events),
+};

@@ -1,0 +1,17 @@
+// An authorized gRPC call of the etcd API.
+
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { Account } from '../../../server/admission.ts';
+import type { AdmittedCall } from '../../../server/grpc/admitted-call.ts';
+import type { SinkQueue } from './grpc-sink.ts';
+import type { OpenedCall } from './open-call.ts';
+
+export interface AdmittedEtcdCall extends AdmittedCall {
+  readonly opened: OpenedCall;
+  readonly ports: {
+    readonly clock: Clock;
+    readonly observer: Observer;
+    readonly sinkQueues: WeakMap<Account, SinkQueue>;
+  };
+}

@@ -1,0 +1,82 @@
+// Applies a size limit to a request message: to its prefix before it is buffered, and to its output
+// while it is decompressed.
+
+import { decompress } from '../../../lib/grpc-server/decompress.ts';
+import type { Prefix } from '../../../lib/grpc-server/message-queue.ts';
+import { STATUS, StatusError } from '../../../lib/grpc-server/status.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { MESSAGE_BYTES_MAX } from '../../../lib/wire/streams/frame-reader.ts';
+import type { Ticket } from '../admission.ts';
+import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
+
+/** Incompressible data grows slightly when it is compressed. */
+const COMPRESSED_GROWTH = 1.01;
+
+export interface MessageLimit {
+  readonly bytesMax: number;
+  /** The error for a message that has at least this many bytes. */
+  tooLarge(bytes: number): MatrixError | StatusError;
+  /** A setting may allow more than `bytesMax`. Only a message that needs it waits for `lookUp`. */
+  readonly raised?: { readonly ceilingBytes: number; lookUp(): Promise<number> };
+}
+
+export interface DecompressionOptions {
+  readonly encoding: string;
+  readonly limit: MessageLimit;
+  /** Counts the output. */
+  readonly ticket: Ticket;
+}
+
+/** Throws if no limit allows the message. Returns the pending check if it needs a raised one. */
+export function checkPrefix(prefix: Prefix, limit: MessageLimit): Promise<void> | undefined {
+  const { raised } = limit;
+  if (fits(prefix, limit.bytesMax)) return undefined;
+  if (raised === undefined || !fits(prefix, raised.ceilingBytes))
+    throw limit.tooLarge(prefix.length);
+  return raised.lookUp().then((bytesMax) => {
+    if (!fits(prefix, bytesMax)) throw limit.tooLarge(prefix.length);
+  });
+}
+
+export async function decompressRequest(
+  message: Buffer,
+  options: DecompressionOptions,
+): Promise<Buffer> {
+  const { limit } = options;
+  try {
+    return await decompressWithin(message, options);
+  } catch (error) {
+    const isTooLarge = error instanceof MatrixError && error.code === 'TOO_LARGE';
+    const bytesMax = isTooLarge ? await limit.raised?.lookUp() : undefined;
+    if (bytesMax === undefined || bytesMax <= limit.bytesMax) throw error;
+    return await decompressWithin(message, { ...options, limit: { ...limit, bytesMax } });
+  }
+}
+
+export function kvMessageLimit(limits: ServerLimits): MessageLimit {
+  return {
+    bytesMax: messageBytesMax(limits),
+    tooLarge: (bytes) => {
+      if (bytes <= MESSAGE_BYTES_MAX) return messageTooLarge(limits);
+      const text = `Received message larger than max (${bytes} vs ${MESSAGE_BYTES_MAX})`;
+      return new StatusError(STATUS.resourceExhausted, text);
+    },
+  };
+}
+
+function fits({ length, isCompressed }: Prefix, bytesMax: number): boolean {
+  return length <= bytesMax * (isCompressed ? COMPRESSED_GROWTH : 1);
+}
+
+function decompressWithin(
+  message: Buffer,
+  { encoding, limit, ticket }: DecompressionOptions,
+): Promise<Buffer> {
+  return decompress(message, {
+    encoding,
+    onOutput: ({ bytes, totalBytes }) => {
+      if (totalBytes > limit.bytesMax) throw limit.tooLarge(totalBytes);
+      ticket.grow(bytes);
+    },
+  });
+}

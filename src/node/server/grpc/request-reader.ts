@@ -1,0 +1,115 @@
+// Reads the request messages of a gRPC stream on demand. The length of a message is checked before
+// the message is awaited, and all buffered bytes count against the budget.
+
+import { STATUS, StatusError } from '../../../lib/grpc-server/status.ts';
+import type { Ticket } from '../admission.ts';
+import { DISCONNECTED } from '../watch-poller.ts';
+import type { AdmittedCall } from './admitted-call.ts';
+import { checkPrefix, decompressRequest } from './message-limit.ts';
+
+export interface RequestReaderOptions extends Pick<AdmittedCall, 'account' | 'limit'> {
+  readonly call: Pick<
+    AdmittedCall['call'],
+    'requests' | 'encoding' | 'isHalfClosed' | 'onReadable' | 'receiveMore'
+  >;
+  /** Reports that the budget has no memory for the bytes that have arrived. */
+  fail(error: unknown): void;
+}
+
+export class RequestReader {
+  readonly #options: RequestReaderOptions;
+  /** The buffer behind the last message, and its decompressed form. The method may retain them. */
+  #lastBufferBytes = 0;
+  #decompressedBytes = 0;
+  #ticket: Ticket | undefined;
+  #wake: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(options: RequestReaderOptions) {
+    this.#options = options;
+    options.call.onReadable = () => this.#onReadable();
+  }
+
+  /** Undefined after the last message. Rejects once the reader is closed. One call at a time. */
+  async next(): Promise<Buffer | undefined> {
+    const { call, limit } = this.#options;
+    const { requests, encoding } = call;
+    const prefix = await this.#until(() => requests.peek());
+    if (prefix === undefined && requests.unreadBytes === 0) return undefined;
+    if (prefix !== undefined) await checkPrefix(prefix, limit);
+    const body = await this.#until(() => this.#read());
+    if (body === undefined) throw new StatusError(STATUS.internal, 'A request is incomplete');
+    const isCompressed = prefix?.isCompressed === true && encoding !== undefined;
+    const message = isCompressed ? await this.#decompress(body, encoding) : body;
+    this.#throwIfClosed();
+    this.#decompressedBytes = isCompressed ? message.length : 0;
+    this.#count();
+    return message;
+  }
+
+  /** Call it when the call ends. Idempotent. */
+  close(): void {
+    this.#isClosed = true;
+    this.#ticket?.release();
+    this.#ticket = undefined;
+    this.#wake?.();
+  }
+
+  /** Undefined if the client half-closes before there is a result. */
+  async #until<Result>(attempt: () => Result | undefined): Promise<Result | undefined> {
+    const { call } = this.#options;
+    for (;;) {
+      this.#throwIfClosed();
+      const result = attempt();
+      if (result !== undefined || call.isHalfClosed) return result;
+      call.receiveMore();
+      await new Promise<void>((wake) => {
+        this.#wake = wake;
+      });
+    }
+  }
+
+  #read(): Buffer | undefined {
+    const { requests } = this.#options.call;
+    const { heldBytes } = requests;
+    const body = requests.read();
+    if (body !== undefined) this.#lastBufferBytes = heldBytes;
+    return body;
+  }
+
+  #onReadable(): void {
+    if (this.#isClosed) return;
+    try {
+      this.#count();
+    } catch (error) {
+      this.#options.fail(error);
+    }
+    this.#wake?.();
+  }
+
+  /** Throws OVERLOADED. */
+  #count(): void {
+    const { call, account } = this.#options;
+    this.#ticket?.release();
+    this.#ticket = undefined;
+    // The last message usually shares its buffer with the unread bytes.
+    const bufferBytes = Math.max(this.#lastBufferBytes, call.requests.heldBytes);
+    if (bufferBytes + this.#decompressedBytes === 0) return;
+    this.#ticket = account.hold(bufferBytes + this.#decompressedBytes);
+    if (call.requests.unreadBytes > 0) this.#ticket.expectMore();
+  }
+
+  async #decompress(body: Buffer, encoding: string): Promise<Buffer> {
+    const { account, limit } = this.#options;
+    const ticket = account.hold(0);
+    try {
+      return await decompressRequest(body, { encoding, limit, ticket });
+    } finally {
+      ticket.release();
+    }
+  }
+
+  #throwIfClosed(): void {
+    if (this.#isClosed) throw DISCONNECTED;
+  }
+}
