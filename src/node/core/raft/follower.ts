@@ -1,7 +1,7 @@
 // The follower role: appends the leader's entries and starts an election when the leader times out.
 // Learners and replicas that are not members yet are followers that never campaign.
 
-import type { ReplicaId } from '../../../lib/kernel/ids.ts';
+import type { EntryId, ReplicaId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Core, Transition } from './core.ts';
 import type {
@@ -21,6 +21,8 @@ export class Follower {
   #hasReportedBacklog = false;
   /** For how long this replica has postponed its campaign since the leader last made contact. */
   #postponedTicks = 0;
+  /** The entry of the last `learnCommitted`, until the log has it. */
+  #committed: EntryId | undefined;
 
   constructor(core: Core, leader: ReplicaId) {
     this.#core = core;
@@ -102,6 +104,14 @@ export class Follower {
     this.#core.timer.lostLeader();
   }
 
+  /** An entry of the same term and a lower index precedes this one, so it is committed too. */
+  learnCommitted(committed: EntryId): void {
+    const { log } = this.#core;
+    const index = Math.min(committed.index, log.last.index);
+    if (log.holds({ term: committed.term, index })) log.commitTo(index);
+    this.#committed = log.commit < committed.index ? committed : undefined;
+  }
+
   /**
    * Restores a snapshot whose sender lost leadership during the transfer. The snapshot's state is
    * committed regardless, and the acknowledgement saves the current leader from sending it again
@@ -142,6 +152,7 @@ export class Follower {
     if (!isWellFormed(message) || !log.accept(entries)) return;
     const last = previous.index + entries.length;
     log.commitTo(Math.min(message.commit, last));
+    if (this.#committed !== undefined) this.learnCommitted(this.#committed);
     this.#acknowledge(message.from, last);
   }
 

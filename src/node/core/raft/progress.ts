@@ -65,6 +65,8 @@ export class Progress {
   /** The ticks for which the follower still counts as active without another response. */
   #activeTicks = 0;
   #isUnreachable = false;
+  /** The ticks for which the follower is still told of each commit at once. */
+  commitTicks = 0;
 
   constructor(next: LogIndex, limits: InflightLimits) {
     this.#next = next;
@@ -157,6 +159,7 @@ export class Progress {
 
   tick(): void {
     this.#activeTicks = Math.max(this.#activeTicks - 1, 0);
+    this.commitTicks = Math.max(this.commitTicks - 1, 0);
   }
 
   /** Called for every response. */

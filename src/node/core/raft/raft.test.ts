@@ -34,6 +34,17 @@ test('a valid durable state is loaded unchanged', () => {
   assert.deepEqual([commit, applied, firstIndex, lastIndex, term], [7, 6, 6, 8, 3]);
 });
 
+test("a read index commits only the entries of its leader's term, also those that come later", () => {
+  const raft = new Raft(optionsOf(1), { ...SOUND, hardState: { term: 4, vote: 0, commit: 7 } });
+  raft.learnCommitted({ term: 4, index: 9 });
+  assert.equal(raft.status().commit, 7);
+  const append = { type: 'append', from: 2, to: 1, term: 4, commit: 7 } as const;
+  raft.step({ ...append, previous: { term: 3, index: 7 }, entries: [entry(4, 8)] });
+  assert.equal(raft.status().commit, 8);
+  raft.step({ ...append, previous: { term: 4, index: 8 }, entries: [entry(4, 9), entry(4, 10)] });
+  assert.equal(raft.status().commit, 9);
+});
+
 test('an inconsistent durable state is rejected', () => {
   const broken: Record<string, RaftState> = {
     'a gap behind the window': { ...SOUND, entries: [entry(3, 7), entry(3, 8)] },

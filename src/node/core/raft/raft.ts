@@ -179,6 +179,12 @@ export class Raft {
     if (this.#role.role === 'leader') this.#role.broadcastCommitOf(index);
   }
 
+  /** For some ticks, tells this follower of each commit, even with `skipsCommitBroadcast`. */
+  sendCommitsTo(id: ReplicaId, ticks: number): void {
+    const progress = this.#role.role === 'leader' ? this.#role.replication.follower(id) : undefined;
+    if (progress !== undefined) progress.commitTicks = ticks;
+  }
+
   /**
    * Appends a configuration change. Returns `busy` while an earlier change is unapplied.
    *
@@ -334,6 +340,18 @@ export class Raft {
   /** Advances the commit index, given proof that another replica has applied this entry. */
   learnCommit(index: LogIndex): void {
     this.#core.log.commitTo(index);
+  }
+
+  /** Advances a follower's commit index to a leader's, as soon as the log has that entry. */
+  learnCommitted(committed: EntryId): void {
+    if (this.#role.role === 'follower') this.#role.learnCommitted(committed);
+  }
+
+  /** True for a voter that follows a leader, and has applied what it was given. */
+  get isCurrentFollower(): boolean {
+    const core = this.#core;
+    const hasLeader = this.#role.role === 'follower' && this.#role.leader !== NO_ID;
+    return hasLeader && core.isVoter(core.id) && !core.log.hasBacklog;
   }
 
   /** Discards the entries up to `to`, which must be applied. */

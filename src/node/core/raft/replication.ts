@@ -179,7 +179,8 @@ export class Replication {
 
   #wants(progress: Progress): boolean {
     const { log } = this.#core;
-    if (!progress.wantsAppend(log.last.index, this.#commitToSend)) return false;
+    const commit = progress.commitTicks > 0 ? log.commit : this.#commitToSend;
+    if (!progress.wantsAppend(log.last.index, commit)) return false;
     // Snapshots are expensive, so do not request one for a follower that may be down.
     return !this.#isTooFarBehind(progress) || progress.isRecentlyActive;
   }
