@@ -1,15 +1,19 @@
 // A node's store, connected to the network and to the watch on its disk.
 
 import { sleep } from '../../lib/kernel/clock.ts';
-import { STORE_ROUND_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import {
+  FOLLOWER_READ_VERSION,
+  STORE_ROUND_VERSION,
+} from '../../lib/kernel/cluster/cluster-version.ts';
 import { DEFAULT_DISK_THRESHOLDS, type DiskLevel } from '../../lib/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { PROPHET_SHARD, type StoreId } from '../../lib/kernel/ids.ts';
 import { fork } from '../../lib/kernel/random.ts';
+import type { PeerResponse } from '../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import type { PeerQuestion } from '../../lib/wire/protobuf/peer-messages.ts';
 import type { ReplicaDescriptor } from '../core/shard/model/shard-meta.ts';
 import type { KindOf } from '../core/shard/model/state-machine.ts';
 import type { StoreListener } from '../core/store/local-store.ts';
-import type { TermQuery } from '../core/store/reads/confirm-terms.ts';
 import { handOverForShutdown, handOverOnce } from '../core/store/replicas/handover.ts';
 import { Store } from '../core/store/store.ts';
 import { DiskWatch } from '../integrity/disk/disk-watch.ts';
@@ -81,23 +85,27 @@ export class NodeStore {
       },
       termPeers: {
         isSupported: () => options.clusterVersion() >= STORE_ROUND_VERSION,
-        confirm: (storeId, query, deadline) => this.#confirmTerms(storeId, query, deadline),
+        confirm: async (storeId, value, deadline) => {
+          const { response } = await this.#call(storeId, { case: 'confirmTerms', value }, deadline);
+          return response.case === 'confirmTerms' ? response.value.confirmed : [];
+        },
+      },
+      readIndexPeers: {
+        isSupported: () => options.clusterVersion() >= FOLLOWER_READ_VERSION,
+        ask: async (storeId, value, deadline) => {
+          const { response } = await this.#call(storeId, { case: 'readIndex', value }, deadline);
+          return response.case === 'readIndex' ? response.value.indexes : [];
+        },
       },
     });
   }
 
-  async #confirmTerms(
-    toStoreId: StoreId,
-    value: TermQuery,
-    deadline: number,
-  ): Promise<readonly boolean[]> {
+  #call(toStoreId: StoreId, request: PeerQuestion, deadline: number): Promise<PeerResponse> {
     const { addressBook, ports } = this.#options;
     const address = addressBook.addressOf(toStoreId);
     if (address === undefined)
       throw new MatrixError('UNAVAILABLE', `Store ${toStoreId} has no address yet`);
-    const request = { case: 'confirmTerms', value } as const;
-    const { response } = await ports.transport.call(address, { request }, { toStoreId, deadline });
-    return response.case === 'confirmTerms' ? response.value.confirmed : [];
+    return ports.transport.call(address, { request }, { toStoreId, deadline });
   }
 
   peerLost(address: string): void {

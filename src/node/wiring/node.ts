@@ -306,6 +306,11 @@ export class Node {
       addressBook,
       operations: router.operations,
       confirmTerms: (query) => store.confirmTerms(query),
+      readIndexes: (query, deadline) =>
+        store.readIndexes(query, {
+          deadline,
+          onReads: (shard, reads) => load.meter.recordReads(shard, reads),
+        }),
       hashes: store.hashes,
       backups: backup.participant,
       merges: kv.leader.merges,

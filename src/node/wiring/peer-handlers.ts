@@ -19,6 +19,7 @@ import type { OperationTable } from '../core/routing/shard-operation.ts';
 import type { ReplicaHashes } from '../core/store/hashes/hash-checks.ts';
 import type { LocalStore } from '../core/store/local-store.ts';
 import type { TermQuery } from '../core/store/reads/confirm-terms.ts';
+import type { ReadIndexQuery } from '../core/store/reads/read-indexes.ts';
 import type { IncomingCall, TransportHandlers } from '../core/transport/transport.ts';
 import { handleBackupCall } from '../features/backup/snapshot/backup-calls.ts';
 import type { SnapshotParticipant } from '../features/backup/snapshot/participant.ts';
@@ -44,6 +45,8 @@ export interface PeerHandlersOptions {
   readonly operations: OperationTable;
   /** Absent in tests whose shards confirm their own reads. */
   readonly confirmTerms?: (query: TermQuery) => readonly boolean[];
+  /** Absent in tests without follower reads. */
+  readonly readIndexes?: (query: ReadIndexQuery, deadline: number) => Promise<readonly number[]>;
   /** Absent on a node that runs no consistency checks. */
   readonly hashes?: ReplicaHashes;
   /** Absent in tests without merges. */
@@ -89,6 +92,10 @@ async function dispatch(
         case: 'confirmTerms',
         value: { confirmed: options.confirmTerms?.(request.value) ?? [] },
       };
+    case 'readIndex': {
+      const indexes = await options.readIndexes?.(request.value, call.deadline);
+      return { case: 'readIndex', value: { indexes: indexes ?? [] } };
+    }
     case 'probeReplica':
       return probeReplica(request.value, options);
     case 'transferLeader':

@@ -51,7 +51,7 @@ for (const nodes of [3, 4]) {
       cluster.flip(victim.name, KEY);
       // A leader looks at the record when somebody reads it, a follower that knows nothing of it
       // when it is written.
-      if (isLeader) await cluster.read('n1', 'a');
+      if (isLeader) await cluster.read(victim.name, 'a');
       await cluster.write('n1', 'a', NEW);
       // A follower applies the write after at most two heartbeat intervals.
       await cluster.run(450);

@@ -52,6 +52,9 @@ export const ATOMIC_RANGE_LOCKS_VERSION = 14;
 /** A keyspace's leader takes several small writes in one call. */
 export const WRITE_GROUP_VERSION = 15;
 
+/** A follower gets a read index from its leader, and serves the read itself. */
+export const FOLLOWER_READ_VERSION = 15;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 15;
 

@@ -26,6 +26,10 @@ export interface CallContext {
    * Any other call waits while the node has capacity for that (`stalled-calls.ts`).
    */
   readonly whenStalled?: 'wait' | 'fail';
+  /** This node's follower may serve the read, if the leader would not be faster (ADR 0069). */
+  readonly allowsFollower?: boolean;
+  /** While this node's replica knows no leader, it may serve the read from what it has applied. */
+  readonly allowsStale?: boolean;
   /** Called if the request was forwarded. A client that goes to that node next time saves a hop. */
   readonly onForwarded?: (place: Place) => void;
 }

@@ -1,6 +1,7 @@
 // The retry policy that delivers one operation to the current leader of its shard: directly if the
 // local replica leads, and otherwise with one RPC to another store. After a rejection it follows a
-// newer route or leader hint, tries another replica, or backs off (lesson 10).
+// newer route or leader hint, tries another replica, or backs off (lesson 10). A read may try the
+// local follower first (ADR 0069).
 
 import { forgetOldest } from '../../../lib/collections/forget-oldest.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
@@ -15,7 +16,8 @@ import type { PeerResponse, ShardRequestInit } from '../../../lib/wire/gen/matri
 import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { AddressBook } from '../../prophet/client/address-book.ts';
 import { replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
-import type { LocalStore } from '../store/local-store.ts';
+import type { LocalRoute, LocalStore } from '../store/local-store.ts';
+import type { LocalRead } from '../store/shard-access.ts';
 import type { CallOptions, Transport } from '../transport/transport.ts';
 import type { CallContext } from './call-context.ts';
 import { ignoreCallFailure } from './fan-out.ts';
@@ -50,8 +52,13 @@ interface ShardCall<Request, Result> {
 interface Target {
   readonly meta: ShardMeta;
   readonly storeId: StoreId;
+  /** Set for a read at the local replica, which does not lead. */
+  readonly read?: LocalRead;
 }
 
+const FOLLOWER_READ: LocalRead = { isFollowerRead: true };
+const STALE_READ: LocalRead = { isStaleRead: true };
+const NO_READS: readonly LocalRead[] = [];
 const NO_STORES: ReadonlySet<StoreId> = new Set();
 /** The caller has the same deadline, and must get the reason for a timeout before it. */
 const RESPONSE_MS = 100;
@@ -69,6 +76,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
    * The store that reported new shards. It probably leads them, because a split keeps the leader.
    */
   #hintSource: StoreId = NO_ID;
+  /** Each kind of local read is tried once. */
+  #failedReads: readonly LocalRead[] = NO_READS;
   /** The number of attempts since the last backoff. */
   #attempts = 0;
   /** The highest generation that an attempt has addressed. */
@@ -99,6 +108,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     if (store !== undefined && !this.#tried.has(store.storeId)) {
       const route = store.routeAt(key);
       if (route?.isLeader === true) return { meta: route.meta, storeId: store.storeId };
+      const read = route && this.#localRead(store, route);
+      if (route && read) return { meta: route.meta, storeId: store.storeId, read };
     }
     const meta = this.#context.finder.known(key);
     if (meta === undefined) return undefined;
@@ -114,7 +125,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     return isSameShard && a.storeId === b.storeId;
   }
 
-  attempt({ meta, storeId }: Target, attempt: Attempt): Promise<Result> {
+  attempt({ meta, storeId, read }: Target, attempt: Attempt): Promise<Result> {
     const { operation, request } = this.#call;
     const isLocal = this.#context.localStore()?.storeId === storeId;
     if (!isLocal && this.#context.suspects.has(storeId)) this.request.budget?.unreserve();
@@ -124,7 +135,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const sent = isLocal
       ? this.#context.operations.run(
           operation,
-          { ...request, shardId: meta.id, generation, signal },
+          { ...request, shardId: meta.id, generation, signal, ...read },
           attempt.deadline,
         )
       : this.#callPeer({ meta, storeId }, attempt);
@@ -137,9 +148,14 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     return unlessAborted(result, signal, gone);
   }
 
-  learn(error: MatrixError, { meta, storeId }: Target): boolean {
+  learn(error: MatrixError, { meta, storeId, read }: Target): boolean {
     const { finder, suspects, limits } = this.#context;
     const { code, hint } = error;
+    if (read !== undefined && code !== 'OVERLOADED') {
+      // An overdue read waits in its queue. A second one at the leader would only add load.
+      if (code !== 'TIMEOUT') this.#failedReads = [...this.#failedReads, read];
+      return false;
+    }
     this.#attempts += 1;
     this.#isLeaderless = code === 'NOT_LEADER' && hint?.leader === undefined;
     if (this.#isLeaderless) this.#silence = undefined;
@@ -216,6 +232,14 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
       ...options,
       cause,
     });
+  }
+
+  #localRead(store: LocalStore, { meta, leaderReplicaId }: LocalRoute): LocalRead | undefined {
+    const { allowsFollower, allowsStale } = this.request;
+    let read: LocalRead | undefined;
+    if (allowsStale === true && leaderReplicaId === NO_ID) read = STALE_READ;
+    else if (allowsFollower === true && store.servesFollowerReads(meta.id)) read = FOLLOWER_READ;
+    return read === undefined || this.#failedReads.includes(read) ? undefined : read;
   }
 
   #isLate(): boolean {

@@ -10,6 +10,8 @@ export interface Reader extends Waiter<void> {
   readonly wantsEngine?: boolean;
   /** The reader needs only the confirmation of the leadership, and may see an earlier state. */
   readonly skipsApply?: boolean;
+  /** The reader goes on to wait for changes, so a follower should learn of each commit at once. */
+  readonly followsCommits?: boolean;
 }
 
 interface WaitingRound {

@@ -67,6 +67,9 @@ const APPLY_SLICE_MS = 10;
 /** How long after its creation a replica may start an election early. */
 const EARLY_ELECTION_MS = 5000;
 const SAVE_STATE_MS = 5000;
+/** A follower asks for commits again after this time. The leader sends them for twice as long. */
+const FOLLOW_COMMITS_MS = 3000;
+const SEND_COMMITS_TICKS = 120;
 
 export class Replica<Machine extends StateMachine = StateMachine> {
   readonly shardId: ShardId;
@@ -100,6 +103,8 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   #hasSeenLeader = false;
   #leaderSince: number;
   #applyMs = 0;
+  /** The leader of this term tells this follower of each commit at once. */
+  #followed: { readonly term: number; readonly until: number } | undefined;
   /** The index of each outgoing snapshot, by receiver. Compaction retains the entries after it. */
   readonly #snapshotsSending = new Map<ReplicaId, LogIndex>();
 
@@ -224,6 +229,19 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     this.#reads.addConfirmed(index, waiting);
     if (isApplied) this.#flushes.request();
     return false;
+  }
+
+  /** Takes a read index, which the leader may not have sent as its commit index yet. */
+  learnCommitted(committed: EntryId, { followsCommits }: { followsCommits: boolean }): void {
+    if (this.#isReplacing) return;
+    this.#raft.learnCommitted(committed);
+    if (followsCommits)
+      this.#followed = { term: committed.term, until: this.#clock.now() + FOLLOW_COMMITS_MS };
+  }
+
+  /** Tells the follower of each commit at once for a few seconds. */
+  sendCommitsTo(followerId: ReplicaId): void {
+    this.#raft.sendCommitsTo(followerId, SEND_COMMITS_TICKS);
   }
 
   /** See `Applier.admitMerge`. */
@@ -553,6 +571,17 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   /** The commit index of a leader that may serve reads. */
   get readableCommit(): LogIndex | undefined {
     return this.isActive ? this.#raft.readableCommit : undefined;
+  }
+
+  /** True for a follower that can be expected to apply a read index at once. */
+  get isCurrentFollower(): boolean {
+    return this.isActive && !this.#isReplacing && this.#raft.isCurrentFollower;
+  }
+
+  /** False for a follower that may learn of a commit only from the next heartbeat. */
+  get followsCommits(): boolean {
+    const followed = this.#followed;
+    return this.isLeader || (followed?.term === this.term && this.#clock.now() < followed.until);
   }
 
   get isInstalling(): boolean {

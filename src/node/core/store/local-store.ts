@@ -76,6 +76,8 @@ export interface LocalStore {
   shard(shardId: ShardId): LocalShard | undefined;
   /** Called for every request, so it returns only what routing needs. */
   routeAt(key: Uint8Array): LocalRoute | undefined;
+  /** True if the local follower should serve a read now, instead of the leader (ADR 0069). */
+  servesFollowerReads(shardId: ShardId): boolean;
 
   /** The local replicas that are out of service until their groups replace them. */
   quarantined(): readonly QuarantinedShard[];

@@ -30,7 +30,15 @@ export interface ShardAddress {
   readonly generation: number;
 }
 
-export interface Address extends ShardAddress {
+/** Only the node that a client has called sets these, for a read at its own replica. */
+export interface LocalRead {
+  /** A follower may serve the read, after a read index (ADR 0069). */
+  readonly isFollowerRead?: boolean | undefined;
+  /** The replica serves what it has applied, so the read is not linearizable. */
+  readonly isStaleRead?: boolean | undefined;
+}
+
+export interface Address extends ShardAddress, LocalRead {
   /** The requested keys. A rejection lists the local shards that overlap them. */
   readonly range: KeyRange;
   /** True for a reverse scan. */
@@ -43,6 +51,8 @@ export interface ReadOptions {
   readonly wantsEngine?: boolean;
   /** See `Reader.skipsApply`. */
   readonly skipsApply?: boolean;
+  /** See `Reader.followsCommits`. */
+  readonly followsCommits?: boolean;
 }
 
 export class ShardAccess<Machine extends StateMachine> {
@@ -76,18 +86,26 @@ export class ShardAccess<Machine extends StateMachine> {
   /** Calls `read` as soon as the read index is confirmed and applied. */
   whenReadable<Result>(
     address: Address,
-    { deadline, wantsEngine = false, skipsApply = false }: ReadOptions,
+    { deadline, wantsEngine = false, skipsApply = false, followsCommits = false }: ReadOptions,
     read: (replica: Replica<Machine>) => Result | Promise<Result>,
   ): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
-      const replica = this.leaderAt(address);
+      const replica = this.readerAt(address);
       const go = (): void =>
         settleInTurn({ resolve, reject }, () => {
           this.check(address);
           return read(replica);
         });
-      this.#options.read(replica, { deadline, wantsEngine, skipsApply, resolve: go, reject });
+      const reader = { deadline, wantsEngine, skipsApply, followsCommits, resolve: go, reject };
+      if (address.isStaleRead === true) go();
+      else this.#options.read(replica, reader);
     });
+  }
+
+  /** The leader, or else the local replica if the address allows that. */
+  readerAt(address: Address): Replica<Machine> {
+    const isLocal = address.isFollowerRead === true || address.isStaleRead === true;
+    return isLocal ? this.check(address) : this.leaderAt(address);
   }
 
   leaderAt(address: Address): Replica<Machine> {

@@ -33,8 +33,8 @@ export interface StoreContext {
   readonly flushed: RecordReader;
   /** Schedules a replica that may have work for the next turn. */
   enqueue(replica: Replica): void;
-  /** Releases the reader once all entries committed so far are applied to the leader. */
-  read(leader: Replica, reader: Reader): void;
+  /** Releases the reader once all entries committed so far are applied to the replica. */
+  read(replica: Replica, reader: Reader): void;
   /** Adds writes that belong to no replica's Ready to the next turn. Resolves once durable. */
   submit(operations: readonly WriteOperation[]): Promise<void>;
   /** Resolves after every replica queued before this call has completed a new turn. */

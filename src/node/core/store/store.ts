@@ -13,7 +13,7 @@ import {
   type SpaceAccount,
 } from '../../../lib/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
-import { NO_ID, type ShardId, type StoreId } from '../../../lib/kernel/ids.ts';
+import { type LogIndex, NO_ID, type ShardId, type StoreId } from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import { type ReplicaDescriptor, replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
@@ -39,6 +39,13 @@ import type {
 } from './local-store.ts';
 import { RaftMessages } from './raft-messages.ts';
 import { confirmTerms, type TermPeers, type TermQuery } from './reads/confirm-terms.ts';
+import { FollowerReads } from './reads/follower-reads.ts';
+import {
+  type ReadIndexCall,
+  type ReadIndexPeers,
+  type ReadIndexQuery,
+  readIndexes,
+} from './reads/read-indexes.ts';
 import { StoreRounds } from './reads/store-rounds.ts';
 import { establishFence } from './replicas/forgotten-replicas.ts';
 import { GarbageCollector } from './replicas/garbage-collector.ts';
@@ -86,6 +93,8 @@ export interface StoreOptions {
   readonly streamSnapshot: SnapshotStream;
   /** If omitted, each shard confirms its reads with its own Raft rounds. */
   readonly termPeers?: TermPeers;
+  /** If omitted, only leaders serve reads. */
+  readonly readIndexPeers?: ReadIndexPeers;
 }
 
 const SAMPLE_MS = 5000;
@@ -111,6 +120,7 @@ export class Store implements LocalStore {
   readonly #mergeGate: MergeGate;
   readonly #messages: RaftMessages;
   readonly #rounds: StoreRounds;
+  readonly #followerReads: FollowerReads;
   readonly #hibernation: Hibernation;
   readonly #appends: AppendAdmission;
   readonly #sender: SnapshotSender;
@@ -175,6 +185,7 @@ export class Store implements LocalStore {
     const messages = new RaftMessages({ ...context, factory, quarantine, transmit });
     this.#messages = messages;
     this.#rounds = new StoreRounds({ ...context, limits, peers: options.termPeers });
+    this.#followerReads = new FollowerReads({ ...context, peers: options.readIndexPeers });
     this.#hibernation = new Hibernation({ ...context, messages, loop, timing });
     const admission = new DiskAdmission({ ...context, space, health });
     this.#appends = new AppendAdmission({ ...context, space });
@@ -244,6 +255,7 @@ export class Store implements LocalStore {
     this.#isStopped = true;
     for (const timer of this.#timers) timer.cancel();
     this.#rounds.stop();
+    this.#followerReads.stop();
     this.#garbage.stop();
     this.#reclaimer.stop();
     this.#sender.stop();
@@ -267,6 +279,11 @@ export class Store implements LocalStore {
 
   routeAt(key: Uint8Array): LocalRoute | undefined {
     return this.#host.routeAt(key);
+  }
+
+  servesFollowerReads(shardId: ShardId): boolean {
+    const replica = this.#host.get(shardId);
+    return replica !== undefined && this.#followerReads.mayServe(replica);
   }
 
   quarantined(): readonly QuarantinedReplica[] {
@@ -379,6 +396,10 @@ export class Store implements LocalStore {
     return confirmTerms(this.#host, query);
   }
 
+  readIndexes(query: ReadIndexQuery, call: ReadIndexCall): Promise<readonly LogIndex[]> {
+    return readIndexes(this.context, query, call);
+  }
+
   receiveSnapshot(header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.#receiver.receive(header, chunks);
   }
@@ -405,6 +426,7 @@ export class Store implements LocalStore {
   #tick(): void {
     this.#ticks += 1;
     this.#rounds.tick();
+    this.#followerReads.tick();
     const isElectionTick = this.#ticks % EARLY_ELECTION_TICKS === 0;
     for (const replica of this.#host.awake()) {
       if (isElectionTick) replica.electEarly();
@@ -491,7 +513,8 @@ export class Store implements LocalStore {
       allocateIds: (count, splitReason) => listener.allocateIds(count, splitReason),
 
       enqueue: (replica) => this.enqueue(replica),
-      read: (leader, reader) => this.#rounds.read(leader, reader),
+      read: (replica, reader) =>
+        (replica.isLeader ? this.#rounds : this.#followerReads).read(replica, reader),
       submit: (operations) => this.#loop.submit(operations),
       nextTurn: () => this.#loop.nextTurn(),
       send: (shardId, message) => this.#messages.send(shardId, message),

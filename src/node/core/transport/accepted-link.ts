@@ -223,6 +223,7 @@ function isAboutShards({ request }: PeerRequest): boolean {
   switch (request.case) {
     case 'shard':
     case 'confirmTerms':
+    case 'readIndex':
     case 'transferLeader':
     case 'replicaHash':
       return true;

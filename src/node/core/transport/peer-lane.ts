@@ -310,7 +310,10 @@ export class PeerLane {
       this.#calls.reject(id, new MatrixError('UNSUPPORTED', text, { outcome: 'unknown' }));
     } else if (response.response.case === 'error') {
       this.#calls.reject(id, fromErrorMessage(response.response.value));
-    } else if (response.response.case === 'confirmTerms') {
+    } else if (
+      response.response.case === 'confirmTerms' ||
+      response.response.case === 'readIndex'
+    ) {
       this.#settleIfCurrent(id, response);
     } else {
       this.#calls.resolve(id, response);

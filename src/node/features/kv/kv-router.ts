@@ -158,7 +158,9 @@ export class KvRouter implements KvService, PlaceService {
   get(key: Uint8Array, context: CallContext): Promise<GetResult> {
     const router = this.#router;
     const { budget } = context;
-    const read = () => router.admit(() => router.attempts(GET, { key, budget }, context).run());
+    // A client that learns the leader's place sends its next gets there, which is faster still.
+    const call = context.onForwarded === undefined ? { ...context, allowsFollower: true } : context;
+    const read = () => router.admit(() => router.attempts(GET, { key, budget }, call).run());
     return withinBudget(context, read);
   }
 

@@ -5,6 +5,7 @@ import type { ShardLoad } from '../../../lib/kernel/cluster/shard-load.ts';
 import type { ShardId } from '../../../lib/kernel/ids.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Operation, RequestListener } from '../../core/routing/shard-operation.ts';
+import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import type { ShardAddress } from '../../core/store/shard-access.ts';
 import { type KeySpan, spanOf } from './split-keys.ts';
 
@@ -41,10 +42,8 @@ export class LoadMeter implements RequestListener {
   }
 
   record<Request>(operation: Operation<Request, unknown>, request: Request & ShardAddress): void {
-    let counts = this.#counts.get(request.shardId);
-    if (counts === undefined || counts.generation < request.generation) {
-      counts = this.#restart(request);
-    } else if (counts.generation > request.generation) return;
+    const counts = this.#countsOf(request);
+    if (counts === undefined) return;
     if (operation.isLogged === true || operation.isWrite(request))
       counts.writes += operation.countOf?.(request) ?? 1;
     else counts.reads += 1;
@@ -54,6 +53,12 @@ export class LoadMeter implements RequestListener {
     counts.untilSample = 1 + this.#random.below(2 * counts.sampleEvery - 1);
     const [key, ...others] = operation.keysOf?.(request) ?? [operation.keyOf(request)];
     counts.samples.push(spanOf(key, others));
+  }
+
+  /** For the reads that a follower serves, whose keys the leader does not learn. */
+  recordReads({ id, epoch }: ShardMeta, reads: number): void {
+    const counts = this.#countsOf({ shardId: id, generation: epoch.generation });
+    if (counts !== undefined) counts.reads += reads;
   }
 
   /** Starts the next window. A shard without requests is reported once more, and then forgotten. */
@@ -86,6 +91,14 @@ export class LoadMeter implements RequestListener {
     if (counts === undefined) return;
     counts.sampleEvery = Math.ceil(((reads + writes) * this.#windowMs) / 1000 / SAMPLES);
     counts.untilSample = 1;
+  }
+
+  /** Undefined for an earlier generation. */
+  #countsOf(address: ShardAddress): Counts | undefined {
+    const counts = this.#counts.get(address.shardId);
+    if (counts === undefined || counts.generation < address.generation)
+      return this.#restart(address);
+    return counts.generation === address.generation ? counts : undefined;
   }
 
   #restart({ shardId, generation }: ShardAddress): Counts {

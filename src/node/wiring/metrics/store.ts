@@ -33,6 +33,11 @@ export const STORE_METRICS: MetricTable = {
     type: 'gauge',
     help: 'Number of replicas on this node that hibernate because their shards are idle.',
   },
+  matrixkv_store_follower_reads_total: {
+    type: 'counter',
+    help: 'Reads for which a follower on this node needed a read index. They are `forwarded` to the leader if it gets none, or does not apply it in time.',
+    labels: { result: ['served', 'forwarded'] },
+  },
   matrixkv_store_hottest_shard_requests: {
     type: 'gauge',
     help: 'Requests per second of the busiest shard that this node leads, by kind.',

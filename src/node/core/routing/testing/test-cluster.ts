@@ -365,6 +365,10 @@ export class TestStore implements LocalStore {
     return this.shards().find(({ meta }) => rangeContains(meta, key));
   }
 
+  servesFollowerReads(): boolean {
+    return false;
+  }
+
   quarantined(): readonly QuarantinedShard[] {
     return this.damaged;
   }

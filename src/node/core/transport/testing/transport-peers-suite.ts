@@ -237,22 +237,23 @@ export function copyTests(start: Start): void {
     await askShard();
   });
 
-  test('a copy of a store, or a process that a newer one has replaced, confirms no reads', async () => {
-    const leader = await start({ storeId: 2 });
-    const response = { case: 'confirmTerms' as const, value: { confirmed: [true] } };
-    const handlers = { onCall: () => Promise.resolve({ response }) };
-    const voter = await start({ storeId: 1, incarnation: 9, earlier: [4], handlers });
-    const request = { request: { case: 'confirmTerms' as const, value: {} } };
-    const ask = (): Promise<unknown> => leader.transport.call(voter.address, request, soon());
-    await ask();
-    leader.transport.learn([{ id: 1, incarnation: 4, address: 'the original' }]);
-    await assert.rejects(ask(), { code: 'STORE_MISMATCH' });
-    leader.transport.learn([]);
-    await ask();
-    const newer = await start({ storeId: 1, incarnation: 12, earlier: [9, 4] });
-    await newer.transport.call(leader.address, clusterRequest(), soon());
-    await assert.rejects(ask(), { code: 'STORE_MISMATCH' });
-  });
+  for (const name of ['confirmTerms', 'readIndex'] as const)
+    test(`a copy of a store, or a process that a newer one has replaced, fails ${name}`, async () => {
+      const leader = await start({ storeId: 2 });
+      const response = { case: name, value: {} };
+      const handlers = { onCall: () => Promise.resolve({ response }) };
+      const voter = await start({ storeId: 1, incarnation: 9, earlier: [4], handlers });
+      const request = { request: { case: name, value: {} } };
+      const ask = (): Promise<unknown> => leader.transport.call(voter.address, request, soon());
+      await ask();
+      leader.transport.learn([{ id: 1, incarnation: 4, address: 'the original' }]);
+      await assert.rejects(ask(), { code: 'STORE_MISMATCH' });
+      leader.transport.learn([]);
+      await ask();
+      const newer = await start({ storeId: 1, incarnation: 12, earlier: [9, 4] });
+      await newer.transport.call(leader.address, clusterRequest(), soon());
+      await assert.rejects(ask(), { code: 'STORE_MISMATCH' });
+    });
 }
 
 export function strangerTests(start: Start): void {

@@ -1,4 +1,4 @@
-// Executes gets, scans and counts on the shard's leader.
+// Executes gets, scans and counts on the shard's leader, and simple gets on a follower too.
 
 import type {
   CountResult,
@@ -22,7 +22,7 @@ import { NATIVE_END, nativeRange } from '../../../../lib/kernel/native-range.ts'
 import { DeadlineQueue, type QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
 import type { EngineSnapshot, ScanPage, WriteOperation } from '../../../core/storage/engine.ts';
 import { dataKey, dataRange } from '../../../core/storage/keys.ts';
-import { pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
+import { type LocalRead, pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { ShardClock } from '../../machine/shard-clock.ts';
 import type { KvReplica, KvShards } from '../kv-shards.ts';
@@ -40,7 +40,7 @@ import {
   withLifetimes,
 } from './lifetimes.ts';
 
-export interface ShardGet extends ShardAddress {
+export interface ShardGet extends ShardAddress, Pick<LocalRead, 'isFollowerRead'> {
   readonly key: Uint8Array;
   /** Charged as the value is read, because one turn may read thousands. */
   readonly budget?: ReadBudget | undefined;
@@ -107,9 +107,15 @@ export class ReadRequests {
   }
 
   get(request: ShardGet, deadline: number): Promise<GetResult> {
-    const { shardId, generation, key } = request;
-    const address = { shardId, generation, range: pointRange(key) };
-    return this.#options.shards.whenOpen(address, { deadline }, (replica) => {
+    const { shards } = this.#options;
+    const { shardId, generation, key, isFollowerRead } = request;
+    const address = { shardId, generation, range: pointRange(key), isFollowerRead };
+    // A get that is likely to need the leader does not wait for a read index first.
+    const follower = isFollowerRead === true ? shards.get(shardId) : undefined;
+    if (follower !== undefined && needsLeader(follower, key))
+      return Promise.reject(follower.notLeader());
+    return shards.whenOpen(address, { deadline }, (replica) => {
+      if (isFollowerRead === true && needsLeader(replica, key)) throw replica.notLeader();
       const lock = replica.machine.transactions.writeLockOn(key);
       if (lock === undefined) return this.#claimValue(replica, request);
       return this.#getAfter({ lock, replica, request, deadline });
@@ -265,6 +271,15 @@ export class ReadRequests {
   #decode(shardId: ShardId, key: Uint8Array, record: Uint8Array): StoredValue {
     return this.#options.shards.checked(shardId, () => decodeValue(key, record));
   }
+}
+
+/**
+ * Only the leader resolves locks, and its clock tells how much of a TTL remains. Whether a shard
+ * that was never written awaits a restore depends on the flags of the leader's node.
+ */
+function needsLeader({ machine }: KvReplica, key: Uint8Array): boolean {
+  if (machine.clock.isRunning || machine.phase.phase === 'unwritten') return true;
+  return machine.transactions.writeLockOn(key) !== undefined;
 }
 
 function itemsOf(

@@ -1,0 +1,170 @@
+// Lets followers serve linearizable reads, with one call to each leader's store for all shards
+// (ADR 0069):
+//
+// 1. The follower sends its term, after the reads have arrived.
+// 2. The leader of that term confirms its leadership, and responds with its commit index.
+// 3. The reads proceed once the follower has applied that index.
+//
+// In any other case the reads fail with NOT_LEADER, and the router sends them to the leader. Clocks
+// decide only when that happens, and never whether a read is correct.
+
+import type { Timer } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { LogIndex, StoreId, Term } from '../../../../lib/kernel/ids.ts';
+import { replicaById } from '../../shard/model/shard-meta.ts';
+import type { Reader } from '../../shard/pending-reads.ts';
+import type { Replica } from '../../shard/replica.ts';
+import type { StoreContext } from '../store-context.ts';
+import { NO_INDEX, type ReadIndexPeers } from './read-indexes.ts';
+
+export interface FollowerReadsOptions
+  extends Pick<StoreContext, 'clock' | 'observer' | 'enqueue' | 'failed'> {
+  readonly peers: ReadIndexPeers | undefined;
+}
+
+/** One shard's part of a call. */
+interface Group {
+  readonly replica: Replica;
+  readonly term: Term;
+  readonly readers: readonly Reader[];
+  readonly followsCommits: boolean;
+  readonly sentAt: number;
+  timer?: Timer;
+}
+
+/** Less than the timeout of the router's first attempt, so that a failover is not delayed. */
+const CALL_TIMEOUT_MS = 500;
+/** Reads wait this long for their index to be applied, plus two round trips to the leader. */
+const APPLY_WAIT_MS = 10;
+/** A follower that has not applied an index by then gets another chance after its pause. */
+const CATCH_UP_MS = 1000;
+/** A follower that was slow serves no reads for this multiple of the time that it took. */
+const PAUSE_FACTOR = 4;
+const PAUSE_MS_MAX = 2000;
+
+export class FollowerReads {
+  readonly #options: FollowerReadsOptions;
+  /** The readers of the next calls. They must not join one that has been sent. */
+  #queued = new Map<Replica, Reader[]>();
+  readonly #groups = new Set<Group>();
+  readonly #pausedUntil = new WeakMap<Replica, number>();
+
+  constructor(options: FollowerReadsOptions) {
+    this.#options = options;
+  }
+
+  /** False if the leader would respond sooner. */
+  mayServe(replica: Replica): boolean {
+    const { clock, peers } = this.#options;
+    if (!replica.isCurrentFollower || peers?.isSupported() !== true) return false;
+    const pausedUntil = this.#pausedUntil.get(replica);
+    return pausedUntil === undefined || clock.now() >= pausedUntil;
+  }
+
+  /** Releases the reader once all entries committed so far are applied to the follower. */
+  read(follower: Replica, reader: Reader): void {
+    if (this.#queued.size === 0) this.#options.clock.soon(() => this.#begin());
+    const readers = this.#queued.get(follower);
+    if (readers === undefined) this.#queued.set(follower, [reader]);
+    else readers.push(reader);
+  }
+
+  tick(): void {
+    const now = this.#options.clock.now();
+    for (const group of this.#groups) {
+      if (group.readers.some(({ deadline }) => deadline <= now)) this.#end(group, 'forwarded');
+    }
+  }
+
+  stop(): void {
+    for (const group of this.#groups) this.#end(group, 'forwarded');
+  }
+
+  #begin(): void {
+    const { clock, failed } = this.#options;
+    const queued = this.#queued;
+    this.#queued = new Map();
+    const sentAt = clock.now();
+    const calls = new Map<StoreId, Group[]>();
+    for (const [replica, readers] of queued) {
+      const followsCommits = readers.some((reader) => reader.followsCommits === true);
+      const group = { replica, term: replica.term, readers, followsCommits, sentAt };
+      this.#groups.add(group);
+      const leader = this.mayServe(replica) ? replicaById(replica.meta, replica.leader) : undefined;
+      if (leader === undefined) this.#end(group, 'forwarded');
+      else if (calls.has(leader.storeId)) calls.get(leader.storeId)?.push(group);
+      else calls.set(leader.storeId, [group]);
+    }
+    for (const [storeId, groups] of calls) this.#ask(storeId, groups).catch(failed);
+  }
+
+  async #ask(storeId: StoreId, groups: readonly Group[]): Promise<void> {
+    const { clock, peers } = this.#options;
+    const query = {
+      shardIds: groups.map(({ replica }) => replica.shardId),
+      replicaIds: groups.map(({ replica }) => replica.replicaId),
+      terms: groups.map(({ term }) => term),
+      reads: groups.map(({ readers }) => readers.length),
+      followsCommits: groups.map(({ followsCommits }) => followsCommits),
+    };
+    let indexes: readonly LogIndex[] | undefined;
+    try {
+      indexes = await peers?.ask(storeId, query, clock.now() + CALL_TIMEOUT_MS);
+    } catch (error) {
+      if (!(error instanceof MatrixError)) throw error;
+    }
+    for (const [row, group] of groups.entries()) {
+      const index = indexes?.[row] ?? NO_INDEX;
+      if (index !== NO_INDEX && group.replica.isActive) this.#awaitApply(group, index);
+      else {
+        this.#pause(group);
+        this.#end(group, 'forwarded');
+      }
+    }
+  }
+
+  /** If the readers give up, the group keeps waiting, to learn when the follower has caught up. */
+  #awaitApply(group: Group, index: LogIndex): void {
+    const { clock, enqueue } = this.#options;
+    const { replica, term, readers, followsCommits, sentAt } = group;
+    const now = clock.now();
+    let isLate = false;
+    const settle = (result: 'served' | 'forwarded'): void => {
+      if (isLate || result === 'forwarded') this.#pause(group);
+      this.#end(group, result);
+    };
+    const reader = {
+      deadline: now + CATCH_UP_MS,
+      wantsEngine: readers.some(({ wantsEngine }) => wantsEngine === true),
+      resolve: () => settle('served'),
+      reject: () => settle('forwarded'),
+    };
+    replica.learnCommitted({ term, index }, { followsCommits });
+    if (replica.readAt(index, [reader])) return;
+    enqueue(replica);
+    if (!this.#groups.has(group)) return;
+    group.timer = clock.after(APPLY_WAIT_MS + 2 * (now - sentAt), () => {
+      isLate = true;
+      this.#pausedUntil.set(replica, Number.POSITIVE_INFINITY);
+      this.#end(group, 'forwarded');
+    });
+  }
+
+  #pause({ replica, sentAt }: Group): void {
+    const now = this.#options.clock.now();
+    this.#pausedUntil.set(replica, now + Math.min(PAUSE_FACTOR * (now - sentAt), PAUSE_MS_MAX));
+  }
+
+  #end(group: Group, result: 'served' | 'forwarded'): void {
+    const { replica, readers, timer } = group;
+    if (!this.#groups.delete(group)) return;
+    timer?.cancel();
+    const { metrics } = this.#options.observer;
+    metrics.count('matrixkv_store_follower_reads_total', readers.length, { result });
+    const error = result === 'forwarded' ? replica.notLeader() : undefined;
+    for (const reader of readers) {
+      if (error === undefined) reader.resolve();
+      else reader.reject(error);
+    }
+  }
+}
