@@ -15,6 +15,7 @@ import type { Store } from '../../core/store/store.ts';
 import { etcdMethods } from './api/methods.ts';
 import { requiringLeader } from './api/require-leader.ts';
 import { EtcdPorts, type EtcdPortsOptions } from './client/etcd-ports.ts';
+import { KeyReads } from './client/key-reads.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
 import { KeyspaceRouter } from './client/keyspace-router.ts';
 import { LeaderMonitor } from './client/leader-monitor.ts';
@@ -74,7 +75,18 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const ports = new EtcdPorts(options);
   const keyspaces = new KeyspaceAdmin({ ...options, router });
   const feeds = new Feeds({ clock, router, leaders, usage });
-  const plain = etcdMethods({ ...options, router, feeds, thread, leaders, ports });
+  const { operations } = options.router;
+  const keys = new KeyReads({
+    store,
+    kind,
+    router,
+    operations,
+    addresses,
+    thread,
+    usage,
+    memberId,
+  });
+  const plain = etcdMethods({ ...options, router, keys, feeds, thread, leaders, ports });
   const parts = { clock, keyspaces, leaders };
   const methods = options.createsDefault ? creatingDefault(plain, parts) : plain;
   return {

@@ -15,6 +15,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyReads } from '../client/key-reads.ts';
 import type { KeyspaceContext } from '../client/keyspace-router.ts';
 import { isPaged, RangeCursor, readRanges } from '../client/ranges.ts';
 import {
@@ -30,6 +31,7 @@ import { checkRange } from '../state/transaction.ts';
 
 export interface KvCallsOptions extends TransactionPorts {
   readonly clock: Clock;
+  readonly keys: KeyReads;
 }
 
 export class KvCalls {
@@ -39,13 +41,17 @@ export class KvCalls {
     this.#options = options;
   }
 
-  /** Linearizable, even if the request would accept a stale result. */
+  /** Linearizable. A `serializable` one may be stale, but only while there is no leader. */
   async range(
     request: RangeRequest,
     context: KeyspaceContext,
   ): Promise<RangeResponse | LargeResponse> {
     checkRange(request);
-    const [first] = await readRanges(this.#options.router, [{ request }], context);
+    const { keys, router } = this.#options;
+    const found = await keys.read(request, context);
+    if (found !== undefined) return found;
+    const call = request.serializable ? { ...context, allowsStale: true } : context;
+    const [first] = await readRanges(router, [{ request }], call);
     const result = must(first, 'A range must have a result');
     // Without a paged list, it has the keys.
     return isPaged(result) ? new LargeResponse(result) : (result as RangeResponse);

@@ -17,13 +17,14 @@ import { lookUpLimits } from '../client/limit-lookup.ts';
 import type { EtcdCall, EtcdMethod, ResponseSink, UnaryEtcdCall } from '../etcd-call.ts';
 import { WatchStream } from '../watch/watch-stream.ts';
 import { ClusterCalls, type ClusterCallsOptions } from './cluster-calls.ts';
-import { KvCalls } from './kv-calls.ts';
+import { KvCalls, type KvCallsOptions } from './kv-calls.ts';
 import { LeaseCalls, type LeaseCallsOptions } from './lease-calls.ts';
 import { type MemberListOptions, memberList } from './member-list.ts';
 import { QueueCalls, type QueueCallsOptions } from './queue-calls.ts';
 
 export interface MethodsOptions
   extends ClusterCallsOptions,
+    KvCallsOptions,
     LeaseCallsOptions,
     MemberListOptions,
     Pick<QueueCallsOptions, 'feeds' | 'thread'> {}

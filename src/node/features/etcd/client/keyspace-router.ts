@@ -151,6 +151,11 @@ export class KeyspaceRouter {
     return this.#open(response, type, context);
   }
 
+  /** Runs a read that needs no routing, in its turn among the keyspace's calls. */
+  enqueue<Result>(context: KeyspaceContext, read: () => Promise<Result>): Promise<Result> {
+    return this.#queueOf(context, false).run(context, read);
+  }
+
   /** Describes the shard that holds the keyspace's key, which may be another keyspace's shard. */
   describe(context: KeyspaceContext): Promise<Reply<KeyspaceDescription>> {
     return this.read({ case: 'describe', value: true }, 'description', context);

@@ -5,6 +5,7 @@ import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import { RangeRequest, type RangeResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { withinBudget } from '../../../core/routing/call-context.ts';
+import { failureOf } from '../etcd-error.ts';
 import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import { sizeOfKey } from '../events.ts';
 import { type ListCursor, PagedList } from '../large-response.ts';
@@ -80,7 +81,8 @@ export function readRanges(
 ): Promise<RangeResult[]> {
   // An attempt that is repeated for lack of memory replaces the hold of the earlier one.
   const reader = router.newReader();
-  return withinBudget(context, () => attemptRanges(router, { queries, reader }, context));
+  const call = { ...context, allowsFollower: true };
+  return withinBudget(context, () => attemptRanges(router, { queries, reader }, call));
 }
 
 async function attemptRanges(
@@ -97,7 +99,7 @@ async function attemptRanges(
     const neededRevision = bytes > HELD_BYTES_MAX ? oldest : 0;
     const cursor = new RangeCursor(router, query, { reader, neededRevision });
     const { header, value } = await cursor.next(
-      bytes > HELD_BYTES_MAX ? unbudgeted(context) : context,
+      bytes > HELD_BYTES_MAX ? atLeader(unbudgeted(context)) : context,
     );
     const { kvs, count, more, totalBytes, encodedBytes, isLast } = value;
     const fixed = { request: query.request, position: cursor.position };
@@ -109,14 +111,20 @@ async function attemptRanges(
     if (isLast) continue;
     // The rest is claimed at once, so that a read that must wait for memory repeats only one page.
     context.budget?.claim(kvs.reduce((rest, kv) => rest - sizeOfKey(kv), totalBytes));
-    while (!cursor.isDone) kvs.push(...(await cursor.next(unbudgeted(context))).value.kvs);
+    try {
+      while (!cursor.isDone) kvs.push(...(await cursor.next(unbudgeted(context))).value.kvs);
+    } catch (error) {
+      // The leader's trims do not wait for the pages that a follower serves.
+      if (failureOf(error) !== 'compacted' || context.allowsFollower !== true) throw error;
+      return await attemptRanges(router, { queries, reader }, atLeader(context));
+    }
   }
   if (bytes <= HELD_BYTES_MAX) return held;
   // The last range may have been the one that made the response large, so there is no hold yet.
   if (queries.length > 1) {
     const query = { request: NO_KEYS, position: queries[0]?.position };
     await new RangeCursor(router, query, { reader, neededRevision: oldest }).next(
-      unbudgeted(context),
+      atLeader(unbudgeted(context)),
     );
   }
   const last = measured.findLast(({ isEmpty }) => !isEmpty);
@@ -150,6 +158,11 @@ function paged(router: KeyspaceRouter, measured: Measured, reading: Partial<Read
     };
   };
   return { ...summary, kvs: isEmpty ? [] : new PagedList(open, encodedBytes || undefined) };
+}
+
+/** Only the leader can keep the history for a later page. */
+function atLeader(context: KeyspaceContext): KeyspaceContext {
+  return { ...context, allowsFollower: false, allowsStale: false };
 }
 
 function unbudgeted(context: KeyspaceContext): KeyspaceContext {

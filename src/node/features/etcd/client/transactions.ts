@@ -60,7 +60,12 @@ export async function runTransaction(
   const shape = { operations, hasBoundedCost: hasBoundedCost(transaction) };
   const { header, value: outcome } = await (isWrite
     ? router.command({ case: 'txn', value: bytes }, context, shape)
-    : router.read({ case: 'evaluate', value: bytes }, 'outcome', context, operations));
+    : router.read(
+        { case: 'evaluate', value: bytes },
+        'outcome',
+        { ...context, allowsFollower: true },
+        operations,
+      ));
   const explain = (error: unknown): unknown => {
     // The transaction was valid, so `compacted` means that a trim has overtaken its reads.
     const isLate = failureOf(error) === 'compacted';

@@ -151,7 +151,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const { host, kindOf } = this.#options;
     const meta = host.userShard(call.shardId)?.meta;
     const shards = new ShardAccess<StateMachine>(meta ? kindOf(meta) : this.kind, this.#options);
-    const leader = await shards.whenReadable(call, call, (replica) => replica);
+    // A stale replica may have missed the creation of the keyspace.
+    const leader = await shards.whenReadable({ ...call, isStaleRead: false }, call, (one) => one);
     if (call.call.case === 'describe') return this.#describe(leader);
     if (call.call.case !== 'split') throw etcdError('keyspaceNotFound');
     return await splitOff(shards.leaderAt(call), { ...this.#options, ...call });
@@ -160,7 +161,14 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   /** A poll of the history waits for a change first. */
   async #poll(call: Call): Promise<KeyspaceResponse> {
     const position = must(positionOf(call), 'A poll has a position');
-    if (!hasReached(this.#shards.leaderAt(call), position)) await this.#nextChange(call.shardId);
+    const replica = this.#shards.readerAt(call);
+    if (!replica.followsCommits)
+      await this.#shards.whenReadable(
+        call,
+        { deadline: call.deadline, followsCommits: true },
+        () => {},
+      );
+    if (!hasReached(replica, position)) await this.#nextChange(call.shardId);
     return await this.#reads.run(call);
   }
 

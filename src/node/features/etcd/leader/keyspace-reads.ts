@@ -1,5 +1,6 @@
-// Executes the reads of the keyspaces that a store leads. A read runs in steps, on its keyspace's
-// share of the thread. Commands are applied between them, so it reads at one position.
+// Executes the reads of keyspaces, at the leader or at a follower of the node that a client has
+// called. A read runs in steps, on its keyspace's share of the thread. Commands are applied between
+// them, so it reads at one position.
 
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import { cancelled, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -13,6 +14,7 @@ import type {
 import type { ShardAccess } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
+import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { checkRevision, planTransaction } from '../state/plan-transaction.ts';
 import { after, isBefore, type Position } from '../state/positions.ts';
@@ -49,13 +51,15 @@ export class KeyspaceReads {
     const { shards, thread } = this.#options;
     const start = (leader: Leader): Promise<KeyspaceResponse> =>
       this.#costly.run(weigh(leader, call), () => thread.run(call.name, this.#steps(leader, call)));
-    const leader = shards.leaderAt(call);
+    const leader = shards.readerAt(call);
     const position = positionOf(call);
     // Applied changes are committed, so a read of a position that is applied needs no quorum.
-    if (position !== undefined && hasReached(leader, position) && leader.hasAppliedOwnTerm)
+    const isSettled = leader.isLeader ? leader.hasAppliedOwnTerm : leader.machine.isOpen;
+    if (position !== undefined && hasReached(leader, position) && isSettled)
       return await start(leader);
-    const wantsEngine = call.call.case === 'lease';
-    return await shards.whenReadable(call, { deadline: call.deadline, wantsEngine }, start);
+    const { case: type } = call.call;
+    const needs = { wantsEngine: type === 'lease', followsCommits: type === 'history' };
+    return await shards.whenReadable(call, { deadline: call.deadline, ...needs }, start);
   }
 
   *#steps(leader: Leader, call: Call): Steps<KeyspaceResponse> {
@@ -67,6 +71,8 @@ export class KeyspaceReads {
         'TIMEOUT',
         'The read has waited too long behind others of its keyspace',
       );
+    // A stale replica may have missed the creation of its keyspace.
+    if (call.isStaleRead === true && !leader.machine.isOpen) throw leader.notLeader();
     requireReadable(leader);
     budget?.check();
     const { revision } = leader.machine.state;
@@ -111,7 +117,8 @@ export class KeyspaceReads {
     }
   }
 
-  *#range(leader: Leader, query: KeyspaceRange, { name }: Call): Steps<Result> {
+  *#range(leader: Leader, query: KeyspaceRange, call: Call): Steps<Result> {
+    const { name, isFollowerRead, isStaleRead } = call;
     const { flushed, housekeepingOf } = this.#options;
     const { request, position, offset, lastKey, reader, neededRevision } = query;
     const { state, revisions } = leader.machine;
@@ -129,6 +136,10 @@ export class KeyspaceReads {
       const isFirst = offset === 0 && !query.isRestarted;
       const steps = readRangePage({ request, position: at, offset, lastKey, isFirst }, source);
       const page = yield* this.#holding(leader, at, steps);
+      // A response that cannot start again after a trim needs a hold, which only the leader has.
+      const needsHold =
+        page.totalBytes > HELD_BYTES_MAX || (position !== undefined && !page.isLast);
+      if (isFirst && needsHold && (isFollowerRead || isStaleRead)) throw leader.notLeader();
       const needed = neededRevision || (page.isLast ? 0 : at.revision);
       if (needed > 0) housekeepingOf(leader).hold(reader, needed);
       else housekeepingOf(leader).release(reader);
@@ -171,7 +182,8 @@ export class KeyspaceReads {
         if (machine.revisions !== revisions) throw leader.notLeader();
         requireReadable(leader);
         // A trim that was proposed before the hold, or by another leader.
-        if (isBefore(position, machine.trimmed)) throw etcdError('compacted');
+        if (isBefore(position, machine.trimmed))
+          throw leader.isLeader ? etcdError('compacted') : leader.notLeader();
         const next = steps.next();
         if (next.done === true) return next.value;
         yield next.value;

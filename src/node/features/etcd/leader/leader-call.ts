@@ -7,18 +7,23 @@ import type {
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Cancellable } from '../../../core/routing/shard-operation.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
-import type { Address, ShardAddress } from '../../../core/store/shard-access.ts';
+import type { Address, LocalRead, ShardAddress } from '../../../core/store/shard-access.ts';
 import { ITEM_BYTES, LEASE_ID_BYTES } from '../etcd-limits.ts';
 import { sizeOfKey } from '../events.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Position } from '../state/positions.ts';
 
-export interface KeyspaceCall extends KeyspaceRequest, Pick<Address, 'range'>, Cancellable {
+export interface KeyspaceCall
+  extends KeyspaceRequest,
+    Pick<Address, 'range'>,
+    LocalRead,
+    Cancellable {
   /** Each result is counted immediately, because one turn may release thousands of reads. */
   readonly budget?: ReadBudget | undefined;
 }
 
 export type Call = KeyspaceCall & ShardAddress & { readonly deadline: number };
+/** The replica that executes a call. For a `LocalRead` it may be a follower. */
 export type Leader = Replica<KeyspaceMachine>;
 export type Result = KeyspaceResponse['result'];
 

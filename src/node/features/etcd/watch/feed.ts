@@ -1,5 +1,5 @@
-// A node's copy of the newest events of one keyspace, which all its watches share. One poll at the
-// leader fills it. The feed holds only complete revisions.
+// A node's copy of the newest events of one keyspace, which all its watches share. One poll fills
+// it, at the node's own replica or else at the leader. The feed holds only complete revisions.
 
 import { search } from '../../../../lib/collections/binary-search.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
@@ -97,7 +97,13 @@ export class Feed {
         watch: undefined,
         reader: 0,
       };
-      const context = { keyspace, deadline, signal, whenStalled: 'wait' } as const;
+      const context = {
+        keyspace,
+        deadline,
+        signal,
+        whenStalled: 'wait',
+        allowsFollower: true,
+      } as const;
       try {
         this.#add(await router.read({ case: 'history', value }, 'history', context));
         this.isLeaderless = false;

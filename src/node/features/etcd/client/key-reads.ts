@@ -1,0 +1,115 @@
+// The short path for the most common read: the newest value of one key, at this node's own replica.
+// It has the queue, budget and accounting of any other range, but needs no routing and no pages.
+
+import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { toMapKey } from '../../../../lib/kernel/bytes.ts';
+import { isFinal, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
+import type { RangeRequest, RangeResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { withinBudget } from '../../../core/routing/call-context.ts';
+import type { OperationTable } from '../../../core/routing/shard-operation.ts';
+import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
+import { ShardAccess } from '../../../core/store/shard-access.ts';
+import type { Store } from '../../../core/store/store.ts';
+import { sizeOfKey } from '../events.ts';
+import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
+import { KEYSPACE_READ } from '../leader/keyspace-operations.ts';
+import type { Leader } from '../leader/leader-call.ts';
+import { isFiltered } from '../leader/range-order.ts';
+import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import type { ThreadShare } from '../thread-share.ts';
+import type { UsageMeter } from '../usage/usage-meter.ts';
+import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
+
+export interface KeyReadsOptions {
+  readonly store: Store;
+  readonly kind: ShardKind<KeyspaceMachine>;
+  readonly router: KeyspaceRouter;
+  readonly operations: OperationTable;
+  readonly addresses: KeyspaceAddresses;
+  readonly thread: ThreadShare;
+  readonly usage: UsageMeter;
+  readonly memberId: () => bigint;
+}
+
+/** Undefined if the read must take the general path, which also explains every failure. */
+type Outcome = RangeResponse | undefined;
+
+/** A leader that has no quorum by then may have been replaced, and the router looks for another. */
+const CONFIRM_MS = 500;
+const NO_CALL = { case: undefined } as const;
+
+export class KeyReads {
+  readonly #options: KeyReadsOptions;
+  readonly #shards: ShardAccess<KeyspaceMachine>;
+
+  constructor(options: KeyReadsOptions) {
+    this.#options = options;
+    this.#shards = new ShardAccess(options.kind, options.store.context);
+  }
+
+  read(request: RangeRequest, context: KeyspaceContext): Promise<Outcome> | undefined {
+    const replica = isPlain(request) ? this.#replicaOf(context.keyspace) : undefined;
+    if (replica === undefined) return undefined;
+    const read = (): Promise<Outcome> => this.#read(replica, request.key, context);
+    return withinBudget(context, () => this.#options.router.enqueue(context, read));
+  }
+
+  #replicaOf(keyspace: string): Leader | undefined {
+    const { store, addresses, kind } = this.#options;
+    const replica = store.context.host.at(addresses.of(keyspace).start);
+    if (replica?.is(kind) !== true || keyspaceOf(replica.meta) !== keyspace) return undefined;
+    return replica.isLeader || store.servesFollowerReads(replica.shardId) ? replica : undefined;
+  }
+
+  #read({ shardId, meta }: Leader, key: Uint8Array, context: KeyspaceContext): Promise<Outcome> {
+    const { store, operations, addresses, thread } = this.#options;
+    const { keyspace: name } = context;
+    const { generation } = meta.epoch;
+    const range = addresses.of(name);
+    const address = { shardId, generation, range, name, call: NO_CALL, isFollowerRead: true };
+    const deadline = Math.min(context.deadline, store.context.clock.now() + CONFIRM_MS);
+    operations.listener?.record(KEYSPACE_READ, address);
+    return this.#shards
+      .whenReadable(address, { deadline }, (one) => thread.run(name, this.#step(one, key, context)))
+      .catch(ignoreRetryable);
+  }
+
+  *#step(replica: Leader, key: Uint8Array, context: KeyspaceContext): Steps<Outcome> {
+    const { store, usage, memberId } = this.#options;
+    const { keyspace, budget, signal, deadline } = context;
+    const { machine, term: raftTerm } = replica;
+    if (!replica.isActive || replica.isInstalling || !machine.isOpen) return undefined;
+    if (signal?.aborted === true || store.context.clock.now() > deadline) return undefined;
+    budget?.check();
+    usage.confirm(keyspace);
+    const { state, revisions } = machine;
+    const { id: clusterId, revision } = state;
+    const header = { clusterId, memberId: memberId(), revision, raftTerm };
+    let change = revisions.index.latest(toMapKey(key));
+    // A command that is partly applied has changes above the revision.
+    while (change !== undefined && change.revision > revision) change = change.previous;
+    if (change === undefined || change.version === 0) {
+      budget?.claim(0);
+      return { header, kvs: [], more: false, count: 0 };
+    }
+    const { createRevision, revision: modRevision, version, lease } = change;
+    const value = this.#shards.checked(replica.shardId, () =>
+      revisions.valueOf(change, store.context.flushed),
+    );
+    const kv = { key, createRevision, modRevision, version, value, lease };
+    budget?.claim(sizeOfKey(kv));
+    yield RECORD_COST + sizeOfKey(kv);
+    return { header, kvs: [kv], more: false, count: 1 };
+  }
+}
+
+function isPlain(request: RangeRequest): boolean {
+  const { rangeEnd, revision, keysOnly, countOnly } = request;
+  return rangeEnd.length === 0 && revision <= 0 && !keysOnly && !countOnly && !isFiltered(request);
+}
+
+function ignoreRetryable(error: unknown): undefined {
+  if (error instanceof MatrixError && !isFinal(error)) return undefined;
+  throw error;
+}
