@@ -5,6 +5,7 @@ import { BACKUPS } from './backups.ts';
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
+import { FOLLOWER_READS } from './follower-reads.ts';
 import { GREEDY_READERS } from './greedy-readers.ts';
 import { KEYSPACES } from './keyspaces.ts';
 import { LIFETIMES } from './lifetimes.ts';
@@ -23,6 +24,7 @@ import { WATCHES } from './watches.ts';
 export const MUTANTS: readonly Mutant[] = [
   ...CONSENSUS,
   ...STORE_ROUNDS,
+  ...FOLLOWER_READS,
   ...SHARDS,
   ...STORES,
   ...DISKS,

@@ -1,5 +1,5 @@
-// Scenarios in which a leader is replaced without knowing it, and then gets a read. Each one
-// follows a script, because random faults rarely line up like this (ADR 0064).
+// Scenarios in which a replica has missed a write or an election, and then gets a read. Each one
+// follows a script, because random faults rarely line up like this (ADR 0064, ADR 0069).
 
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { rangeContains, utf8 } from '../../../src/lib/kernel/bytes.ts';
@@ -19,6 +19,8 @@ const KEY = '~b/read';
 const FAILOVER_MS = 5_000;
 const FAULT_MS = FAILOVER_MS + 1_000;
 const HIBERNATE_MS = 4_000;
+/** Many round trips, but much less than any timeout. */
+const FORWARD_MS = 200;
 
 /** The nodes around the shard of `KEY`. */
 interface Roles {
@@ -66,9 +68,7 @@ export const READ_SCENARIOS = {
   }),
   /** A replaced leader reaches only a learner, whose disk hangs. */
   'lone-learners': scripted(async (script, { shard, follower }) => {
-    const isSpare = (name: string): boolean =>
-      shard.replicas.every(({ storeId }) => storeId !== script.adminOf(name).storeId);
-    const spare = FOUR.find(isSpare);
+    const spare = script.spareOf(shard);
     if (spare === undefined) return;
     script.inject({ type: 'stall-disk', node: spare, forMs: 2 * FAULT_MS });
     await script.ask(follower, (admin, call) => admin.drain(admin.storeId, call));
@@ -80,19 +80,90 @@ export const READ_SCENARIOS = {
     await script.expectNewValue();
   }, FOUR),
   /** A leader keeps serving reads while its disk hangs. */
-  'stalled-readers': scripted(async (script, { leader }) => {
-    script.inject({ type: 'stall-disk', node: leader, forMs: 2 * FAULT_MS });
-    let isWritten: boolean | undefined;
-    const reading = (async (): Promise<void> => {
-      while (isWritten === undefined) await Promise.all([script.read(), sleep(script.clock, 50)]);
-    })();
-    // Once the leader's node has blocked on a write, it is the readers that keep it in contact.
-    await sleep(script.clock, 1_000);
-    isWritten = await script.write();
-    if (!isWritten) violated('A leader whose disk hangs was not replaced');
-    await reading;
+  'stalled-readers': scripted((script, { leader }) => stallLeader(script, leader, leader)),
+  /** The same, while a follower gets the reads. */
+  'stalled-read-index': scripted((script, { leader, follower }) =>
+    stallLeader(script, leader, follower),
+  ),
+  /** A follower gets a read while it can still reach the leader that it has replaced. */
+  'replaced-read-index': scripted(async (script, { leader, successor, follower }) => {
+    await script.read(follower);
+    script.inject({ type: 'stall-disk', node: leader, forMs: FAULT_MS });
+    script.inject({ type: 'pause', node: leader, forMs: FAILOVER_MS });
+    script.cut(leader, successor);
+    await Promise.all([script.write(), sleep(script.clock, FAILOVER_MS)]);
+    await script.write();
+    await script.read(follower);
+  }),
+  /** A follower does not hear of a transfer. */
+  'missed-transfers': scripted(async (script, { shard, leader, successor, follower }) => {
+    await script.read(follower);
+    script.inject({ type: 'one-way', from: successor, to: follower, forMs: FAULT_MS });
+    const move = { shardId: shard.id, storeId: script.adminOf(successor).storeId };
+    script.ask(leader, (admin, call) => admin.transferLeader(move, call)).catch(() => {});
+    await sleep(script.clock, 100);
+    await script.write();
+    await script.read(follower);
+  }),
+  /** The follower of a hibernating shard is paused just after it has served a read. */
+  'paused-followers': scripted(async (script) => {
+    await sleep(script.clock, HIBERNATE_MS);
+    const { follower } = await script.findRoles();
+    await script.read(follower);
+    script.inject({ type: 'pause', node: follower, forMs: 1_000 });
+    script.inject({ type: 'isolate', node: follower, forMs: FAULT_MS });
+    await script.write();
+    await script.read(follower);
+  }),
+  /** A follower learns of a split only while its read waits. The key is then in the new shard. */
+  'missed-splits': scripted(async (script, { leader, follower }) => {
+    script.inject({ type: 'clog', from: leader, to: follower, forMs: 400 });
+    await script.ask(leader, (admin, call) => admin.split(utf8(`${KEY}/next`), call));
+    await script.write();
+    await script.read(follower);
+  }),
+  /** A learner that has all data gets a read, and reaches only a replaced leader. */
+  'reading-learners': scripted(async (script, { shard, follower }) => {
+    const spare = script.spareOf(shard);
+    if (spare === undefined) return;
+    await script.ask(follower, (admin, call) => admin.drain(admin.storeId, call));
+    while ((await script.shardAt(spare)) === undefined) await sleep(script.clock, 5);
+    await sleep(script.clock, between(script.random, 5, 30));
+    const { leader } = await script.findRoles();
+    script.inject({ type: 'pause', node: leader, forMs: FAILOVER_MS });
+    script.inject({ type: 'partition', nodes: [leader, spare], forMs: FAULT_MS });
+    // The learner follows the leader again after its next heartbeat.
+    await Promise.all([script.write(), sleep(script.clock, FAILOVER_MS + 300)]);
+    const cancel = script.ask(follower, (admin, call) => admin.cancelDrain(admin.storeId, call));
+    await Promise.all([script.read(spare), cancel]);
+  }, FOUR),
+  /** A follower whose disk hangs gets reads of new values. */
+  'stalled-followers': scripted(async (script, { follower }) => {
+    script.inject({ type: 'stall-disk', node: follower, forMs: FAULT_MS });
+    for (let round = 0; round < 10; round += 1) {
+      await script.write();
+      const startedAt = script.clock.now();
+      await script.read(follower);
+      if (script.clock.now() - startedAt > FORWARD_MS)
+        violated('A follower whose disk hangs has delayed a read');
+      await sleep(script.clock, 400);
+    }
   }),
 } satisfies Readonly<Record<string, TargetedScenario>>;
+
+async function stallLeader(script: Script, leader: string, reader: string): Promise<void> {
+  script.inject({ type: 'stall-disk', node: leader, forMs: 2 * FAULT_MS });
+  let isWritten: boolean | undefined;
+  const reading = (async (): Promise<void> => {
+    while (isWritten === undefined)
+      await Promise.all([script.read(reader), sleep(script.clock, 50)]);
+  })();
+  // Once the leader's node has blocked on a write, it is the readers that keep it in contact.
+  await sleep(script.clock, 1_000);
+  isWritten = await script.write();
+  if (!isWritten) violated('A leader whose disk hangs was not replaced');
+  await reading;
+}
 
 function scripted(
   play: (script: Script, roles: Roles) => Promise<void>,
@@ -143,11 +214,20 @@ class Script {
     return call(this.adminOf(name), { deadline: now + FAILOVER_MS });
   }
 
+  /** The node without a replica of the shard. */
+  spareOf({ replicas }: ShardView): string | undefined {
+    return FOUR.find((name) => replicas.every((one) => one.storeId !== this.adminOf(name).storeId));
+  }
+
+  async shardAt(name: string): Promise<ShardView | undefined> {
+    const shards = await this.ask(name, (admin, call) => admin.shards({ isLocal: true }, call));
+    return shards.find((one) => rangeContains(one, utf8(KEY)));
+  }
+
   async findRoles(): Promise<Roles> {
     const names = this.#run.context.world.targets().map(({ name }) => name);
     for (const leader of names) {
-      const shards = await this.ask(leader, (admin, call) => admin.shards({ isLocal: true }, call));
-      const shard = shards.find((one) => rangeContains(one, utf8(KEY)));
+      const shard = await this.shardAt(leader);
       if (shard?.leaderStoreId !== this.adminOf(leader).storeId) continue;
       const voters = shard.replicas.filter(({ role }) => role === 'voter');
       const [successor = '', follower = ''] = names.filter(
@@ -178,9 +258,9 @@ class Script {
     return response.type === 'ok';
   }
 
-  async read(): Promise<void> {
+  async read(node = this.#roles?.leader): Promise<void> {
     const written = this.#writtenVersion;
-    const options = { node: this.#roles?.leader, timeoutMs: 2 * FAULT_MS };
+    const options = { node, timeoutMs: 2 * FAULT_MS };
     const get = await callNode(this.#run.context, (kv, call) => kv.get(utf8(KEY), call), options);
     if (get.type !== 'ok') return;
     const version = get.result.found ? get.result.version : 0;
