@@ -11,6 +11,7 @@ import { FILES } from './targets/files.ts';
 import { FRAMES_OF_STRANGERS } from './targets/frames.ts';
 import { GRPC } from './targets/grpc.ts';
 import { HTTP } from './targets/http.ts';
+import { HTTP2 } from './targets/http2.ts';
 import { IMPORTS } from './targets/imports.ts';
 import { KEYSPACE_BODIES } from './targets/keyspace-bodies.ts';
 import { KEYSPACES } from './targets/keyspaces.ts';
@@ -46,6 +47,7 @@ export const TARGETS: readonly Target[] = [
   ...PEERS,
   ...NONSENSE,
   ...HTTP,
+  ...HTTP2,
   ...CLI,
   ...GRPC,
   ...FRAMES_OF_STRANGERS,
