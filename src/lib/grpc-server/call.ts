@@ -2,6 +2,7 @@
 // how much is buffered: the client can send only one window beyond the last `receiveMore`.
 
 import type { Socket } from 'node:net';
+import { EMPTY } from '../kernel/bytes.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
 import { ENCODINGS } from './decompress.ts';
 import type { Connection } from './http2/connection.ts';
@@ -9,7 +10,7 @@ import { ERROR, type ErrorCode } from './http2/protocol.ts';
 import type { Headers } from './http2/request-headers.ts';
 import type { Stream, StreamListener } from './http2/stream.ts';
 import { MessageQueue } from './message-queue.ts';
-import { headersOf, type Metadata, STATUS, type Status, trailersOf } from './status.ts';
+import { headersOf, type Metadata, NOT_GRPC, STATUS, type Status, trailersOf } from './status.ts';
 
 /** Limits the connections whose clients have not shown any permissions yet. */
 export interface AnonymousLimiter {
@@ -40,7 +41,7 @@ export class Call implements StreamListener {
   readonly requests = new MessageQueue();
   /** More request bytes have arrived, or the client has half-closed. */
   onReadable: (() => void) | undefined;
-  /** These written bytes have left the process, or were dropped. It reports every byte once. */
+  /** Reports progress, with the size of the parts that have left completely or were dropped. */
   onWritten: ((bytes: number) => void) | undefined;
   /** Runs once if the call is reset, loses its connection or reaches its deadline. */
   onCancel: (() => void) | undefined;
@@ -154,15 +155,27 @@ export class Call implements StreamListener {
     if (!this.#isClosed) this.#timer = this.#ports.timers.after(delayMs, () => this.reset(code));
   }
 
+  /** For the server. It reads the request first, as some clients drop a response before a reset. */
+  rejectAsHttp(): void {
+    this.onReadable = () => {
+      this.requests.clear();
+      this.receiveMore();
+      if (!this.isHalfClosed) return;
+      this.#hasResponded = true;
+      this.#stream.respond(NOT_GRPC.headers);
+      if (this.headers[':method'] !== 'HEAD') this.write([NOT_GRPC.body]);
+      this.#stream.end(EMPTY);
+    };
+  }
+
   /** For the server. The time counts from the arrival of the headers. */
   setTimeout(timeoutMs: number): void {
     this.#deadline = this.#stream.openedAt + timeoutMs;
     this.#timer = this.#ports.timers.after(timeoutMs, () => {
       // The status would wait behind messages that the client no longer wants.
-      const isBlocked = this.#unsentBytes > 0;
-      if (!isBlocked) this.end(DEADLINE_EXCEEDED);
+      if (this.#unsentBytes > 0) this.reset(ERROR.cancel);
+      else this.end(DEADLINE_EXCEEDED);
       this.#cancel();
-      if (isBlocked) this.reset(ERROR.cancel);
     });
   }
 

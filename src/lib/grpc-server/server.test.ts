@@ -8,25 +8,26 @@ import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { ManualClock } from '../../node/server/testing/memory-services.ts';
 import { SeededRandom } from '../kernel/random.ts';
-import type { Call } from './call.ts';
+import type { AnonymousLimiter, Call } from './call.ts';
 import { uint32s } from './http2/frame-writer.ts';
+import { encodeFields } from './http2/hpack.ts';
 import { TICK_MS } from './http2/keepalive.ts';
 import { ERROR, FLAG, FRAME, UINT31_MAX } from './http2/protocol.ts';
 import { WINDOW_BYTES } from './http2/receive-window.ts';
 import { encodeSettings, type Settings } from './http2/settings.ts';
 import { OK } from './status.ts';
 import { startGrpcListener } from './testing/grpc-listener.ts';
-import { frame, openFrame, RawClient, requestFrame } from './testing/raw-client.ts';
+import { callFields, frame, openFrame, RawClient, requestFrame } from './testing/raw-client.ts';
 
 const HOLD = '/test.Test/Hold';
 const ECHO = '/test.Test/Echo';
 const MIB = 2 ** 20;
 
 /** `Hold` leaves its calls to the test, and `Echo` returns the bytes that it gets. */
-async function serve(t: TestContext) {
+async function serve(t: TestContext, anonymous?: AnonymousLimiter) {
   const clock = new ManualClock();
   clock.soon = (callback) => void setImmediate(callback);
-  const { server, port, close } = await startGrpcListener({ clock });
+  const { server, port, close } = await startGrpcListener({ clock, anonymous });
   const calls: Call[] = [];
   server.addMethod('test.Test', 'Hold', (call) => calls.push(call));
   server.addMethod('test.Test', 'Echo', (call) => {
@@ -107,13 +108,14 @@ test("headers arrive as Node's encoder has compressed them", async (t) => {
   }
 });
 
-test('a status of any length and text arrives with its metadata', async (t) => {
+test('a status arrives with its metadata, and with the start of any text', async (t) => {
   const { dial, server } = await serve(t);
-  const details = `${'long '.repeat(5000)}\r\nключ %`;
-  const metadata = { 'x-bin': Uint8Array.of(0, 255) };
+  const details = `\r\n% ${'ключ😀'.repeat(5000)}`;
+  const metadata = { 'x-bin': Uint8Array.of(0, 255), 'x-long': 'x'.repeat(20_000) };
   server.addMethod('test.Test', 'Fail', (call) => call.end({ code: 9, details, metadata }));
   const [headers] = await once(request(dial(), '/test.Test/Fail').end(), 'response');
-  assert.equal(decodeURI(headers['grpc-message']), details);
+  assert.equal(decodeURI(headers['grpc-message']), details.slice(0, 2048));
+  assert.equal(headers['x-long'], metadata['x-long']);
   assert.deepEqual([headers['grpc-status'], headers['x-bin']], ['9', 'AP8']);
 });
 
@@ -149,7 +151,7 @@ test('a client can send one window beyond what the handler has asked for', async
   assert.deepEqual([resetCode(client, 1), call.requests.heldBytes], [ERROR.flowControl, 0]);
 });
 
-test('a response waits for both windows, and every byte is reported once', async (t) => {
+test('a response waits for both windows, and each part is reported once it has left', async (t) => {
   const { raw, hold } = await serve(t);
   const client = raw({ initialWindowSize: 10 });
   const call = await hold(client);
@@ -162,7 +164,7 @@ test('a response waits for both windows, and every byte is reported once', async
     await client.settle();
     return [dataBytes(client, 1), reportedBytes];
   };
-  call.write([Buffer.alloc(200_000)]);
+  call.write([Buffer.alloc(65_536), Buffer.alloc(200_000 - 65_536)]);
   assert.deepEqual(await progress(), [10, 0]);
   const wide = frame(FRAME.settings, 0, encodeSettings({ initialWindowSize: MIB }));
   assert.deepEqual(await progress(wide), [65_535, 0]);
@@ -263,15 +265,16 @@ test('a client that does not return a ping loses its connection and its calls', 
 });
 
 test('a client may cancel thousands of calls that it has waited for', async (t) => {
-  const { raw, clock, calls } = await serve(t);
+  const { raw, hold, clock, calls } = await serve(t);
   const client = raw();
-  for (let round = 0; round < 5; round += 1) {
-    const ids = Array.from({ length: 1000 }, (_, at) => 2 * (1000 * round + at) + 1);
-    client.send(...ids.map((id) => openFrame(id, HOLD)));
+  (await hold(client)).connection.allowStreams(10_000);
+  const ids = Array.from({ length: 4999 }, (_, at) => 2 * at + 3);
+  client.send(...ids.map((id) => openFrame(id, HOLD)));
+  for (let tick = 0; tick < 20; tick += 1) {
     await client.settle();
-    clock.advance(100);
-    client.send(...ids.map((id) => frame(FRAME.rstStream, id, uint32s(ERROR.cancel))));
+    clock.advance(TICK_MS);
   }
+  client.send(...ids.map((id) => frame(FRAME.rstStream, id, uint32s(ERROR.cancel))));
   await client.settle();
   assert.deepEqual([client.hasEnded, calls.length], [false, 5000]);
 });
@@ -288,4 +291,48 @@ test('a client may follow each response with a ping and window updates', async (
   }
   await client.settle();
   assert.deepEqual([client.hasEnded, client.of(FRAME.data).length], [false, 5000]);
+});
+
+test('new responses do not overtake one that waits for the window', async (t) => {
+  const { raw, hold } = await serve(t);
+  const client = raw({ initialWindowSize: MIB });
+  (await hold(client)).write([Buffer.alloc(65_535 + 2000)]);
+  await client.settle();
+  client.send(openFrame(3, ECHO), requestFrame(3, Buffer.alloc(8000)));
+  client.send(frame(FRAME.windowUpdate, 0, uint32s(4000)));
+  await client.settle();
+  assert.deepEqual([dataBytes(client, 1), dataBytes(client, 3)], [65_535 + 2000, 2000]);
+});
+
+test('an open request that is not gRPC counts against the limit for anonymous callers', async (t) => {
+  const charge = t.mock.fn((_: object, _bytes: number) => {});
+  const client = (await serve(t, { add() {}, remove() {}, charge })).raw();
+  const fields = [...callFields('/').slice(0, 3), ['x', 'y'.repeat(10_000)] as const];
+  client.send(frame(FRAME.headers, 1, encodeFields(fields), FLAG.endHeaders));
+  await client.settle();
+  assert.ok((charge.mock.calls[0]?.arguments[1] ?? 0) > 10_000);
+});
+
+test('a padded or repeated header gives the value that a handler expects', async (t) => {
+  const { raw, hold } = await serve(t);
+  const twice = (name: string): [string, string][] => [
+    [name, 'a '],
+    [name, ' b'],
+  ];
+  const { headers } = await hold(raw(), ...twice('authorization'), ...twice('x'));
+  assert.deepEqual([headers['authorization'], headers['x']], ['a', 'a, b']);
+});
+
+test('a shutdown accepts no call that it does not wait for', async (t) => {
+  const { server, raw, hold, calls } = await serve(t);
+  const client = raw();
+  const call = await hold(client);
+  client.acknowledgesPings = false;
+  server.drain();
+  const finished = server.finish(new Set(['test.Test']));
+  client.send(openFrame(3, HOLD));
+  await client.settle();
+  assert.deepEqual([calls.length, resetCode(client, 3)], [1, ERROR.refusedStream]);
+  call.end(OK);
+  await finished;
 });

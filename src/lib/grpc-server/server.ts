@@ -7,7 +7,6 @@ import type { Clock } from '../kernel/clock.ts';
 import { EARLY_MS_MAX, SharedTimers } from '../retry/shared-timers.ts';
 import { type AnonymousLimiter, Call, type CallPorts } from './call.ts';
 import { Connection } from './http2/connection.ts';
-import { encodeFields } from './http2/hpack.ts';
 import type { Stream } from './http2/stream.ts';
 import { STATUS } from './status.ts';
 
@@ -17,7 +16,7 @@ export type Handler = (call: Call) => void;
 export interface ServerOptions {
   readonly clock: Clock;
   readonly anonymous?: AnonymousLimiter | undefined;
-  /** Gets the calls of all other methods. Defaults to `rejectUnknown`. */
+  /** Gets the calls of all other methods, and requests that are not gRPC. */
   readonly fallback?: Handler;
 }
 
@@ -32,14 +31,6 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 };
 /** A timer cannot wait for more than 24 days. */
 const TIMEOUT_MS_MAX = 2_000_000_000;
-
-const NOT_GRPC = {
-  headers: encodeFields([
-    [':status', '415'],
-    ['content-type', 'text/plain'],
-  ]),
-  body: Buffer.from('HTTP/2 serves only gRPC here. Use HTTP/1.1 for other requests.\n'),
-};
 
 export class GrpcServer {
   readonly #options: ServerOptions;
@@ -84,8 +75,9 @@ export class GrpcServer {
     for (const connection of this.#connections) connection.goAway();
   }
 
-  /** Resolves when the calls of these services that are open now have closed. */
-  async whenFinished(services: ReadonlySet<string>): Promise<void> {
+  /** Refuses further calls on the open connections, and waits for those of these services. */
+  async finish(services: ReadonlySet<string>): Promise<void> {
+    for (const connection of this.#connections) connection.refuseStreams();
     const listeners = [...this.#connections].flatMap(({ streams }) =>
       Array.from(streams, ({ listener }) => listener),
     );
@@ -106,20 +98,20 @@ export class GrpcServer {
 
   readonly #onStream = (stream: Stream, connection: Connection): void => {
     const { headers } = stream;
-    if (headers[':method'] !== 'POST' || !headers['content-type']?.startsWith('application/grpc')) {
-      rejectHttp(stream);
-      return;
-    }
     const call = new Call(stream, connection, this.#ports);
     // The limits for anonymous connections may have closed this one.
     if (connection.socket.destroyed) return;
+    const { fallback } = this.#options;
     const timeout = headers['grpc-timeout'];
-    if (timeout !== undefined && !TIMEOUT.test(timeout)) {
+    if (headers[':method'] !== 'POST' || !headers['content-type']?.startsWith('application/grpc')) {
+      if (fallback === undefined) call.rejectAsHttp();
+      else fallback(call);
+    } else if (timeout !== undefined && !TIMEOUT.test(timeout))
       call.end({ code: STATUS.internal, details: `Invalid grpc-timeout value "${timeout}"` });
-      return;
+    else {
+      if (timeout !== undefined) call.setTimeout(timeoutMsOf(timeout));
+      (this.#handlers.get(call.path) ?? fallback ?? rejectUnknown)(call);
     }
-    if (timeout !== undefined) call.setTimeout(timeoutMsOf(timeout));
-    (this.#handlers.get(call.path) ?? this.#options.fallback ?? rejectUnknown)(call);
   };
 }
 
@@ -131,19 +123,4 @@ export function rejectUnknown(call: Call): void {
 function timeoutMsOf(timeout: string): number {
   const unitMs = UNIT_MS[timeout.charAt(timeout.length - 1)] ?? 0;
   return Math.min(Number.parseInt(timeout, 10) * unitMs, TIMEOUT_MS_MAX);
-}
-
-/** It reads the request first, because some clients drop a response that a reset follows. */
-function rejectHttp(stream: Stream): void {
-  stream.listener = {
-    onData: (_, isLast) => {
-      stream.receiveMore();
-      if (!isLast) return;
-      stream.respond(NOT_GRPC.headers);
-      if (stream.headers[':method'] !== 'HEAD') stream.write(NOT_GRPC.body);
-      stream.end(encodeFields([]));
-    },
-    onSent: () => {},
-    onClose: () => {},
-  };
 }

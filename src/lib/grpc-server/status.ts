@@ -33,12 +33,23 @@ export class StatusError extends Error {
   }
 }
 
+/** Details can quote the request, and many clients accept only 8 KiB of trailers. */
+const DETAILS_LENGTH_MAX = 2048;
+
 const RESPONSE: readonly Field[] = [
   [':status', '200'],
   ['content-type', 'application/grpc'],
 ];
 const USUAL_HEADERS = encodeFields(RESPONSE);
 const USUAL_TRAILERS = encodeFields([['grpc-status', '0']]);
+
+export const NOT_GRPC = {
+  headers: encodeFields([
+    [':status', '415'],
+    ['content-type', 'text/plain'],
+  ]),
+  body: Buffer.from('HTTP/2 serves only gRPC here. Use HTTP/1.1 for other requests.\n'),
+};
 
 export function headersOf(metadata: Metadata | undefined): Buffer {
   return metadata === undefined
@@ -49,8 +60,8 @@ export function headersOf(metadata: Metadata | undefined): Buffer {
 export function trailersOf(status: Status): Buffer {
   if (status === OK) return USUAL_TRAILERS;
   const { code, details, metadata = {} } = status;
-  // A message can quote truncated input, and `encodeURI` throws on an unpaired surrogate.
-  const message = encodeURI(details.toWellFormed());
+  // `encodeURI` throws on an unpaired surrogate.
+  const message = encodeURI(details.slice(0, DETAILS_LENGTH_MAX).toWellFormed());
   return encodeFields(fieldsOf({ 'grpc-status': `${code}`, 'grpc-message': message, ...metadata }));
 }
 
@@ -68,4 +79,8 @@ export function noRequest(): StatusError {
 
 export function secondRequest(): StatusError {
   return new StatusError(STATUS.unimplemented, 'Received a second request message in a unary call');
+}
+
+export function incompleteRequest(): StatusError {
+  return new StatusError(STATUS.internal, 'A request is incomplete');
 }

@@ -4,7 +4,7 @@
 import type { Socket } from 'node:net';
 import { EMPTY } from '../../kernel/bytes.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
-import { FloodGuard } from './flood-guard.ts';
+import { FloodGuard, flooded } from './flood-guard.ts';
 import { type Frame, FrameReader, readUint31 } from './frame-reader.ts';
 import { uint32s } from './frame-writer.ts';
 import { checkPriority, type HeaderBlock, HeaderBlocks } from './header-blocks.ts';
@@ -37,6 +37,10 @@ const STREAMS_MAX = 1024;
 const RAPID_RESET_MS = 50;
 /** Frames that were in flight when we reset their stream are ignored for this many streams. */
 const RECENT_RESETS_MAX = 128;
+/** The control frames that may wait for the socket, besides one for each stream. */
+const UNSENT_ACKS_MAX = 4096;
+/** Decoding this many bytes of headers takes as long as a frame. */
+const HEADER_BYTES_PER_COST = 8 * 1024;
 /** How long a client may take to read the rest and to close its side. */
 const LINGER_MS = { graceful: 5000, abrupt: 1000 } as const;
 
@@ -114,16 +118,20 @@ export class Connection {
     if (this.#state !== 'open') return;
     this.#state = 'warned';
     this.#sender.control(FRAME.goAway, 0, uint32s(UINT31_MAX, ERROR.none));
-    this.#keepalive.ping(() => {
-      this.#state = 'draining';
-      this.#sendGoAway(ERROR.none);
-      this.#endIfDrained();
-    });
+    this.#keepalive.ping(() => this.refuseStreams());
+  }
+
+  /** Sends the final GOAWAY at once. The client repeats the refused requests elsewhere. */
+  refuseStreams(): void {
+    if (this.#state === 'draining' || this.#state === 'closed') return;
+    this.#state = 'draining';
+    this.#sendGoAway(ERROR.none);
+    this.#endIfDrained();
   }
 
   /** Sends the responses that are ready, and aborts all other streams. */
   close(): void {
-    if (this.#state === 'open' || this.#state === 'warned') this.#sendGoAway(ERROR.none);
+    this.refuseStreams();
     this.#end(LINGER_MS.abrupt);
   }
 
@@ -151,12 +159,14 @@ export class Connection {
     else if (type === FRAME.headers) this.#onHeaders(this.#blocks.add(frame));
     else if (type === FRAME.rstStream) this.#onReset(frame);
     else this.#onOverhead(frame);
+    this.#guard.check();
   }
 
   /** Ignores unknown frames, and the client's GOAWAY, which concerns only pushed streams. */
   #onOverhead(frame: Frame): void {
     const { type } = frame;
     this.#guard.spend('overhead');
+    if (this.#sender.queuedControlFrames > this.#streamsMax + UNSENT_ACKS_MAX) throw flooded();
     if (type === FRAME.windowUpdate) this.#onWindowUpdate(frame);
     else if (type === FRAME.ping) this.#onPing(frame);
     else if (type === FRAME.settings) this.#onSettings(frame);
@@ -169,6 +179,7 @@ export class Connection {
   #onHeaders(block: HeaderBlock | undefined): void {
     if (block === undefined) return;
     const { streamId, endsStream, list } = block;
+    this.#guard.spend('overhead', Math.floor(list.bytes / HEADER_BYTES_PER_COST));
     if (streamId % 2 === 1 && streamId > this.#lastId) {
       this.#open(block);
       return;
@@ -208,13 +219,15 @@ export class Connection {
   #onData({ streamId, flags, length, payload }: Frame): void {
     const stream = this.#streamOf(streamId);
     const isLast = (flags & FLAG.endStream) !== 0;
-    if (payload.length === 0 && !isLast) this.#guard.spend('overhead');
+    if (payload.length === 0 && (!isLast || stream === undefined)) this.#guard.spend('overhead');
     // The window of the connection never closes, or one stream that is not read would stop all.
     this.#window.take(length);
     const increment = this.#window.replenish();
     if (increment > 0) this.#sender.control(FRAME.windowUpdate, 0, uint32s(increment));
     if (stream === undefined) {
-      if (!this.#recentResets.has(streamId)) this.#fail(streamId, ERROR.streamClosed);
+      if (this.#recentResets.has(streamId)) return;
+      this.#guard.spend('overhead');
+      this.#sendReset(streamId, ERROR.streamClosed);
     } else if (stream.window.take(length)) this.#deliver(stream, payload, isLast);
     else this.#fail(streamId, ERROR.flowControl);
   }
@@ -226,8 +239,9 @@ export class Connection {
 
   #onReset({ streamId }: Frame): void {
     const stream = this.#streamOf(streamId);
-    const isRapid = stream !== undefined && this.#now - stream.openedAt < RAPID_RESET_MS;
-    this.#guard.spend(isRapid ? 'rapidReset' : 'cancellation');
+    // Other resets are free, because the limit on streams bounds their rate.
+    if (stream === undefined) this.#guard.spend('overhead');
+    else if (this.#now - stream.openedAt < RAPID_RESET_MS) this.#guard.spend('rapidReset');
     stream?.close(false);
     this.#remove(streamId);
   }

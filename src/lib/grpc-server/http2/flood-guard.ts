@@ -7,28 +7,30 @@ import { ConnectionError, ERROR } from './protocol.ts';
 const CREDIT = 2000;
 
 const COSTS = {
-  /** Any frame other than HEADERS, and DATA with content. */
+  /** A frame that carries no part of a request. */
   overhead: 1,
-  /** The client resets a stream that it has waited for. */
-  cancellation: 2,
   /** The client resets a stream right after it has opened it, or makes us reset one. */
   rapidReset: 4,
+  /** A frame of a response that a tiny window has cut short. */
+  tinyFrame: 8,
 } as const;
 
 const REWARDS = {
   request: 2,
-  /** Each frame of a response, unless a tiny window has cut it short. */
+  /** Each other frame of a response. */
   response: 4,
 } as const;
 
 export class FloodGuard {
   #credit = CREDIT;
 
-  /** Throws a ConnectionError. */
-  spend(event: keyof typeof COSTS): void {
-    this.#credit -= COSTS[event];
-    if (this.#credit < 0)
-      throw new ConnectionError(ERROR.enhanceYourCalm, 'Too many frames carry no request');
+  spend(event: keyof typeof COSTS, count = 1): void {
+    this.#credit -= count * COSTS[event];
+  }
+
+  /** Throws a ConnectionError if the credit is used up. */
+  check(): void {
+    if (this.#credit < 0) throw flooded();
   }
 
   earn(event: keyof typeof REWARDS): void {
@@ -39,4 +41,8 @@ export class FloodGuard {
   decay(): void {
     this.#credit = (this.#credit + CREDIT) / 2;
   }
+}
+
+export function flooded(): ConnectionError {
+  return new ConnectionError(ERROR.enhanceYourCalm, 'Too many frames carry no request');
 }

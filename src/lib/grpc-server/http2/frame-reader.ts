@@ -62,12 +62,16 @@ export class FrameReader {
   /** Throws a ConnectionError. */
   push(chunk: Buffer): void {
     let at = this.#prefaceBytes < PREFACE.length ? this.#readPreface(chunk) : 0;
-    while (at < chunk.length) {
-      const hasHeader = this.#partial.length === 0 && chunk.length - at >= FRAME_HEADER_BYTES;
-      const end = hasHeader ? at + frameBytes(chunk.readUIntBE(at, 3)) : Number.POSITIVE_INFINITY;
-      if (end <= chunk.length) this.#onFrame(frameAt(chunk, at, end));
-      at = end <= chunk.length ? end : this.#collect(chunk, at);
-    }
+    while (at < chunk.length) at = this.#readWhole(chunk, at) ?? this.#collect(chunk, at);
+  }
+
+  /** Returns the end of the frame, or undefined unless all of it is in this chunk. */
+  #readWhole(chunk: Buffer, at: number): number | undefined {
+    if (this.#partial.length > 0 || at + FRAME_HEADER_BYTES > chunk.length) return undefined;
+    const end = at + frameBytes(chunk.readUIntBE(at, 3));
+    if (end > chunk.length) return undefined;
+    this.#onFrame(frameAt(chunk, at, end));
+    return end;
   }
 
   #readPreface(chunk: Buffer): number {
@@ -113,7 +117,8 @@ function frameAt(bytes: Buffer, at: number, end: number): Frame {
   const isPadded = (type === FRAME.data || type === FRAME.headers) && (flags & FLAG.padded) !== 0;
   const payload = isPadded ? withoutPadding(whole) : whole;
   const rule = RULES[type];
-  if (rule?.hasStream === (streamId === 0))
+  const hasStream = streamId !== 0;
+  if (rule?.hasStream !== undefined && rule.hasStream !== hasStream)
     throw new ConnectionError(ERROR.protocol, `A frame of type ${type} is on stream ${streamId}`);
   if (rule?.fits?.(payload.length, flags) === false)
     throw new ConnectionError(ERROR.frameSize, `A frame of type ${type} has the wrong length`);

@@ -33,6 +33,7 @@ export class Keepalive {
     const payload = Buffer.alloc(8);
     payload.writeDoubleBE(this.#options.clock.now());
     this.#pending = { payload, onAck };
+    this.#ticks = PING_TICKS;
     this.#options.sendPing(payload);
   }
 

@@ -7,7 +7,9 @@ export type Headers = Readonly<Record<string, string | undefined>>;
 
 /** Visible ASCII without the colon and upper case. */
 const NAME = /^[!-9;-@[-~]+$/;
-const INVALID_VALUE = /^[ \t]|[\0\n\r]|[ \t]$/;
+const INVALID_VALUE = /[\0\n\r]/;
+/** Only the first value of these counts. */
+const SINGLETONS: ReadonlySet<string> = new Set(['authorization', 'content-type']);
 const PSEUDO_HEADERS: ReadonlySet<string> = new Set([':method', ':scheme', ':path', ':authority']);
 const HTTP1_ONLY: ReadonlySet<string> = new Set([
   'connection',
@@ -30,7 +32,9 @@ export function requestHeadersOf(fields: readonly Field[]): Headers | undefined 
         return undefined;
     } else if (isRegularField(field)) isPastPseudoHeaders = true;
     else return undefined;
-    headers[name] = earlier === undefined ? value : `${earlier}, ${value}`;
+    // gRPC lets a client send whitespace around a value, although HTTP/2 does not.
+    if (earlier === undefined) headers[name] = value.trim();
+    else if (!SINGLETONS.has(name)) headers[name] = `${earlier}, ${value.trim()}`;
   }
   const length = headers['content-length'];
   if (length !== undefined && !LENGTH.test(length)) return undefined;

@@ -2,9 +2,10 @@
 
 import { must } from '../../kernel/assert.ts';
 import type { FrameWriter } from './frame-writer.ts';
+import { PAYLOAD_BYTES_MAX } from './protocol.ts';
 
 /** Less does not count as progress, or a client could hold memory by reading single bytes. */
-const PROGRESS_BYTES_MIN = 64 * 1024;
+const PROGRESS_BYTES_MIN = PAYLOAD_BYTES_MAX;
 
 export interface ResponseOwner {
   onWritten(): void;
@@ -21,12 +22,13 @@ export class Response {
   isComplete = false;
   /** The stream's send window minus the initial one, which the client can change at any time. */
   windowOffset = 0;
-  /** The sender will look at it before its next write. */
-  isWoken = false;
   #chunks: Uint8Array[] = [];
+  /** How much of the first chunk was sent. Its memory is free only when all of it was. */
+  #offset = 0;
   #queuedBytes = 0;
-  /** Passed to the socket, and not yet reported. */
+  /** Since the last report: the bytes that were sent, and those of the chunks that were freed. */
   #sentBytes = 0;
+  #freedBytes = 0;
 
   constructor(streamId: number, owner: ResponseOwner) {
     this.streamId = streamId;
@@ -38,7 +40,7 @@ export class Response {
   }
 
   append(bytes: Uint8Array): void {
-    this.#chunks.push(bytes);
+    if (bytes.length > 0) this.#chunks.push(bytes);
     this.#queuedBytes += bytes.length;
   }
 
@@ -46,31 +48,37 @@ export class Response {
   moveTo(writer: FrameWriter, bytes: number): void {
     for (let left = bytes; left > 0; ) {
       const chunk = must(this.#chunks[0], 'A frame is longer than the queued bytes');
-      writer.payload(chunk.length > left ? chunk.subarray(0, left) : chunk);
-      if (chunk.length > left) this.#chunks[0] = chunk.subarray(left);
-      else this.#chunks.shift();
-      left -= chunk.length;
+      const end = Math.min(chunk.length, this.#offset + left);
+      const isWhole = this.#offset === 0 && end === chunk.length;
+      writer.payload(isWhole ? chunk : chunk.subarray(this.#offset, end));
+      left -= end - this.#offset;
+      this.#offset = end % chunk.length;
+      if (this.#offset === 0) this.#freedBytes += this.#chunks.shift()?.length ?? 0;
     }
     this.#queuedBytes -= bytes;
     this.#sentBytes += bytes;
     this.windowOffset -= bytes;
   }
 
-  takeSentBytes(): number {
-    const bytes = this.#sentBytes;
-    if (this.#queuedBytes > 0 && bytes < PROGRESS_BYTES_MIN) return 0;
+  /** The bytes that were freed since the last report, or undefined if there is no progress. */
+  takeReport(): number | undefined {
+    const bytes = this.#freedBytes;
+    if (bytes === 0 && this.#sentBytes < PROGRESS_BYTES_MIN) return undefined;
     this.#sentBytes = 0;
+    this.#freedBytes = 0;
     return bytes;
   }
 
   /** Drops everything, and returns the number of unreported bytes. */
   discard(): number {
-    const bytes = this.#queuedBytes + this.#sentBytes;
+    const bytes = this.#freedBytes + this.#offset + this.#queuedBytes;
     this.headers = undefined;
     this.trailers = undefined;
     this.#chunks = [];
+    this.#offset = 0;
     this.#queuedBytes = 0;
     this.#sentBytes = 0;
+    this.#freedBytes = 0;
     return bytes;
   }
 }

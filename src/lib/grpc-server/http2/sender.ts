@@ -18,7 +18,7 @@ export interface SenderOptions {
 }
 
 /** No more DATA frames join a write of this size. */
-const WRITE_BYTES = 256 * 1024;
+const WRITE_BYTES = 1024 * 1024;
 /** Only a tiny window makes a frame this small while more bytes wait. */
 const TINY_FRAME_BYTES = 1024;
 /** Shared, because each flush takes all that it has written. */
@@ -34,7 +34,7 @@ export class Sender {
   readonly #options: SenderOptions;
   #control: { readonly header: FrameHeader; readonly payload: Uint8Array }[] = [];
   /** The responses that have changed since the last write. */
-  #woken: Response[] = [];
+  readonly #woken = new Set<Response>();
   /** The responses that wait for the connection's window or for the next write, in turn. */
   readonly #waiting = new Set<Response>();
   /** The responses with frames in the write that is in flight. */
@@ -45,6 +45,10 @@ export class Sender {
     this.#options = options;
   }
 
+  get queuedControlFrames(): number {
+    return this.#control.length;
+  }
+
   /** Queues a frame that precedes those of all responses. */
   control(type: number, streamId: number, payload: Uint8Array, flags = 0): void {
     this.#control.push({ header: { type, flags, streamId }, payload });
@@ -53,13 +57,12 @@ export class Sender {
 
   /** Call it when the response has something new to send, or its window has grown. */
   wake(response: Response): void {
-    if (response.isWoken) return;
-    response.isWoken = true;
-    this.#woken.push(response);
+    this.#woken.add(response);
     this.schedule();
   }
 
   forget(response: Response): void {
+    this.#woken.delete(response);
     this.#waiting.delete(response);
   }
 
@@ -99,35 +102,34 @@ export class Sender {
     for (const { owner } of this.#written.splice(0)) owner.onWritten();
     if (this.#state !== 'writing') return;
     this.#state = 'idle';
-    if (this.#waiting.size > 0 && this.windowBytes > 0) this.#flush();
-    else if (this.#control.length + this.#woken.length > 0) this.schedule();
+    const hasData = this.#waiting.size > 0 && this.windowBytes > 0;
+    if (hasData || this.#control.length + this.#woken.size > 0) this.schedule();
   };
 
   #encode(): readonly Uint8Array[] {
-    const [control, woken] = [this.#control, this.#woken];
+    for (const { header, payload } of this.#control) WRITER.frame(header, payload);
     this.#control = [];
-    this.#woken = [];
-    for (const { header, payload } of control) WRITER.frame(header, payload);
-    for (const response of woken) {
-      response.isWoken = false;
-      if (!this.#waiting.has(response)) this.#advance(response);
-    }
+    // New responses must not overtake the waiting ones, or those would never be sent.
+    const mustQueue = this.#waiting.size > 0;
+    for (const response of this.#woken)
+      if (!this.#waiting.has(response)) this.#advance(response, mustQueue ? 0 : this.#roomBytes());
+    this.#woken.clear();
     for (const response of this.#waiting) {
       if (this.#roomBytes() === 0) break;
       this.#waiting.delete(response);
-      this.#advance(response);
+      this.#advance(response, this.#roomBytes());
     }
     return WRITER.take();
   }
 
   /** Encodes at most one DATA frame, and the header blocks that are due around it. */
-  #advance(response: Response): void {
+  #advance(response: Response, roomBytes: number): void {
     const { streamId, headers, trailers } = response;
     const lengthBefore = WRITER.length;
     if (headers !== undefined) this.#encodeBlock(headers, { streamId, flags: 0 });
     response.headers = undefined;
     const allowedBytes = Math.min(response.queuedBytes, this.windowOf(response));
-    const bytes = Math.min(allowedBytes, this.#roomBytes());
+    const bytes = Math.min(allowedBytes, roomBytes);
     if (bytes > 0) {
       WRITER.header({ type: FRAME.data, flags: 0, streamId }, bytes);
       response.moveTo(WRITER, bytes);
@@ -141,8 +143,9 @@ export class Sender {
     }
     if (WRITER.length === lengthBefore) return;
     this.#written.push(response);
-    if (bytes >= TINY_FRAME_BYTES || response.queuedBytes === 0)
-      this.#options.guard.earn('response');
+    const isTiny = bytes > 0 && bytes < TINY_FRAME_BYTES && response.queuedBytes > 0;
+    if (isTiny) this.#options.guard.spend('tinyFrame');
+    else this.#options.guard.earn('response');
   }
 
   windowOf(response: Response): number {

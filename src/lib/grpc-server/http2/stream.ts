@@ -12,7 +12,7 @@ import type { Sender } from './sender.ts';
 export interface StreamListener {
   /** `bytes` is a view of the socket's chunk. It can be empty if `isLast` is set. */
   onData(bytes: Uint8Array, isLast: boolean): void;
-  /** These bytes of `write` have left the process, or were dropped. It reports every byte once. */
+  /** Reports progress, with the size of the writes that have left completely or were dropped. */
   onSent(bytes: number): void;
   /** The last event. `isComplete` is false after a reset, and if the connection was lost. */
   onClose(isComplete: boolean): void;
@@ -108,8 +108,8 @@ export class Stream {
 
   /** For the sender, after a write with frames of this stream. */
   onWritten(): void {
-    const bytes = this.response.takeSentBytes();
-    if (bytes > 0) this.listener.onSent(bytes);
+    const bytes = this.response.takeReport();
+    if (bytes !== undefined) this.listener.onSent(bytes);
     if (this.response.isComplete) this.close(true);
   }
 

@@ -31,6 +31,7 @@ export interface AcceptOptions<Received, Sent> {
 const UNSENT_BYTES_MAX = 64 * 1024;
 /** The limiter gets no more at once, so that the rest waits under flow control. */
 const CHUNK_BYTES = 64 * 1024;
+const LAST_READ_MS = 1000;
 /** The first byte of a message's prefix. */
 const UNCOMPRESSED = 0;
 
@@ -99,9 +100,7 @@ class AcceptedCall<Received, Sent> {
         if (isResponseStream || this.#hasWritten) call.end(OK);
         else call.end(toCallStatus(new MatrixError('INTERNAL', 'Stream ended without a response')));
       },
-      destroy: (error) => {
-        if (this.#close.soon(error)) call.end(toCallStatus(error));
-      },
+      destroy: (error) => this.#destroy(error),
       abort: () => call.reset(ERROR.enhanceYourCalm),
       pause: () => {
         this.#isPaused = true;
@@ -172,14 +171,18 @@ class AcceptedCall<Received, Sent> {
   #fail(error: unknown): void {
     this.#release();
     if (error instanceof DecodeError) this.#call.reset(ERROR.enhanceYourCalm);
-    else if (error instanceof StatusError) {
-      const failure = new MatrixError('INTERNAL', error.message);
-      this.#close.soon(failure);
-      this.#call.end({ ...toCallStatus(failure), code: error.status.code });
-    } else if (error instanceof MatrixError) {
-      this.#close.soon(error);
-      this.#call.end(toCallStatus(error));
-    } else throw error;
+    else if (error instanceof StatusError)
+      this.#destroy(new MatrixError('INTERNAL', error.message), error.status.code);
+    else if (error instanceof MatrixError) this.#destroy(error);
+    else throw error;
+  }
+
+  #destroy(error: MatrixError, code?: number): void {
+    if (!this.#close.soon(error)) return;
+    const status = toCallStatus(error);
+    this.#call.end({ ...status, code: code ?? status.code });
+    // The receiver no longer counts the responses that the status waits behind.
+    this.#call.resetAfter(LAST_READ_MS, ERROR.internal);
   }
 
   #onWritten(): void {

@@ -78,8 +78,7 @@ export function addKvService(server: GrpcServer, options: KvServiceOptions): KvS
       health.report(false);
       admission.endWatchers();
       // GOAWAY tells clients which calls were not accepted, so they can retry those elsewhere.
-      server.drain();
-      const finished = server.whenFinished(new Set([KV.typeName]));
+      const finished = server.finish(new Set([KV.typeName]));
       await waitAtMost(finished, { clock, timeoutMs: limits.closeGraceMs });
     },
   };

@@ -1,7 +1,7 @@
 // Describes services to tools such as grpcurl. It is loaded at the first call, because few nodes
 // ever need its library.
 
-import { createFileRegistry, type DescFile, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { createFileRegistry, type DescFile, fromBinary } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 import { STATUS } from '../../../lib/grpc-server/status.ts';
 import type {
@@ -15,12 +15,18 @@ export type Reflector = (request: ServerReflectionRequest) => ServerReflectionRe
 type Result = NonNullable<ServerReflectionResponseInit['messageResponse']>;
 
 export function reflectionOf(services: readonly Service[]): Reflector {
-  const registry = createFileRegistry({
-    $typeName: 'google.protobuf.FileDescriptorSet',
-    file: fileDescriptorsOf(...services.map(({ file }) => file)).map((bytes) =>
-      fromBinary(FileDescriptorProtoSchema, bytes),
-    ),
-  });
+  const descriptors = fileDescriptorsOf(...services.map(({ file }) => file));
+  const encoded = new Map(descriptors.map((one) => [fromBinary(FileDescriptorProtoSchema, one), one]));
+  const $typeName = 'google.protobuf.FileDescriptorSet';
+  const registry = createFileRegistry({ $typeName, file: [...encoded.keys()] });
+  const describe = (file: DescFile | undefined, missing: string): Result => {
+    if (file === undefined) return failure(STATUS.notFound, missing);
+    const files = new Set([file]);
+    // The loop also visits the files that it adds.
+    for (const { dependencies } of files) for (const one of dependencies) files.add(one);
+    const fileDescriptorProto = [...files].flatMap(({ proto }) => encoded.get(proto) ?? []);
+    return { case: 'fileDescriptorResponse', value: { fileDescriptorProto } };
+  };
   const resultOf = ({ messageRequest: asked }: ServerReflectionRequest): Result => {
     switch (asked.case) {
       case 'listServices': {
@@ -46,15 +52,6 @@ export function reflectionOf(services: readonly Service[]): Reflector {
     originalRequest: request,
     messageResponse: resultOf(request),
   });
-}
-
-function describe(file: DescFile | undefined, missing: string): Result {
-  if (file === undefined) return failure(STATUS.notFound, missing);
-  const files = new Set([file]);
-  // The loop also visits the files that it adds.
-  for (const { dependencies } of files) for (const one of dependencies) files.add(one);
-  const encoded = [...files].map(({ proto }) => toBinary(FileDescriptorProtoSchema, proto));
-  return { case: 'fileDescriptorResponse', value: { fileDescriptorProto: encoded } };
 }
 
 function failure(errorCode: number, errorMessage: string): Result {

@@ -1,7 +1,7 @@
 // Reads the request messages of a gRPC stream on demand. The length of a message is checked before
 // the message is awaited, and all buffered bytes count against the budget.
 
-import { STATUS, StatusError } from '../../../lib/grpc-server/status.ts';
+import { incompleteRequest } from '../../../lib/grpc-server/status.ts';
 import type { Ticket } from '../admission.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
 import type { AdmittedCall } from './admitted-call.ts';
@@ -38,7 +38,7 @@ export class RequestReader {
     if (prefix === undefined && requests.unreadBytes === 0) return undefined;
     if (prefix !== undefined) await checkPrefix(prefix, limit);
     const body = await this.#until(() => this.#read());
-    if (body === undefined) throw new StatusError(STATUS.internal, 'A request is incomplete');
+    if (body === undefined) throw incompleteRequest();
     const isCompressed = prefix?.isCompressed === true && encoding !== undefined;
     const message = isCompressed ? await this.#decompress(body, encoding) : body;
     this.#throwIfClosed();

@@ -3,7 +3,7 @@
 
 import type { Call } from '../../../lib/grpc-server/call.ts';
 import { decompressSmall } from '../../../lib/grpc-server/decompress.ts';
-import { noRequest, STATUS, StatusError, secondRequest } from '../../../lib/grpc-server/status.ts';
+import { incompleteRequest, noRequest, STATUS, StatusError, secondRequest } from '../../../lib/grpc-server/status.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { toCallStatus } from '../../../lib/wire/grpc/call-messages.ts';
 import type { MessageCodec } from '../../../lib/wire/protobuf/message-codec.ts';
@@ -16,13 +16,11 @@ export interface SmallRequests<Request> {
   onEnd(): void;
 }
 
-/** No further request is read while this many response bytes are unsent. */
-const UNSENT_BYTES_MAX = 64 * 1024;
-
+/** It reads a request only when the previous response has left, so each turn does little work. */
 export function readSmallRequests<Request>(call: Call, handler: SmallRequests<Request>): void {
   const read = (): void => {
     try {
-      while (call.isOpen && call.unsentBytes < UNSENT_BYTES_MAX) {
+      while (call.isOpen && call.unsentBytes === 0) {
         const message = nextMessage(call);
         if (message === undefined) {
           call.receiveMore();
@@ -38,6 +36,7 @@ export function readSmallRequests<Request>(call: Call, handler: SmallRequests<Re
     }
   };
   const finish = (): void => {
+    if (call.requests.unreadBytes > 0) throw incompleteRequest();
     call.onWritten = undefined;
     handler.onEnd();
   };

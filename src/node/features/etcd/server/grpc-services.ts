@@ -85,7 +85,7 @@ export function addEtcdServices(
   return {
     close: async () => {
       admission.endWatchers();
-      const finished = server.whenFinished(new Set(methods.map(({ service }) => service)));
+      const finished = server.finish(new Set(methods.map(({ service }) => service)));
       await waitAtMost(finished, { clock, timeoutMs: limits.closeGraceMs });
     },
   };
