@@ -209,6 +209,16 @@ test('frames that were in flight when a call ended do not harm the connection', 
   assert.deepEqual([client.of(FRAME.rstStream).length, client.hasEnded], [1, false]);
 });
 
+test('an early status and its reset leave in one write, which nginx needs', async (t) => {
+  const { raw, hold } = await serve(t);
+  const client = raw();
+  const call = await hold(client);
+  const write = t.mock.method(call.connection.socket, 'write');
+  call.end(OK);
+  await client.until(() => resetCode(client, 1) === ERROR.none);
+  assert.deepEqual([client.of(FRAME.headers, 1).length, write.mock.callCount()], [1, 1]);
+});
+
 test('a drain serves the calls on their way, refuses later ones, and then closes', async (t) => {
   const { server, raw, hold, calls, clock } = await serve(t);
   const client = raw();

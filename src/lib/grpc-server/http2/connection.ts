@@ -297,17 +297,21 @@ export class Connection {
 
   readonly #sendReset = (id: number, code: ErrorCode): void => {
     this.#sender.control(FRAME.rstStream, id, uint32s(code));
+    this.#removeReset(id);
+  };
+
+  #removeReset(id: number): void {
     this.#recentResets.add(id);
     for (const oldest of this.#recentResets) {
       if (this.#recentResets.size <= RECENT_RESETS_MAX) break;
       this.#recentResets.delete(oldest);
     }
     this.#remove(id);
-  };
+  }
 
-  /** A client that still sends is told to stop, which frees the stream on its side too (8.1). */
+  /** The sender has reset a stream on which the client still sends. */
   #onComplete(id: number): void {
-    if (this.#streams.get(id)?.isHalfClosed === false) this.#sendReset(id, ERROR.none);
+    if (this.#streams.get(id)?.isHalfClosed === false) this.#removeReset(id);
     else this.#remove(id);
   }
 

@@ -8,6 +8,7 @@ import { PAYLOAD_BYTES_MAX } from './protocol.ts';
 const PROGRESS_BYTES_MIN = PAYLOAD_BYTES_MAX;
 
 export interface ResponseOwner {
+  readonly isHalfClosed: boolean;
   onWritten(): void;
   close(isComplete: boolean): void;
 }

@@ -4,9 +4,9 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../kernel/clock.ts';
 import type { FloodGuard } from './flood-guard.ts';
-import { type FrameHeader, FrameWriter } from './frame-writer.ts';
+import { type FrameHeader, FrameWriter, uint32s } from './frame-writer.ts';
 import { NO_TABLE } from './hpack.ts';
-import { DEFAULT_WINDOW_BYTES, FLAG, FRAME, PAYLOAD_BYTES_MAX } from './protocol.ts';
+import { DEFAULT_WINDOW_BYTES, ERROR, FLAG, FRAME, PAYLOAD_BYTES_MAX } from './protocol.ts';
 import type { Response } from './response.ts';
 
 export interface SenderOptions {
@@ -140,6 +140,10 @@ export class Sender {
       this.#encodeBlock(trailers, { streamId, flags: FLAG.endStream });
       response.trailers = undefined;
       response.isComplete = true;
+      // This tells a client that still sends to stop (RFC 9113, 8.1). In a later write, it could
+      // reach nginx after it has reused the connection, and would fail that request.
+      if (!response.owner.isHalfClosed)
+        WRITER.frame({ type: FRAME.rstStream, flags: 0, streamId }, uint32s(ERROR.none));
     }
     if (WRITER.length === lengthBefore) return;
     this.#written.push(response);
