@@ -204,9 +204,9 @@ export class NodeTls implements PeerSecurity {
       detectProtocol(this.#counted(socket), {
         ...options,
         decide: (protocol) => {
-          // Node's HTTP/2 server rejects a TLS connection that has not negotiated h2.
-          if (protocol === 'http2') socket.alpnProtocol = 'h2';
-          options.decide(protocol, socket);
+          // A client that has negotiated h2 must not get an HTTP/1 response to an invalid preface.
+          const isHttp2 = protocol === 'http1' && socket.alpnProtocol === 'h2';
+          options.decide(isHttp2 ? 'http2' : protocol, socket);
         },
       });
     };
