@@ -1,6 +1,6 @@
-// Finds the programs that these tests need and npm does not install: helm, prometheus, kstatus and
-// `kube`, a single binary with all Kubernetes components. If one is missing, its tests are skipped
-// with a message.
+// Finds the programs that these tests need and npm does not install, such as helm, h2spec, nginx
+// and `kube`, a single binary with all Kubernetes components. If one is missing, its tests are
+// skipped with a message.
 
 import { execFile } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
@@ -16,6 +16,8 @@ const FOLDERS = [
   join(work, 'bin'),
   '/var/tmp/matrixkv-seaweedfs/bin',
   '/var/tmp/matrixkv-release-tools/bin',
+  '/var/tmp/matrixkv-grpc/bin',
+  '/usr/sbin',
 ];
 /** `--strict` sets this, so that a test without its program fails instead of being skipped. */
 export const ARE_PROGRAMS_REQUIRED = process.env['MATRIXKV_REQUIRE_PROGRAMS'] === '1';

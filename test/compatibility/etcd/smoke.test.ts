@@ -3,6 +3,7 @@
 
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { onEachRoute } from '../../grpc/proxies.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 import { createKeyspace, startCluster } from './cluster.ts';
 import { findPython, need, pipInstall, run } from './programs.ts';
@@ -30,18 +31,20 @@ test('the clients for Python work', OPTIONS, async (t) => {
   }
 });
 
-test('jetcd for Java works', OPTIONS, async () => {
+test('jetcd for Java works', OPTIONS, async (t) => {
   await need('a JDK 17 or newer', ['javac', '--release', '17', '--version']);
   await need('Maven', ['mvn', '--version']);
   const classpath = join(directory, 'classpath');
   const flags = ['--batch-mode', '--quiet', `--file=${join(SMOKE, 'pom.xml')}`];
   await run(['mvn', ...flags, BUILD_CLASSPATH, `-Dmdep.outputFile=${classpath}`]);
-  await run(['java', '--class-path', `@${classpath}`, join(SMOKE, 'SmokeJetcd.java'), endpoint]);
+  const java = ['java', '--class-path', `@${classpath}`, join(SMOKE, 'SmokeJetcd.java')];
+  await onEachRoute(t, endpoint, (url) => run([...java, url]));
 });
 
-test('etcd3 for Node works', OPTIONS, async () => {
+test('etcd3 for Node works', OPTIONS, async (t) => {
   const flags = ['--ignore-scripts', '--no-audit', '--prefer-offline', `--prefix=${directory}`];
   await run(['npm', 'install', ...flags, 'etcd3@1.1.2', '@grpc/grpc-js@1.14.7']);
   const environment = { NODE_PATH: join(directory, 'node_modules') };
-  await run([process.execPath, join(SMOKE, 'smoke-etcd3.cjs'), endpoint], environment);
+  const node = [process.execPath, join(SMOKE, 'smoke-etcd3.cjs')];
+  await onEachRoute(t, endpoint, (url) => run([...node, url], environment));
 });

@@ -32,6 +32,7 @@ public class SmokeJetcd {
       client = opened;
       kv = client.getKVClient();
       keys();
+      largeValues();
       transactions();
       watches();
       leases();
@@ -47,6 +48,12 @@ public class SmokeJetcd {
     expect(bytes("1"), await(kv.get(bytes("kv/a"))).getKvs().get(0).getValue());
     expect(0L, await(kv.get(bytes("missing"))).getCount());
     expect(List.of("1", "2"), valuesUnder("kv/"));
+  }
+
+  static void largeValues() throws Exception {
+    String value = "0123456789".repeat(130_000);
+    put("large", value);
+    expect(true, valuesUnder("large").equals(List.of(value)));
   }
 
   static void transactions() throws Exception {

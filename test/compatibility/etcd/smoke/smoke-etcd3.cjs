@@ -1,6 +1,7 @@
 // The smoke test of etcd3 for Node. It is CommonJS, because `import` ignores NODE_PATH.
 
 const assert = require('node:assert/strict');
+const { randomBytes } = require('node:crypto');
 const { once } = require('node:events');
 const { test, after } = require('node:test');
 const { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError } = require('etcd3');
@@ -16,6 +17,12 @@ test('keys', async () => {
   assert.equal(await client.get('kv/a'), '1');
   assert.equal(await client.get('missing'), null);
   assert.deepEqual(await client.getAll().prefix('kv/'), { 'kv/a': '1', 'kv/b': '2' });
+});
+
+test('large values', async () => {
+  const value = randomBytes(1_300_000);
+  await client.put('large').value(value);
+  assert.ok(value.equals(await client.get('large').buffer()));
 });
 
 test('transactions', async () => {

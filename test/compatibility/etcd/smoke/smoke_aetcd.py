@@ -1,6 +1,7 @@
 """The smoke test of aetcd, which uses gRPC."""
 
 import asyncio
+import os
 import sys
 from urllib.parse import urlparse
 
@@ -14,6 +15,12 @@ async def keys(client):
     assert (await client.get(b"aetcd/kv/a")).value == b"1"
     assert await client.get(b"aetcd/missing") is None
     assert [kv.value for kv in await client.get_prefix(b"aetcd/kv/")] == [b"1", b"2"]
+
+
+async def large_values(client):
+    value = os.urandom(1_300_000)
+    await client.put(b"aetcd/large", value)
+    assert (await client.get(b"aetcd/large")).value == value
 
 
 async def transactions(client):
@@ -63,7 +70,7 @@ async def errors(client):
 async def main():
     url = urlparse(sys.argv[1])
     async with aetcd.Client(url.hostname, url.port, connect_wait_timeout=60) as client:
-        for check in keys, transactions, watches, leases, locks, errors:
+        for check in keys, large_values, transactions, watches, leases, locks, errors:
             await asyncio.wait_for(check(client), 60)
 
 
