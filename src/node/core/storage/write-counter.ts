@@ -37,6 +37,7 @@ export class WriteCounterFile {
   readonly #handle: FileHandle;
   #wanted: number;
   #written: number;
+  #writtenAt = Number.NEGATIVE_INFINITY;
   /** The slot with the older number, which is written next. */
   #slot: 0 | 1;
   #isWriting = false;
@@ -77,12 +78,15 @@ export class WriteCounterFile {
   async #write(): Promise<void> {
     this.#isWriting = true;
     while (this.#written < this.#wanted) {
+      // Pausing first costs a lone write no timer.
+      const pauseMs = this.#writtenAt + PAUSE_MS - this.#clock.now();
+      if (pauseMs > 0) await sleep(this.#clock, pauseMs);
       const count = this.#wanted;
       // An older count is still a valid bound, and the database reports a failing disk.
       await writeSlot(this.#handle, { slot: this.#slot, count }).catch(() => {});
       this.#written = count;
       this.#slot = this.#slot === 0 ? 1 : 0;
-      await sleep(this.#clock, PAUSE_MS);
+      this.#writtenAt = this.#clock.now();
     }
     this.#isWriting = false;
   }
