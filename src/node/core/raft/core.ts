@@ -33,7 +33,7 @@ export interface RaftOptions {
   /**
    * Sends a new commit index with the next append or heartbeat instead of broadcasting it
    * (`skip_bcast_commit` in TiKV's raft-rs). A follower that has acknowledged entries since the
-   * last heartbeat does not get the next one.
+   * last heartbeat does not get the next one, and it does not respond to a mere commit index.
    */
   readonly skipsCommitBroadcast?: boolean;
   readonly limits: RaftLimits;

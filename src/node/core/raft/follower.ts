@@ -21,6 +21,8 @@ export class Follower {
   #hasReportedBacklog = false;
   /** For how long this replica has postponed its campaign since the leader last made contact. */
   #postponedTicks = 0;
+  /** The index of the last acknowledgement, which need not be repeated before a heartbeat. */
+  #acknowledged: number | undefined;
   /** The entry of the last `learnCommitted`, until the log has it. */
   #committed: EntryId | undefined;
 
@@ -151,13 +153,17 @@ export class Follower {
     // Drop an append that violates the protocol, without storing it or responding.
     if (!isWellFormed(message) || !log.accept(entries)) return;
     const last = previous.index + entries.length;
+    const isOnlyCommit = entries.length === 0 && last === this.#acknowledged;
     log.commitTo(Math.min(message.commit, last));
     if (this.#committed !== undefined) this.learnCommitted(this.#committed);
+    if (isOnlyCommit && this.#core.options.skipsCommitBroadcast === true) return;
     this.#acknowledge(message.from, last);
   }
 
   #heartbeat(message: HeartbeatRequest): void {
     const { log } = this.#core;
+    // A leader that has missed an acknowledgement asks again after a heartbeat.
+    this.#acknowledged = undefined;
     // A correct leader never sends a commit index above what this follower has acknowledged.
     if (message.commit <= log.last.index) log.commitTo(message.commit);
     const isCaughtUp = log.applied === log.last.index && log.applied === message.commit;
@@ -193,6 +199,7 @@ export class Follower {
   }
 
   #acknowledge(to: ReplicaId, index: number): void {
+    this.#acknowledged = index;
     this.#core.send({ ...this.#core.header(to), type: 'append-response', index });
   }
 }

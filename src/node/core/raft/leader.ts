@@ -98,6 +98,10 @@ export class Leader {
     this.#isHeartbeatDue = true;
   }
 
+  alignHeartbeat(): void {
+    this.#heartbeatTicks = this.#core.options.heartbeatTicks - 1;
+  }
+
   /** Returns the id of the first new entry, or undefined if the leader is busy. */
   propose(kind: 'normal' | 'conf', data: readonly Uint8Array[]): EntryId | undefined {
     if (this.#transferee !== NO_ID) return undefined;

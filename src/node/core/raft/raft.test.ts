@@ -324,7 +324,7 @@ function leaderAfterAppends(appends: number) {
     leader.raft.propose([utf8('a')]);
     return exchange();
   });
-  return { responses, deliver, contactsAfter };
+  return { leader: leader.raft, responses, exchange, deliver, contactsAfter };
 }
 
 test('an acknowledged append replaces a heartbeat, unless a slow turn has delayed that', () => {
@@ -343,4 +343,25 @@ test('late acknowledgements of old appends do not replace heartbeats', () => {
     return contactsAfter(2);
   });
   assert.deepEqual(contacts, [false, true, true]);
+});
+
+test('a follower does not respond to an append that only brings the commit index', () => {
+  const { leader, responses, exchange, deliver } = leaderAfterAppends(1);
+  leader.sendCommitsTo(2, 10);
+  deliver(responses.flat());
+  assert.ok(leader.hasReady());
+  assert.deepEqual(exchange(), []);
+});
+
+test('a follower repeats a lost acknowledgement after the next heartbeat', () => {
+  const { leader, exchange, deliver } = leaderAfterAppends(1);
+  leader.broadcastHeartbeat();
+  for (let round = 0; round < 2; round += 1) deliver(exchange());
+  assert.equal(leader.status().commit, leader.status().lastIndex);
+});
+
+test('an aligned heartbeat leaves with the next tick, and starts a new interval', () => {
+  const { leader, contactsAfter } = leaderAfterAppends(0);
+  leader.alignHeartbeat();
+  assert.deepEqual([1, 1, 1].map(contactsAfter), [true, false, true]);
 });

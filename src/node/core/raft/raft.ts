@@ -163,6 +163,11 @@ export class Raft {
     this.#changeRole(this.#role.tick());
   }
 
+  /** Makes a leader's next tick end its heartbeat interval, so that it can beat with others. */
+  alignHeartbeat(): void {
+    if (this.#role.role === 'leader') this.#role.alignHeartbeat();
+  }
+
   /** Starts an election without a pre-vote. Does nothing on a leader or an ineligible replica. */
   campaign(): void {
     if (this.#role.role === 'leader' || !this.#core.canCampaign()) return;

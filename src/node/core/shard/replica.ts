@@ -343,6 +343,11 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     this.#raft.broadcastHeartbeat();
   }
 
+  /** See `Raft.alignHeartbeat`. */
+  alignHeartbeat(): void {
+    this.#raft.alignHeartbeat();
+  }
+
   /** Compacts the log to this window once, because the store is over its log memory budget. */
   compactLog(windowBytes: number): void {
     this.#log.compactTo(windowBytes, [...this.#snapshotsSending.values()]);

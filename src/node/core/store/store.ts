@@ -103,6 +103,8 @@ const RECLAIM_MS = 1000;
 const UNLIMITED: SpaceAccount = { check: () => 'free', charge: () => {} };
 /** The interval between early election attempts of newly started replicas. */
 const EARLY_ELECTION_TICKS = 6;
+/** With more awake replicas, simultaneous heartbeats would make one turn of three long. */
+const ALIGNED_REPLICAS_MAX = 256;
 
 export class Store implements LocalStore {
   readonly context: StoreContext;
@@ -428,8 +430,13 @@ export class Store implements LocalStore {
     this.#rounds.tick();
     this.#followerReads.tick();
     const isElectionTick = this.#ticks % EARLY_ELECTION_TICKS === 0;
+    // Heartbeats that leave together share a turn, and a frame for each peer.
+    const alignsHeartbeats =
+      this.#ticks % this.#options.timing.heartbeatTicks === 0 &&
+      this.#host.awakeCount <= ALIGNED_REPLICAS_MAX;
     for (const replica of this.#host.awake()) {
       if (isElectionTick) replica.electEarly();
+      if (alignsHeartbeats) replica.alignHeartbeat();
       replica.tick();
       for (const service of this.#services)
         if (replica.is(service.kind) && !replica.isInstalling) service.onTick?.(replica);

@@ -49,6 +49,10 @@ export class ReplicaHost {
     return this.#awake.values();
   }
 
+  get awakeCount(): number {
+    return this.#awake.size;
+  }
+
   hibernate(replica: Replica): void {
     this.#awake.delete(replica);
   }
