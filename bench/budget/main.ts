@@ -3,9 +3,11 @@
 //
 //   node bench/budget/main.ts [SHARDS]
 
+import { once } from 'node:events';
 import { setFlagsFromString } from 'node:v8';
 import { type Client, connect } from '../../src/client/connect.ts';
 import { must } from '../../src/lib/kernel/assert.ts';
+import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { LOAD_WINDOW_MS } from '../../src/lib/kernel/cluster/shard-load.ts';
 import { numberIn, objectsIn, parseObject } from '../../src/lib/kernel/json-reader.ts';
 import { openStandardStreams } from '../../src/lib/telemetry/standard-streams.ts';
@@ -20,8 +22,9 @@ import { readMetrics } from '../harness/node-figures.ts';
 import { moveLeaders, splitEvenly } from '../harness/placement.ts';
 import { keyOf } from '../load/key-choice.ts';
 import { MEMBERS } from '../systems/bench-system.ts';
-import { untilReplicated } from '../systems/matrixkv.ts';
+import { createKeyspace, untilReplicated } from '../systems/matrixkv.ts';
 import { type Costs, Counters, SLICES, stopClocks } from './counters.ts';
+import { KeyspaceClient } from './keyspace-client.ts';
 
 const SHARDS = Number(process.argv[2] ?? 1);
 const KEYS = 1000;
@@ -70,26 +73,58 @@ try {
   const members = Array.from({ length: MEMBERS }, (_, index) => index);
   for (const index of members) void runHere(nodes.flagsOf(index));
   await untilReplicated(nodes, { members, withinMs: READY_MS_MAX });
+  if (SHARDS === 1) await createKeyspace(nodes, 'default');
   const kv = await connect({ endpoints: members.map((index) => nodes.peerAddress(index)) });
   await kv.putMany(Array.from({ length: KEYS }, (_, number) => [keyOf(number), VALUE]));
   await Promise.all(nodes.urls().map(untilSettled));
   await (SHARDS === 1 ? saturate(kv) : spread(nodes.url(0)));
+  const keyspace = SHARDS === 1 ? await connectToFollower() : undefined;
   stopClocks();
   const costs: Record<string, Costs> = {};
   for (const [name, operation, calls] of WORKLOADS) {
     // A single call costs the same on any number of shards.
-    if (SHARDS > 1 && calls === 1) continue;
-    const run = (rounds: number, first = 0): Promise<void> =>
-      repeat((number) => operation(kv, first * calls + number), { rounds, calls });
-    await run(WARMUP_ROUNDS);
-    const rounds = Math.max(ROUNDS, CALLS_MIN / calls) / SLICES;
-    costs[name] = await counters.measure((slice) => run(rounds, slice * rounds), rounds * calls);
+    if (SHARDS === 1 || calls > 1) costs[name] = await measure((at) => operation(kv, at), calls);
   }
+  if (keyspace !== undefined) Object.assign(costs, await measureKeyspace(keyspace));
   console.log(JSON.stringify(costs, undefined, 2));
 } finally {
   await nodes.close();
 }
 process.exit(0);
+
+async function measure(call: (number: number) => Promise<unknown>, calls: number): Promise<Costs> {
+  const run = (rounds: number, first = 0): Promise<void> =>
+    repeat((number) => call(first * calls + number), { rounds, calls });
+  await run(WARMUP_ROUNDS);
+  const rounds = Math.max(ROUNDS, CALLS_MIN / calls) / SLICES;
+  return await counters.measure((slice) => run(rounds, slice * rounds), rounds * calls);
+}
+
+async function measureKeyspace(etcd: KeyspaceClient): Promise<Record<string, Costs>> {
+  const puts = await measure((number) => etcd.put(utf8(keyFor(number)), VALUE), 32);
+  const ranges = await measure((number) => etcd.range(utf8(keyFor(number))), 32);
+  const key = utf8('updated');
+  let revision = await etcd.put(key, VALUE);
+  const events = await etcd.watch(key);
+  const update = async (): Promise<void> => {
+    [revision] = await Promise.all([etcd.update(key, VALUE, revision), once(events, 'data')]);
+  };
+  const updates = await measure(update, 1);
+  etcd.close();
+  return {
+    'keyspace put, 32 at once': puts,
+    'keyspace range, 32 at once': ranges,
+    'keyspace update with its event': updates,
+  };
+}
+
+/** Two of three calls of etcd's clients reach a follower. */
+async function connectToFollower(): Promise<KeyspaceClient> {
+  const first = new KeyspaceClient(nodes.url(0));
+  if (!(await first.isAtLeader())) return first;
+  first.close();
+  return new KeyspaceClient(nodes.url(1));
+}
 
 function runHere(flags: readonly string[]): Promise<void> {
   const log = { level: 'error', format: 'json', fields: {}, output: streams.stderr } as const;
