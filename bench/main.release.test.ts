@@ -69,6 +69,7 @@ describe('npm run bench', { timeout: 1_800_000 }, () => {
     ['--api http', 'MatrixKV over HTTP'],
     ['--api http --ask leader', 'MatrixKV over HTTP'],
     ['--api grpc --ask all', 'MatrixKV over gRPC'],
+    ['--api etcd --tls', 'MatrixKV'],
   ] as const) {
     test(`compares ${name} with etcd under the same load (${flags})`, {
       skip: GO.skip,

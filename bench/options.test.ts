@@ -68,6 +68,8 @@ test('invalid arguments are rejected with the valid alternatives', () => {
     [['--shards', 'many'], /--shards many is not an integer from 1 to/],
     [['--recover', '--data', '1GB,2GB'], /only --grow accepts a list/],
     [['--workloads', 'put,pot'], /"pot" is not known: use any of put,get,/],
+    [['--workloads', 'update'], /--workloads update needs --api etcd/],
+    [['--against', 'etcd', '--api', 'http', '--tls'], /--tls needs --api etcd/],
     [['--values', '2MiB'], /"2MiB" is not a size from 1B to 1MiB/],
     [['--clients', '0'], /--clients 0 is not an integer from 1 to/],
     [['--seconds', 'ten'], /--seconds ten is not a number from 0\.1 to 600/],

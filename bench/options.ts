@@ -5,7 +5,12 @@ import { parseSize } from '../src/lib/kernel/quantity.ts';
 import { orUsageError, readNumber, UsageError } from '../test/harness/usage-error.ts';
 import type { BackupPlan } from './modes/backup/backup-costs.ts';
 import type { ComparisonPlan } from './modes/compare/comparison.ts';
-import { isWorkload, WORKLOADS, type WorkloadName } from './modes/compare/workloads.ts';
+import {
+  isWorkload,
+  KUBERNETES_WORKLOADS,
+  WORKLOADS,
+  type WorkloadName,
+} from './modes/compare/workloads.ts';
 import type { GrowthPlan } from './modes/grow/growth.ts';
 import type { KeyspacesPlan } from './modes/keyspaces/keyspace-run.ts';
 import { type ClusterSize, PROPHET_SIZES } from './modes/prophet/prophet-load.ts';
@@ -23,6 +28,7 @@ export interface BenchOptions {
   /** The API that the load uses for MatrixKV in a comparison with etcd. */
   readonly api: Api;
   readonly ask: Asked | undefined;
+  readonly usesTls: boolean;
   readonly splitsByLoad: boolean;
   readonly output: 'table' | 'json';
   readonly comparison: ComparisonPlan;
@@ -39,7 +45,7 @@ export interface BenchOptions {
 }
 
 /** The client library, or a standard protocol. */
-const APIS = ['client', 'http', 'grpc'] as const;
+const APIS = ['client', 'http', 'grpc', 'etcd'] as const;
 export type Api = (typeof APIS)[number];
 
 /** Each of these modes is selected by its own option. */
@@ -94,7 +100,9 @@ Use an idle machine: check the load average that the benchmark prints first.
                                               (https://go.dev/dl). About 25 minutes
       --api http|grpc                         drive MatrixKV with etcd's Go load generator instead of the client
                                               library, over HTTP/1.1 or unary gRPC calls to all nodes
-      --ask leader|all                        with --api: send requests of both systems to the leader, or to all members
+      --ask leader|all                        with http or grpc: send requests of both systems to the leader, or to all members
+      --api etcd                              compare a keyspace: clientv3 calls all members of both systems in turn
+      --tls                                   with --api etcd, or --api grpc --ask all: TLS with client certificates, and --auth
       --no-load-splits                        without --api: start the nodes with --split-load 0
   npm run bench -- --http [options]           the HTTP API, driven by autocannon
   npm run bench -- --recover [options]        time to fail over, to restart a node, and to re-replicate a lost node
@@ -122,7 +130,7 @@ Use an idle machine: check the load average that the benchmark prints first.
                                                 idle-watch  whether 100 shards with 10000 idle watchers hibernate (45 s)
       --size N, --shards N, --seconds N       replace the number of clients, watchers or keys, the shards and the time
 
-  --workloads NAMES   any of ${ALL_WORKLOADS.join(',')} (default: all)
+  --workloads NAMES   any of ${ALL_WORKLOADS.join(',')} (default: all that the API has)
   --values SIZES      value sizes (default 128B,1KiB,16KiB)
   --clients NUMBERS   concurrent clients, each with one operation in flight (default 1,64,256)
   --keys N            number of keys (default 10000; 90000 for the saturating tenant of --tenants)
@@ -135,7 +143,9 @@ Use an idle machine: check the load average that the benchmark prints first.
 
 mixed-95 and mixed-50 are 95 % and 50 % reads; the rest are writes, and some keys are hot.
 A scan reads 100 consecutive keys and a batch writes 16 keys; each counts as one operation.
-The etcd clients send requests to the leader, like the MatrixKV client library.
+update and list need --api etcd, and are kube-apiserver's: each client compares the revision of its own key and
+then puts it, or reads all keys in pages of 500. Each page counts as one operation.
+By default, the etcd clients send requests to the leader, like the MatrixKV client library.
 To save the results: npm run --silent bench -- --output json > result.json
 To generate tables and charts: node bench/report/main.ts result.json CHARTS > page.md
 `;
@@ -160,12 +170,13 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     max: SHARDS_MAX,
   });
   const api = readApi(values.api, mode);
-  const grid = readGrid(values, mode);
+  const grid = readGrid(values, { mode, api });
   return {
     mode,
     output,
     api,
     ask: readAsk(values.ask, api),
+    usesTls: readTls(values, api),
     splitsByLoad: readSplitsByLoad(values, mode),
     comparison: { ...grid, rounds, seconds },
     recovery: { rounds, dataBytes: Math.max(...sizes) },
@@ -247,8 +258,13 @@ function readAsk(text: string | undefined, api: Api): Asked | undefined {
   if (text === undefined) return undefined;
   const ask = ASKED.find((known) => known === text);
   if (ask === undefined) throw new UsageError(`--ask ${text} is not known: use leader or all`);
-  if (api !== 'client') return ask;
-  throw new UsageError('--ask needs --api http or grpc: the client library always asks leaders');
+  if (api === 'http' || api === 'grpc') return ask;
+  throw new UsageError('--ask needs --api http or grpc: other clients choose their nodes');
+}
+
+function readTls({ tls, ask }: Values, api: Api): boolean {
+  if (!tls || api === 'etcd' || (api === 'grpc' && ask === 'all')) return tls;
+  throw new UsageError('--tls needs --api etcd, or --api grpc --ask all');
 }
 
 function readSplitsByLoad(values: Values, mode: BenchOptions['mode']): boolean {
@@ -282,6 +298,7 @@ function parse(argv: readonly string[]) {
       against: { type: 'string' },
       api: { type: 'string' },
       ask: { type: 'string' },
+      tls: { type: 'boolean', default: false },
       'no-load-splits': { type: 'boolean', default: false },
       http: { type: 'boolean', default: false },
       recover: { type: 'boolean', default: false },
@@ -298,7 +315,7 @@ function parse(argv: readonly string[]) {
       scenarios: { type: 'string' },
       size: { type: 'string' },
       data: { type: 'string' },
-      workloads: { type: 'string', default: ALL_WORKLOADS.join(',') },
+      workloads: { type: 'string' },
       values: { type: 'string' },
       clients: { type: 'string', default: '1,64,256' },
       keys: { type: 'string' },
@@ -315,11 +332,16 @@ type Values = ReturnType<typeof parse>['values'];
 
 function readGrid(
   values: Values,
-  mode: BenchOptions['mode'],
+  { mode, api }: Pick<BenchOptions, 'mode' | 'api'>,
 ): Omit<ComparisonPlan, 'rounds' | 'seconds'> {
+  const usable = ALL_WORKLOADS.filter(
+    (name) => api === 'etcd' || !KUBERNETES_WORKLOADS.includes(name),
+  );
   const sizes = values.values ?? (values.quick ? '128B' : '128B,1KiB,16KiB');
   return {
-    workloads: listOf(values.workloads).map(readWorkload),
+    workloads: listOf(values.workloads ?? usable.join(',')).map((name) =>
+      readWorkload(name, usable),
+    ),
     valueBytes: listOf(sizes).map(readValueSize),
     clients: listOf(values.clients).map((text) =>
       readNumber('clients', text, { min: 1, max: CLIENTS_MAX }),
@@ -336,8 +358,9 @@ function listOf(text: string): readonly string[] {
   return [...new Set(text.split(',').map((part) => part.trim()))];
 }
 
-function readWorkload(name: string): WorkloadName {
-  if (isWorkload(name)) return name;
+function readWorkload(name: string, usable: readonly WorkloadName[]): WorkloadName {
+  if (isWorkload(name) && usable.includes(name)) return name;
+  if (isWorkload(name)) throw new UsageError(`--workloads ${name} needs --api etcd`);
   const known = ALL_WORKLOADS.join(',');
   throw new UsageError(`--workloads ${JSON.stringify(name)} is not known: use any of ${known}`);
 }

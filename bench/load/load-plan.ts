@@ -8,13 +8,14 @@ export interface Workload {
   /**
    * `point` reads or writes one key, `scan` reads consecutive keys, and `batch` writes consecutive
    * keys atomically. `increment` always adds to the same key, and only MatrixKV's generator has it.
+   * `update` and `list` are kube-apiserver's, and need etcd's API. Each page of a list counts.
    */
-  readonly operation: 'point' | 'scan' | 'batch' | 'increment';
+  readonly operation: 'point' | 'scan' | 'batch' | 'increment' | 'update' | 'list';
   /** The fraction of point operations that are reads, from 0 to 1. */
   readonly getShare: number;
   /** If true, a few keys get most of the load. Otherwise the distribution is uniform. */
   readonly isZipfian: boolean;
-  /** The number of keys in a scan or a batch. */
+  /** The number of keys in a scan, a batch or a page. */
   readonly size: number;
 }
 

@@ -7,6 +7,7 @@ import type { Result } from '../report/result-file.ts';
 import type { BenchSystem } from '../systems/bench-system.ts';
 import { type BuildOptions, type BuiltEtcd, buildEtcd } from '../systems/etcd.ts';
 import { MATRIXKV, MATRIXKV_HTTP, MATRIXKV_UNSPLIT, matrixkvOver } from '../systems/matrixkv.ts';
+import { writeCertificates } from '../systems/matrixkv-tls.ts';
 import { formatAdaptation, measureAdaptation } from './adapt/adaptation.ts';
 import { measureBackups } from './backup/backup-costs.ts';
 import { formatBackupCosts } from './backup/backup-table.ts';
@@ -99,13 +100,22 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
   }
 }
 
-function besideEtcd(options: BenchOptions, stop: AbortSignal): Promise<Findings> {
-  const { comparison, api, ask } = options;
-  const library = options.splitsByLoad ? MATRIXKV : MATRIXKV_UNSPLIT;
-  return withEtcd({ ask, stop }, (etcd) => {
-    const ours = api === 'client' ? library : matrixkvOver(api, etcd.program, ask);
-    return findLoad(comparison, [ours, etcd], stop);
-  });
+async function besideEtcd(options: BenchOptions, stop: AbortSignal): Promise<Findings> {
+  const { comparison, api, ask, usesTls } = options;
+  if (api === 'client') {
+    const library = options.splitsByLoad ? MATRIXKV : MATRIXKV_UNSPLIT;
+    return await withEtcd({ stop }, (etcd) => findLoad(comparison, [library, etcd], stop));
+  }
+  const directory = await makeDirectory();
+  try {
+    const certificates = usesTls ? await writeCertificates(directory) : undefined;
+    const access = { api, ask, certificates };
+    return await withEtcd({ access, stop }, (etcd) =>
+      findLoad(comparison, [matrixkvOver(etcd.program, access), etcd], stop),
+    );
+  } finally {
+    await removeDirectory(directory);
+  }
 }
 
 async function withEtcd(

@@ -26,3 +26,15 @@ export interface RunningSystem {
 /** The targets of the Go load generator. The defaults are etcd's leader and all MatrixKV nodes. */
 export const ASKED = ['leader', 'all'] as const;
 export type Asked = (typeof ASKED)[number];
+
+/** Directories with tls.crt, tls.key and ca.crt. */
+export type Certificates = Readonly<Record<'node' | 'user', string>>;
+
+/** How the Go load generator reaches the members. */
+export interface Access {
+  /** With `etcd`, it uses clientv3 for both systems, and each client calls all members in turn. */
+  readonly api?: 'http' | 'grpc' | 'etcd';
+  readonly ask?: Asked | undefined;
+  /** With them, all connections use TLS, and both ends present a certificate. */
+  readonly certificates?: Certificates | undefined;
+}

@@ -10,7 +10,7 @@ import { type Started, startCommand } from '../../test/harness/started-processes
 import { makeDirectory, removeDirectory } from '../../test/harness/temporary-directory.ts';
 import { until } from '../../test/harness/until.ts';
 import { UsageError } from '../../test/harness/usage-error.ts';
-import { type Asked, type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
+import { type Access, type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
 
 const MODULE = fileURLToPath(new URL('etcd-programs', import.meta.url));
 const PEER_OFFSET = 1_000;
@@ -22,7 +22,7 @@ export interface BuildOptions {
   /** The output directory of the build. */
   readonly directory: string;
   readonly stop: AbortSignal;
-  readonly ask?: Asked | undefined;
+  readonly access?: Access;
 }
 
 export interface BuiltEtcd extends BenchSystem {
@@ -34,7 +34,11 @@ export interface BuiltEtcd extends BenchSystem {
 }
 
 /** The first build downloads etcd's modules and takes a few minutes. */
-export async function buildEtcd({ directory, stop, ask }: BuildOptions): Promise<BuiltEtcd> {
+export async function buildEtcd({
+  directory,
+  stop,
+  access = {},
+}: BuildOptions): Promise<BuiltEtcd> {
   const build = async (name: string, source: string): Promise<string> => {
     await run('go', ['build', '-o', join(directory, name), source], { cwd: MODULE, signal: stop });
     return join(directory, name);
@@ -48,7 +52,7 @@ export async function buildEtcd({ directory, stop, ask }: BuildOptions): Promise
     buildTool: () => build('benchmark', 'go.etcd.io/etcd/v3/tools/benchmark'),
     name: 'etcd',
     version: `${version} (${goVersion})`,
-    start: (count = MEMBERS) => startEtcd(program, ask, count),
+    start: (count = MEMBERS) => startEtcd(program, access, count),
   };
 }
 
@@ -66,19 +70,24 @@ async function findGo(): Promise<string> {
 
 async function startEtcd(
   program: string,
-  ask: Asked | undefined,
+  { api, ask, certificates }: Access,
   count: number,
 ): Promise<RunningSystem> {
   const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(count)]);
+  const host = `${certificates === undefined ? 'http' : 'https'}://127.0.0.1`;
   const members = Array.from({ length: count }, (_, index) => ({
     name: `m${index}`,
     directory: join(directory, `m${index}`),
-    clientUrl: `http://127.0.0.1:${port + index}`,
-    peerUrl: `http://127.0.0.1:${port + PEER_OFFSET + index}`,
+    clientUrl: `${host}:${port + index}`,
+    peerUrl: `${host}:${port + PEER_OFFSET + index}`,
   }));
   const cluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   const started = members.map((member) =>
-    startCommand([program, 'member', JSON.stringify({ ...member, cluster })]),
+    startCommand([
+      program,
+      'member',
+      JSON.stringify({ ...member, cluster, tls: certificates?.node }),
+    ]),
   );
   const close = async (): Promise<void> => {
     for (const member of started) member.signal('SIGKILL');
@@ -92,11 +101,13 @@ async function startEtcd(
     throw error;
   }
   const endpoints = members.map(({ clientUrl }) => clientUrl);
+  // The other APIs are MatrixKV's.
+  const load = { api: api === 'etcd' ? api : undefined, ask, tls: certificates?.user };
   return {
     pids: started.map(({ pid }) => pid),
     endpoints,
     startLoad: (plan) =>
-      startCommand([program, 'load', JSON.stringify({ ...plan, endpoints, ask })]),
+      startCommand([program, 'load', JSON.stringify({ ...plan, endpoints, ...load })]),
     close,
   };
 }

@@ -9,7 +9,8 @@ import { PlainNodes } from '../../test/harness/plain-nodes.ts';
 import { type Started, startCommand, startProgram } from '../../test/harness/started-processes.ts';
 import { until } from '../../test/harness/until.ts';
 import type { LoadPlan } from '../load/load-plan.ts';
-import { type Asked, type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
+import { type Access, type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
+import { startWithTls } from './matrixkv-tls.ts';
 
 const LOAD_PROGRAM = fileURLToPath(new URL('../load/main.ts', import.meta.url));
 const HTTP_LOAD_PROGRAM = fileURLToPath(new URL('../load/http-main.ts', import.meta.url));
@@ -36,11 +37,20 @@ export const MATRIXKV_HTTP: BenchSystem = underOtherLoad('MatrixKV over HTTP', (
 );
 
 /** MatrixKV with the same load generator as etcd (bench/systems/etcd-programs). */
-export function matrixkvOver(api: 'http' | 'grpc', program: string, ask?: Asked): BenchSystem {
-  const name = api === 'http' ? 'MatrixKV over HTTP' : 'MatrixKV over gRPC';
-  return underOtherLoad(name, (plan) =>
-    startCommand([program, 'load', JSON.stringify({ ...plan, api, ask })]),
-  );
+export function matrixkvOver(program: string, access: Access): BenchSystem {
+  const { api = 'grpc', ask, certificates } = access;
+  const name = { http: 'MatrixKV over HTTP', grpc: 'MatrixKV over gRPC', etcd: 'MatrixKV' }[api];
+  const startLoad = (plan: LoadPlan): Started =>
+    startCommand([program, 'load', JSON.stringify({ ...plan, api, ask, tls: certificates?.user })]);
+  const withKeyspace = api === 'etcd';
+  if (!withKeyspace && certificates === undefined) return underOtherLoad(name, startLoad);
+  const start = async (): Promise<RunningSystem> => {
+    const system = await (certificates
+      ? startWithTls(certificates, { withKeyspace })
+      : startKeyspace());
+    return { ...system, startLoad: (plan) => startLoad({ ...plan, endpoints: system.endpoints }) };
+  };
+  return { name, version: MATRIXKV.version, start };
 }
 
 /** The client library writes the initial keys. `start` sends all other load to the nodes' URLs. */
@@ -101,4 +111,12 @@ export async function createKeyspace(nodes: PlainNodes, name: string): Promise<v
   const request = { method: 'POST', headers, body: JSON.stringify({ name }) } as const;
   const { status, body } = await call(`${nodes.url(0)}/v1/keyspaces`, request);
   if (status >= 300) throw new Error(`Cannot create the keyspace ${name}: ${body}`);
+}
+
+/** The endpoints of the result serve the keyspace `default`. */
+export async function startKeyspace(prepared?: PlainNodes): Promise<RunningSystem> {
+  const nodes = prepared ?? (await PlainNodes.prepare({ nodes: MEMBERS }));
+  const system = await startMembers(nodes);
+  await createKeyspace(nodes, 'default');
+  return { ...system, endpoints: nodes.urls().slice(0, MEMBERS) };
 }

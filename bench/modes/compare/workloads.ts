@@ -11,9 +11,14 @@ export const WORKLOADS = {
   'mixed-50': { ...POINT, getShare: 0.5, isZipfian: true },
   scan: { ...POINT, operation: 'scan', size: 100 },
   batch: { ...POINT, operation: 'batch', size: 16 },
+  update: { ...POINT, operation: 'update' },
+  list: { ...POINT, operation: 'list', size: 500 },
 } as const satisfies Readonly<Record<string, Workload>>;
 
 export type WorkloadName = keyof typeof WORKLOADS;
+
+/** Only etcd's API has them. */
+export const KUBERNETES_WORKLOADS: readonly WorkloadName[] = ['update', 'list'];
 
 export function isWorkload(name: string): name is WorkloadName {
   return Object.hasOwn(WORKLOADS, name);

@@ -7,7 +7,7 @@ import { type IdleUsage, readProcessorSeconds, watchIdle } from '../../harness/p
 import { Progress } from '../../harness/progress.ts';
 import { MEMBERS, type RunningSystem } from '../../systems/bench-system.ts';
 import type { BuiltEtcd } from '../../systems/etcd.ts';
-import { createKeyspace, startMembers } from '../../systems/matrixkv.ts';
+import { createKeyspace, startKeyspace, startMembers } from '../../systems/matrixkv.ts';
 import { MemoryWatch } from '../grow/memory-watch.ts';
 import { measureReplication, measureRestart, prepareWithSpare } from '../recover/recovery.ts';
 import { untilAsleep } from '../shards/many-shards.ts';
@@ -155,12 +155,4 @@ async function measureLarge(bytes: number, { tool, progress, stop }: Run): Promi
     memory.close();
     await close();
   }
-}
-
-/** The endpoints of the result serve the keyspace `default`. */
-async function startKeyspace(prepared?: PlainNodes): Promise<RunningSystem> {
-  const nodes = prepared ?? (await PlainNodes.prepare({ nodes: MEMBERS }));
-  const system = await startMembers(nodes);
-  await createKeyspace(nodes, 'default');
-  return { ...system, endpoints: nodes.urls().slice(0, MEMBERS) };
 }

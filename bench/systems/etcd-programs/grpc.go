@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"strings"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/encoding"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -17,13 +19,17 @@ import (
 type grpcStore struct{ connection *grpc.ClientConn }
 
 // openGRPC spreads the clients over the nodes, using the same number of connections as for etcd.
-func openGRPC(endpoints []string, clients int) ([]store, error) {
+func openGRPC(endpoints []string, clients int, secure *tls.Config) ([]store, error) {
+	transport := insecure.NewCredentials()
+	if secure != nil {
+		transport = credentials.NewTLS(secure)
+	}
 	shared := make([]grpcStore, connections)
 	for i := range shared {
-		address := strings.TrimPrefix(endpoints[i%len(endpoints)], "http://")
+		_, address, _ := strings.Cut(endpoints[i%len(endpoints)], "://")
 		connection, err := grpc.NewClient(
 			address,
-			grpc.WithTransportCredentials(insecure.NewCredentials()),
+			grpc.WithTransportCredentials(transport),
 			grpc.WithDefaultCallOptions(grpc.ForceCodec(bytesCodec{})),
 		)
 		if err != nil {

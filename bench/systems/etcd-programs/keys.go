@@ -13,8 +13,10 @@ const zipfExponent = 0.99
 // Spreads the hot keys over the key space. It is prime, so no two ranks map to the same key.
 const scatter = 1<<31 - 1
 
+const keyPrefix = "bench-"
+
 func keyOf(number int) string {
-	return fmt.Sprintf("bench-%08d", number)
+	return fmt.Sprintf(keyPrefix+"%08d", number)
 }
 
 // keyChoice picks random key numbers, like bench/load/key-choice.ts.

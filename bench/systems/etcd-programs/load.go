@@ -22,8 +22,10 @@ const warmupClients = 64
 
 // loadPlan mirrors LoadPlan in bench/load/load-plan.ts, which documents the fields.
 type loadPlan struct {
-	// Empty for etcd; "http" or "grpc" for MatrixKV.
+	// Empty for etcd; "http" or "grpc" for MatrixKV; "etcd" for both, to compare a keyspace.
 	API string `json:"api"`
+	// The directory of the client's certificate, or empty for plain text.
+	TLS string `json:"tls"`
 	// "leader" or "all". By default, requests go to etcd's leader and to all MatrixKV nodes.
 	Ask        string   `json:"ask"`
 	Endpoints  []string `json:"endpoints"`
@@ -144,9 +146,13 @@ func (l *load) work(ctx context.Context, number int) loadResult {
 	result := loadResult{Latencies: latencies{}}
 	random := rand.New(rand.NewPCG(2, uint64(number)))
 	isMeasured := number < l.plan.Clients
+	server := &apiServer{key: keyOf(number % l.plan.Keys)}
+	if etcd, isEtcd := l.stores[number].(etcdStore); isEtcd {
+		server.client = etcd.client
+	}
 	for ctx.Err() == nil && (isMeasured || !l.hasBegun.Load()) {
 		begin := time.Now()
-		err := l.operate(ctx, l.stores[number], random)
+		err := l.operate(ctx, l.stores[number], server, random)
 		isCounted := isMeasured && l.isCounting.Load()
 		if err == nil && isCounted {
 			result.Latencies.add(time.Since(begin))
@@ -162,11 +168,15 @@ func (l *load) work(ctx context.Context, number int) loadResult {
 	return result
 }
 
-func (l *load) operate(ctx context.Context, store store, random *rand.Rand) error {
+func (l *load) operate(ctx context.Context, store store, server *apiServer, random *rand.Rand) error {
 	ctx, cancel := context.WithTimeout(ctx, operationTimeout)
 	defer cancel()
 	key := l.keys.draw(random)
 	switch l.plan.Operation {
+	case "update":
+		return server.update(ctx, l.value(random))
+	case "list":
+		return server.listPage(ctx, l.plan.Size)
 	case "scan":
 		return store.scan(ctx, keyOf(min(key, l.plan.Keys-l.plan.Size)), l.plan.Size)
 	case "batch":

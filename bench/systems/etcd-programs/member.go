@@ -21,6 +21,8 @@ type memberPlan struct {
 	PeerURL   string `json:"peerUrl"`
 	// All members, in etcd's syntax: m0=http://127.0.0.1:2380,m1=...
 	Cluster string `json:"cluster"`
+	// The directory of its certificate. With it, clients and peers must present one too.
+	TLS string `json:"tls"`
 }
 
 // runMember serves until the process is terminated. All other settings keep etcd's defaults; in
@@ -43,6 +45,9 @@ func runMember(plan memberPlan) error {
 	config.AdvertisePeerUrls = config.ListenPeerUrls
 	config.InitialCluster = plan.Cluster
 	config.QuotaBackendBytes = quotaBytes
+	if plan.TLS != "" {
+		config.ClientTLSInfo, config.PeerTLSInfo = tlsFiles(plan.TLS), tlsFiles(plan.TLS)
+	}
 	config.LogLevel = "error"
 	member, err := embed.StartEtcd(config)
 	if err != nil {

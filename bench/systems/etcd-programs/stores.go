@@ -2,8 +2,11 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
+	"path/filepath"
 
+	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -22,6 +25,13 @@ type write struct{ key, value string }
 
 // openStores returns one store for each client.
 func openStores(plan loadPlan, clients int) ([]store, error) {
+	var secure *tls.Config
+	if plan.TLS != "" {
+		var err error
+		if secure, err = tlsFiles(plan.TLS).ClientConfig(); err != nil {
+			return nil, err
+		}
+	}
 	endpoints, err := askedEndpoints(plan)
 	if err != nil {
 		return nil, err
@@ -30,9 +40,22 @@ func openStores(plan loadPlan, clients int) ([]store, error) {
 	case "http":
 		return openHTTP(endpoints, clients)
 	case "grpc":
-		return openGRPC(endpoints, clients)
+		return openGRPC(endpoints, clients, secure)
+	case "etcd":
+		// Like kube-apiserver, each client calls all endpoints in turn.
+		return openEtcd(clients, secure, func(int) []string { return endpoints })
 	default:
-		return openEtcd(endpoints, clients)
+		return openEtcd(clients, secure, func(i int) []string { return []string{endpoints[i%len(endpoints)]} })
+	}
+}
+
+// tlsFiles names the files of a directory that bench/systems/matrixkv-tls.ts has written.
+func tlsFiles(directory string) transport.TLSInfo {
+	return transport.TLSInfo{
+		CertFile:       filepath.Join(directory, "tls.crt"),
+		KeyFile:        filepath.Join(directory, "tls.key"),
+		TrustedCAFile:  filepath.Join(directory, "ca.crt"),
+		ClientCertAuth: true,
 	}
 }
 
@@ -55,10 +78,10 @@ const connections = 8
 
 type etcdStore struct{ client *clientv3.Client }
 
-func openEtcd(endpoints []string, clients int) ([]store, error) {
+func openEtcd(clients int, secure *tls.Config, endpointsOf func(int) []string) ([]store, error) {
 	shared := make([]etcdStore, connections)
 	for i := range shared {
-		client, err := connect(endpoints[i%len(endpoints)])
+		client, err := connectWith(secure, endpointsOf(i))
 		if err != nil {
 			return nil, err
 		}
@@ -94,7 +117,11 @@ func findLeader(endpoints []string) (string, error) {
 }
 
 func connect(endpoints ...string) (*clientv3.Client, error) {
-	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, DialTimeout: operationTimeout})
+	return connectWith(nil, endpoints)
+}
+
+func connectWith(secure *tls.Config, endpoints []string) (*clientv3.Client, error) {
+	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, DialTimeout: operationTimeout, TLS: secure})
 	if err != nil {
 		return nil, fmt.Errorf("cannot connect to %v: %w", endpoints, err)
 	}
