@@ -29,7 +29,10 @@ test('the logs of format 15 have a command that locks several ranges', async (t)
     clock: new SystemClock(),
     observer: NOOP_OBSERVER,
   });
-  t.after(() => engine.close().finally(() => removeDirectory(path)));
+  t.after(async () => {
+    await engine.close();
+    await removeDirectory(path);
+  });
   const metas = await engine.scan({ ...metasRange(), limit: 1000, bytesMax: 2 ** 20 });
   const ids = metas.entries.map(({ key }) => shardIdOfMetaKey(key));
   const logs = await Promise.all(

@@ -16,7 +16,9 @@ type Result = NonNullable<ServerReflectionResponseInit['messageResponse']>;
 
 export function reflectionOf(services: readonly Service[]): Reflector {
   const descriptors = fileDescriptorsOf(...services.map(({ file }) => file));
-  const encoded = new Map(descriptors.map((one) => [fromBinary(FileDescriptorProtoSchema, one), one]));
+  const encoded = new Map(
+    descriptors.map((one) => [fromBinary(FileDescriptorProtoSchema, one), one]),
+  );
   const $typeName = 'google.protobuf.FileDescriptorSet';
   const registry = createFileRegistry({ $typeName, file: [...encoded.keys()] });
   const describe = (file: DescFile | undefined, missing: string): Result => {

@@ -3,7 +3,13 @@
 
 import type { Call } from '../../../lib/grpc-server/call.ts';
 import { decompressSmall } from '../../../lib/grpc-server/decompress.ts';
-import { incompleteRequest, noRequest, STATUS, StatusError, secondRequest } from '../../../lib/grpc-server/status.ts';
+import {
+  incompleteRequest,
+  noRequest,
+  STATUS,
+  StatusError,
+  secondRequest,
+} from '../../../lib/grpc-server/status.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { toCallStatus } from '../../../lib/wire/grpc/call-messages.ts';
 import type { MessageCodec } from '../../../lib/wire/protobuf/message-codec.ts';
