@@ -98,7 +98,12 @@ class SlowFollower implements Actor {
     );
     while (restarted.endpoint()?.admin === undefined) await sleep(clock, 10);
     const options = { node: fast.name, timeoutMs: FAILOVER_MS };
-    const { type } = await callNode(this.#context, (kv, call) => kv.get(KEY, call), options);
+    // A get of the client library goes to the leader, whereas the fast follower would serve others.
+    const { type } = await callNode(
+      this.#context,
+      (kv, call) => kv.get(KEY, { ...call, onForwarded: () => {} }),
+      options,
+    );
     if (type !== 'ok') violated('A get waits for a backlog after the failover');
 
     await sleep(clock, FAILOVER_MS);
