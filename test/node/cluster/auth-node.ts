@@ -192,7 +192,11 @@ export function grpcCaller(address: string, { token, files }: Presented, isPlain
   const call = (path: string, message: Uint8Array): Promise<string> =>
     new Promise((resolve) => {
       const stream = open(path);
-      stream.on('data', () => resolve('OK'));
+      stream.on('data', () => {
+        resolve('OK');
+        // An open watch would keep calling the service during later checks.
+        stream.cancel();
+      });
       stream.on('status', ({ code, details }: StatusObject) => {
         // A response may still be waiting in the stream, but an error is final.
         resolve(code === status.OK ? 'OK' : `${status[code]}: ${details}`);

@@ -246,7 +246,7 @@ describe('ten times each limit', { timeout: 600_000 }, () => {
     const path = '/grpc.health.v1.Health/Check';
     for (const isCompressed of [false, true]) {
       const large = grpc.call(path, text(1, 'k'.repeat(10 * 8192)), { isCompressed });
-      await assert.rejects(large, /ENHANCE_YOUR_CALM/);
+      assert.equal(await large, 'status 8');
       assert.equal(await grpc.call(path, text(1, 'matrixkv.v1.KV'), { isCompressed }), 'OK');
     }
   });
