@@ -2,7 +2,6 @@
 // node may gain, and checks its peak resident size, which only Linux reports.
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import {
@@ -159,10 +158,10 @@ describe('memory budget', () => {
     assert.match((await resultOf(alone)).message, /^\[TOO_LARGE\]/);
   });
 
-  test('a health check past the limit is reset by its prefix', async () => {
+  test('a health check past the limit is rejected by its prefix', async () => {
     const check = leader.call(await leader.session(), '/grpc.health.v1.Health/Check');
     check.write(prefixed(Buffer.of(), 0, 5 * MIB));
-    assert.match(String(await once(check, 'error')), /ENHANCE_YOUR_CALM/);
+    assert.equal((await resultOf(check)).status, '8');
   });
 
   test('an HTTP body past the limit is rejected, with a length or in chunks', async () => {
