@@ -1,7 +1,11 @@
 // One run of a cluster of real nodes. The tests, the command line and the seed search share it, so
 // that a seed means the same run everywhere.
 
-import { KEYSPACE_VERSION, RESTORE_VERSION } from '../../src/lib/kernel/cluster/cluster-version.ts';
+import {
+  CONSISTENT_READ_VERSION,
+  KEYSPACE_VERSION,
+  RESTORE_VERSION,
+} from '../../src/lib/kernel/cluster/cluster-version.ts';
 import { between, chance, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
 import { AccessAdministrator } from './auth/access-administrator.ts';
 import { foreignPeer } from './auth/foreign-peer.ts';
@@ -203,7 +207,10 @@ async function runDrawn(
   const { keyspaces, reads, headStartMs = 0 } = run;
   const isSupported = settings.releases !== 'reverted';
   const counters = run.counters === true ? { firstKey: usedKeys(run), isSupported } : undefined;
-  const versionNeeded = keyspaces === undefined ? 0 : KEYSPACE_VERSION;
+  const versionNeeded = Math.max(
+    keyspaces === undefined ? 0 : KEYSPACE_VERSION,
+    reads?.hasOldRelease === false ? CONSISTENT_READ_VERSION : 0,
+  );
   const deployment = founders === undefined ? undefined : deploymentOf(nodes, founders);
   return simulate({
     ...EVERY_RUN,
