@@ -101,6 +101,7 @@ async function start(
     client,
     call: (method, request, options = {}) => invoke(client, { method, request, options }),
     checkHealth: (service) => invoke(health, { method: 'check', request: { service } }),
+    listHealth: () => invoke(health, { method: 'list', request: {} }),
   };
 }
 
@@ -354,6 +355,12 @@ test('the health service reports the health of the node, and NOT_SERVING at shut
   assert.deepEqual(pick(await checkHealth(''), 'status'), { status: 'NOT_SERVING' });
 });
 
+test('the health service lists the status of each service', async () => {
+  const serving = { status: 'SERVING' };
+  const statuses = { '': serving, 'matrixkv.v1.KV': serving };
+  assert.deepEqual(await (await start()).listHealth(), { statuses });
+});
+
 test('a health watch receives only changes of the status', async () => {
   const clock = new ManualClock();
   const { address, admin, handle } = await start({ clock });
@@ -444,10 +451,11 @@ test('reflection lists the services and describes them so that a tool can call t
     const [proto] = files.map((file) => fromBinary(FileDescriptorProtoSchema, file));
     assert.ok(proto !== undefined, `${name} has no file`);
     assert.ok(proto.service.some((service) => `${proto.package}.${service.name}` === name));
-    if (name !== 'matrixkv.v1.KV') continue;
     const registry = createFileRegistry(proto, (): DescFile | undefined => undefined);
-    const scan = registry.getService(name)?.methods.find((method) => method.name === 'Scan');
-    assert.equal(scan?.output.field['items']?.fieldKind, 'list');
+    const [method, field, kind] =
+      name === 'matrixkv.v1.KV' ? ['Scan', 'items', 'list'] : ['List', 'statuses', 'map'];
+    const output = registry.getService(name)?.methods.find((one) => one.name === method)?.output;
+    assert.equal(output?.field[field]?.fieldKind, kind);
   }
 });
 
