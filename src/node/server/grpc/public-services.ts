@@ -5,6 +5,7 @@ import type { AccessControl } from '../../../lib/auth/access-control.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
 import type { Requirement } from '../../../lib/auth/policy.ts';
 import type { Call } from '../../../lib/grpc-server/call.ts';
+import { PREFIX_BYTES } from '../../../lib/grpc-server/message-queue.ts';
 import type { GrpcServer } from '../../../lib/grpc-server/server.ts';
 import { OK } from '../../../lib/grpc-server/status.ts';
 import { type Clock, every } from '../../../lib/kernel/clock.ts';
@@ -116,7 +117,9 @@ function addKvMethods(
     const { isWrite, permission, run: perform }: Operation = OPERATIONS[name];
     const run: UnaryCall['run'] = (bytes, context) =>
       perform(backend, method.request.decodeRequest(bytes), context);
-    const send: UnaryCall['send'] = (result, { writer }) => writer.write(method.response, result);
+    // The metrics of native calls count a message without its prefix.
+    const send: UnaryCall['send'] = (result, { writer }) =>
+      Math.max(0, writer.write(method.response, result) - PREFIX_BYTES);
     add(name, permission, (admitted, credential) =>
       unaryCalls.serve({ credential, isWrite, run, send, ...admitted }),
     );
