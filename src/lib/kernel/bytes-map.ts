@@ -14,9 +14,9 @@ interface Entry<Value> {
  * it as slow as a Map of strings, but no slower.
  */
 export class BytesMap<Value> {
-  readonly #byHash = new Map<number, Entry<Value>>();
+  #byHash = new Map<number, Entry<Value>>();
   /** Entries whose hash collided on insertion, keyed by `toMapKey`. */
-  readonly #others = new Map<string, Value>();
+  #others = new Map<string, Value>();
 
   get size(): number {
     return this.#byHash.size + this.#others.size;
@@ -47,8 +47,9 @@ export class BytesMap<Value> {
   }
 
   clear(): void {
-    this.#byHash.clear();
-    this.#others.clear();
+    // A cleared Map would keep its entries from minor GCs (`in-flight.ts`).
+    if (this.#byHash.size > 0) this.#byHash = new Map();
+    if (this.#others.size > 0) this.#others = new Map();
   }
 
   /** In insertion order, except that entries with a hash collision come last. */

@@ -50,8 +50,8 @@ interface Waiter {
   readonly timer: Timer;
   readonly resolve: () => void;
   readonly reject: (error: MatrixError) => void;
-  older?: Waiter | undefined;
-  newer?: Waiter | undefined;
+  older: Waiter | undefined;
+  newer: Waiter | undefined;
 }
 
 const RESERVED_PART = 1 / 4;
@@ -138,7 +138,17 @@ export class DeadlineQueue {
         const text = `Timed out waiting for ${awaited}`;
         this.#reject(waiter, new MatrixError('TIMEOUT', text, { outcome: 'not-applied' }));
       });
-      const waiter = { call, weight, reserveMs: leftMs * RESERVED_PART, timer, resolve, reject };
+      const reserveMs = leftMs * RESERVED_PART;
+      const waiter = {
+        call,
+        weight,
+        reserveMs,
+        timer,
+        resolve,
+        reject,
+        older: undefined,
+        newer: undefined,
+      };
       this.#append(waiter);
     });
   }
@@ -253,6 +263,9 @@ export class DeadlineQueue {
     else older.newer = newer;
     if (newer === undefined) this.#newest = older;
     else newer.older = older;
+    // A waiter in the old generation would keep all later ones from minor GCs.
+    waiter.older = undefined;
+    waiter.newer = undefined;
   }
 
   #reject(waiter: Waiter, error: MatrixError): void {

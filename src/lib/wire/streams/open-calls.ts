@@ -4,13 +4,14 @@
 
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { InFlightMap } from '../../kernel/in-flight.ts';
 import type { Attempt, RemoteCall } from '../../retry/attempt.ts';
 
 interface OpenCall<Response> {
   readonly deadline: number;
   readonly resolve: (response: Response) => void;
   readonly reject: (error: MatrixError) => void;
-  attempt: Attempt | undefined;
+  readonly attempt: Attempt | undefined;
   isSent: boolean;
 }
 
@@ -29,7 +30,7 @@ const PROGRESS_STEPS_MAX = 100;
 export class OpenCalls<Response> {
   readonly #clock: Clock;
   readonly #address: string;
-  readonly #calls = new Map<number, OpenCall<Response>>();
+  readonly #calls = new InFlightMap<number, OpenCall<Response>>();
   readonly #progress: Progress[] = [];
   #onIdle: (() => void) | undefined;
   #nextId = 1;
@@ -102,7 +103,7 @@ export class OpenCalls<Response> {
   drain(onIdle: () => void): void {
     this.#onIdle = onIdle;
     if (this.#calls.size === 0) onIdle();
-    for (const { attempt } of [...this.#calls.values()]) attempt?.interrupt();
+    for (const { attempt } of this.#calls.values()) attempt?.interrupt();
   }
 
   /** Ignores the response to a call that is already settled. */
@@ -129,7 +130,7 @@ export class OpenCalls<Response> {
 
   /** Fails all calls when the connection is lost. Unsent calls fail with `rejection` itself. */
   failAll(rejection: MatrixError): void {
-    const calls = [...this.#calls.values()];
+    const calls = this.#calls.values();
     this.#calls.clear();
     this.#cancelExpiry();
     for (const call of calls) call.reject(call.isSent ? this.#lost(rejection) : rejection);
@@ -144,8 +145,6 @@ export class OpenCalls<Response> {
     const call = this.#calls.get(id);
     if (call === undefined) return undefined;
     this.#calls.delete(id);
-    // The Map's old hash tables survive minor GCs, and would keep the entire request alive.
-    call.attempt = undefined;
     if (this.#calls.size === 0) {
       this.#cancelExpiry();
       this.#onIdle?.();
@@ -171,7 +170,7 @@ export class OpenCalls<Response> {
     this.#expiry = undefined;
     const now = this.#clock.now();
     let next = Number.POSITIVE_INFINITY;
-    for (const [id, call] of this.#calls) {
+    for (const [id, call] of this.#calls.entries()) {
       if (call.deadline > now) next = Math.min(next, call.deadline);
       else this.giveUp(id);
     }

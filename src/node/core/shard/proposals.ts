@@ -5,6 +5,7 @@ import { must } from '../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError, type RouteHint } from '../../../lib/kernel/errors.ts';
 import type { EntryId, LogIndex, ShardId, Term } from '../../../lib/kernel/ids.ts';
+import { InFlightMap } from '../../../lib/kernel/in-flight.ts';
 import type { Metrics } from '../../../lib/kernel/observer.ts';
 import type { ProposeResult, Raft } from '../raft/raft.ts';
 import { encodeEntryBatch, splitIntoEntries } from './entry-batch.ts';
@@ -67,7 +68,7 @@ export class Proposals {
   readonly #options: ProposalsOptions;
   #queue: Proposal[] = [];
   #queuedBytes = 0;
-  readonly #inLog = new Map<LogIndex, ProposedEntry>();
+  readonly #inLog = new InFlightMap<LogIndex, ProposedEntry>();
   readonly #calls = new Map<string, { readonly entry: ProposedEntry; readonly position: number }>();
   #writersInLog = 0;
 
@@ -113,7 +114,7 @@ export class Proposals {
   /** Calls `done` when the newest pending proposal is settled, or at once if there is none. */
   afterPending(done: () => void): void {
     const pending: { readonly waiter: Waiter<Uint8Array> }[] | undefined =
-      this.#queue.length > 0 ? this.#queue : [...this.#inLog.values()].at(-1)?.writers;
+      this.#queue.length > 0 ? this.#queue : this.#inLog.values().at(-1)?.writers;
     const last = pending?.at(-1);
     if (last === undefined) done();
     else if (last.waiter instanceof ObservedWaiter) last.waiter.observers.push(done);
@@ -169,13 +170,13 @@ export class Proposals {
    * leader may or may not commit their entries.
    */
   abandon(hint: RouteHint): void {
-    for (const index of [...this.#inLog.keys()]) this.#abandonEntry(index, hint);
+    for (const [index] of this.#inLog.entries()) this.#abandonEntry(index, hint);
   }
 
   expire(now: number): void {
     this.#expireQueue(now);
     const text = 'Write was not committed before its deadline';
-    for (const [index, entry] of this.#inLog) {
+    for (const [index, entry] of this.#inLog.entries()) {
       const late = entry.writers.filter(({ waiter }) => waiter.deadline <= now);
       if (late.length === 0) continue;
       entry.writers = entry.writers.filter(({ waiter }) => waiter.deadline > now);

@@ -11,6 +11,7 @@
 import type { Timer } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { LogIndex, StoreId, Term } from '../../../../lib/kernel/ids.ts';
+import { InFlightSet } from '../../../../lib/kernel/in-flight.ts';
 import { replicaById } from '../../shard/model/shard-meta.ts';
 import type { Reader } from '../../shard/pending-reads.ts';
 import type { Replica } from '../../shard/replica.ts';
@@ -46,7 +47,7 @@ export class FollowerReads {
   readonly #options: FollowerReadsOptions;
   /** The readers of the next calls. They must not join one that has been sent. */
   #queued = new Map<Replica, Reader[]>();
-  readonly #groups = new Set<Group>();
+  readonly #groups = new InFlightSet<Group>();
   readonly #pausedUntil = new WeakMap<Replica, number>();
 
   constructor(options: FollowerReadsOptions) {
@@ -71,13 +72,13 @@ export class FollowerReads {
 
   tick(): void {
     const now = this.#options.clock.now();
-    for (const group of this.#groups) {
+    for (const group of this.#groups.values()) {
       if (group.readers.some(({ deadline }) => deadline <= now)) this.#end(group, 'forwarded');
     }
   }
 
   stop(): void {
-    for (const group of this.#groups) this.#end(group, 'forwarded');
+    for (const group of this.#groups.values()) this.#end(group, 'forwarded');
   }
 
   #begin(): void {

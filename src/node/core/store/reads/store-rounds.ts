@@ -11,6 +11,7 @@
 import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { LogIndex, StoreId, Term } from '../../../../lib/kernel/ids.ts';
+import { InFlightSet } from '../../../../lib/kernel/in-flight.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { Reader } from '../../shard/pending-reads.ts';
 import type { Replica } from '../../shard/replica.ts';
@@ -56,8 +57,8 @@ export class StoreRounds {
   readonly #latencies = new PeerLatencies();
   /** The readers of the next round. They must not join one that has begun. */
   #queued = new Map<Replica, Reader[]>();
-  readonly #groups = new Set<Group>();
-  readonly #questions = new Set<Question>();
+  readonly #groups = new InFlightSet<Group>();
+  readonly #questions = new InFlightSet<Question>();
   #readers = 0;
   #probedAt = Number.NEGATIVE_INFINITY;
 
@@ -82,10 +83,10 @@ export class StoreRounds {
   tick(): void {
     const now = this.#options.clock.now();
     // The replica rejects a reader whose deadline has passed.
-    for (const group of this.#groups) {
+    for (const group of this.#groups.values()) {
       if (group.readers.some(({ deadline }) => deadline <= now)) this.#end(group);
     }
-    for (const question of [...this.#questions]) {
+    for (const question of this.#questions.values()) {
       if (!this.#latencies.isLate(question.storeId, now - question.sentAt)) continue;
       this.#latencies.missed(question.storeId);
       this.#count(question, []);
@@ -95,7 +96,7 @@ export class StoreRounds {
 
   /** Hands all readers to their replicas, which are about to reject them. */
   stop(): void {
-    for (const group of this.#groups) this.#end(group);
+    for (const group of this.#groups.values()) this.#end(group);
   }
 
   #begin(): void {
