@@ -36,6 +36,10 @@ export const DEADLINE_EXCEEDED: Status = {
 const CALL_BYTES = 16 * 1024;
 const ACCEPTED_ENCODINGS: Metadata = { 'grpc-accept-encoding': ['identity', ...ENCODINGS].join() };
 
+/**
+ * A short call should not assign function literals to the `on` properties. V8 allocates those in
+ * the old generation, where they keep the whole call from minor GCs.
+ */
 export class Call implements StreamListener {
   readonly connection: Connection;
   readonly requests = new MessageQueue();
@@ -52,7 +56,6 @@ export class Call implements StreamListener {
   #unsentBytes = 0;
   #chargedBytes = 0;
   #hasResponded = false;
-  #isClosed = false;
   #closed: PromiseWithResolvers<void> | undefined;
 
   constructor(stream: Stream, connection: Connection, ports: CallPorts) {
@@ -64,7 +67,7 @@ export class Call implements StreamListener {
   }
 
   get headers(): Headers {
-    return this.#stream.headers;
+    return this.#stream.request.headers;
   }
 
   /** `/package.Service/Method`. */
@@ -93,6 +96,10 @@ export class Call implements StreamListener {
     return this.#stream.isHalfClosed;
   }
 
+  get hasResponded(): boolean {
+    return this.#hasResponded;
+  }
+
   get unsentBytes(): number {
     return this.#unsentBytes;
   }
@@ -100,7 +107,7 @@ export class Call implements StreamListener {
   /** Resolves when the status has left the process, or the stream is gone. */
   get closed(): Promise<void> {
     this.#closed ??= Promise.withResolvers();
-    if (this.#isClosed) this.#closed.resolve();
+    if (this.#stream.isClosed) this.#closed.resolve();
     return this.#closed.promise;
   }
 
@@ -152,7 +159,8 @@ export class Call implements StreamListener {
   /** For a client that may never read up to the status. It replaces the deadline. */
   resetAfter(delayMs: number, code: ErrorCode): void {
     this.#timer?.cancel();
-    if (!this.#isClosed) this.#timer = this.#ports.timers.after(delayMs, () => this.reset(code));
+    if (!this.#stream.isClosed)
+      this.#timer = this.#ports.timers.after(delayMs, () => this.reset(code));
   }
 
   /** For the server. It reads the request first, as some clients drop a response before a reset. */
@@ -191,7 +199,6 @@ export class Call implements StreamListener {
   }
 
   onClose(isComplete: boolean): void {
-    this.#isClosed = true;
     this.#timer?.cancel();
     this.requests.clear();
     this.#charge();
@@ -213,8 +220,8 @@ export class Call implements StreamListener {
   #charge(): void {
     const { anonymous } = this.#ports;
     if (anonymous === undefined) return;
-    const { headerBytes } = this.#stream;
-    const bytes = this.#isClosed ? 0 : CALL_BYTES + headerBytes + this.requests.heldBytes;
+    const { headerBytes } = this.#stream.request;
+    const bytes = this.#stream.isClosed ? 0 : CALL_BYTES + headerBytes + this.requests.heldBytes;
     const change = bytes - this.#chargedBytes;
     this.#chargedBytes = bytes;
     if (change !== 0) anonymous.charge(this.connection.socket, change);

@@ -88,6 +88,57 @@ test('concurrent streams carry their bytes intact through small windows', async 
   );
 });
 
+test('calls that differ only in their timeouts share their headers, and no others do', async (t) => {
+  const { raw, calls } = await serve(t);
+  const client = raw();
+  const sent = [
+    ['a', '1S'],
+    ['a', '2S'],
+    ['b', '2S'],
+    ['a', '3S'],
+    ['a', '4S\n'],
+  ] as const;
+  for (const [at, [token, timeout]] of sent.entries())
+    client.send(openFrame(2 * at + 1, HOLD, ['token', token], ['grpc-timeout', timeout]));
+  await client.settle();
+  assert.deepEqual(
+    calls.map(({ headers, timeLeftMs }) => [headers['token'], timeLeftMs]),
+    [
+      ['a', 1000],
+      ['a', 2000],
+      ['b', 2000],
+      ['a', 3000],
+    ],
+  );
+  assert.equal(new Set(calls.map(({ headers }) => headers)).size, 2);
+  assert.equal(resetCode(client, 9), ERROR.protocol);
+});
+
+test("grpc-go's bandwidth ping is acknowledged with the next write, or after 20 ms", async (t) => {
+  const { raw, hold, clock, calls } = await serve(t);
+  const client = raw();
+  const payload = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+  const acks = () => client.of(FRAME.ping).filter((one) => one.payload.equals(payload)).length;
+  const ping = async (streamId: number) => {
+    const count = calls.length;
+    const update = frame(FRAME.windowUpdate, 0, uint32s(100));
+    client.send(update, frame(FRAME.ping, 0, payload), openFrame(streamId, HOLD));
+    while (calls.length === count) await new Promise(setImmediate);
+    // A round trip on another connection gives an early acknowledgement time to arrive.
+    await raw().settle();
+  };
+  const call = await hold(client);
+  await ping(3);
+  assert.equal(acks(), 0);
+  call.end(OK);
+  await client.until(() => client.of(FRAME.headers, 1).length > 0);
+  assert.equal(acks(), 1);
+  await ping(5);
+  clock.advance(20);
+  await client.until(() => acks() === 2);
+  assert.equal(acks(), 2);
+});
+
 test("headers arrive as Node's encoder has compressed them", async (t) => {
   const { dial, calls } = await serve(t);
   const session = dial();

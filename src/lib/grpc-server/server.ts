@@ -97,12 +97,11 @@ export class GrpcServer {
   }
 
   readonly #onStream = (stream: Stream, connection: Connection): void => {
-    const { headers } = stream;
+    const { headers, timeout } = stream.request;
     const call = new Call(stream, connection, this.#ports);
     // The limits for anonymous connections may have closed this one.
     if (connection.socket.destroyed) return;
     const { fallback } = this.#options;
-    const timeout = headers['grpc-timeout'];
     if (headers[':method'] !== 'POST' || !headers['content-type']?.startsWith('application/grpc')) {
       if (fallback === undefined) call.rejectAsHttp();
       else fallback(call);

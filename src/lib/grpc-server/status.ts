@@ -81,6 +81,12 @@ export function secondRequest(): StatusError {
   return new StatusError(STATUS.unimplemented, 'Received a second request message in a unary call');
 }
 
+/** The text is grpc-js's, which clients may match. */
+export function messageTooLong(bytes: number, bytesMax: number): StatusError {
+  const text = `Received message larger than max (${bytes} vs ${bytesMax})`;
+  return new StatusError(STATUS.resourceExhausted, text);
+}
+
 export function incompleteRequest(): StatusError {
   return new StatusError(STATUS.internal, 'A request is incomplete');
 }

@@ -4,6 +4,7 @@
 import type { Socket } from 'node:net';
 import { EMPTY } from '../../kernel/bytes.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
+import { InFlightMap } from '../../kernel/in-flight.ts';
 import { FloodGuard, flooded } from './flood-guard.ts';
 import { type Frame, FrameReader, readUint31 } from './frame-reader.ts';
 import { uint32s } from './frame-writer.ts';
@@ -20,7 +21,7 @@ import {
   UINT31_MAX,
 } from './protocol.ts';
 import { ReceiveWindow, WINDOW_BYTES } from './receive-window.ts';
-import { isRegularField, requestHeadersOf } from './request-headers.ts';
+import { isRegularField, RequestReader } from './request-headers.ts';
 import { Sender } from './sender.ts';
 import { encodeSettings, readSettings, windowTooLarge } from './settings.ts';
 import { Stream } from './stream.ts';
@@ -49,11 +50,12 @@ export class Connection {
   readonly #options: ConnectionOptions;
   readonly #reader = new FrameReader((frame) => this.#onFrame(frame));
   readonly #blocks = new HeaderBlocks();
+  readonly #requests = new RequestReader();
   readonly #window = new ReceiveWindow();
   readonly #guard = new FloodGuard();
   readonly #sender: Sender;
   readonly #keepalive: Keepalive;
-  readonly #streams = new Map<number, Stream>();
+  readonly #streams = new InFlightMap<number, Stream>();
   readonly #recentResets = new Set<number>();
   #streamsMax = STREAMS_MAX;
   /** The highest id that the client has used, and the highest that was passed to `onStream`. */
@@ -195,16 +197,15 @@ export class Connection {
 
   #open({ streamId: id, endsStream, list }: HeaderBlock): void {
     this.#lastId = id;
-    const headers = requestHeadersOf(list.fields);
+    const request = this.#requests.read(list);
     const isRefused = this.#state === 'draining' || this.#streams.size >= this.#streamsMax;
-    if (headers === undefined || isRefused) {
+    if (request === undefined || isRefused) {
       this.#fail(id, isRefused ? ERROR.refusedStream : ERROR.protocol);
       return;
     }
     const stream = new Stream({
       id,
-      headers,
-      headerBytes: list.bytes,
+      request,
       openedAt: this.#now,
       sender: this.#sender,
       sendReset: this.#sendReset,
@@ -250,9 +251,8 @@ export class Connection {
     const increment = readUint31(payload, 0);
     if (streamId === 0) {
       if (increment === 0) throw new ConnectionError(ERROR.protocol, 'A window grows by 0 bytes');
-      this.#sender.windowBytes += increment;
+      this.#sender.growWindow(increment);
       if (this.#sender.windowBytes > UINT31_MAX) throw windowTooLarge();
-      this.#sender.schedule();
       return;
     }
     const response = this.#streamOf(streamId)?.response;
@@ -265,7 +265,7 @@ export class Connection {
 
   #onPing({ flags, payload }: Frame): void {
     if (flags & FLAG.ack) this.#keepalive.onAck(payload);
-    else this.#sender.control(FRAME.ping, 0, Buffer.from(payload), FLAG.ack);
+    else this.#sender.acknowledgePing(Buffer.from(payload));
   }
 
   #onSettings({ flags, payload }: Frame): void {

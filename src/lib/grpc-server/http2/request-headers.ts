@@ -1,9 +1,16 @@
 // Checks that the fields of a request are well-formed (RFC 9113, 8.2 and 8.3).
 
-import type { Field } from './hpack.ts';
+import type { Field, HeaderList } from './hpack.ts';
 
 /** By their names in lower case, with the pseudo-headers. Repeated ones are joined into a list. */
 export type Headers = Readonly<Record<string, string | undefined>>;
+
+export interface Request {
+  /** Without `grpc-timeout`. Requests of a connection that have the same ones may share them. */
+  readonly headers: Headers;
+  readonly timeout: string | undefined;
+  readonly headerBytes: number;
+}
 
 /** Visible ASCII without the colon and upper case. */
 const NAME = /^[!-9;-@[-~]+$/;
@@ -20,8 +27,49 @@ const HTTP1_ONLY: ReadonlySet<string> = new Set([
 ]);
 const LENGTH = /^\d{1,15}$/;
 
+/** The only header that differs between the calls of one method, for most clients. */
+const TIMEOUT = 'grpc-timeout';
+/** A client alternates between a few methods. */
+const RECENT_MAX = 4;
+const RECENT_BYTES_MAX = 2048;
+
+/** One for each connection. It checks and converts a list of headers once, if that repeats. */
+export class RequestReader {
+  /** The newest first. */
+  readonly #recent: { readonly fields: readonly Field[]; readonly headers: Headers }[] = [];
+
+  /** Undefined if malformed. */
+  read({ fields, bytes }: HeaderList): Request | undefined {
+    const headers =
+      this.#recent.find((one) => isRepeated(one.fields, fields))?.headers ??
+      this.#convert({ fields, bytes });
+    let timeout: string | undefined;
+    for (const field of fields) {
+      if (field[0] !== TIMEOUT) continue;
+      if (INVALID_VALUE.test(field[1])) return undefined;
+      timeout = joined(timeout, field[1]);
+    }
+    return headers && { headers, timeout, headerBytes: bytes };
+  }
+
+  #convert({ fields, bytes }: HeaderList): Headers | undefined {
+    const headers = headersOf(fields);
+    if (headers === undefined || bytes > RECENT_BYTES_MAX) return headers;
+    if (this.#recent.unshift({ fields, headers }) > RECENT_MAX) this.#recent.pop();
+    return headers;
+  }
+}
+
+function isRepeated(earlier: readonly Field[], fields: readonly Field[]): boolean {
+  if (earlier.length !== fields.length) return false;
+  return earlier.every((one, at) => {
+    const other = fields[at];
+    return one === other || (one[0] === other?.[0] && (one[0] === TIMEOUT || one[1] === other[1]));
+  });
+}
+
 /** Undefined if malformed. Any `:authority` passes, because old gRPC clients send a URL. */
-export function requestHeadersOf(fields: readonly Field[]): Headers | undefined {
+function headersOf(fields: readonly Field[]): Headers | undefined {
   const headers: Record<string, string> = Object.create(null);
   let isPastPseudoHeaders = false;
   for (const field of fields) {
@@ -32,13 +80,17 @@ export function requestHeadersOf(fields: readonly Field[]): Headers | undefined 
         return undefined;
     } else if (isRegularField(field)) isPastPseudoHeaders = true;
     else return undefined;
-    // gRPC lets a client send whitespace around a value, although HTTP/2 does not.
-    if (earlier === undefined) headers[name] = value.trim();
-    else if (!SINGLETONS.has(name)) headers[name] = `${earlier}, ${value.trim()}`;
+    if (name === TIMEOUT || (earlier !== undefined && SINGLETONS.has(name))) continue;
+    headers[name] = joined(earlier, value);
   }
   const length = headers['content-length'];
   if (length !== undefined && !LENGTH.test(length)) return undefined;
   return headers[':method'] && headers[':scheme'] && headers[':path'] ? headers : undefined;
+}
+
+/** gRPC lets a client send whitespace around a value, although HTTP/2 does not. */
+function joined(earlier: string | undefined, value: string): string {
+  return earlier === undefined ? value.trim() : `${earlier}, ${value.trim()}`;
 }
 
 /** Whether it may follow the pseudo-headers, or be a trailer. */

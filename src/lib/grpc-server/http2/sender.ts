@@ -2,7 +2,7 @@
 // Only one write is in flight, so unsent bytes stay with their responses, which take turns.
 
 import type { Socket } from 'node:net';
-import type { Clock } from '../../kernel/clock.ts';
+import type { Clock, Timer } from '../../kernel/clock.ts';
 import type { FloodGuard } from './flood-guard.ts';
 import { type FrameHeader, FrameWriter, uint32s } from './frame-writer.ts';
 import { NO_TABLE } from './hpack.ts';
@@ -21,6 +21,9 @@ export interface SenderOptions {
 const WRITE_BYTES = 1024 * 1024;
 /** Only a tiny window makes a frame this small while more bytes wait. */
 const TINY_FRAME_BYTES = 1024;
+/** grpc-go sends this ping after most responses. Its acknowledgement waits for the next write. */
+const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+const PING_ACK_MS_MAX = 20;
 /** Shared, because each flush takes all that it has written. */
 const WRITER = new FrameWriter();
 
@@ -34,11 +37,12 @@ export class Sender {
   readonly #options: SenderOptions;
   #control: { readonly header: FrameHeader; readonly payload: Uint8Array }[] = [];
   /** The responses that have changed since the last write. */
-  readonly #woken = new Set<Response>();
+  #woken = new Set<Response>();
   /** The responses that wait for the connection's window or for the next write, in turn. */
   readonly #waiting = new Set<Response>();
   /** The responses with frames in the write that is in flight. */
   #written: Response[] = [];
+  #ackTimer: Timer | undefined;
   #state: 'idle' | 'scheduled' | 'writing' | 'closed' = 'idle';
 
   constructor(options: SenderOptions) {
@@ -52,13 +56,24 @@ export class Sender {
   /** Queues a frame that precedes those of all responses. */
   control(type: number, streamId: number, payload: Uint8Array, flags = 0): void {
     this.#control.push({ header: { type, flags, streamId }, payload });
-    this.schedule();
+    this.#schedule();
+  }
+
+  acknowledgePing(payload: Uint8Array): void {
+    this.#control.push({ header: { type: FRAME.ping, flags: FLAG.ack, streamId: 0 }, payload });
+    if (!BANDWIDTH_PING.equals(payload)) this.#schedule();
+    else this.#ackTimer ??= this.#options.clock.after(PING_ACK_MS_MAX, () => this.#schedule());
   }
 
   /** Call it when the response has something new to send, or its window has grown. */
   wake(response: Response): void {
     this.#woken.add(response);
-    this.schedule();
+    this.#schedule();
+  }
+
+  growWindow(bytes: number): void {
+    this.windowBytes += bytes;
+    if (this.#waiting.size > 0) this.#schedule();
   }
 
   forget(response: Response): void {
@@ -66,7 +81,7 @@ export class Sender {
     this.#waiting.delete(response);
   }
 
-  schedule(): void {
+  #schedule(): void {
     if (this.#state !== 'idle') return;
     this.#state = 'scheduled';
     this.#options.clock.soon(this.#flush);
@@ -103,17 +118,20 @@ export class Sender {
     if (this.#state !== 'writing') return;
     this.#state = 'idle';
     const hasData = this.#waiting.size > 0 && this.windowBytes > 0;
-    if (hasData || this.#control.length + this.#woken.size > 0) this.schedule();
+    if (hasData || this.#control.length + this.#woken.size > 0) this.#schedule();
   };
 
   #encode(): readonly Uint8Array[] {
     for (const { header, payload } of this.#control) WRITER.frame(header, payload);
     this.#control = [];
+    this.#ackTimer?.cancel();
+    this.#ackTimer = undefined;
     // New responses must not overtake the waiting ones, or those would never be sent.
     const mustQueue = this.#waiting.size > 0;
     for (const response of this.#woken)
       if (!this.#waiting.has(response)) this.#advance(response, mustQueue ? 0 : this.#roomBytes());
-    this.#woken.clear();
+    // A cleared Set would keep its responses from minor GCs (`kernel/in-flight.ts`).
+    this.#woken = new Set();
     for (const response of this.#waiting) {
       if (this.#roomBytes() === 0) break;
       this.#waiting.delete(response);

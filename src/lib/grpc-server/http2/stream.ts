@@ -5,13 +5,13 @@ import { assert } from '../../kernel/assert.ts';
 import { uint32s } from './frame-writer.ts';
 import { type ErrorCode, FRAME } from './protocol.ts';
 import { ReceiveWindow } from './receive-window.ts';
-import type { Headers } from './request-headers.ts';
+import type { Request } from './request-headers.ts';
 import { Response } from './response.ts';
 import type { Sender } from './sender.ts';
 
 export interface StreamListener {
-  /** `bytes` is a view of the socket's chunk. It can be empty if `isLast` is set. */
-  onData(bytes: Uint8Array, isLast: boolean): void;
+  /** `bytes` is a view of the socket's chunk. It can be empty once the stream is half-closed. */
+  onData(bytes: Uint8Array): void;
   /** Reports progress, with the size of the writes that have left completely or were dropped. */
   onSent(bytes: number): void;
   /** The last event. `isComplete` is false after a reset, and if the connection was lost. */
@@ -20,8 +20,7 @@ export interface StreamListener {
 
 export interface StreamOptions {
   readonly id: number;
-  readonly headers: Headers;
-  readonly headerBytes: number;
+  readonly request: Request;
   readonly openedAt: number;
   readonly sender: Sender;
   /** Removes the stream from its connection, and sends RST_STREAM. */
@@ -32,8 +31,7 @@ const NO_LISTENER: StreamListener = { onData() {}, onSent() {}, onClose() {} };
 
 export class Stream {
   readonly id: number;
-  readonly headers: Headers;
-  readonly headerBytes: number;
+  readonly request: Request;
   /** When its headers were read, on the connection's clock. */
   readonly openedAt: number;
   listener = NO_LISTENER;
@@ -48,17 +46,20 @@ export class Stream {
 
   constructor(options: StreamOptions) {
     this.id = options.id;
-    this.headers = options.headers;
-    this.headerBytes = options.headerBytes;
+    this.request = options.request;
     this.openedAt = options.openedAt;
     this.#options = options;
-    this.#missingBytes = Number(options.headers['content-length']);
+    this.#missingBytes = Number(options.request.headers['content-length']);
     this.response = new Response(options.id, this);
   }
 
   /** False once the response has ended, or the stream was reset. Sending then does nothing. */
   get isOpen(): boolean {
     return this.#state === 'open';
+  }
+
+  get isClosed(): boolean {
+    return this.#state === 'closed';
   }
 
   /** Lets the client send one window beyond what has arrived. */
@@ -102,7 +103,7 @@ export class Stream {
     this.#missingBytes -= bytes.length;
     if (this.#missingBytes < 0 || (isLast && this.#missingBytes > 0)) return false;
     this.isHalfClosed = isLast;
-    if (this.isOpen) this.listener.onData(bytes, isLast);
+    if (this.isOpen) this.listener.onData(bytes);
     return true;
   }
 

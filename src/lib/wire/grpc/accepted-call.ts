@@ -6,7 +6,7 @@ import type { Call } from '../../grpc-server/call.ts';
 import { decompress } from '../../grpc-server/decompress.ts';
 import { ERROR } from '../../grpc-server/http2/protocol.ts';
 import { MessageQueue } from '../../grpc-server/message-queue.ts';
-import { OK, STATUS, StatusError } from '../../grpc-server/status.ts';
+import { messageTooLong, OK, StatusError } from '../../grpc-server/status.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { MessageCodec } from '../protobuf/message-codec.ts';
@@ -55,7 +55,6 @@ class AcceptedCall<Received, Sent> {
   #isPaused = false;
   #isDecompressing = false;
   #isBlocked = false;
-  #hasWritten = false;
   #hasReportedEnd = false;
 
   constructor(call: Call, options: AcceptOptions<Received, Sent>) {
@@ -92,12 +91,11 @@ class AcceptedCall<Received, Sent> {
       write: (frame) => {
         if (!call.isOpen) return true;
         call.write(withPrefix(response, frame));
-        this.#hasWritten = true;
         this.#isBlocked ||= call.unsentBytes >= UNSENT_BYTES_MAX;
         return !this.#isBlocked;
       },
       end: () => {
-        if (isResponseStream || this.#hasWritten) call.end(OK);
+        if (isResponseStream || call.hasResponded) call.end(OK);
         else call.end(toCallStatus(new MatrixError('INTERNAL', 'Stream ended without a response')));
       },
       destroy: (error) => this.#destroy(error),
@@ -117,10 +115,8 @@ class AcceptedCall<Received, Sent> {
     const { messageBytesMax } = this.#options;
     const { encoding } = this.#call;
     const prefix = this.#messages.peek();
-    if (prefix !== undefined && prefix.length > messageBytesMax) {
-      const text = `Received message larger than max (${prefix.length} vs ${messageBytesMax})`;
-      throw new StatusError(STATUS.resourceExhausted, text);
-    }
+    if (prefix !== undefined && prefix.length > messageBytesMax)
+      throw messageTooLong(prefix.length, messageBytesMax);
     const message = this.#messages.read();
     if (message === undefined) return false;
     if (prefix?.isCompressed && encoding !== undefined) void this.#decompress(message, encoding);

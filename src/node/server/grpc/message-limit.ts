@@ -3,7 +3,7 @@
 
 import { decompress } from '../../../lib/grpc-server/decompress.ts';
 import type { Prefix } from '../../../lib/grpc-server/message-queue.ts';
-import { STATUS, StatusError } from '../../../lib/grpc-server/status.ts';
+import { messageTooLong, type StatusError } from '../../../lib/grpc-server/status.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { MESSAGE_BYTES_MAX } from '../../../lib/wire/streams/frame-reader.ts';
 import type { Ticket } from '../admission.ts';
@@ -56,11 +56,10 @@ export async function decompressRequest(
 export function kvMessageLimit(limits: ServerLimits): MessageLimit {
   return {
     bytesMax: messageBytesMax(limits),
-    tooLarge: (bytes) => {
-      if (bytes <= MESSAGE_BYTES_MAX) return messageTooLarge(limits);
-      const text = `Received message larger than max (${bytes} vs ${MESSAGE_BYTES_MAX})`;
-      return new StatusError(STATUS.resourceExhausted, text);
-    },
+    tooLarge: (bytes) =>
+      bytes <= MESSAGE_BYTES_MAX
+        ? messageTooLarge(limits)
+        : messageTooLong(bytes, MESSAGE_BYTES_MAX),
   };
 }
 

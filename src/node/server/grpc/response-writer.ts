@@ -14,10 +14,7 @@ export class ResponseWriter {
   constructor(call: Call, account: Account) {
     this.#call = call;
     this.#account = account;
-    call.onWritten = (bytes) => {
-      account.sent(bytes);
-      this.onProgress?.();
-    };
+    call.onWritten = this.#onWritten.bind(this);
   }
 
   get unsentBytes(): number {
@@ -34,5 +31,10 @@ export class ResponseWriter {
     const bytes = this.#call.write(parts);
     this.#account.queued(bytes);
     return bytes;
+  }
+
+  #onWritten(bytes: number): void {
+    this.#account.sent(bytes);
+    this.onProgress?.();
   }
 }

@@ -42,8 +42,8 @@ class SingleRequest {
       call.end(status);
       return;
     }
-    call.onReadable = () => this.#read();
-    call.onCancel = () => this.#release('CANCELLED');
+    call.onReadable = this.#read.bind(this);
+    call.onCancel = this.#release.bind(this, 'CANCELLED');
     this.#read();
   }
 

@@ -53,7 +53,7 @@ export class UnaryCalls {
     const startedAt = this.#clock.now();
     const abort = new AbortController();
     const running = { writer: new ResponseWriter(call, account), ticket, abort };
-    call.onCancel = () => abort.abort(DISCONNECTED);
+    call.onCancel = abort.abort.bind(abort, DISCONNECTED);
     let code: RequestCode;
     let sentBytes: number;
     try {
@@ -78,31 +78,28 @@ export class UnaryCalls {
    * Retries a read that hit the node's own timeout while it waited for memory in a moving queue. A
    * client that keeps reading its responses can therefore wait until its own deadline.
    */
-  async #run(unary: UnaryCall, request: Uint8Array, running: RunningCall): Promise<object> {
+  #run(unary: UnaryCall, request: Uint8Array, running: RunningCall): Promise<object> {
     const { call, credential, isWrite } = unary;
     const { ticket, abort } = running;
     const { signal } = abort;
-    for (;;) {
-      const timeoutMs = this.#bounded(call.timeLeftMs);
-      const deadline = this.#clock.now() + timeoutMs;
-      try {
-        const context = { deadline, signal, budget: ticket.reads, ticket, credential };
-        return await withinDeadline(unary.run(request, context), {
-          clock: this.#timers,
-          timeoutMs,
-          outcome: isWrite ? 'unknown' : 'not-applied',
-          giveUp: () => abort.abort(),
-        });
-      } catch (error) {
-        // A transaction of etcd is a write that also waits for memory.
-        const isLate =
-          error instanceof MatrixError &&
-          error.retry === 'later' &&
-          (!isWrite || error.outcome === 'not-applied');
-        const isWanted = !signal.aborted && call.timeLeftMs > 0;
-        if (!isLate || !isWanted || ticket.reads?.wasQueueMoving !== true) throw error;
-      }
-    }
+    const timeoutMs = this.#bounded(call.timeLeftMs);
+    const deadline = this.#clock.now() + timeoutMs;
+    const context = { deadline, signal, budget: ticket.reads, ticket, credential };
+    return withinDeadline(unary.run(request, context), {
+      clock: this.#timers,
+      timeoutMs,
+      outcome: isWrite ? 'unknown' : 'not-applied',
+      giveUp: () => abort.abort(),
+    }).catch((error: unknown) => {
+      // A transaction of etcd is a write that also waits for memory.
+      const isLate =
+        error instanceof MatrixError &&
+        error.retry === 'later' &&
+        (!isWrite || error.outcome === 'not-applied');
+      const isWanted = !signal.aborted && call.timeLeftMs > 0;
+      if (!isLate || !isWanted || ticket.reads?.wasQueueMoving !== true) throw error;
+      return this.#run(unary, request, running);
+    });
   }
 
   #bounded(timeoutMs: number): number {

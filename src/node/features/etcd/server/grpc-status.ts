@@ -12,7 +12,12 @@ export function statusOf(error: EtcdError | MatrixError): Status {
   return { code, details: message };
 }
 
+/** Like `toFailure`, but keeps an error of etcd's API. */
+export function toEtcdFailure(error: unknown, options: FailureOptions): EtcdError | MatrixError {
+  return error instanceof EtcdError ? error : toFailure(error, options);
+}
+
 export function etcdFailureOf(error: unknown, options: FailureOptions): Failure {
-  const failure = error instanceof EtcdError ? error : toFailure(error, options);
+  const failure = toEtcdFailure(error, options);
   return { status: statusOf(failure), code: requestCodeOf(failure) };
 }

@@ -1,14 +1,13 @@
 // Turns an authorized gRPC call of a `read` or `write` method into a `UnaryCall`.
 
 import type { Credential } from '../../../../lib/auth/credential.ts';
-import { toFailure } from '../../../server/failure.ts';
 import type { RunningCall, UnaryCall } from '../../../server/grpc/unary-call.ts';
 import { DISCONNECTED } from '../../../server/watch-poller.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
-import { EtcdError } from '../etcd-error.ts';
 import { LargeResponse } from '../large-response.ts';
 import type { AdmittedEtcdCall } from './grpc-call.ts';
 import { GrpcSink } from './grpc-sink.ts';
+import { toEtcdFailure } from './grpc-status.ts';
 
 type UnaryMethod = Exclude<EtcdMethod, { kind: 'stream' }>;
 
@@ -61,7 +60,7 @@ async function sendLarge(
     return sink.largeBytes;
   } catch (error) {
     const route = `gRPC ${name}`;
-    const failure = error instanceof EtcdError ? error : toFailure(error, { ...ports, route });
+    const failure = toEtcdFailure(error, { ...ports, route });
     throw signal.aborted ? DISCONNECTED : explain(failure);
   } finally {
     sink.close();
